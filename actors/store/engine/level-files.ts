@@ -1,7 +1,8 @@
 /** Reads LevelDB's list of tables and checks their checksums, which `classic-level` never does. */
-import { readFile } from 'node:fs/promises';
+import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { damagedCode, engineError } from '../../disk/engine.js';
+import { TaskQueue } from '../../disk/task-queue.js';
 
 /** A sorted file of LevelDB, with its first and last key. */
 export interface Table {
@@ -139,14 +140,34 @@ export function unlessRemoved(error: NodeJS.ErrnoException): undefined {
   if (error.code !== 'ENOENT') throw error;
 }
 
+/** All checks take turns with one buffer. V8 would let 64 MiB of dead ones pile up. */
+const reading = { turns: new TaskQueue(), buffer: Buffer.alloc(0) };
+
+/** At most so many bytes of a file. They last until the next call. */
+async function readStart(path: string, bytesMax: number): Promise<Buffer> {
+  if (reading.buffer.length < bytesMax) reading.buffer = Buffer.allocUnsafeSlow(2 * bytesMax);
+  const file = await open(path);
+  try {
+    for (let length = 0; ;) {
+      const { bytesRead } = await file.read(reading.buffer, length, bytesMax - length, length);
+      if (bytesRead === 0) return reading.buffer.subarray(0, length);
+      length += bytesRead;
+    }
+  } finally {
+    await file.close();
+  }
+}
+
+async function verifyTable(path: string, { name, bytes }: Table): Promise<void> {
+  const file = await readStart(join(path, name), bytes + 1).catch(unlessRemoved);
+  if (!file) return;
+  // it points at the index of the filters, and then at that of the data
+  const footer = new Fields(file.subarray(-footerBytes));
+  const isWhole = file.length === bytes && isWholeIndex(file, footer) && isWholeIndex(file, footer);
+  if (!isWhole) throw engineError(damagedCode, `${name} does not match its checksums`);
+}
+
 /** Rejects if one of these tables is damaged. */
 export async function verifyTables(path: string, tables: readonly Table[]): Promise<void> {
-  for (const { name, bytes } of tables) {
-    const file = await readFile(join(path, name)).catch(unlessRemoved);
-    if (!file) continue;
-    // it points at the index of the filters, and then at that of the data
-    const footer = new Fields(file.subarray(-footerBytes));
-    const isWhole = file.length === bytes && isWholeIndex(file, footer) && isWholeIndex(file, footer);
-    if (!isWhole) throw engineError(damagedCode, `${name} does not match its checksums`);
-  }
+  for (const table of tables) await reading.turns.take(() => verifyTable(path, table));
 }
