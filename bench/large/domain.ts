@@ -1,4 +1,5 @@
 /** Hosts with documents, and one process that calls them. This keeps track of what the objects must count. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Deployment } from '../app/deployment.js';
 import type { DocumentsSetup } from '../app/work.js';
 import { MeasurementFailed } from '../crew.js';
@@ -8,6 +9,9 @@ import { diskOf, memoryOf, peakOf, type Usage } from './usage.js';
 import { patienceFor, shards } from './work.js';
 
 const callerIndex = 0;
+const replicas = 3;
+/** A split that is due begins within this time. */
+const splitDelayMillis = 3000;
 const sampleMillis = 250;
 /** A larger group in memory would split by itself, in the middle of some other measurement. */
 const groupBytesMax = 32e6;
@@ -83,6 +87,18 @@ export class Domain {
     this.hosts.push(index);
     await this.deployment.launch(index);
     await this.still();
+    if (this.setup.durable && this.hosts.length > replicas) await this.#spread();
+  }
+
+  /** Written groups split for a spare host, and the placement counts as settled until they begin. */
+  async #spread(): Promise<void> {
+    const groups = async (): Promise<number> => (await this.at().call('layout', null)).groups.length;
+    for (let before = 0; before !== (await groups());) {
+      before = await groups();
+      await this.write(Math.min(this.setup.keys, shards));
+      await sleep(splitDelayMillis);
+      await this.still();
+    }
   }
 
   /** Kills all processes, and starts them. Resolves with the seconds from then until the first answers. */
