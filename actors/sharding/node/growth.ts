@@ -6,7 +6,7 @@ import { timersMax } from '../../../lib/limits.js';
 import { sizeOf } from '../../codec/snapshot.js';
 import { isBacklogged } from '../../host/replica/system-state.js';
 import { isStored, servedTablets, totalOf } from '../../store/keeping/stored-state.js';
-import { activeHosts, incomingOf, type PlacementState, type Slot } from '../placement/state.js';
+import { activeHosts, incomingOf, type Slot } from '../placement/state.js';
 import { nextOf } from '../placement/table.js';
 import { currentPlacement, historyOf, type LocalShard, partOf, type Sharding } from './sharding.js';
 import { splitGroup } from './splits.js';
@@ -18,8 +18,6 @@ const groupBytesMax = 32 * 1024 * 1024;
  * spreads them over more hosts.
  */
 const storedBytesMax = { spreading: 64 * 1024 * 1024, otherwise: 4 * 1024 * 1024 * 1024 };
-/** A split for this reason can wait for a calm moment. Beside another, or right after a move, it holds calls twice as long. */
-const spreading = 'other hosts have room for its rows';
 /** Fewer stored bytes reach a spare host so soon that no restart is waited for. */
 const bulkBytesMin = 4 * 1024 * 1024;
 /** The time between two reviews in milliseconds, and about the bytes that each weighs. */
@@ -44,8 +42,6 @@ export class Growth {
   /** The reviews in a row in which each group was busy. */
   #streaks = new Map<LocalShard, number>();
   readonly #splitting = new Set<LocalShard>();
-  /** The reviews in a row in which each group could have split, and none did. */
-  #calms = new Map<LocalShard, number>();
   #isDue = false;
 
   constructor(private readonly sharding: Sharding) {}
@@ -74,8 +70,6 @@ export class Growth {
     const state = currentPlacement(sharding);
     const spent = this.#spent;
     const streaks = this.#streaks;
-    const calms = this.#calms;
-    this.#calms = new Map();
     this.#spent = [];
     this.#streaks = new Map();
     this.#isDue = false;
@@ -97,8 +91,7 @@ export class Growth {
       this.#changed.add(first);
       // the child's empty outbox would let more sends in, which only wait behind the parent's
       if (isBacklogged(head.member?.membership.systemState)) continue;
-      if (hosts < state.hosts.size || !isStill(state.slots[first] as Slot)) continue;
-      if (why !== spreading || this.#hasTurn(state, head, calms.get(head) ?? 0)) this.#split(head, why);
+      if (hosts === state.hosts.size && isStill(state.slots[first] as Slot)) this.#split(head, why);
     }
     if (this.#changed.size + this.#streaks.size > 0) this.#reviewLater();
   }
@@ -120,19 +113,11 @@ export class Growth {
     if (member?.membership.view?.rank !== 0) return undefined;
     for (let shard = first; shard < next; shard++) if (this.#bytes[shard] === undefined) this.#changed.add(shard);
     if (4 * (member.membership.systemState?.timers.size ?? 0) > timersMax) return 'it has many timers';
-    const stored = storedBytesOf(member);
+    const most = storedBytesMax[hasRoom ? 'spreading' : 'otherwise'];
     // without the engine they are all in memory
-    if (stored > (member.host.disk?.stores.lacksEngine ? groupBytesMax : storedBytesMax.otherwise))
+    if (storedBytesOf(member) > (member.host.disk?.stores.lacksEngine ? groupBytesMax : most))
       return 'it stores many rows';
-    if (sumOf(this.#bytes.slice(first, next)) > groupBytesMax) return 'it has grown large';
-    return hasRoom && stored > storedBytesMax.spreading ? spreading : undefined;
-  }
-
-  /** Each host waits for another number of calm reviews, since it learns of the others' splits too late. */
-  #hasTurn(state: PlacementState, head: LocalShard, calm: number): boolean {
-    if (this.#splitting.size > 0 || state.slots.some(({ isGathering }) => isGathering)) return false;
-    this.#calms.set(head, calm + 1);
-    return calm > 2 * activeHosts(state).indexOf(this.sharding.host.incarnation.id);
+    return sumOf(this.#bytes.slice(first, next)) > groupBytesMax ? 'it has grown large' : undefined;
   }
 
   #split(head: LocalShard, why: string): void {
@@ -140,7 +125,6 @@ export class Growth {
     if (this.#splitting.has(head)) return;
     this.#splitting.add(head);
     this.#streaks.delete(head);
-    this.#calms.delete(head);
     log.info(`'${head.group}' splits, since ${why}`);
     void splitGroup(this.sharding, head.number)
       .catch((error: unknown) => log.debug(`the split of '${head.group}' has not ended here: ${String(error)}`))

@@ -1,10 +1,10 @@
-/** Stored rows split their groups early only for a spare host, and one group after another. */
+/** Stored rows split their groups early only for a spare host. */
 import test from 'ava';
 import { CachedTablet } from '../../../../actors/store/tablets/tablet.js';
 import { placementOf } from '../../sharding/kit.js';
 import { docCount, filled } from './kit.js';
 
-test('large groups split in turns when a spare host comes', async (t) => {
+test('large groups split when a spare host comes', async (t) => {
   const { domain, docs, write, settled } = await filled(t);
   const groups = (): number | undefined => placementOf(docs())?.groups.length;
   await domain.until(docs().split(0));
@@ -22,9 +22,6 @@ test('large groups split in turns when a spare host comes', async (t) => {
 
   tablet.bytes = 40e6;
   await domain.until(write(docCount));
-  await domain.until(() => groups() !== 2);
-  await domain.advance(500);
-  t.is(groups(), 3);
   await domain.advance(30_000);
   t.is(groups(), 4);
 });
