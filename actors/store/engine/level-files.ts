@@ -2,7 +2,6 @@
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { damagedCode, engineError } from '../../disk/engine.js';
-import { TaskQueue } from '../../disk/task-queue.js';
 
 /** A sorted file of LevelDB, with its first and last key. */
 export interface Table {
@@ -140,17 +139,16 @@ export function unlessRemoved(error: NodeJS.ErrnoException): undefined {
   if (error.code !== 'ENOENT') throw error;
 }
 
-/** All checks take turns with one buffer. V8 would let 64 MiB of dead ones pile up. */
-const reading = { turns: new TaskQueue(), buffer: Buffer.alloc(0) };
+/** The buffer of the last check. V8 would let 64 MiB of dead ones pile up. */
+let spare: Buffer | undefined;
 
-/** At most so many bytes of a file. They last until the next call. */
-async function readStart(path: string, bytesMax: number): Promise<Buffer> {
-  if (reading.buffer.length < bytesMax) reading.buffer = Buffer.allocUnsafeSlow(2 * bytesMax);
+/** As much of a file as the buffer takes. */
+async function readInto(buffer: Buffer, path: string): Promise<Buffer> {
   const file = await open(path);
   try {
     for (let length = 0; ;) {
-      const { bytesRead } = await file.read(reading.buffer, length, bytesMax - length, length);
-      if (bytesRead === 0) return reading.buffer.subarray(0, length);
+      const { bytesRead } = await file.read(buffer, length, buffer.length - length, length);
+      if (bytesRead === 0) return buffer.subarray(0, length);
       length += bytesRead;
     }
   } finally {
@@ -158,16 +156,18 @@ async function readStart(path: string, bytesMax: number): Promise<Buffer> {
   }
 }
 
-async function verifyTable(path: string, { name, bytes }: Table): Promise<void> {
-  const file = await readStart(join(path, name), bytes + 1).catch(unlessRemoved);
-  if (!file) return;
-  // it points at the index of the filters, and then at that of the data
-  const footer = new Fields(file.subarray(-footerBytes));
-  const isWhole = file.length === bytes && isWholeIndex(file, footer) && isWholeIndex(file, footer);
-  if (!isWhole) throw engineError(damagedCode, `${name} does not match its checksums`);
-}
-
 /** Rejects if one of these tables is damaged. */
 export async function verifyTables(path: string, tables: readonly Table[]): Promise<void> {
-  for (const table of tables) await reading.turns.take(() => verifyTable(path, table));
+  let buffer = spare;
+  spare = undefined;
+  for (const { name, bytes } of tables) {
+    if (!buffer || buffer.length <= bytes) buffer = Buffer.allocUnsafeSlow(2 * bytes);
+    const file = await readInto(buffer, join(path, name)).catch(unlessRemoved);
+    if (!file) continue;
+    // it points at the index of the filters, and then at that of the data
+    const footer = new Fields(file.subarray(-footerBytes));
+    const isWhole = file.length === bytes && isWholeIndex(file, footer) && isWholeIndex(file, footer);
+    if (!isWhole) throw engineError(damagedCode, `${name} does not match its checksums`);
+  }
+  spare ??= buffer;
 }
