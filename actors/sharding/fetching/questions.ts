@@ -12,8 +12,8 @@ import type { Change, Summary } from '../../store/volume.js';
 
 /** The pause while a node takes no more messages, in milliseconds. */
 const retryMillis = 10;
-/** The longest wait for any answer of a donor, and for a certain one: on a slow link it queues behind the others. */
-const answerMillisMax = { any: 30_000, own: 600_000 };
+/** The longest wait for an answer. On a slow link it begins anew with each answer that may have been queued before. */
+const answerMillisMax = 30_000;
 
 /** A tablet of a loan. Its size is an estimate. */
 export interface Head {
@@ -100,16 +100,12 @@ export function answerAt<Question>(
 function watchSilence({ runtime, tablets }: Host, donor: NodeId, onSilence: () => void): () => void {
   const { waits } = tablets.fetchRoom;
   const askedAt = runtime.now();
-  let heardAt = askedAt;
-  const hear = (from: string): void => {
-    if (from === donor) heardAt = runtime.now();
+  let timer = runtime.after(answerMillisMax, onSilence, 'background');
+  const hear = (from: string, otherAskedAt: number): void => {
+    if (from !== donor || otherAskedAt > askedAt + answerMillisMax) return;
+    runtime.cancel(timer);
+    timer = runtime.after(answerMillisMax, onSilence, 'background');
   };
-  const check = (): void => {
-    const left = Math.min(heardAt + answerMillisMax.any, askedAt + answerMillisMax.own) - runtime.now();
-    if (left < 1) onSilence();
-    else timer = runtime.after(left, check, 'background');
-  };
-  let timer = runtime.after(answerMillisMax.any, check, 'background');
   waits.add(hear);
   return () => {
     waits.delete(hear);
@@ -140,10 +136,11 @@ export class Asker {
     const { host, donor } = this;
     const { promise, resolve, reject } = deferred<Answer>();
     const number = host.layers.nextNumber();
+    const askedAt = host.runtime.now();
     const stop = host.layers.listen(spelled(number), (from, [answer, error]: readonly [Answer, string?]) => {
       if (from !== donor) return;
       if (error !== undefined) return reject(new Error(`${donor} says: ${error}`));
-      for (const hear of host.tablets.fetchRoom.waits) hear(donor);
+      for (const hear of host.tablets.fetchRoom.waits) hear(donor, askedAt);
       resolve(answer);
     });
     const unwatch = watchSilence(host, donor, () => reject(new Error(`${donor} is silent`)));

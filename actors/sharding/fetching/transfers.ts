@@ -209,6 +209,7 @@ class Transfers implements RowTransfers {
     } finally {
       this.#keepLoan(undefined);
       this.#prefetching = undefined;
+      this.#partingSince = undefined;
     }
   }
 

@@ -13,8 +13,8 @@ export class FetchRoom {
   readonly bytesMax: number;
   /** For filling new volumes. An urgent fetch never waits for a prefetch. */
   readonly gates = { prefetch: new Gate(2), urgent: new Gate(4) };
-  /** Each open question hears which donor has answered another. */
-  readonly waits = new Set<(donor: string) => void>();
+  /** Each open question hears which donor has answered another, and when that was asked. */
+  readonly waits = new Set<(donor: string, askedAt: number) => void>();
 
   constructor(cacheBytesMax: number) {
     this.bytesMax = Math.max(bytesMin, cacheBytesMax / 2);

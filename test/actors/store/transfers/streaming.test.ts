@@ -117,7 +117,7 @@ test.serial('answers that queue on a slow link do not time out, also behind thos
   await join();
 });
 
-test.serial('a lost question fails after 30 s, or after 10 minutes if its donor answers others', async (t) => {
+test.serial('a lost question fails after 30 s, and answers to much later ones do not delay that', async (t) => {
   const { domain, host } = await started(t, { nodes: 3 });
   await domain.expectConverged();
   const askerOf = (donor: string) => new Asker(host('a'), host(donor).incarnation.id);
@@ -125,10 +125,10 @@ test.serial('a lost question fails after 30 s, or after 10 minutes if its donor 
   const seconds = (): number => Math.round((domain.simulation.now - since) / 1000);
   const lost = ['b', 'c'].map((donor) => askerOf(donor).ask('nobody', '').catch(seconds));
   answerAt(host('c'), 'somebody', () => null);
-  while (seconds() < 620) {
+  while (seconds() < 100) {
     await domain.advance(20_000);
     await domain.until(askerOf('c').ask('somebody', ''));
   }
-  t.deepEqual(await domain.until(Promise.all(lost)), [30, 600]);
+  t.deepEqual(await domain.until(Promise.all(lost)), [30, 50]);
   t.is(host('a').tablets.fetchRoom.waits.size, 0);
 });
