@@ -10,7 +10,7 @@ import { patienceFor, shards } from './work.js';
 
 const callerIndex = 0;
 const replicas = 3;
-/** A split that is due begins within this time. */
+/** A still, idle group begins a due split within this time. */
 const splitDelayMillis = 3000;
 const sampleMillis = 250;
 /** A larger group in memory would split by itself, in the middle of some other measurement. */
