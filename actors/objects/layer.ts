@@ -31,6 +31,7 @@ import { Receipts } from './receipts/receipts.js';
 import { Room } from './receipts/room.js';
 import { commit, receive } from './replica/apply.js';
 import { type Commit, decodeEffect, type ObjectTerm } from './replica/codec.js';
+import { trialOfEvents } from './replica/events.js';
 import type { Control } from './replica/records.js';
 import { layerStoreOf } from './replica/store.js';
 import { isBlank } from './rows/blank.js';
@@ -185,8 +186,9 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     const coordinator = new Coordinator(this, term);
     const lobby = new Lobby();
     term.onConnection = (connection) => lobby.add(connection);
+    const readEvents = trialOfEvents(coordinator.rows);
     void coordinator.load(
-      () => readForTakeover(coordinator),
+      () => [readEvents(), readForTakeover(coordinator)],
       () => this.#begin(coordinator, lobby),
     );
   }

@@ -11,6 +11,7 @@ import type { KeyedCalls } from '../calls/keyed-calls.js';
 import { type Awaiting, encode } from '../calls/wire.js';
 import { areas, under } from '../collections/layout.js';
 import type { Coordinator } from '../coordinator.js';
+import { withheldCounts } from '../replica/events.js';
 import { type Effect, tickMillis } from '../replica/records.js';
 import type { Span } from '../rows/rows.js';
 import type { Sweeper } from '../sweeper.js';
@@ -19,6 +20,8 @@ import { Leads, targetOf } from './leads.js';
 
 /** The removals of so many milliseconds share their questions. By then most callers have their answers. */
 const pauseMillis = 100;
+/** A listener has so many milliseconds of one term to come back for a removed object's last events. */
+const eventMillis = 30_000;
 /** So many questions about dependents are under way at a time. */
 const questionsMax = 64;
 
@@ -29,6 +32,8 @@ export class Eraser {
   readonly #reap = chore(() => this.#reapAll());
   readonly #answers = chore(() => this.#eraseAnswers());
   readonly #memos = chore(() => this.#eraseMemos());
+  readonly #events = chore(() => this.#eraseEvents());
+  #cancelEvents: (() => void) | undefined;
   /** The wait until memos with dependents are asked about again. */
   #retryMillis = pauseMillis;
   #cancelRetry: (() => void) | undefined;
@@ -53,6 +58,7 @@ export class Eraser {
     term.signal.addEventListener('abort', () => {
       rows.derived.onErased = undefined;
       this.#cancelRetry?.();
+      this.#cancelEvents?.();
     });
     this.#wake();
   }
@@ -70,6 +76,7 @@ export class Eraser {
     this.#retryMillis = pauseMillis;
     this.#answers();
     this.#memos();
+    this.#events();
   }
 
   #amend(key: string, effects: readonly Effect[]): Effect[] {
@@ -93,6 +100,14 @@ export class Eraser {
       await this.#commit({ kind: 'reap' });
       if (this.coordinator.kind.isDurable) this.#memos();
     }
+  }
+
+  async #eraseEvents(): Promise<void> {
+    const { env, rows, isOver } = this.coordinator;
+    const counts = isOver ? [] : withheldCounts(rows);
+    if (counts.length === 0) return;
+    await new Promise<void>((resolve) => (this.#cancelEvents = env.after(eventMillis, resolve)));
+    await this.#commit({ kind: 'erase-events', counts });
   }
 
   /** Answers do not name their objects. So all go that nobody waits for, which costs a call nothing. */

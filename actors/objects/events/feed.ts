@@ -5,6 +5,7 @@
 import type { Connection } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
 import type { Coordinator } from '../coordinator.js';
+import { keptEvents } from '../replica/events.js';
 import { RecentEvents } from './recent.js';
 import { encode, type Recall, type ToFeed } from './wire.js';
 
@@ -16,9 +17,8 @@ export class Feed {
   #isTelling = false;
 
   constructor(private readonly coordinator: Coordinator) {
-    const { events, counters } = coordinator.rows;
-    const last = Array.from(events.range(), ([, event]) => event);
-    this.#recent = new RecentEvents({ last, count: counters.eventCount });
+    const { env, rows } = coordinator;
+    this.#recent = new RecentEvents({ last: keptEvents(env.codec, rows), count: rows.counters.eventCount });
     coordinator.onEvent = (key, event) => this.#publish(key, event);
   }
 

@@ -98,6 +98,7 @@ function apply(codec: Codec, rows: Rows, effect: Effect, ctx: KeyedContext): voi
       return writeItems(rows, ctx.key, effect);
     case 'erase':
     case 'reap':
+    case 'erase-events':
     case 'erase-memos':
     case 'erase-answers':
     case 'forget-others':

@@ -8,7 +8,7 @@ import { assertNever } from '../assert.js';
 import { areas, headOf, homeAt, under } from '../collections/layout.js';
 import { tagOf } from '../erasing/leads.js';
 import type { Rows, Span } from '../rows/rows.js';
-import { eraseEvents } from './events.js';
+import { eraseEvents, withholdEvents } from './events.js';
 import type { EffectOf, ErasingEffect } from './records.js';
 import { eraseAnswers, eraseMemo, eraseOldLetters, followLead, forgetOthers } from './results.js';
 
@@ -44,12 +44,14 @@ export function removeItems(codec: Codec, rows: Rows, key: string): void {
 export function applyErasing(codec: Codec, rows: Rows, effect: ErasingEffect, key: string): void {
   switch (effect.kind) {
     case 'erase':
-      eraseEvents(rows, key);
+      withholdEvents(codec, rows, key);
       eraseOldLetters(rows, key, step.rows);
       rows.items.put(areas.answers, 0);
       return kill(codec, rows, areas.lead + tagOf(key));
     case 'reap':
       return reap(codec, rows);
+    case 'erase-events':
+      return eraseEvents(rows, effect.counts);
     case 'erase-memos':
       return effect.leads.forEach((lead) => eraseMemo(rows, lead));
     case 'erase-answers':

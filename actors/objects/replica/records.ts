@@ -79,8 +79,8 @@ export interface Memo {
 /** A memo, and the tick at which its time is up. */
 export type KeptMemo = Memo & { readonly until: number };
 
-/** An event that is kept for subscribers whose coordinator changes. An erased one has only the tag of its key. */
-export type KeptEvent = readonly [key: string, event: Packed | null];
+/** An event that is kept for subscribers whose coordinator changes. That of a removed object has only the tag of its key. */
+export type KeptEvent = readonly [key: string, event: Packed | null, withheldBytes?: number];
 
 /** A write of a collection's row. Null deletes it. */
 export type Write = readonly [key: string, value: Packed | null];
@@ -133,6 +133,7 @@ export type LetterEffect =
 export type ErasingEffect =
   | { readonly kind: 'erase' }
   | { readonly kind: 'reap' }
+  | { readonly kind: 'erase-events'; readonly counts: readonly number[] }
   | { readonly kind: 'erase-memos'; readonly leads: readonly string[] }
   | { readonly kind: 'erase-answers'; readonly absent: readonly string[] }
   | {

@@ -34,29 +34,53 @@ async function durable(t: ExecutionContext, props: ObjectProps = coldProps([0]))
     const shelf = kit.shelves.of('k') as unknown as GroupRef<Control>;
     t.like(await kit.domain.until(ask(shelf, { $object: 'retry', id }, { replies: 'one' })), [{ value: true }]);
   };
-  return { ...kit, holds, erase, retryFailed };
-}
-
-test('events go, and only a listener that has missed one gets a gap', async (t) => {
-  const { domain, shelves, run, erase, holds, coordinator } = await durable(t, {});
   const hear = async (key: string, after?: string) => {
     const heard: unknown[] = [];
-    const listening = listen(shelves.of(key), { after, next: (item) => heard.push(item.kind), end() {} });
-    await domain.advance(100);
+    const listening = listen(kit.shelves.of(key), { after, next: (item) => heard.push(item.kind), end() {} });
+    await kit.domain.advance(100);
     listening.stop();
     return { heard, cursor: listening.cursor };
   };
+  return { ...kit, holds, erase, retryFailed, hear };
+}
+
+test('events go, and only a listener that has missed one gets a gap', async (t) => {
+  const { domain, hear, run, erase, holds, coordinator } = await durable(t, {});
   const before = [await hear('k'), await hear('k2')];
   await run((ctx) => ctx.emit('secret'));
   await run((ctx) => ctx.emit('public'), 'k2');
   const since = await hear('k');
   await erase();
+  await domain.advance(31_000);
   t.true(holds('public'));
   domain.crash(await coordinator());
   await run((ctx) => ctx.emit('anew'));
   t.deepEqual((await hear('k', before[0]?.cursor)).heard, ['gap']);
   t.deepEqual((await hear('k2', before[1]?.cursor)).heard, ['event']);
   t.deepEqual((await hear('k', since.cursor)).heard, ['event']);
+});
+
+for (const [where, props] of Object.entries({ 'in the cache': {}, 'on disk': coldProps([0]) })) {
+  test(`a listener gets a removed object's last events from the next coordinator, with rows ${where}`, async (t) => {
+    const { domain, hear, run, erase, coordinator, itemKeys } = await durable(t, props);
+    const { cursor } = await hear('k');
+    await run((ctx) => [ctx.emit('secret'), ctx.emit('closed')].length);
+    await erase();
+    domain.crash(await coordinator());
+    await run(count, 'k2');
+    t.deepEqual((await hear('k', cursor)).heard, ['event', 'event']);
+    await domain.advance(31_000);
+    t.deepEqual(itemKeys(), []);
+  });
+}
+
+test('a withheld event goes when newer ones take its room', async (t) => {
+  const { run, erase, itemKeys } = await durable(t);
+  await run((ctx) => ctx.emit('secret'.repeat(5000)));
+  await erase();
+  t.deepEqual(itemKeys(), ['wv1']);
+  for (const _ of upTo(8)) await run((ctx) => ctx.emit('public'.repeat(5000)), 'k2');
+  t.deepEqual(itemKeys(), []);
 });
 
 test('receipts become marks, but not those of other objects or of later calls, and all answer retries', async (t) => {
