@@ -25,7 +25,9 @@ async function startPage(t: ExecutionContext, by: (typeof means)[number], gatewa
   let loss: { what: 'request' | 'answer'; change: Partial<typeof page> } | undefined;
   const server = createServer((request, response) => {
     if (by !== 'a token') request.headers.cookie = page.session;
-    if (gateways > 1 && request.method === 'GET') return api(request, response);
+    // a slow answer makes the client probe, at any time
+    const isProbe = request.url?.endsWith('?failed');
+    if (isProbe || (gateways > 1 && request.method === 'GET')) return api(request, response);
     const { what, change } = loss ?? {};
     const cut = (): void => {
       Object.assign(page, change);
