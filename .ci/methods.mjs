@@ -169,6 +169,12 @@ export const methods = {
     program: 'dist/test/verification/splits/main.js',
     steps: () => [computing('')],
   },
+  commits: {
+    what: 'tries every order of events in a model of transactions, with all rules and without each',
+    program: 'dist/test/verification/transactions/model/main.js',
+    steps: () => [computing('')],
+    sample: { minutes: 0.5, steps: () => [computing('without')] },
+  },
   deploys: {
     what: 'deploys changed functions under load and kills, with versions and without',
     program: 'dist/test/verification/deploys/main.js',
