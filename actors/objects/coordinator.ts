@@ -47,7 +47,11 @@ export interface Site {
 }
 
 /** Work that has its key to itself. It never throws or rejects. */
-export type Task = (activation: Activation) => Promise<void> | void;
+export interface Task {
+  (activation: Activation): Promise<void> | void;
+  /** The address of the object whose ordinary method waits for it; '' if that is unknown. See rule Y7. */
+  awaitedBy?: string | undefined;
+}
 
 /** A key has so many runs in a turn. Then others come first. */
 const runsMax = 64;
@@ -67,6 +71,8 @@ export class Activation {
   streak = 0;
   /** See `Coordinator.itemsOf`. */
   items: ObjectItems | undefined;
+  /** Gets its effects, also those of transactions to which its task gives way. */
+  onStaged: ((effects: readonly Effect[]) => void) | undefined;
 
   constructor(
     readonly key: string,
@@ -195,6 +201,7 @@ export class Coordinator implements Runner {
     if (this.isOver || effects.length === 0) return;
     assert(activation.isBusy, 'only the task that has a key stages its effects');
     if (this.#round.bytes > this.kind.bytesMax) this.#seal();
+    activation.onStaged?.(effects);
     effects = this.amend(activation.key, effects);
     const round = this.#round;
     const bytes = weightOf(effects);

@@ -43,7 +43,16 @@ export function defineObject<State, Methods extends object, Event = never, Colle
 }
 
 function checkCode(code: Code): void {
-  checkOptions('defineObject', code, ['state', 'methods', 'emits', 'version', 'upgrade', 'previous', 'collections']);
+  checkOptions('defineObject', code, [
+    'state',
+    'methods',
+    'emits',
+    'version',
+    'upgrade',
+    'previous',
+    'collections',
+    'atomic',
+  ]);
   const { state, methods, version = 0, upgrade, previous } = code;
   checkFunction('state', state);
   if (typeof methods !== 'object' || Object.keys(methods ?? {}).length === 0)
@@ -53,12 +62,20 @@ function checkCode(code: Code): void {
     if (reserved.includes(name) || name in Object.prototype)
       throw new InvalidOption(`an object's ref needs the name '${name}' itself: give the method another`);
   }
+  checkAtomic(code);
   checkCollections(code.collections);
   checkCount('version', version, 0);
   if (upgrade !== undefined || previous !== undefined) checkFunction('upgrade', upgrade);
   if (previous === undefined) return;
   checkCode(previous);
   if ((previous.version ?? 0) >= version) throw invalid('version', 'above that of previous', version);
+}
+
+function checkAtomic({ atomic = [], methods }: Code): void {
+  if (!Array.isArray(atomic)) throw invalid('atomic', "a list of methods' names, such as ['transfer']", atomic);
+  const names: unknown[] = Object.keys(methods);
+  for (const name of atomic)
+    if (!names.includes(name)) throw invalid('a name in atomic', `one of ${names.join(', ')}`, name);
 }
 
 /** The limits in these props, with their defaults. */

@@ -7,7 +7,8 @@ import { inEmptyContext } from '../common/async-context.js';
 import { type Packed, unpack } from '../common/packing.js';
 import { erasedAnswer, errorIn, isError } from './answer.js';
 import { assert } from './assert.js';
-import type { Activation, Coordinator } from './coordinator.js';
+import { Transactions } from './atomic/transactions.js';
+import type { Activation, Coordinator, Task } from './coordinator.js';
 import { Drafts } from './drafts.js';
 import { tagOf } from './erasing/leads.js';
 import { withheldJournal } from './erasing/withheld.js';
@@ -38,6 +39,8 @@ export interface Job extends OuterCall {
   readonly hasCaller?: () => boolean;
   /** Called while the method has ended, and waits for room. */
   readonly onWait?: (() => void) | undefined;
+  /** True if others have cancelled it while it gave way to them. It then neither runs nor ends. */
+  readonly isCancelled?: () => boolean;
   /** Called if the method streams. Without it, the values are dropped. */
   readonly onStream?: (transcript: Transcript) => void;
   /** Stages the ending's effects, with whatever keeps the answer. It is not called if the term is over first. */
@@ -48,6 +51,7 @@ export interface Job extends OuterCall {
 export class Executor {
   readonly journals: Drafts<JournalRecord>;
   readonly transcripts: RecentTranscripts;
+  #transactions: Transactions | undefined;
   readonly #tickets: Tickets;
   /** The tick of the last mark of numbered calls, and its confirmation. */
   #mark: { readonly tick: number; readonly confirmed: Promise<unknown> } | undefined;
@@ -62,6 +66,20 @@ export class Executor {
     });
     this.transcripts = new RecentTranscripts(coordinator.site);
     this.#tickets = new Tickets(coordinator.env.now);
+  }
+
+  /** Made at their first use. */
+  get transactions(): Transactions {
+    this.#transactions ??= new Transactions(this);
+    return this.#transactions;
+  }
+
+  /** Queues a task for which an ordinary method waits. */
+  enqueueFor(caller: string, key: string, task: Task): Activation {
+    task.awaitedBy = caller;
+    const activation = this.coordinator.enqueue(key, task);
+    this.#transactions?.noteGuest(key);
+    return activation;
   }
 
   /** Runs a job as a task of its key. Never throws or rejects. */
@@ -85,7 +103,9 @@ export class Executor {
       (own) => this.#innerCalls(activation, job, own),
       job.onStream,
     );
-    return this.#execute(activation, job, run, activation.stored);
+    const method = run.code.atomic && methodOf(this.coordinator.env.codec, job.call);
+    if (method && run.code.atomic?.includes(method)) return this.transactions.run(activation, job, method);
+    return this.execute(activation, job, run, activation.stored);
   }
 
   #innerCalls(activation: Activation, job: Job, run: Run): InnerCalls {
@@ -143,14 +163,14 @@ export class Executor {
     run.method = method;
     run.innerCalls();
     if (journal.resumptions <= Math.max(kind.limits.attempts, resumptionsLeast))
-      return this.#execute(activation, job, run, activation.stored ?? journal.initial);
+      return this.execute(activation, job, run, activation.stored ?? journal.initial);
     const why = `${run.title} has lost its coordinator ${journal.resumptions} times: see whether it ends its process`;
     const end: Job['end'] = (ending) => job.end({ ...ending, isFinal: true }, run);
     return this.#finish(activation, { ...job, end }, run, run.abort(failedAfter('conflict', why, journal.tookEffect)));
   }
 
   /** Runs the method with a stopwatch, and in a span if its caller has one. */
-  #execute(activation: Activation, job: Job, run: Run, stored: Packed | undefined): Promise<void> | void {
+  execute(activation: Activation, job: Job, run: Run, stored: Packed | undefined): Promise<void> | void {
     const { env, port } = this.coordinator.site;
     const { call, origin } = job;
     const span = origin.trace && port.span(methodOf(env.codec, call), origin.trace);
@@ -188,7 +208,8 @@ export class Executor {
     if (coordinator.isOver || outcome.effects.length === 0) return this.#end(job, run, outcome);
     if (coordinator.isCongested)
       return coordinator.confirmed().then(() => this.#admit(activation, job, run, outcome, waited));
-    const obstacle = this.backpressure.obstacleTo(run, waited < kind.limits.timeLimit, activation.awaited > 0);
+    const isAwaited = activation.awaited > 0 || this.#transactions?.isWanted(run.key) === true;
+    const obstacle = this.backpressure.obstacleTo(run, waited < kind.limits.timeLimit, isAwaited);
     if (!obstacle) return this.#end(job, run, outcome);
     if (!obstacle.waits)
       return this.#end(job, run, run.abort(new CallFailed('busy', `${kind.title(run.key)} is busy: ${obstacle.why}`)));

@@ -4,6 +4,7 @@ import { domain, type Environment } from '../api/index.js';
 import type { Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
+import { AtomicCalls } from './atomic/atomic-calls.js';
 import { callFor } from './call-as.js';
 import { KeyedCalls } from './calls/keyed-calls.js';
 import { Lobby } from './calls/lobby.js';
@@ -174,12 +175,20 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     return this.kind.stateIn(state, key);
   }
 
-  /** A method's `read` is an entry of its journal. */
-  intercept(key: string, read: () => Promise<unknown>): Promise<unknown> | undefined {
+  /** A method's `read` is an entry of its journal, or takes a lock. */
+  intercept(
+    key: string,
+    read: () => Promise<unknown>,
+    readingOf: (state: Stored) => unknown,
+  ): Promise<unknown> | undefined {
     const scope = scopeOfCalls();
-    return scope?.run.isOpen && !scope.step
-      ? promiseFor(scope.run, scope.run.innerCalls().read(this.kind, key, read))
-      : undefined;
+    if (!scope?.run.isOpen || scope.step) return undefined;
+    const inner = scope.run.innerCalls();
+    const reading =
+      inner instanceof AtomicCalls && inner.needsLock(this.kind, key)
+        ? inner.stateOf(this.#clientFor(key), key).then(readingOf)
+        : inner.read(this.kind, key, read);
+    return promiseFor(scope.run, reading);
   }
 
   coordinate(term: ObjectTerm): void {
@@ -238,6 +247,7 @@ function serve(services: Services, feed: Feed, eraser: Eraser, connection: Conne
   connection.onMessage = (cells) => {
     const message = decodeToCoordinator(cells);
     if (message.kind === 'call') session.take(message);
+    else if (message.kind === 'transact') void services.executor.transactions.take(connection, message);
     else if (message.kind === 'release') services.memos.release(message.id, message.ticket);
     else if (message.kind === 'rest') session.rest(message.lowest, message.had);
     else if (message.kind === 'awaiting') eraser.forgetOthers(connection.client, message);

@@ -37,6 +37,7 @@ export function takeOver(services: Services, delivery: Delivery): void {
   const { coordinator } = services;
   const { rows } = coordinator;
   for (const journal of openJournalsIn(coordinator)) resume(services, delivery, journal);
+  if (rows.locks.size + rows.decisions.size > 0) services.executor.transactions.takeOver();
   for (const [, straggler] of rows.stragglers.range()) resendStraggler(coordinator, straggler.key, straggler);
 }
 

@@ -198,6 +198,8 @@ export interface ObjectDefinition<State, Methods, Event = never, Collections = u
   /** Makes the state of an object that has none. */
   readonly state: (object: { readonly key: string }) => State;
   readonly methods: Methods;
+  /** The names of the methods that commit together with all their inner calls, or not at all. They may run more than once. */
+  readonly atomic?: readonly string[] | undefined;
   /** Ordered rows beside the state: `{ lines: collection<number, Line>() }`. */
   readonly collections?: Collections;
   /** Only gives the events a type: `emits: {} as Bid`. */

@@ -93,6 +93,8 @@ export interface LayerPort {
   watch(key: string, view: string): Observable<unknown>;
   /** Calls `then` once this process's watchers of a key have all that is confirmed now. */
   whenWatched(key: string, then: () => void): void;
+  /** Calls `then` as soon as no backup holds this process's sends. A backup that has an effect of `then` has all that is confirmed now. */
+  whenNotHeld(then: () => void): void;
   /** Calls `then` once this process has no part in the shards any more. */
   whenEnded(then: () => void): void;
   /** Begins the span of a call, or with that span's `context` the span of its run. Undefined if nothing is recorded. */
@@ -243,8 +245,12 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   changedViews?(commit?: Commit): Iterable<string>;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
-  /** May take over a `read`. It resolves with what the given function gives, now or earlier: plain data that it need not know. */
-  intercept?(key: string, read: () => Promise<unknown>): Promise<unknown> | undefined;
+  /** May take over a `read`. It resolves with what one of the functions gives, now or earlier: plain data that it need not know. */
+  intercept?(
+    key: string,
+    read: () => Promise<unknown>,
+    readingOf: (state: State | undefined) => unknown,
+  ): Promise<unknown> | undefined;
   readonly monitor?: LayerMonitor<State, Shared>;
   /** The keyed refs of this process have these methods, also those that come in messages. */
   readonly methods?: Readonly<Record<string, (this: { readonly key: string }, ...args: never[]) => unknown>>;

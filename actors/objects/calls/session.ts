@@ -5,7 +5,7 @@
 import type { Cells, Connection } from '../../sharding/index.js';
 import { unpack } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
-import type { Activation, Coordinator } from '../coordinator.js';
+import type { Activation, Coordinator, Task } from '../coordinator.js';
 import type { Executor } from '../executor.js';
 import { adoptionOf, type Ending } from '../journal/ending.js';
 import type { Backpressure } from '../mailboxes/backpressure.js';
@@ -97,9 +97,11 @@ export class Session {
     const keyed = given?.id === undefined ? undefined : this.#tryOf(message, Object.assign(given, { trace }), until);
     if (keyed && this.services.keyedCalls.join(keyed)) return;
     const excess = this.#whyCrowded(key) ?? this.services.backpressure.whyRefused(key, call);
+    const task: Task = (activation) => this.#run(activation, message, given, until);
     if (excess !== undefined) this.#endUnwritten(key, number, this.#coordinator.busy(key, excess).answer);
     else if (keyed) this.services.keyedCalls.enqueue(key, keyed);
-    else this.#coordinator.enqueue(key, (activation) => this.#run(activation, message, given, until));
+    else if (given?.mode === 'stray') this.services.executor.enqueueFor('', key, task);
+    else this.#coordinator.enqueue(key, task);
   }
 
   /** The caller has `had` so many answers, waits for no number below `lowest`, and has paused. */
@@ -190,7 +192,7 @@ export class Session {
 
   #takeInner({ number, key, call }: CallMessage, origin: Origin, until: number): void {
     const coordinator = this.#coordinator;
-    const queued = coordinator.enqueue(key, (activation) => {
+    const queued = this.services.executor.enqueueFor(origin.chain?.at(-1)?.[0] ?? '', key, (activation) => {
       const end = (reply: Reply, effects: readonly Effect[]): void => {
         activation.awaited -= 1;
         if (effects.length > 0) this.#stageUnwritten(activation);

@@ -22,6 +22,8 @@ export interface Request {
   readonly trace?: Uint8Array | undefined;
   /** True if an earlier run may have made it. */
   readonly isRepeated?: boolean;
+  /** True if `call` is a message of a transaction. */
+  readonly isOfTransaction?: boolean;
   readonly reader?: ProgressReader | undefined;
 }
 
@@ -87,7 +89,7 @@ export class ShardClient {
   /** Makes a call. Calls `reject` only if no coordinator has answered. */
   begin(request: Request, resolve: OpenCall['resolve'], reject: OpenCall['reject']): void {
     const until = this.env.elapsed() + this.kind.limits.timeout;
-    const needsSwitch = request.origin !== undefined && this.env.hasSwitched();
+    const needsSwitch = (request.isOfTransaction ?? request.origin !== undefined) && this.env.hasSwitched();
     const open = { request, until, needsSwitch, resolve, reject, sentBy: undefined, timesSent: 0, reply: undefined };
     this.counter.last += 1;
     const number = this.counter.last;
@@ -131,6 +133,7 @@ export class ShardClient {
     const { key, call, origin, trace } = open.request;
     open.sentBy = connection.client;
     open.timesSent += 1;
+    if (open.request.isOfTransaction) return connection.send(encode({ kind: 'transact', number, key, data: call }));
     connection.send(
       encode({
         kind: 'call',
@@ -173,6 +176,8 @@ export class ShardClient {
       case 'reply':
         this.#had += 1;
         return this.#answer(message.number, message.reply);
+      case 'transacted':
+        return this.#answer(message.number, { answer: ['result', message.data] });
       case 'progress':
         return this.#open.get(message.number)?.request.reader?.take(message.cursor, message.value);
       case 'roll-call':
@@ -204,6 +209,8 @@ export class ShardClient {
     const open = this.#open.get(number);
     if (!open || open.reply) return;
     open.reply = reply;
+    // the watchers wait for the transaction
+    if (open.request.isOfTransaction) return this.#end(number, open);
     this.port.whenWatched(open.request.key, () => this.#end(number, open));
   }
 

@@ -30,6 +30,8 @@ export function scopeOfCalls(): Scope | undefined {
   const scope = scopes.getStore();
   if (!scope) return undefined;
   const { run, step } = scope;
+  // it may still roll back, or run again
+  if (run.isAtomic) return scope;
   // no later run repeats what these have left behind
   if (run.phase === 'returned' && !run.closing) return undefined;
   if (step?.phase === 'returned' && run.phase !== 'aborted') return undefined;
@@ -179,7 +181,7 @@ function chainTo({ client, key, method }: Call, address: string, run: Run): NonN
 async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
   const { client, key, method, call, caller, trace } = made;
   if (run.phase === 'returned') await run.closing;
-  if (run.phase === 'returned') return callPlainly(made);
+  if (run.phase === 'returned' && !run.isAtomic) return callPlainly(made);
   if (client.env.hasSwitched() && run.origin.mode !== 'stray') {
     const origin = packOrigin(made, { user: caller?.user, mode: 'stray' });
     const reply = await client.request({ key, call, origin, trace });

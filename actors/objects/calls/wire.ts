@@ -40,10 +40,19 @@ export interface Awaiting {
   readonly open: readonly number[];
 }
 
+/** A message of atomic/records.ts for a key. It only comes after the switch, and `transacted` is its reply. */
+export interface TransactMessage {
+  readonly kind: 'transact';
+  readonly number: number;
+  readonly key: string;
+  readonly data: Packed;
+}
+
 /** What a process says. With `release`, nobody can repeat an inner call any more. With `rest`, it has paused. */
 export type ToCoordinator =
   | CallMessage
   | Awaiting
+  | TransactMessage
   | { readonly kind: 'release'; readonly id: string; readonly ticket: number | undefined }
   | { readonly kind: 'rest'; readonly lowest: number; readonly had: number };
 
@@ -64,6 +73,7 @@ export interface Reply {
 export type ToClient =
   | { readonly kind: 'reply'; readonly number: number; readonly reply: Reply }
   | { readonly kind: 'progress'; readonly number: number; readonly cursor: Cursor; readonly value: Packed | undefined }
+  | { readonly kind: 'transacted'; readonly number: number; readonly data: Packed }
   | { readonly kind: 'roll-call' }
   | { readonly kind: 'full' | 'free'; readonly key: string };
 
@@ -104,6 +114,10 @@ export function encode(message: ToCoordinator | ToClient): Cells {
     }
     case 'progress':
       return [message.kind, message.number, message.cursor.run, message.cursor.count, message.value];
+    case 'transact':
+      return [message.kind, message.number, message.key, message.data];
+    case 'transacted':
+      return [message.kind, message.number, message.data];
     case 'release':
       return [message.kind, message.id, message.ticket];
     case 'rest':
@@ -126,6 +140,8 @@ export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
   if (kind === 'release') return { kind, id: cells[1] as string, ticket: cells[2] as number | undefined };
   if (kind === 'rest') return { kind, lowest: cells[1] as number, had: cells[2] as number };
   if (kind === 'awaiting') return { kind, below: cells[1] as number, open: cells.slice(2) as number[] };
+  if (kind === 'transact')
+    return { kind, number: cells[1] as number, key: cells[2] as string, data: cells[3] as Packed };
   if (typeof kind !== 'number') return decodeToFeed(cells);
   return {
     kind: 'call',
@@ -148,6 +164,7 @@ export function decodeToClient(cells: Cells): ToClient | FromFeed {
   const kind = cells[0];
   if (kind === 'full' || kind === 'free') return { kind, key: cells[1] as string };
   if (kind === 'roll-call') return { kind };
+  if (kind === 'transacted') return { kind, number: cells[1] as number, data: cells[2] as Packed };
   if (kind === 'progress') {
     const cursor = { run: cells[2] as string, count: cells[3] as number };
     return { kind, number: cells[1] as number, cursor, value: cells[4] };

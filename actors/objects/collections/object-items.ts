@@ -42,6 +42,15 @@ export class ObjectItems {
     return overlaid(this.#applied(span), this.#staged.range(span), span);
   }
 
+  /** A copy for writes that may never commit. It holds only while nothing further is staged here. */
+  fork(): ObjectItems {
+    const copy = new ObjectItems(this.rows, this.key);
+    for (const [key, write] of this.#staged.range({ from: '', to: '\uffff' })) copy.#staged.put(key, write);
+    copy.#revision = this.#revision;
+    copy.#removals = this.#removals;
+    return copy;
+  }
+
   /** Takes an effect into account. Call the result when that is confirmed. */
   stage(effect: EffectOf<'items' | 'remove'>): () => void {
     if (effect.kind === 'remove') {

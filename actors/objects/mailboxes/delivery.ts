@@ -22,7 +22,7 @@ export interface Found {
 /** What the scheduler wants to know of an attempt. */
 export interface Watcher {
   readonly onWait: () => void;
-  readonly onStaged: (effects: readonly Effect[]) => void;
+  readonly isCancelled: () => boolean;
 }
 
 /** Runs the letters of one term. */
@@ -62,10 +62,9 @@ export class Delivery {
       if (hasFailed || origin.owner === undefined) stage(effects);
       else this.receipts.stageWithReceipt(call, origin, { answer: ending.answer, effects }, stage);
       if (!hasFailed && ending.release) coordinator.whenConfirmed(ending.release);
-      watcher?.onStaged(effects);
     };
     const source = { kind: 'letter', box, slot } as const;
-    return this.executor.run(activation, { call, origin, source, generation, onWait: watcher?.onWait, end });
+    return this.executor.run(activation, { call, origin, source, generation, end, ...watcher });
   }
 
   #originOf(key: string, { box, letter }: Found): Origin {

@@ -7,7 +7,7 @@
 import { sizeOf } from '../../common/packing.js';
 import { assert } from '../assert.js';
 import type { Activation, Coordinator } from '../coordinator.js';
-import type { BoxName, Effect, Slot } from '../replica/records.js';
+import type { BoxName, Slot } from '../replica/records.js';
 import { methodOf } from '../run/run.js';
 import { Admission } from './admission.js';
 import { Alarm } from './alarm.js';
@@ -223,15 +223,15 @@ export class Scheduler {
     for (const found of letters) {
       const { source, call } = found.letter;
       if (coordinator.isOver || env.elapsed() > until) return;
-      if (found.box === 'timers' ? isRemoved || cancelled.has(found.slot) : source !== null && failing.has(source))
-        continue;
+      const isCancelled = (): boolean => found.box === 'timers' && (isRemoved || cancelled.has(found.slot));
+      if (isCancelled() || (found.box === 'inboxes' && source !== null && failing.has(source))) continue;
       const method = methodOf(env.codec, call);
       if (!this.#takeSlot(drain, method)) {
         // otherwise the key is put off after this drain
         if (method === drain.method || this.#admission.hasRoom(method)) this.#queue(activation.key, method);
         return;
       }
-      const onStaged = (effects: readonly Effect[]): void => {
+      activation.onStaged = (effects) => {
         for (const effect of effects) {
           if (effect.kind === 'after') cancelled.add(effect.name);
           else if (effect.kind === 'take') cancelled.add(effect.slot);
@@ -239,7 +239,8 @@ export class Scheduler {
           else if (effect.kind === 'remove') isRemoved = true;
         }
       };
-      await this.delivery.run(activation, found, { onWait: () => this.#giveBack(drain), onStaged });
+      await this.delivery.run(activation, found, { onWait: () => this.#giveBack(drain), isCancelled });
+      activation.onStaged = undefined;
       if (env.elapsed() < pauseAt) continue;
       await new Promise<void>((resolve) => env.soon(resolve));
       pauseAt = env.elapsed() + turnMillis;

@@ -3,6 +3,7 @@ import { type Codec, sendTo } from '../../api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
 import { assertNever } from '../assert.js';
+import { applyAtomic } from '../atomic/replica.js';
 import { moveLead } from '../erasing/leads.js';
 import { partsOf } from '../origin.js';
 import { expireClients, noteSerial } from '../receipts/clients.js';
@@ -103,6 +104,11 @@ function apply(codec: Codec, rows: Rows, effect: Effect, ctx: KeyedContext): voi
     case 'erase-answers':
     case 'forget-others':
       return applyErasing(codec, rows, effect, ctx.key);
+    case 'lock':
+    case 'unlock':
+    case 'decide':
+    case 'forget-decision':
+      return applyAtomic(rows, effect, ctx.key);
     case 'after':
       return setTimer(rows, effect, ctx);
     case 'take':

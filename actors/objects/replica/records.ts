@@ -4,6 +4,7 @@
  */
 import type { Packed } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
+import type { AtomicEffect, Decision, LockRow } from '../atomic/records.js';
 import type { Change, JournalEffect, JournalRecord, Straggler, Verdict } from '../journal/records.js';
 import type { KeyUse } from '../origin.js';
 import type { Receipt, ReceiptTable, SerialEffect } from '../receipts/records.js';
@@ -102,6 +103,8 @@ export interface Shared {
   readonly memos: Map<string, KeptMemo>;
   journals?: Map<string, JournalRecord>;
   stragglers?: Map<string, Straggler & { readonly key: string }>;
+  locks?: Map<string, LockRow>;
+  decisions?: Map<string, Decision>;
   receipts?: ReceiptTable;
   items?: SortedPage<Packed>[];
   tick: number;
@@ -175,6 +178,7 @@ export type Effect =
   /** Says that a call has outlived its object, where no journal may show that: see outliving.ts. */
   | { readonly kind: 'outlived'; readonly id: string }
   | SerialEffect
+  | AtomicEffect
   | LetterEffect
   | JournalEffect;
 

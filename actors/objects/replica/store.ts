@@ -9,7 +9,18 @@ import { type Commit, decodeEffect } from './codec.js';
 import type { Effect } from './records.js';
 
 /** These effects read no stored row, and change none that another reads. Most commits have no others. */
-const blindKinds = new Set<unknown>(['state', 'count', 'answer', 'forget', 'emit', 'send'] satisfies Effect['kind'][]);
+const blindKinds = new Set<unknown>([
+  'state',
+  'count',
+  'answer',
+  'forget',
+  'emit',
+  'send',
+  'lock',
+  'unlock',
+  'decide',
+  'forget-decision',
+] satisfies Effect['kind'][]);
 
 /** Undefined for rows that never wait. Asking opens no rows. */
 export function layerStoreOf(
@@ -65,7 +76,8 @@ class RowsAsStore implements LayerStore<Packed> {
 }
 
 function readsNothing(form: unknown): boolean {
-  return Array.isArray(form) && (blindKinds.has(form[0]) || form[0] === 'new-receipt');
+  if (!Array.isArray(form)) return blindKinds.has((form as Partial<Effect> | null)?.kind);
+  return blindKinds.has(form[0]) || form[0] === 'new-receipt';
 }
 
 /** A context without effects. As real ones do, its stamps come after those of all rows. */

@@ -1,7 +1,18 @@
 /** Copies the rows of a shard from one implementation into another. */
 import type { OwnedTable, Rows, Table } from './rows.js';
 
-const owning = ['sessions', 'stragglers', 'failed', 'memos', 'journals', 'accounts', 'clients', 'authors'] as const;
+const owning = [
+  'sessions',
+  'stragglers',
+  'failed',
+  'memos',
+  'journals',
+  'accounts',
+  'clients',
+  'authors',
+  'locks',
+  'decisions',
+] as const;
 const owned = ['answers', 'inboxes', 'timers', 'named', 'entries', 'receipts', 'held'] as const;
 
 /** Copies all but the states into empty rows, and yields after each row. Neither side may need a load. */

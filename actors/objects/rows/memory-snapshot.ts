@@ -19,6 +19,8 @@ export function snapshotOfShared(shared: Shared, capture: Capture): object {
     ...(named && { named: capture(named, capture) }),
     ...(journals && { journals: capture(journals, (journal) => ({ ...journal, entries: capture(journal.entries) })) }),
     ...(stragglers && { stragglers: capture(stragglers) }),
+    ...(shared.locks && { locks: capture(shared.locks) }),
+    ...(shared.decisions && { decisions: capture(shared.decisions) }),
     ...(receipts && { receipts: snapshotOfReceipts(receipts, capture) }),
     ...(items && { items: items.map(({ keys, values }) => ({ keys: [...keys], values: [...values] })) }),
   };

@@ -157,3 +157,14 @@ export class EventTable implements Table<number, KeptEvent> {
     return this.events.last.map((event, place) => [this.#oldest + place, event]);
   }
 }
+
+/** Finds a map that begins with its first row. */
+export function optional<Name extends 'named' | 'journals' | 'stragglers' | 'locks' | 'decisions'>(
+  shared: Pick<Shared, Name>,
+  name: Name,
+) {
+  return (isComing: boolean): Shared[Name] => {
+    if (isComing) shared[name] ??= new Map();
+    return shared[name];
+  };
+}

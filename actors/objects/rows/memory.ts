@@ -9,7 +9,7 @@ import { emptyShared, type Shared } from '../replica/records.js';
 import { emptyTotals, indexesOf, type Rule, rules } from './derived.js';
 import { MemoryIndex } from './memory-index.js';
 import { snapshotOfShared } from './memory-snapshot.js';
-import { EventTable, MapTable, NestedTable, type OnChange, sessionTables } from './memory-tables.js';
+import { EventTable, MapTable, NestedTable, type OnChange, optional, sessionTables } from './memory-tables.js';
 import type { Counters, Derived, Later, OwnedTable, Rows, RowStore, Table } from './rows.js';
 import { SortedPages } from './sorted-pages.js';
 
@@ -44,6 +44,8 @@ export class MemoryRows implements Rows {
   readonly journals: Rows['journals'];
   readonly entries: Rows['entries'];
   readonly stragglers: Rows['stragglers'];
+  readonly locks: Rows['locks'];
+  readonly decisions: Rows['decisions'];
   readonly accounts: Rows['accounts'];
   readonly receipts: Rows['receipts'];
   readonly clients: Rows['clients'];
@@ -72,6 +74,8 @@ export class MemoryRows implements Rows {
     }));
     this.entries = new NestedTable(journals, undefined, ({ entries }) => entries);
     this.stragglers = new MapTable(optional(shared, 'stragglers'));
+    this.locks = new MapTable(optional(shared, 'locks'));
+    this.decisions = new MapTable(optional(shared, 'decisions'));
     this.accounts = new MapTable(accounts, undefined, ({ bytes }: RowOf<'accounts'>, before) => ({
       bytes,
       calls: before?.calls ?? new Map<never, never>(),
@@ -121,13 +125,6 @@ export class MemoryRows implements Rows {
 }
 
 type RowOf<Name extends keyof Rows> = Rows[Name] extends { get(id: never): infer Row } ? NonNullable<Row> : never;
-
-function optional<Name extends 'named' | 'journals' | 'stragglers'>(shared: Shared, name: Name) {
-  return (isComing: boolean): Shared[Name] => {
-    if (isComing) shared[name] ??= new Map();
-    return shared[name];
-  };
-}
 
 function receiptsOf(shared: Shared): ReceiptTable {
   shared.receipts ??= { bytes: 0, byUser: new Map() };

@@ -7,6 +7,7 @@
 import type { Packed } from '../../common/packing.js';
 import type { ShardLayer } from '../../sharding/index.js';
 import type { Answer } from '../answer.js';
+import type { Decision, LockRow } from '../atomic/records.js';
 import type { Entry, JournalRow, Straggler } from '../journal/records.js';
 import type { ClientRecord, Receipt } from '../receipts/records.js';
 import type { BoxName, FailedLetter, KeptEvent, KeptMemo, Letter, Slot } from '../replica/records.js';
@@ -70,6 +71,9 @@ interface ResidentTables {
   /** The last events, by their count. Only the next one is put, and only the oldest is deleted. */
   readonly events: Table<number, KeptEvent> & { replace(count: number, event: KeptEvent): void };
   readonly stragglers: Table<string, Straggler & { readonly key: string }>;
+  /** By the key of an object, and by the id of an attempt. */
+  readonly locks: Table<string, LockRow>;
+  readonly decisions: Table<string, Decision>;
   /** What the receipts and the records of clients count for each user. */
   readonly accounts: Table<string, { readonly bytes: number }>;
 }

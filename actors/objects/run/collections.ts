@@ -103,7 +103,7 @@ export class RunCollections {
       this.#rowsRead = 0;
     }
     if (!run.isOpen) throw run.refusal();
-    const items = runner.itemsOf(run.key);
+    const items = run.ground.itemsOf(run.key);
     const read = (): [Result] => [f(items)];
     const found = await runner.load(read, read);
     if (!found && run.isOpen) run.replace();

@@ -82,6 +82,10 @@ export interface InnerCalls {
   step(step: InnerStep): Promise<unknown>;
   /** Throws if the run must not commit. */
   checkComplete(): void;
+  /** In a transaction, a run does not end while its calls are unfinished. */
+  readonly isAtomic?: boolean;
+  readonly isUnfinished?: boolean;
+  finish?(): Promise<void>;
 }
 
 /** What a run needs of its coordinator. */
@@ -101,6 +105,9 @@ export interface Runner extends Spender, Pick<Term<never, never, never>, 'addres
   /** The context for the span of a send, if spans are recorded. */
   traceOf?(method: string): Uint8Array | undefined;
 }
+
+/** Where a run finds its object's rows. */
+export type Ground = Pick<Runner, 'isStored' | 'itemsOf'>;
 
 /** The method by which an object's ref says that its inbox is full. */
 export const whyFull = Symbol('whyFull');
@@ -152,6 +159,8 @@ export function isSame(one: Packed, other: Packed): boolean {
 /** A run of a method. */
 export class Run implements Guarded {
   readonly code: Code;
+  /** A transaction replaces it if its earlier calls have changed the object. */
+  ground: Ground;
   since = 0;
   method = '';
   /** The library has ended a run that is `aborted`, or `held` as a probe that would write. */
@@ -201,6 +210,7 @@ export class Run implements Guarded {
   ) {
     const code = runner.kind.versions.find(({ version = 0 }) => version === runner.version);
     this.code = must(code, 'a coordinator has the version that its shard runs');
+    this.ground = runner;
   }
 
   /** The object and the method, as logs and errors show them. */
@@ -210,12 +220,17 @@ export class Run implements Guarded {
 
   /** Stands for the rows with which it began. */
   get revision(): string {
-    return this.code.collections && this.isOpen ? this.runner.itemsOf(this.key).revision : '';
+    return this.code.collections && this.isOpen ? this.ground.itemsOf(this.key).revision : '';
   }
 
   /** True until the method ends, or the library ends it. */
   get isOpen(): boolean {
     return this.phase === 'open';
+  }
+
+  /** True if it is part of a transaction. */
+  get isAtomic(): boolean {
+    return this.inner?.isAtomic === true;
   }
 
   /** True if the run can no longer commit. */
@@ -256,6 +271,7 @@ export class Run implements Guarded {
       const result: unknown = scopes.run({ run: this }, Reflect.apply, method, this.code.methods, args);
       this.runner.spend?.(kind.env.elapsed() - this.since);
       this.isAsync = typeof (result as PromiseLike<unknown> | undefined)?.then === 'function' || isStream(result);
+      this.isAsync ||= this.inner?.isUnfinished === true;
       return this.isAsync ? this.#await(result) : this.#returned(result);
     } catch (error) {
       return this.#fail('thrown', error);
@@ -324,6 +340,8 @@ export class Run implements Guarded {
 
   reportUnhandled(error: unknown): void {
     const { env, name } = this.runner.kind;
+    // a forgotten `await` must not commit the rest of a transaction
+    if (this.isAtomic && this.isOpen) return void this.#fail('thrown', error);
     env.warn(
       `unawaited ${name}`,
       `${this.title} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
@@ -350,6 +368,11 @@ export class Run implements Guarded {
   /** Ends the run because its term is over. */
   replace(): void {
     this.abort(new CallFailed('ended', `another coordinator runs ${this.title} again`));
+  }
+
+  /** Ends the run because its transaction is aborted. */
+  rollBack(): void {
+    if (!this.hasFailed) this.abort(new CallFailed('ended', `the transaction of ${this.title} has rolled back`));
   }
 
   #methodIn(call: unknown): () => unknown {
@@ -380,9 +403,14 @@ export class Run implements Guarded {
 
   #follow(result: unknown): void {
     Promise.resolve(result).then(
-      (value) => (isStream(value) ? this.#stream(value) : this.#settle(this.#returned(value))),
+      (value) => (isStream(value) ? this.#stream(value) : this.#finish(value)),
       (error: unknown) => this.#fail('thrown', error),
     );
+  }
+
+  #finish(result: unknown): void {
+    if (this.isOpen && this.inner?.isUnfinished) this.#follow(this.inner.finish?.().then(() => result));
+    else this.#settle(this.#returned(result));
   }
 
   #stream(stream: AsyncIterable<unknown>): void {
@@ -454,7 +482,7 @@ export class Run implements Guarded {
 
   /** True if they make the object exist, so that it needs a stored state. */
   #stageWrites(table: OrderedTable<Write>): boolean {
-    const isStored = this.runner.isStored(this.key);
+    const isStored = this.ground.isStored(this.key);
     const all = Array.from(table.range({ from: '', to: '\uffff' }), ([, write]) => write);
     const writes = isStored ? all : all.filter(([, value]) => value !== null);
     if (writes.length === 0) return false;

@@ -37,6 +37,16 @@ type Finder = (found: Found, at: ReadContext) => unknown;
 /** The outcome of a read, as a layer may keep it. */
 type Reading = Omit<ReadContext, 'view'> & { readonly found: Found };
 
+/** The reading of a state that a layer has found itself. It has no position. */
+function readingOf(state: unknown): Reading {
+  return {
+    found: { hasBegun: state !== undefined, state, version: undefined },
+    wedged: false,
+    status: 'active',
+    position: 0,
+  };
+}
+
 /** Sends a command to a shard, and resolves with the first reply. It waits as long as a multicast would. */
 export async function command({ host }: Sharding, { group }: LocalShard, message: ShardCommand): Promise<unknown> {
   const ref = refToGroup(host, group);
@@ -153,7 +163,11 @@ export class Route implements ShardRoute {
       view = at.view;
       return { found, wedged: at.wedged, status: at.status, position: at.position };
     };
-    const intercepted = this.sharding.settings.layer?.intercept?.(key, () => this.#read(key, asData, options));
+    const intercepted = this.sharding.settings.layer?.intercept?.(
+      key,
+      () => this.#read(key, asData, options),
+      readingOf,
+    );
     if (!intercepted) return this.#read(key, show, options);
     return (intercepted as Promise<Reading>).then(({ found, ...at }) => show(found, { ...at, view }));
   }

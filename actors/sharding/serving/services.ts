@@ -76,6 +76,12 @@ export class Services implements LayerPort {
     else this.watchingOf(key).whenCurrent(key, then);
   }
 
+  whenNotHeld(then: () => void): void {
+    const waiting = this.sharding.host.sendHolds.on(this.sharding.settings);
+    if (waiting) waiting.set(then, () => this.whenNotHeld(then));
+    else then();
+  }
+
   whenEnded(then: () => void): void {
     this.sharding.rounds.subscribe({ complete: then });
   }

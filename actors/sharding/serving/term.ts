@@ -1,4 +1,5 @@
 /** One shard's share in a tenure, as its layer sees it. It ends with the tenure, or when a split takes the shard away. */
+import { setMaxListeners } from 'node:events';
 import { must } from '../../../lib/assert.js';
 import { sendsBytesMax, sendsMax } from '../../../lib/limits.js';
 import { outboxSharesOf } from '../../host/replica/system-state.js';
@@ -23,6 +24,8 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
     readonly wasBlank: boolean,
   ) {
     super(tenure.sharding, tenure.member, offset);
+    // each part of a layer ends with the term
+    setMaxListeners(32, this.signal);
     this.#lastPart = must(partAt(this.state, offset), 'the part of a new term');
   }
 

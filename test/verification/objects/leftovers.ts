@@ -43,7 +43,9 @@ function shardsAt(system: Ref<never>): Promise<Held[]> {
 export async function leftoversAt(system: Ref<never>): Promise<string[]> {
   return (await shardsAt(system)).flatMap(([group, shared]) => {
     if (shared?.receipts?.bytes) return `${group} keeps ${shared.receipts.bytes} bytes of receipts`;
-    return (['inboxes', 'timers', 'failed', 'memos', 'sessions', 'journals', 'stragglers'] as const).flatMap((part) => {
+    return (
+      ['inboxes', 'timers', 'failed', 'memos', 'sessions', 'journals', 'stragglers', 'locks', 'decisions'] as const
+    ).flatMap((part) => {
       const keys = [...(shared?.[part]?.keys() ?? [])];
       return keys.length > 0 ? `${group} keeps ${keys.length} ${part}, such as ${String(keys[0])}` : [];
     });

@@ -39,7 +39,8 @@ export interface ExpiryData {
 }
 
 /** The resident tables that never decide which rows a message needs. */
-export interface Bystanders extends Required<Pick<Shared, 'sessions' | 'stragglers'>> {
+export interface Bystanders
+  extends Required<Pick<Shared, 'sessions' | 'stragglers'>>, Pick<Shared, 'locks' | 'decisions'> {
   readonly events: KeptEvent[];
 }
 

@@ -4,7 +4,7 @@ import type { TabletRows } from '../../../store/tablet-types.js';
 import type { Receipt } from '../../receipts/records.js';
 import { type FailedLetter, type KeptMemo, type Letter, type Slot, weightOf } from '../../replica/records.js';
 import { indexesOf, type Rule, rules } from '../derived.js';
-import { EventTable, MapTable, sessionTables } from '../memory-tables.js';
+import { EventTable, MapTable, optional, sessionTables } from '../memory-tables.js';
 import type { Counters, Derived, IndexName, Later, Rows, States, Tables } from '../rows.js';
 import { Boxes, type BoxPlan } from './boxes.js';
 import { type Bystanders, emptyBystanders, type SectionName, type StoredShared } from './data.js';
@@ -25,7 +25,7 @@ const memoForm = listForm<KeptMemo>('digest', 'answer', 'attempt', 'ticks', 'roo
 /** The size of an inbox is resident if it is one of the first so many, or has so many sends. */
 const residentInboxes = { count: 1024, size: 64 };
 
-type BystanderTables = Pick<Rows, 'sessions' | 'answers' | 'events' | 'stragglers'>;
+type BystanderTables = Pick<Rows, 'sessions' | 'answers' | 'events' | 'stragglers' | 'locks' | 'decisions'>;
 
 /** The rows of one replica. */
 export class StoredRows implements Rows {
@@ -149,6 +149,14 @@ export class StoredRows implements Rows {
     return this.#bystanders.value.stragglers;
   }
 
+  get locks(): Rows['locks'] {
+    return this.#bystanders.value.locks;
+  }
+
+  get decisions(): Rows['decisions'] {
+    return this.#bystanders.value.decisions;
+  }
+
   get hiddenSendsMax(): number {
     const { front, stored } = this.data.sections.inboxes;
     return front.size + stored > this.data.inboxSizes.size ? residentInboxes.size - 1 : 0;
@@ -214,12 +222,19 @@ function silentCopy({ indexes, totals }: Derived): Derived {
   return { indexes, totals: { ...totals, inboxes: { ...inboxes }, timers: { ...timers }, failed: { ...failed } } };
 }
 
-function tablesOf({ sessions, stragglers, events }: Bystanders, counters: Counters): BystanderTables {
+function tablesOf(data: Bystanders, counters: Counters): BystanderTables {
+  const { sessions, stragglers, events } = data;
   const list = {
     last: events,
     get count() {
       return counters.eventCount;
     },
   };
-  return { ...sessionTables(sessions), events: new EventTable(list), stragglers: new MapTable(() => stragglers) };
+  return {
+    ...sessionTables(sessions),
+    events: new EventTable(list),
+    stragglers: new MapTable(() => stragglers),
+    locks: new MapTable(optional(data, 'locks')),
+    decisions: new MapTable(optional(data, 'decisions')),
+  };
 }

@@ -1,0 +1,176 @@
+/**
+ * The inner calls and reads of one run in a transaction (rule Y3). Each is a visit that runs on the run's present tips.
+ * The run adopts the new tips of a call that has returned. So a call that has thrown leaves only its locks.
+ */
+import { InvalidOption } from '../../api/index.js';
+import type { Packed } from '../../common/packing.js';
+import { type Answer, isError, unwrap } from '../answer.js';
+import { isDeparture, type ShardClient } from '../calls/shard-client.js';
+import type { Kind } from '../definition.js';
+import { CallFailed } from '../errors.js';
+import { addressOf, seriesId } from '../origin.js';
+import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
+import type { Messenger } from './messenger.js';
+import { noIntent, type Place, type Retreat, type Terms, type Touch, type Visit, type Visited } from './records.js';
+
+/** A transaction may lock so many objects, and its intents may have so many bytes. */
+const most = { objects: 500, bytes: 16 * 1024 * 1024 };
+
+/** What the calls need of the root or the participant whose run makes them. */
+export interface Branch {
+  readonly terms: Terms;
+  readonly messenger: Messenger;
+  /** The tips with which the run begins. */
+  readonly tips: ReadonlyMap<string, string>;
+  /** The attempt cannot go on. */
+  onRetreat(retreat: Retreat): void;
+  /** Gets each object that may be locked, also after the run's end. */
+  onLocked?(address: string, place: Place): void;
+  /** The method has returned, and all its calls have ended. */
+  onComplete?(touched: Iterable<Touch>): void;
+}
+
+/** The calls of one run. */
+export class AtomicCalls implements InnerCalls {
+  readonly isAtomic = true;
+  /** By address. Each base is the tip with which the run began. */
+  readonly touched = new Map<string, Touch>();
+  readonly #tips: Map<string, string>;
+  /** The end of the last call in each lane, and the number of calls in each series. */
+  readonly #lanes = new Map<string, Promise<unknown>>();
+  readonly #series = new Map<string, number>();
+  #open = 0;
+  #bytes = 0;
+  /** True while the method may have an error that nothing handles, and the process has not said so yet. */
+  #hasNewError = false;
+
+  constructor(
+    private readonly run: Run,
+    private readonly branch: Branch,
+  ) {
+    this.#tips = new Map(branch.tips);
+  }
+
+  call({ client, key, address, method, call, origin, trace }: InnerCall): Promise<unknown> {
+    const series = seriesId(origin.id, address, method);
+    const number = (this.#series.get(series) ?? 0) + 1;
+    this.#series.set(series, number);
+    const { user, chain = [] } = origin;
+    return this.#inTurn(client, key, { call, origin: { id: `${series}.${number}`, keep: 0, user, chain, trace } });
+  }
+
+  /** False for an ordinary method that waits for the transaction. Its object cannot change meanwhile. */
+  needsLock(kind: Kind, key: string): boolean {
+    const { root } = this.branch.terms.attempt;
+    const callers = (this.run.origin.chain ?? []).map(([address]) => address);
+    const place = callers.indexOf(addressOf(kind.name, key));
+    return place < 0 || callers.slice(0, place + 1).includes(addressOf(root.kind, root.key));
+  }
+
+  /** Locks an object, and gives its stored state with the transaction's changes. */
+  stateOf(client: ShardClient, key: string): Promise<Packed | undefined> {
+    return this.#inTurn(client, key, 'read') as Promise<Packed | undefined>;
+  }
+
+  /** Any other read takes no lock, and no later run has to repeat it. */
+  read(_kind: Kind, _key: string, read: () => Promise<unknown>): Promise<unknown> {
+    return read();
+  }
+
+  step({ name }: InnerStep): Promise<unknown> {
+    const why = `${this.run.title} is part of an atomic method, which may run again or roll back`;
+    throw new InvalidOption(`${why}: move the step '${name}' into a method of its own, and call that by ctx.send`);
+  }
+
+  get isUnfinished(): boolean {
+    return this.#open > 0 || this.#hasNewError;
+  }
+
+  async finish(): Promise<void> {
+    await Promise.all(this.#lanes.values());
+    this.#hasNewError = false;
+    // the code behind those calls may make further ones
+    await new Promise<void>((resolve) => this.run.runner.kind.env.soon(resolve));
+  }
+
+  checkComplete(): void {
+    this.branch.onComplete?.(this.touched.values());
+  }
+
+  async #inTurn(client: ShardClient, key: string, work: Visit['work']): Promise<unknown> {
+    const place = { kind: client.kind.name, key };
+    const lane = this.branch.terms.isSerial ? '' : addressOf(place.kind, key);
+    const visit = (): Promise<Answer> => this.#visit(client.kind, place, work);
+    const answer = this.#lanes.get(lane)?.then(visit) ?? visit();
+    this.#lanes.set(lane, answer.catch(ignore));
+    this.#open += 1;
+    try {
+      return unwrap(client.env.codec, await answer);
+    } catch (error) {
+      this.#hasNewError = true;
+      throw error;
+    } finally {
+      this.#open -= 1;
+    }
+  }
+
+  async #visit(kind: Kind, place: Place, work: Visit['work']): Promise<Answer> {
+    const { run, branch } = this;
+    this.#checkTarget(kind, place.key);
+    if (run.isOpen) this.#note(place);
+    if (!run.isOpen) throw run.refusal();
+    const visit: Visit = { kind: 'visit', ...branch.terms, tips: this.#tips, work };
+    const reply = await branch.messenger.request<Visited>(place, visit);
+    // the term is about to end, and the next one begins afresh
+    if (reply instanceof CallFailed && isDeparture(reply)) return new Promise(ignore);
+    if (reply instanceof CallFailed) {
+      const why = reply.message.replace('has an unknown outcome', 'has no effect');
+      throw new CallFailed(reply.code, why, false, { cause: reply.cause });
+    }
+    for (const touch of reply.touched) this.#note(touch.place, touch.bytes);
+    const retreat = 'retreat' in reply ? reply.retreat : this.#adopt(reply.touched, reply.answer);
+    if (retreat && run.isOpen) branch.onRetreat(retreat);
+    if (!run.isOpen || 'retreat' in reply) throw run.refusal();
+    return reply.answer;
+  }
+
+  #checkTarget(target: Kind, key: string): void {
+    const { kind } = this.run.runner;
+    if (target.env === kind.env && target.isDurable === kind.isDurable) return;
+    const why =
+      target.env === kind.env
+        ? 'only one of them is durable; give both the same option durable, or use ctx.send'
+        : 'another system has spawned it; call it from a method that follows by ctx.send';
+    throw new InvalidOption(`${this.run.title} cannot commit together with ${target.title(key)}: ${why}`);
+  }
+
+  /** Notes an object that may be locked, and ends a run that has passed a limit. */
+  #note(place: Place, bytes = 0): void {
+    const { run, touched } = this;
+    const address = addressOf(place.kind, place.key);
+    const base = this.#tips.get(address) ?? noIntent;
+    const known = touched.get(address) ?? { place, base, tip: base, bytes: 0 };
+    touched.set(address, bytes > known.bytes ? { ...known, bytes } : known);
+    this.#bytes += Math.max(0, bytes - known.bytes);
+    this.branch.onLocked?.(address, place);
+    if (!run.isOpen || (touched.size <= most.objects && this.#bytes <= most.bytes)) return;
+    const excess =
+      touched.size > most.objects ? `uses more than ${most.objects} objects` : `writes more than ${most.bytes} bytes`;
+    run.abort(new CallFailed('too-large', `${run.title} ${excess} in one transaction: split the work by ctx.send`));
+  }
+
+  /** A call counts only if no other has changed its objects since it left. */
+  #adopt(touched: readonly Touch[], answer: Answer): Retreat | undefined {
+    for (const { place, base, tip } of touched) {
+      const address = addressOf(place.kind, place.key);
+      const own = this.touched.get(address) as Touch;
+      if (own.tip !== base) return { why: 'overlap' };
+      if (tip === base || isError(answer)) continue;
+      this.touched.set(address, { ...own, tip });
+      this.#tips.set(address, tip);
+    }
+    return undefined;
+  }
+}
+
+function ignore(): void {}

@@ -1,0 +1,154 @@
+/**
+ * One attempt at its root (rules Y1 and Y4). It lives in memory alone, so no later term can commit it.
+ *
+ * Invariant: it ends once, by staging the end of its call or by giving way.
+ */
+import type { Activation } from '../coordinator.js';
+import { CallFailed } from '../errors.js';
+import type { Job } from '../executor.js';
+import type { Ending } from '../journal/ending.js';
+import { addressOf } from '../origin.js';
+import { Run } from '../run/run.js';
+import { AtomicCalls, type Branch } from './atomic-calls.js';
+import type { Claim, Host, Lock } from './lock.js';
+import type { Messenger } from './messenger.js';
+import { isSamePlace, noIntent } from './records.js';
+import type { Attempt, Place, Retreat, Terms, Touch, Visited } from './records.js';
+import type { Workplace } from './workplace.js';
+
+/** A call of an atomic method, through all its attempts. */
+export interface RootCall extends Host {
+  readonly activation: Activation;
+  readonly lock: Lock;
+  readonly job: Job;
+  /** Why no further run may begin. */
+  refusal(): CallFailed | undefined;
+}
+
+const noTips: ReadonlyMap<string, string> = new Map();
+
+/** One attempt. */
+export class Decider implements Claim, Branch {
+  readonly attempt: Attempt;
+  readonly messenger: Messenger;
+  readonly tips = noTips;
+  onGrant = (): void => undefined;
+  #resolve!: (retreat: Retreat | undefined) => void;
+  /** Undefined if no further attempt is needed. */
+  readonly ended = new Promise<Retreat | undefined>((resolve) => (this.#resolve = resolve));
+  #isOver = false;
+  /** By address: the other objects that it may have locked. */
+  readonly #locked = new Map<string, Place>();
+  readonly #run: Run;
+
+  constructor(
+    private readonly workplace: Workplace,
+    private readonly call: RootCall,
+    readonly terms: Terms,
+  ) {
+    const { origin, onStream } = call.job;
+    this.attempt = terms.attempt;
+    this.messenger = workplace.messenger;
+    this.#run = new Run(
+      workplace.coordinator,
+      call.activation.key,
+      origin,
+      (run) => new AtomicCalls(run, this),
+      onStream,
+    );
+    this.#run.method = terms.attempt.method;
+  }
+
+  /** Locks these objects in their order, among them the root, and runs the method. */
+  async begin(order: readonly Place[]): Promise<void> {
+    const { activation, job } = this.call;
+    const run = this.#run;
+    for (const place of order) {
+      // whoever holds nothing can close no cycle
+      const patience = place === order[0] ? Infinity : this.terms.patience;
+      await (isSamePlace(place, this.attempt.root) ? this.#lockRoot(patience) : this.#lockOther(place, patience));
+      if (this.#isOver) return;
+    }
+    if (job.isCancelled?.()) return this.abort();
+    const refusal = this.call.refusal();
+    if (refusal) return this.#decide({ ...run.abort(refusal), verdict: 'none' });
+    run.innerCalls();
+    const end = (ending: Ending): void => this.#decide(ending);
+    return this.workplace.executor.execute(activation, { ...job, end }, run, activation.stored);
+  }
+
+  onWound(): void {
+    this.abort({ why: 'wounded' });
+  }
+
+  onBlocked(): void {
+    this.abort({ why: 'blocked', at: this.attempt.root });
+  }
+
+  onRetreat(retreat: Retreat): void {
+    this.abort(retreat);
+  }
+
+  onLocked(address: string, place: Place): void {
+    if (this.#locked.has(address)) return;
+    this.#locked.set(address, place);
+    if (this.#isOver) this.#unlock([place]);
+  }
+
+  onComplete(touched: Iterable<Touch>): void {
+    const tips = [...touched].filter(({ tip }) => tip !== noIntent).map(({ place, tip }) => ({ place, tip }));
+    if (tips.length > 0) this.#run.effects.push({ kind: 'decide', id: this.attempt.id, tips });
+  }
+
+  /** Ends it without a commit, unless it has ended. No record is needed for that. */
+  abort(retreat?: Retreat): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#unlock(this.#locked.values());
+    this.#run.rollBack();
+    this.call.lock.release(this);
+    this.#resolve(retreat);
+  }
+
+  #lockRoot(patience: number): Promise<void> {
+    this.call.isAside = false;
+    return new Promise((resolve) => {
+      this.onGrant = resolve;
+      this.call.lock.claim(this, patience);
+    });
+  }
+
+  /** If that fails, the method meets the cause itself. */
+  async #lockOther(place: Place, patience: number): Promise<void> {
+    this.onLocked(addressOf(place.kind, place.key), place);
+    const visit = { kind: 'visit', ...this.terms, patience, tips: noTips, work: 'lock' } as const;
+    const visited = this.messenger.request<Visited>(place, visit);
+    this.call.isAside = true;
+    this.call.lock.advance();
+    const reply = await visited;
+    if (!(reply instanceof CallFailed) && 'retreat' in reply) this.abort(reply.retreat);
+  }
+
+  #decide(ending: Ending): void {
+    const { workplace } = this;
+    if (this.#isOver) return;
+    this.call.job.end(ending, this.#run);
+    this.#isOver = true;
+    // an error also tells what the method has read, so its locks stay as long
+    this.messenger.safely(() => {
+      const { id } = this.attempt;
+      const { tips = [] } = workplace.coordinator.rows.decisions.get(id) ?? {};
+      const written = new Set(tips.map(({ place }) => addressOf(place.kind, place.key)));
+      if (written.size > 0) void workplace.announce(id, tips);
+      this.#unlock([...this.#locked].flatMap(([address, place]) => (written.has(address) ? [] : place)));
+    });
+    this.call.lock.release(this);
+    this.#resolve(undefined);
+  }
+
+  /** An object that does not hear this asks. */
+  #unlock(places: Iterable<Place>): void {
+    const settle = { kind: 'settle', id: this.attempt.id, tip: noIntent } as const;
+    for (const place of places) void this.messenger.request(place, settle);
+  }
+}

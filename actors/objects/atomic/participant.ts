@@ -1,0 +1,169 @@
+/**
+ * One attempt at one object other than its root: its claim, its visits and its intents (rules Y2 to Y5).
+ *
+ * Invariant: once the lock is in a commit, only the root's word frees it.
+ */
+import type { Packed } from '../../common/packing.js';
+import { errorAnswer, resultAnswer } from '../answer.js';
+import type { Activation } from '../coordinator.js';
+import { CallFailed } from '../errors.js';
+import { addressOf } from '../origin.js';
+import { type Effect, weightOf } from '../replica/records.js';
+import { type Ground, type Outcome, Run } from '../run/run.js';
+import { AtomicCalls } from './atomic-calls.js';
+import type { Claim, Lock } from './lock.js';
+import { type Attempt, type Intent, noIntent, type Place, type Retreat, type Visit, type Visited } from './records.js';
+import type { Workplace } from './workplace.js';
+
+/** After so many milliseconds without a word, it asks the root. */
+const inquiryMillis = 100;
+
+/** It lasts from its first visit, or from the start of a term, until the root's word. */
+export class Participant implements Claim {
+  readonly isInherited: boolean;
+  readonly #place: Place;
+  readonly #lock: Lock;
+  readonly #intents = new Map<string, Intent>();
+  #bytes = 0;
+  /** True if a commit has the lock. */
+  #isStored: boolean;
+  #isWounded = false;
+  /** Why later visits are turned back. */
+  #end: Retreat | undefined;
+  readonly #runs = new Set<Run>();
+  readonly #cancelInquiry: () => void;
+  /** Undefined if it has ended without the lock. */
+  onGrant!: (activation: Activation | undefined) => void;
+  readonly #granted = new Promise<Activation | undefined>((resolve) => (this.onGrant = resolve));
+
+  constructor(
+    private readonly workplace: Workplace,
+    key: string,
+    readonly attempt: Attempt,
+    start: { readonly patience: number; readonly intents?: readonly Intent[] },
+    private readonly onEnd: () => void,
+  ) {
+    const { env, kind } = workplace.coordinator;
+    this.#place = { kind: kind.name, key };
+    this.isInherited = start.intents !== undefined;
+    this.#isStored = this.isInherited;
+    for (const intent of start.intents ?? []) this.#keep(intent);
+    this.#cancelInquiry = env.after(this.isInherited ? 0 : inquiryMillis, () => void this.#inquire(false));
+    this.#lock = workplace.lockOf(key);
+    this.#lock.claim(this, start.patience);
+  }
+
+  onWound(): void {
+    if (!this.#isWounded) void this.#inquire(true);
+    this.#isWounded = true;
+  }
+
+  onBlocked(): void {
+    this.leave({ why: 'blocked', at: this.#place });
+  }
+
+  /** Resolves when the lock and the intent are staged. */
+  async visit(visit: Visit): Promise<Visited> {
+    const { work, tips } = visit;
+    const activation = await this.#granted;
+    const base = tips.get(addressOf(this.#place.kind, this.#place.key)) ?? noIntent;
+    const isLost = base !== noIntent && !this.#intents.has(base);
+    if (!activation || this.#end || isLost) return { retreat: this.#end ?? { why: 'unlocked' }, touched: [] };
+    if (typeof work === 'object') return this.#call(activation, visit, work, base);
+    const state = work === 'read' ? stateAfter(activation.stored, this.#effectsUpTo(base)) : undefined;
+    const answer = resultAnswer(this.workplace.coordinator.env.codec, state);
+    return this.#stage(activation, base, { answer, effects: [] });
+  }
+
+  /** Takes the root's word. Resolves when the effects up to that tip are staged. */
+  async settle(tip: string): Promise<void> {
+    const activation = this.#isStored ? await this.#granted : undefined;
+    if (this.#end) return;
+    if (activation) this.workplace.coordinator.stage(activation, [...this.#effectsUpTo(tip), { kind: 'unlock' }]);
+    this.leave({ why: 'unlocked' });
+  }
+
+  /** Ends it in this term. */
+  leave(why: Retreat): void {
+    this.#end = why;
+    this.#cancelInquiry();
+    this.onGrant(undefined);
+    for (const run of this.#runs) run.rollBack();
+    this.onEnd();
+    this.#lock.release(this);
+  }
+
+  async #inquire(wounds: boolean): Promise<void> {
+    const { id, root } = this.attempt;
+    const inquiry = { kind: 'inquiry', id, about: this.#place, wounds } as const;
+    const tip = await this.workplace.messenger.insist<string>(root, inquiry, () => !this.#end);
+    if (tip !== undefined) await this.settle(tip);
+  }
+
+  #call(activation: Activation, visit: Visit, work: Extract<Visit['work'], object>, base: string): Promise<Visited> {
+    const { coordinator, executor, messenger } = this.workplace;
+    const { attempt, patience, isSerial, tips } = visit;
+    const earlier = this.#effectsUpTo(base);
+    const stored = stateAfter(activation.stored, earlier);
+    let retreat: Retreat | undefined;
+    const onRetreat = (why: Retreat): void => {
+      retreat = why;
+      run.rollBack();
+    };
+    const branch = { terms: { attempt, patience, isSerial }, messenger, tips, onRetreat };
+    const run = new Run(coordinator, activation.key, work.origin, (own) => new AtomicCalls(own, branch));
+    const { touched } = run.innerCalls() as AtomicCalls;
+    if (earlier.length > 0) run.ground = this.#groundOn(stored, earlier);
+    this.#runs.add(run);
+    return new Promise((resolve) => {
+      const end = (outcome: Outcome): void => {
+        this.#runs.delete(run);
+        retreat ??= this.#end;
+        const own = retreat ? { retreat, touched: [] } : this.#stage(activation, base, outcome);
+        // if the run has read its own object, that entry must come first
+        resolve({ ...own, touched: [...touched.values(), ...own.touched] });
+      };
+      void executor.execute(activation, { ...work, source: { kind: 'method' }, end }, run, stored);
+    });
+  }
+
+  /** The object with the rows that these effects leave. */
+  #groundOn(stored: Packed | undefined, effects: readonly Effect[]): Ground {
+    const items = this.workplace.coordinator.itemsOf(this.#place.key).fork();
+    for (const effect of effects) if (effect.kind === 'items' || effect.kind === 'remove') items.stage(effect);
+    return { isStored: () => stored !== undefined, itemsOf: () => items };
+  }
+
+  #stage(activation: Activation, base: string, { answer, effects }: Outcome): Visited {
+    const { coordinator } = this.workplace;
+    const { kind, env } = coordinator;
+    if (effects.length > 0 && this.#bytes + weightOf(effects) > kind.bytesMax) {
+      const what = `one transaction writes more than ${kind.bytesMax} bytes to ${kind.title(activation.key)}`;
+      const error = new CallFailed('too-large', `${what}: each call counts its whole state, so make fewer calls`);
+      return this.#stage(activation, base, { answer: errorAnswer(env.codec, error), effects: [] });
+    }
+    const intent = effects.length > 0 ? { id: this.workplace.freshId(), base, effects } : undefined;
+    if (intent) this.#keep(intent);
+    if (intent || !this.#isStored) coordinator.stage(activation, [{ kind: 'lock', attempt: this.attempt, intent }]);
+    this.#isStored = true;
+    return { answer, touched: [{ place: this.#place, base, tip: intent?.id ?? base, bytes: this.#bytes }] };
+  }
+
+  #keep(intent: Intent): void {
+    this.#intents.set(intent.id, intent);
+    this.#bytes += weightOf(intent.effects);
+  }
+
+  /** A tip that is unknown here was settled before a late visit came. */
+  #effectsUpTo(tip: string): Effect[] {
+    const path: Intent[] = [];
+    for (let intent = this.#intents.get(tip); intent; intent = this.#intents.get(intent.base)) path.push(intent);
+    return path.reverse().flatMap(({ effects }) => effects);
+  }
+}
+
+function stateAfter(stored: Packed | undefined, effects: readonly Effect[]): Packed | undefined {
+  const last = effects.findLast(({ kind }) => kind === 'state' || kind === 'remove');
+  if (!last) return stored;
+  return last.kind === 'state' ? last.data : undefined;
+}

@@ -1,0 +1,114 @@
+/** What replicas keep of transactions, and what coordinators say of them: see docs/internals/transactions.md. */
+import type { Packed } from '../../common/packing.js';
+import type { Answer } from '../answer.js';
+import type { Origin } from '../origin.js';
+import type { Effect } from '../replica/records.js';
+
+/** An object of this domain. */
+export interface Place {
+  readonly kind: string;
+  readonly key: string;
+}
+
+/** One run of an atomic method, as all its objects know it. */
+export interface Attempt {
+  /** No other attempt has it. */
+  readonly id: string;
+  /** Its age: when the first attempt began, in milliseconds since 1970, and for a tie the id of the call. */
+  readonly since: number;
+  readonly call: string;
+  /** The object that decides, and its method. */
+  readonly root: Place;
+  readonly method: string;
+}
+
+/** As a base or a tip, it stands for an object as it is committed. */
+export const noIntent = '';
+
+/** The effects of one inner call, which has run on those of the intent `base`. */
+export interface Intent {
+  readonly id: string;
+  readonly base: string;
+  readonly effects: readonly Effect[];
+}
+
+/** The lock of one object. */
+export interface LockRow {
+  readonly attempt: Attempt;
+  readonly intents: readonly Intent[];
+}
+
+/** An object, and the last of its intents that counts. */
+export interface Tip {
+  readonly place: Place;
+  readonly tip: string;
+}
+
+/** An attempt that has committed, until the objects that it changes have heard so. */
+export interface Decision {
+  readonly tips: readonly Tip[];
+}
+
+/** The parts of a commit that concern transactions. */
+export type AtomicEffect =
+  | { readonly kind: 'lock'; readonly attempt: Attempt; readonly intent: Intent | undefined }
+  | { readonly kind: 'unlock' }
+  | { readonly kind: 'decide'; readonly id: string; readonly tips: readonly Tip[] }
+  | { readonly kind: 'forget-decision'; readonly id: string };
+
+/** What all inner calls of an attempt share. */
+export interface Terms {
+  readonly attempt: Attempt;
+  /** For so many milliseconds a lock is awaited behind an ordinary method. */
+  readonly patience: number;
+  /** True if each run makes its calls one at a time. */
+  readonly isSerial: boolean;
+}
+
+/** Locks an object, and then calls it, reads it, or does no more. `tips` are by the addresses of objects. */
+export interface Visit extends Terms {
+  readonly kind: 'visit';
+  readonly tips: ReadonlyMap<string, string>;
+  readonly work: { readonly call: Packed; readonly origin: Origin } | 'read' | 'lock';
+}
+
+/** An object that a visit has locked: the intent that it has found there, and the size of all its intents. */
+export interface Touch extends Tip {
+  readonly base: string;
+  readonly bytes: number;
+}
+
+/** Why an attempt gives way to the next. */
+export type Retreat =
+  | { readonly why: 'wounded' | 'overlap' | 'unlocked' }
+  | { readonly why: 'blocked'; readonly at: Place };
+
+/** The reply to a visit. */
+export type Visited = { readonly touched: readonly Touch[] } & (
+  | { readonly answer: Answer }
+  | { readonly retreat: Retreat }
+);
+
+/** The root's word on one object. The reply says that it is applied. */
+export interface Settle {
+  readonly kind: 'settle';
+  readonly id: string;
+  readonly tip: string;
+}
+
+/** Asks the root for that word. The reply is the tip, and comes when the attempt has ended. */
+export interface Inquiry {
+  readonly kind: 'inquiry';
+  readonly id: string;
+  readonly about: Place;
+  /** True if an older attempt waits for the lock. */
+  readonly wounds: boolean;
+}
+
+/** What one coordinator asks of another. */
+export type Message = Visit | Settle | Inquiry;
+
+/** True if both name one object. */
+export function isSamePlace(one: Place, other: Place): boolean {
+  return one.key === other.key && one.kind === other.kind;
+}

@@ -1,0 +1,152 @@
+/** A coordinator's part in transactions: it runs atomic methods until one attempt ends them, and serves other coordinators. */
+import type { Connection } from '../../sharding/index.js';
+import { pack, unpack } from '../../common/packing.js';
+import { resultAnswer } from '../answer.js';
+import { assertNever } from '../assert.js';
+import { encode, type TransactMessage } from '../calls/wire.js';
+import type { Activation, Coordinator } from '../coordinator.js';
+import { CallFailed } from '../errors.js';
+import type { Executor, Job } from '../executor.js';
+import { Decider, type RootCall } from './decider.js';
+import { Participant } from './participant.js';
+import { isSamePlace, noIntent } from './records.js';
+import type { Attempt, Inquiry, Intent, Message, Place, Visit, Visited } from './records.js';
+import { Workplace } from './workplace.js';
+
+/** The first wait for a lock behind an ordinary method, in milliseconds. */
+const firstPatience = 50;
+
+/** Those of one term. */
+export class Transactions {
+  readonly #coordinator: Coordinator;
+  readonly #workplace: Workplace;
+  /** By the attempt's id, and by that and the key. */
+  readonly #deciders = new Map<string, Decider>();
+  readonly #participants = new Map<string, Participant>();
+
+  constructor(executor: Executor) {
+    this.#coordinator = executor.coordinator;
+    this.#workplace = new Workplace(executor);
+    this.#coordinator.term.signal.addEventListener('abort', () => {
+      for (const decider of this.#deciders.values()) decider.abort();
+      for (const participant of this.#participants.values()) participant.leave({ why: 'unlocked' });
+    });
+  }
+
+  /** Holds the locks of earlier terms, and announces their decisions. Call it before the term takes other work. */
+  takeOver(): void {
+    const { locks, decisions } = this.#coordinator.rows;
+    const workplace = this.#workplace;
+    for (const [key, { attempt, intents }] of locks.range()) this.#join(key, attempt, Infinity, intents);
+    for (const [id, { tips }] of decisions.range()) workplace.messenger.safely(() => void workplace.announce(id, tips));
+  }
+
+  /** Runs an atomic method as a task of its key. */
+  run(activation: Activation, job: Job, method: string): Promise<void> {
+    const lock = this.#workplace.lockOf(activation.key);
+    const since = this.#coordinator.env.elapsed();
+    const refusal = (): CallFailed | undefined => this.#refusal(activation.key, method, since);
+    const call = { activation, lock, job, refusal, caller: job.origin.chain?.at(-1)?.[0], isAside: false };
+    return lock.host(activation, call, () => this.#attemptAll(call, method));
+  }
+
+  /** True if a transaction has a key or waits for it. Its runs must then not wait for an inbox (rule B6). */
+  isWanted(key: string): boolean {
+    return this.#workplace.locks.has(key);
+  }
+
+  /** Call it when a task with a caller has joined a key's queue. */
+  noteGuest(key: string): void {
+    this.#workplace.locks.get(key)?.advance();
+  }
+
+  /** Answers another coordinator. */
+  async take(connection: Connection, { number, key, data }: TransactMessage): Promise<void> {
+    const { codec } = this.#coordinator.env;
+    const reply = await this.#serve(key, unpack(codec, data) as Message);
+    if (this.#coordinator.isOver) return;
+    this.#workplace.messenger.safely(() =>
+      connection.send(encode({ kind: 'transacted', number, data: pack(codec, reply()) })),
+    );
+  }
+
+  async #attemptAll(call: RootCall, method: string): Promise<void> {
+    const { env, kind } = this.#coordinator;
+    const root = { kind: kind.name, key: call.activation.key };
+    const since = env.now();
+    let order: readonly Place[] = [root];
+    let patience = firstPatience;
+    let isSerial = false;
+    while (!this.#coordinator.isOver) {
+      const attempt = { id: this.#workplace.freshId(), since, call: call.job.origin.id, root, method };
+      const decider = new Decider(this.#workplace, call, { attempt, patience, isSerial });
+      this.#deciders.set(attempt.id, decider);
+      void decider.begin(call.refusal() ? [root] : order);
+      const retreat: Awaited<Decider['ended']> = await decider.ended;
+      this.#deciders.delete(attempt.id);
+      if (!retreat) return;
+      isSerial ||= retreat.why === 'overlap';
+      if (retreat.why !== 'blocked') continue;
+      order = [retreat.at, ...order.filter((place) => !isSamePlace(place, retreat.at))];
+      patience *= 2;
+    }
+  }
+
+  #refusal(key: string, method: string, since: number): CallFailed | undefined {
+    const { env, kind } = this.#coordinator;
+    const { timeout, timeLimit } = kind.limits;
+    const millis = Math.max(timeLimit, timeout - timeLimit);
+    if (!env.hasSwitched()) {
+      const why = 'atomic methods begin when the domain has switched from release 0.4.0: see docs/deploying.md';
+      return new CallFailed('unavailable', `${kind.title(key)}.${method} is atomic, but ${why}`);
+    }
+    if (env.elapsed() - since <= millis) return undefined;
+    const why = `has not got its objects within ${millis} ms, and commits nothing: explain names who holds them`;
+    return new CallFailed('busy', `${kind.title(key)}.${method} ${why}`);
+  }
+
+  /** The result gives the reply, once all so far is confirmed. */
+  async #serve(key: string, message: Message): Promise<() => unknown> {
+    switch (message.kind) {
+      case 'visit': {
+        const visited = await this.#visit(key, message);
+        return () => visited;
+      }
+      case 'settle':
+        await this.#participants.get(`${message.id} ${key}`)?.settle(message.tip);
+        return () => true;
+      case 'inquiry': {
+        const decider = this.#deciders.get(message.id);
+        if (message.wounds) decider?.onWound();
+        await decider?.ended;
+        return () => this.#decidedTip(message);
+      }
+      default:
+        return assertNever(message);
+    }
+  }
+
+  #visit(key: string, visit: Visit): Promise<Visited> | Visited {
+    const { attempt, patience } = visit;
+    const { env, kind, activations } = this.#coordinator;
+    if (!isSamePlace(attempt.root, { kind: kind.name, key }))
+      return (this.#participants.get(`${attempt.id} ${key}`) ?? this.#join(key, attempt, patience)).visit(visit);
+    // only a read comes back to the root, since a call would be a cycle
+    if (!this.#deciders.has(attempt.id)) return { retreat: { why: 'unlocked' }, touched: [] };
+    return { answer: resultAnswer(env.codec, activations.get(key)?.stored), touched: [] };
+  }
+
+  #join(key: string, attempt: Attempt, patience: number, intents?: readonly Intent[]): Participant {
+    const name = `${attempt.id} ${key}`;
+    const start = intents ? { patience, intents } : { patience };
+    const participant = new Participant(this.#workplace, key, attempt, start, () => this.#participants.delete(name));
+    this.#participants.set(name, participant);
+    return participant;
+  }
+
+  /** An attempt that has ended without a decision is aborted (rule Y5). */
+  #decidedTip({ id, about }: Inquiry): string {
+    const tips = this.#coordinator.rows.decisions.get(id)?.tips;
+    return tips?.find(({ place }) => isSamePlace(place, about))?.tip ?? noIntent;
+  }
+}

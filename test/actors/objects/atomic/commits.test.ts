@@ -1,0 +1,142 @@
+/** An atomic method and its inner calls commit together or not at all. */
+import test from 'ava';
+import { read } from '../../../../actors/index.js';
+import { callAs, defineObject, emitted } from '../../../../actors/objects/index.js';
+import { fail, never, outcomes, seen, upTo } from '../scripted.js';
+import { type Script, script, spawnBank, started, transfer } from './bank.js';
+
+const small = { nodes: ['a', 'z'] };
+
+for (const durable of [false, true]) {
+  test(`states, rows, sends, timers and events follow the decision${durable ? ', on disk' : ''}`, async (t) => {
+    const { domain, of, atomic, plain, balances, expectRest } = await started(t, { durable });
+    const events = seen(emitted(of('y')));
+    const everything = script((ctx, { of, self }) => {
+      ctx.emit('paid');
+      ctx.collections.lines.set(++ctx.state, 'paid');
+      ctx.send(of('told')).add(1);
+      ctx.after(10, self).add(10);
+      return of('deep').add(1);
+    });
+    for (const count of [0, 1]) {
+      const call = atomic('x', async (ctx, { of }) => {
+        ctx.state += 1;
+        await of('y').plain(everything);
+        return count || fail();
+      });
+      t.deepEqual(await domain.until(outcomes([call])), [count || 'no']);
+      await expectRest();
+      t.deepEqual(await balances('x', 'y', 'deep', 'told'), count ? [101, 111, 101, 101] : [100, 100, 100, 100]);
+      t.deepEqual(await domain.until(plain('y', (ctx) => ctx.collections.lines.list())), count ? [[101, 'paid']] : []);
+      t.is(events.length, count);
+    }
+  });
+
+  test(`later calls and reads see the earlier ones, also a removal${durable ? ', on disk' : ''}`, async (t) => {
+    const { domain, atomic, plain, balances } = await started(t, { durable }, small);
+    const write: Script = async (ctx) => {
+      ctx.collections.lines.set(++ctx.state, '');
+      return (await ctx.collections.lines.list()).map(([key]) => key);
+    };
+    void plain('y', write);
+    const call = atomic('x', async (_, { of }) => [
+      await of('y').plain(script(write)),
+      await of('y').plain(script(write)),
+      await read(of('y'), (state) => state),
+      await read(of('x'), (state) => state),
+      await of('y').plain(script((ctx) => ctx.remove())),
+      await of('y').add(5),
+      await of('y').plain(script(write)),
+    ]);
+    t.deepEqual(await domain.until(call), [[101, 102], [101, 102, 103], 103, 100, undefined, 105, [106]]);
+    t.deepEqual(await domain.until(plain('y', write)), [106, 107]);
+    t.deepEqual(await balances('y'), [107]);
+  });
+}
+
+test('an inner call that throws takes back its own inner calls, and no others', async (t) => {
+  const { domain, atomic, balances, expectRest } = await started(t, {}, small);
+  const call = atomic('x', (_, { of }) =>
+    outcomes([of('y1').plain(script(transfer('y', 500))), of('y2').atomic(script(transfer('y', 7))), of('y').add(1)]),
+  );
+  t.deepEqual(await domain.until(call), ['too little', 93, 108]);
+  t.deepEqual(await balances('y', 'y1', 'y2'), [108, 100, 93]);
+  await expectRest();
+});
+
+test('parallel calls that call each other both count', async (t) => {
+  const { domain, atomic, balances } = await started(t, {}, small);
+  const [there, back] = [script(transfer('y2', 1)), script(transfer('y1', 10))];
+  await domain.until(atomic('x', (_, { of }) => Promise.all([of('y1').plain(there), of('y2').plain(back)])));
+  t.deepEqual(await balances('y1', 'y2'), [109, 91]);
+});
+
+test('calls without an await belong to the transaction, and their errors fail it', async (t) => {
+  const { domain, atomic, balances } = await started(t, {}, small);
+  const untidy = (amount: number) =>
+    atomic('x', (ctx, { of }) => {
+      void of('y1')
+        .add(amount)
+        .then(() => of('y2').add(-amount));
+      return ++ctx.state;
+    });
+  t.deepEqual(await domain.until(outcomes([untidy(500), untidy(5)])), ['too little', 101]);
+  t.deepEqual(await balances('x', 'y1', 'y2'), [101, 105, 95]);
+});
+
+test('code that outlasts an atomic method changes nothing', async (t) => {
+  const { domain, atomic, balances } = await started(t, {}, small);
+  await domain.until(atomic('x', (_, { of, sleep }) => void sleep(50).then(() => of('y').add(1))));
+  await domain.advance(100);
+  t.deepEqual(await balances('y'), [100]);
+  t.regex(domain.log.join(), /may not call ys.of\('y'\).add/);
+});
+
+test('a repetition with an idempotency key commits once, also if only others have changed', async (t) => {
+  const { domain, of, balances } = await started(t, {}, small);
+  const pay = script((_, { of }) => of('y').add(1));
+  for (const _ of upTo(2)) t.is(await domain.until(callAs(of('x'), { idempotencyKey: 'k' }).atomic(pay)), 101);
+  t.deepEqual(await balances('y'), [101]);
+});
+
+const large = script((ctx) => ctx.collections.lines.set(++ctx.state, 'x'.repeat(1_500_000)));
+const refused: Record<string, [RegExp, Script]> = {
+  'a step': [/move the step 'mail'/, (_, { of }) => of('y1').plain(script((ctx) => ctx.step('mail', () => 1)))],
+  'a cycle': [/wait for each other/, (_, { of }) => of('y1').plain(script(transfer('x', 1)))],
+  'too much time': [/more than 10000 ms/, (_, { of }) => of('y1').plain(script(() => never))],
+  'too many objects': [/more than 500 objects/, (_, { of }) => Promise.all(upTo(500).map((n) => of(`y${n}`).add(1)))],
+  'too much for one object': [/make fewer calls/, (_, { of }) => Promise.all(upTo(3).map(() => of('y1').plain(large)))],
+  'too many bytes': [/16777216 bytes/, (_, { of }) => Promise.all(upTo(12).map((n) => of(`y${n}`).plain(large)))],
+};
+
+for (const [what, [message, f]] of Object.entries(refused)) {
+  test(`${what} aborts cleanly`, async (t) => {
+    const { domain, atomic, balances, expectRest } = await started(t, {}, small);
+    const call = atomic('x', (ctx, here) =>
+      here
+        .of('y')
+        .add(++ctx.state)
+        .then(() => f(ctx, here)),
+    );
+    await t.throwsAsync(domain.until(call), { message });
+    await expectRest();
+    t.deepEqual(await balances('x', 'y', 'y1'), [100, 100, 100]);
+  });
+}
+
+test('durable objects and those in memory do not mix, and nothing is atomic before the switch', async (t) => {
+  const mixed = await started(
+    t,
+    { durable: true },
+    { ...small, spawn: (system, node) => spawnBank(system, node, { durable: true }, {}) },
+  );
+  await t.throwsAsync(mixed.domain.until(mixed.atomic('x', transfer('y', 1))), {
+    message: /only one of them is durable/,
+  });
+  const early = await started(t, {}, { ...small, groups: { switchWhen: 'told' } });
+  await t.throwsAsync(early.domain.until(early.atomic('x', transfer('y', 1))), { message: /has switched/ });
+});
+
+test('atomic names only methods', (t) => {
+  t.throws(() => defineObject({ state: () => 0, atomic: ['pya'], methods: { pay() {} } }), { message: /pay.*pya/ });
+});

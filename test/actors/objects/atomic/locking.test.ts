@@ -1,0 +1,118 @@
+/** Transactions neither deadlock nor starve, and crashes leave no lock. */
+import test from 'ava';
+import { read } from '../../../../actors/index.js';
+import { never, upTo } from '../scripted.js';
+import { type Script, script, started, transfer } from './bank.js';
+
+test('crossing transfers all succeed, each once and in the order of its caller', async (t) => {
+  const { domain, atomic, balances, expectRest } = await started(t);
+  const keys = ['x1', 'y1', 'x2', 'y2'];
+  const calls = upTo(48).map((n) =>
+    atomic(keys[n % 4]!, async (ctx, here) => {
+      await transfer(keys[(n + 1 + (n % 3)) % 4]!, 1)(ctx, here);
+      ctx.collections.lines.set(n, '');
+      return (await ctx.collections.lines.list()).length;
+    }),
+  );
+  t.deepEqual(
+    await domain.until(Promise.all(calls)),
+    upTo(48).map((n) => Math.ceil(n / 4)),
+  );
+  t.deepEqual(await balances(...keys), [100, 100, 100, 100]);
+  await expectRest();
+});
+
+test('the older of two runs once', async (t) => {
+  const { domain, atomic } = await started(t);
+  const runs: string[] = [];
+  const slowly = (from: string, to: string) =>
+    atomic(from, (ctx, here) => (runs.push(from), here.sleep(100).then(() => transfer(to, 1)(ctx, here))));
+  const older = slowly('x', 'y');
+  await domain.advance(50);
+  await domain.until(Promise.all([older, slowly('y', 'x')]));
+  t.deepEqual(runs, ['x', 'y', 'y']);
+});
+
+test('a reader keeps writers out until the decision', async (t) => {
+  const { domain, of, atomic, coordinatorOf } = await started(t);
+  const victim = await coordinatorOf('y');
+  const call = atomic('x', async (_, { of, sleep }) => [await of('y').add(0), await sleep(6000), await of('y').add(0)]);
+  await domain.advance(50);
+  domain.crash(victim);
+  t.deepEqual(await domain.until(Promise.all([call, of('y').add(1)])), [[100, undefined, 100], 101]);
+});
+
+for (const root of ['x', 'x2']) {
+  for (const inner of ['plain', 'atomic'] as const) {
+    test(`ordinary methods with ${inner} inner calls the other way round do not starve ${root}`, async (t) => {
+      const { domain, atomic, plain, balances, expectRest } = await started(t);
+      const up = script((ctx) => ++ctx.state);
+      let [count, isDone] = [0, false];
+      const streams = upTo(3).map(async () => {
+        for (; !isDone; count++) await plain('y', (_, { of, sleep }) => sleep(10).then(() => of('x')[inner](up)));
+      });
+      await domain.advance(50);
+      const since = domain.now;
+      const both: Script = (_, { of }) => of('x').plain(script(transfer('y', 1)));
+      await domain.until(atomic(root, root === 'x' ? transfer('y', 1) : both));
+      t.true(domain.now - since < 500);
+      isDone = true;
+      await domain.until(Promise.all(streams));
+      t.deepEqual(await balances('x', 'y'), [99 + count, 101]);
+      await expectRest();
+    });
+  }
+}
+
+test('a timer that is cancelled while it gives way does not run', async (t) => {
+  const { domain, atomic, plain, balances, expectRest } = await started(t);
+  const expire = script(transfer('y', 1));
+  await domain.until(plain('x', (ctx, { self }) => ctx.after(50, self, { name: 'expiry' }).atomic(expire)));
+  const cancel = script((ctx) => ctx.cancel('expiry'));
+  await domain.until(atomic('y', (_, { of, sleep }) => sleep(200).then(() => of('x').plain(cancel))));
+  await expectRest();
+  t.deepEqual(await balances('x', 'y'), [100, 100]);
+});
+
+test('the locks of a run that is lost with its caller become free', async (t) => {
+  const { domain, balances, coordinatorOf, expectRest } = await started(t);
+  const victim = await coordinatorOf('x');
+  const hang = script((_, { of }) =>
+    of('y')
+      .add(1)
+      .then(() => never),
+  );
+  domain.node(victim).actors.of('x').atomic(hang).catch(String);
+  await domain.advance(50);
+  domain.crash(victim);
+  await coordinatorOf('x');
+  await expectRest();
+  t.deepEqual(await balances('y'), [100]);
+});
+
+for (const key of ['x', 'y']) {
+  test(`a transfer commits once, whenever the coordinator of ${key} crashes`, async (t) => {
+    const { domain, atomic, balances, coordinatorOf, expectRest } = await started(t, { durable: true });
+    await domain.until(atomic('x', transfer('y', 0)));
+    const since = domain.now;
+    await domain.until(atomic('x', transfer('y', 1)));
+    const millis = domain.now - since;
+    for (const step of upTo(12)) {
+      const victim = await coordinatorOf(key);
+      const call = atomic('x', transfer('y', 1));
+      await domain.advance((step * millis) / 8);
+      domain.crash(victim);
+      t.is(await domain.until(call), 99 - step);
+      t.deepEqual(await balances('x', 'y'), [99 - step, 101 + step]);
+      await expectRest();
+      await domain.join(victim);
+      await domain.expectConverged();
+    }
+  });
+}
+
+test('an atomic method reads the object whose ordinary method has called it', async (t) => {
+  const { domain, plain } = await started(t);
+  const look = script((_, { of }) => read(of('x'), (state) => state));
+  t.is(await domain.until(plain('x', (_, { of }) => of('y').atomic(look))), 100);
+});
