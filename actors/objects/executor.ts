@@ -7,12 +7,13 @@ import { inEmptyContext } from '../common/async-context.js';
 import { type Packed, unpack } from '../common/packing.js';
 import { erasedAnswer, errorIn, isError } from './answer.js';
 import { assert } from './assert.js';
+import { AtomicCalls } from './atomic/atomic-calls.js';
 import { Transactions } from './atomic/transactions.js';
 import type { Activation, Coordinator, Task } from './coordinator.js';
 import { Drafts } from './drafts.js';
 import { tagOf } from './erasing/leads.js';
 import { withheldJournal } from './erasing/withheld.js';
-import { CallFailed, failedAfter } from './errors.js';
+import { CallFailed, failedAfter, listed } from './errors.js';
 import { numberedCallsMark } from './former/memo-rules.js';
 import { NumberedCalls } from './former/numbered-calls.js';
 import { type Ending, endJournal } from './journal/ending.js';
@@ -58,7 +59,7 @@ export class Executor {
 
   constructor(
     readonly coordinator: Coordinator,
-    private readonly backpressure: Backpressure,
+    readonly backpressure: Backpressure,
   ) {
     this.journals = new Drafts(coordinator, (id) => {
       const journal = journalIn(coordinator.rows, id);
@@ -161,12 +162,26 @@ export class Executor {
       job.onStream,
     );
     run.method = method;
+    if (run.code.atomic?.includes(method) && this.#dropsJournal(journal, run))
+      return this.transactions.run(activation, job, method);
     run.innerCalls();
     if (journal.resumptions <= Math.max(kind.limits.attempts, resumptionsLeast))
       return this.execute(activation, job, run, activation.stored ?? journal.initial);
     const why = `${run.title} has lost its coordinator ${journal.resumptions} times: see whether it ends its process`;
     const end: Job['end'] = (ending) => job.end({ ...ending, isFinal: true }, run);
     return this.#finish(activation, { ...job, end }, run, run.abort(failedAfter('conflict', why, journal.tookEffect)));
+  }
+
+  /** A deploy has made the method atomic since the call began. Only its journal can keep earlier effects from doubling. */
+  #dropsJournal({ activation, origin: { id }, tookEffect }: Journal, run: Run): boolean {
+    if (tookEffect.length > 0) {
+      const why = `it began before the method was atomic, and ${listed(tookEffect)} took effect`;
+      this.coordinator.warn(`not atomic ${run.method}`, `a call of ${run.title} goes on as an ordinary one: ${why}`);
+      return false;
+    }
+    this.coordinator.stage(activation, [{ kind: 'journal-close', id }]);
+    this.journals.set(id, undefined);
+    return true;
   }
 
   /** Runs the method with a stopwatch, and in a span if its caller has one. */
@@ -208,11 +223,19 @@ export class Executor {
     if (coordinator.isOver || outcome.effects.length === 0) return this.#end(job, run, outcome);
     if (coordinator.isCongested)
       return coordinator.confirmed().then(() => this.#admit(activation, job, run, outcome, waited));
-    const isAwaited = activation.awaited > 0 || this.#transactions?.isWanted(run.key) === true;
+    const branch = run.inner instanceof AtomicCalls ? run.inner.branch : undefined;
+    const isAwaited = branch
+      ? !branch.terms.heedsInboxes
+      : activation.awaited > 0 || this.#transactions?.isWanted(run.key) === true;
     const obstacle = this.backpressure.obstacleTo(run, waited < kind.limits.timeLimit, isAwaited);
     if (!obstacle) return this.#end(job, run, outcome);
     if (!obstacle.waits)
       return this.#end(job, run, run.abort(new CallFailed('busy', `${kind.title(run.key)} is busy: ${obstacle.why}`)));
+    if (branch) {
+      // a transaction waits without its locks
+      branch.onRetreat({ why: 'full' });
+      return this.#end(job, run, failure(kind, run.error));
+    }
     job.onWait?.();
     const pause = new Promise<void>((resolve) => env.after(pollMillis, resolve));
     return pause.then(() => this.#admit(activation, job, run, outcome, waited + pollMillis));

@@ -185,7 +185,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     if (!scope?.run.isOpen || scope.step) return undefined;
     const inner = scope.run.innerCalls();
     const reading =
-      inner instanceof AtomicCalls && inner.needsLock(this.kind, key)
+      inner instanceof AtomicCalls
         ? inner.stateOf(this.#clientFor(key), key).then(readingOf)
         : inner.read(this.kind, key, read);
     return promiseFor(scope.run, reading);

@@ -10,6 +10,7 @@ import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { addressOf, seriesId } from '../origin.js';
 import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
+import { LooseEnds } from './loose-ends.js';
 import type { Messenger } from './messenger.js';
 import { noIntent, type Place, type Retreat, type Terms, type Touch, type Visit, type Visited } from './records.js';
 
@@ -32,23 +33,21 @@ export interface Branch {
 
 /** The calls of one run. */
 export class AtomicCalls implements InnerCalls {
-  readonly isAtomic = true;
+  readonly looseEnds: LooseEnds;
   /** By address. Each base is the tip with which the run began. */
   readonly touched = new Map<string, Touch>();
   readonly #tips: Map<string, string>;
   /** The end of the last call in each lane, and the number of calls in each series. */
   readonly #lanes = new Map<string, Promise<unknown>>();
   readonly #series = new Map<string, number>();
-  #open = 0;
   #bytes = 0;
-  /** True while the method may have an error that nothing handles, and the process has not said so yet. */
-  #hasNewError = false;
 
   constructor(
     private readonly run: Run,
-    private readonly branch: Branch,
+    readonly branch: Branch,
   ) {
     this.#tips = new Map(branch.tips);
+    this.looseEnds = new LooseEnds(run.runner.kind.env);
   }
 
   call({ client, key, address, method, call, origin, trace }: InnerCall): Promise<unknown> {
@@ -56,11 +55,15 @@ export class AtomicCalls implements InnerCalls {
     const number = (this.#series.get(series) ?? 0) + 1;
     this.#series.set(series, number);
     const { user, chain = [] } = origin;
-    return this.#inTurn(client, key, { call, origin: { id: `${series}.${number}`, keep: 0, user, chain, trace } });
+    const { mode } = this.run.origin;
+    return this.#inTurn(client, key, {
+      call,
+      origin: { id: `${series}.${number}`, keep: 0, user, chain, trace, mode },
+    });
   }
 
-  /** False for an ordinary method that waits for the transaction. Its object cannot change meanwhile. */
-  needsLock(kind: Kind, key: string): boolean {
+  /** False for an object whose ordinary method waits for the transaction. */
+  #canLock(kind: Kind, key: string): boolean {
     const { root } = this.branch.terms.attempt;
     const callers = (this.run.origin.chain ?? []).map(([address]) => address);
     const place = callers.indexOf(addressOf(kind.name, key));
@@ -69,7 +72,9 @@ export class AtomicCalls implements InnerCalls {
 
   /** Locks an object, and gives its stored state with the transaction's changes. */
   stateOf(client: ShardClient, key: string): Promise<Packed | undefined> {
-    return this.#inTurn(client, key, 'read') as Promise<Packed | undefined>;
+    if (this.#canLock(client.kind, key)) return this.#inTurn(client, key, 'read') as Promise<Packed | undefined>;
+    const why = `${this.run.title} cannot lock ${client.kind.title(key)}, whose method waits for it`;
+    return Promise.reject(new CallFailed('cycle', `${why}: pass the values as arguments, or make that method atomic`));
   }
 
   /** Any other read takes no lock, and no later run has to repeat it. */
@@ -82,17 +87,6 @@ export class AtomicCalls implements InnerCalls {
     throw new InvalidOption(`${why}: move the step '${name}' into a method of its own, and call that by ctx.send`);
   }
 
-  get isUnfinished(): boolean {
-    return this.#open > 0 || this.#hasNewError;
-  }
-
-  async finish(): Promise<void> {
-    await Promise.all(this.#lanes.values());
-    this.#hasNewError = false;
-    // the code behind those calls may make further ones
-    await new Promise<void>((resolve) => this.run.runner.kind.env.soon(resolve));
-  }
-
   checkComplete(): void {
     this.branch.onComplete?.(this.touched.values());
   }
@@ -103,15 +97,7 @@ export class AtomicCalls implements InnerCalls {
     const visit = (): Promise<Answer> => this.#visit(client.kind, place, work);
     const answer = this.#lanes.get(lane)?.then(visit) ?? visit();
     this.#lanes.set(lane, answer.catch(ignore));
-    this.#open += 1;
-    try {
-      return unwrap(client.env.codec, await answer);
-    } catch (error) {
-      this.#hasNewError = true;
-      throw error;
-    } finally {
-      this.#open -= 1;
-    }
+    return unwrap(client.env.codec, await answer);
   }
 
   async #visit(kind: Kind, place: Place, work: Visit['work']): Promise<Answer> {
@@ -129,6 +115,7 @@ export class AtomicCalls implements InnerCalls {
     }
     for (const touch of reply.touched) this.#note(touch.place, touch.bytes);
     const retreat = 'retreat' in reply ? reply.retreat : this.#adopt(reply.touched, reply.answer);
+    if (retreat?.why === 'held' && run.isOpen) run.hold();
     if (retreat && run.isOpen) branch.onRetreat(retreat);
     if (!run.isOpen || 'retreat' in reply) throw run.refusal();
     return reply.answer;

@@ -25,6 +25,9 @@ export interface RootCall extends Host {
   refusal(): CallFailed | undefined;
 }
 
+/** After so many milliseconds, the object that it waits for may be waiting for any guest. Earlier ones would starve the queue. */
+const asideMillis = 500;
+
 const noTips: ReadonlyMap<string, string> = new Map();
 
 /** One attempt. */
@@ -111,7 +114,7 @@ export class Decider implements Claim, Branch {
   }
 
   #lockRoot(patience: number): Promise<void> {
-    this.call.isAside = false;
+    this.call.admits = undefined;
     return new Promise((resolve) => {
       this.onGrant = resolve;
       this.call.lock.claim(this, patience);
@@ -120,13 +123,21 @@ export class Decider implements Claim, Branch {
 
   /** If that fails, the method meets the cause itself. */
   async #lockOther(place: Place, patience: number): Promise<void> {
-    this.onLocked(addressOf(place.kind, place.key), place);
+    const address = addressOf(place.kind, place.key);
+    this.onLocked(address, place);
     const visit = { kind: 'visit', ...this.terms, patience, tips: noTips, work: 'lock' } as const;
     const visited = this.messenger.request<Visited>(place, visit);
-    this.call.isAside = true;
-    this.call.lock.advance();
+    this.#admit((caller) => caller === address || caller === '');
+    const cancel = this.workplace.coordinator.env.after(asideMillis, () => this.#admit(() => true));
     const reply = await visited;
+    cancel();
     if (!(reply instanceof CallFailed) && 'retreat' in reply) this.abort(reply.retreat);
+  }
+
+  #admit(admits: Host['admits']): void {
+    if (this.#isOver) return;
+    this.call.admits = admits;
+    this.call.lock.advance();
   }
 
   #decide(ending: Ending): void {

@@ -24,8 +24,8 @@ export interface Claim {
 export interface Host {
   /** See `Task.awaitedBy`. */
   readonly caller: string | undefined;
-  /** True while it waits for other objects, and lets the inner calls of ordinary methods pass as *guests*. */
-  isAside: boolean;
+  /** While it waits for others: whose ordinary methods' inner calls may pass it as *guests*. */
+  admits: ((caller: string) => boolean) | undefined;
 }
 
 interface Waiting {
@@ -129,10 +129,12 @@ export class Lock {
 
   #admitGuest(activation: Activation): boolean {
     const hosts = [...this.#hosts];
-    if (!hosts.some(({ isAside }) => isAside) || (this.#wasGuest && this.#waiting.length > 0)) return false;
+    if (!hosts.some(({ admits }) => admits) || (this.#wasGuest && this.#waiting.length > 0)) return false;
     // the calls of one object keep their order
     const mayPass = ({ awaitedBy }: Task): boolean =>
-      awaitedBy !== undefined && hosts.every((host) => host.caller !== awaitedBy);
+      awaitedBy !== undefined &&
+      hosts.some(({ admits }) => admits?.(awaitedBy)) &&
+      hosts.every((host) => host.caller !== awaitedBy);
     const place = activation.tasks.findIndex(mayPass);
     const [guest] = place < 0 ? [] : activation.tasks.splice(place, 1);
     if (!guest) return false;

@@ -102,7 +102,7 @@ export class Participant implements Claim {
 
   #call(activation: Activation, visit: Visit, work: Extract<Visit['work'], object>, base: string): Promise<Visited> {
     const { coordinator, executor, messenger } = this.workplace;
-    const { attempt, patience, isSerial, tips } = visit;
+    const { attempt, patience, isSerial, heedsInboxes = false, tips } = visit;
     const earlier = this.#effectsUpTo(base);
     const stored = stateAfter(activation.stored, earlier);
     let retreat: Retreat | undefined;
@@ -110,7 +110,7 @@ export class Participant implements Claim {
       retreat = why;
       run.rollBack();
     };
-    const branch = { terms: { attempt, patience, isSerial }, messenger, tips, onRetreat };
+    const branch = { terms: { attempt, patience, isSerial, heedsInboxes }, messenger, tips, onRetreat };
     const run = new Run(coordinator, activation.key, work.origin, (own) => new AtomicCalls(own, branch));
     const { touched } = run.innerCalls() as AtomicCalls;
     if (earlier.length > 0) run.ground = this.#groundOn(stored, earlier);
@@ -118,7 +118,7 @@ export class Participant implements Claim {
     return new Promise((resolve) => {
       const end = (outcome: Outcome): void => {
         this.#runs.delete(run);
-        retreat ??= this.#end;
+        retreat ??= run.phase === 'held' ? { why: 'held' } : this.#end;
         const own = retreat ? { retreat, touched: [] } : this.#stage(activation, base, outcome);
         // if the run has read its own object, that entry must come first
         resolve({ ...own, touched: [...touched.values(), ...own.touched] });

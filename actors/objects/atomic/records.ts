@@ -63,6 +63,8 @@ export interface Terms {
   readonly patience: number;
   /** True if each run makes its calls one at a time. */
   readonly isSerial: boolean;
+  /** True if it gives way rather than send to a full inbox. */
+  readonly heedsInboxes?: boolean;
 }
 
 /** Locks an object, and then calls it, reads it, or does no more. `tips` are by the addresses of objects. */
@@ -78,9 +80,9 @@ export interface Touch extends Tip {
   readonly bytes: number;
 }
 
-/** Why an attempt gives way to the next. */
+/** Why an attempt gives way to the next. One that is `held` has been a probe, and has no next. */
 export type Retreat =
-  | { readonly why: 'wounded' | 'overlap' | 'unlocked' }
+  | { readonly why: 'wounded' | 'overlap' | 'unlocked' | 'full' | 'held' }
   | { readonly why: 'blocked'; readonly at: Place };
 
 /** The reply to a visit. */

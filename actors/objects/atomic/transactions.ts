@@ -15,6 +15,8 @@ import { Workplace } from './workplace.js';
 
 /** The first wait for a lock behind an ordinary method, in milliseconds. */
 const firstPatience = 50;
+/** The pause after an attempt that has met a full inbox, in milliseconds. */
+const fullMillis = 200;
 
 /** Those of one term. */
 export class Transactions {
@@ -46,7 +48,7 @@ export class Transactions {
     const lock = this.#workplace.lockOf(activation.key);
     const since = this.#coordinator.env.elapsed();
     const refusal = (): CallFailed | undefined => this.#refusal(activation.key, method, since);
-    const call = { activation, lock, job, refusal, caller: job.origin.chain?.at(-1)?.[0], isAside: false };
+    const call = { activation, lock, job, refusal, caller: job.origin.chain?.at(-1)?.[0], admits: undefined };
     return lock.host(activation, call, () => this.#attemptAll(call, method));
   }
 
@@ -79,17 +81,28 @@ export class Transactions {
     let isSerial = false;
     while (!this.#coordinator.isOver) {
       const attempt = { id: this.#workplace.freshId(), since, call: call.job.origin.id, root, method };
-      const decider = new Decider(this.#workplace, call, { attempt, patience, isSerial });
+      const heedsInboxes = this.#mayWait(call, env.now() - since);
+      const decider = new Decider(this.#workplace, call, { attempt, patience, isSerial, heedsInboxes });
       this.#deciders.set(attempt.id, decider);
       void decider.begin(call.refusal() ? [root] : order);
       const retreat: Awaited<Decider['ended']> = await decider.ended;
       this.#deciders.delete(attempt.id);
       if (!retreat) return;
+      if (retreat.why === 'full') {
+        call.job.onWait?.();
+        await new Promise<void>((resolve) => env.after(fullMillis, resolve));
+      }
       isSerial ||= retreat.why === 'overlap';
       if (retreat.why !== 'blocked') continue;
       order = [retreat.at, ...order.filter((place) => !isSamePlace(place, retreat.at))];
       patience *= 2;
     }
+  }
+
+  /** As in rule B6: a key that others may be waiting for does not wait for an inbox, and a letter not for long. */
+  #mayWait({ activation, job }: RootCall, waited: number): boolean {
+    if (activation.awaited > 0 || this.#workplace.executor.backpressure.holdsBackFor(activation.key)) return false;
+    return !job.origin.root || waited < this.#coordinator.kind.limits.timeLimit / 2;
   }
 
   #refusal(key: string, method: string, since: number): CallFailed | undefined {
@@ -101,7 +114,7 @@ export class Transactions {
       return new CallFailed('unavailable', `${kind.title(key)}.${method} is atomic, but ${why}`);
     }
     if (env.elapsed() - since <= millis) return undefined;
-    const why = `has not got its objects within ${millis} ms, and commits nothing: explain names who holds them`;
+    const why = `has waited ${millis} ms for locks or full inboxes, and commits nothing: explain names them`;
     return new CallFailed('busy', `${kind.title(key)}.${method} ${why}`);
   }
 

@@ -157,6 +157,8 @@ export class Session {
 
   #follow(message: CallMessage, until: number, transcript: Transcript | undefined): void {
     if (message.progressAfter === undefined) return;
+    // an atomic method may run again
+    this.#progress.get(message.number)?.stop();
     const isWaiting = (): boolean => this.#isWaiting(message.number, until);
     const sender =
       transcript && new ProgressSender(this.#coordinator.env, this.connection, message, transcript, isWaiting);

@@ -31,13 +31,13 @@ export class ProgressSender {
 
   /** Sends the rest, also over a full connection, since the reply follows. Returns the cursor of the end. */
   finish(): string {
-    this.#stop();
+    this.stop();
     if (this.isWaiting()) this.#catchUp();
     return textOf({ run: this.transcript.run, count: this.transcript.values.end });
   }
 
   readonly #flow = (): void => {
-    if (!this.isWaiting()) return this.#stop();
+    if (!this.isWaiting()) return this.stop();
     if (!this.connection.isFull) return this.#catchUp();
     this.#cancelAlarm ??= this.env.after(retryMillis, () => {
       this.#cancelAlarm = undefined;
@@ -59,7 +59,8 @@ export class ProgressSender {
     this.connection.send(encode({ kind: 'progress', number: this.call.number, cursor, value }));
   }
 
-  #stop(): void {
+  /** Sends nothing more. */
+  stop(): void {
     this.#cancelAlarm?.();
     this.transcript.listeners.delete(this.#flow);
   }

@@ -28,6 +28,7 @@ function poster(post: (call: unknown[]) => unknown): never {
 
 /** A promise for a method, which may await it late or never. */
 export async function promiseFor<Result>(run: Run, promise: Promise<Result>): Promise<Result> {
+  run.inner?.looseEnds?.add(promise);
   try {
     return await promise;
   } catch (error) {

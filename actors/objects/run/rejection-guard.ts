@@ -13,8 +13,9 @@ import { BrokenInvariant } from '../assert.js';
 export interface Guarded {
   /** True once the library has stopped its code by an error. */
   readonly isStopped: boolean;
-  /** Logs an error that nobody has awaited. */
-  reportUnhandled(error: unknown): void;
+  /** Gets an error that nobody has awaited, and its promise again if somebody does so later. */
+  reportUnhandled(error: unknown, promise: unknown): void;
+  reportHandled(promise: unknown): void;
 }
 
 /** The guard of a process. */
@@ -23,6 +24,8 @@ export class RejectionGuard {
   readonly #owners = new WeakMap<object, Guarded>();
   /** The promises of which the program's listeners have not heard. */
   readonly #hidden = new WeakSet<object>();
+  /** The promises that were reported to runs. */
+  readonly #reported = new WeakMap<object, Guarded>();
   #isInstalled = false;
 
   /** `current` gives the run that the running code belongs to. */
@@ -42,12 +45,13 @@ export class RejectionGuard {
   }
 
   /** Who has caused a rejection: the library, a method's own code, or code outside of methods. Reports the first two. */
-  #blame(error: unknown): 'library' | 'method' | 'other' {
+  #blame(error: unknown, promise: unknown): 'library' | 'method' | 'other' {
     const cause: unknown = error instanceof Error && Object.getOwnPropertyDescriptor(error, 'cause')?.value;
     const owner = this.#owners.get(error as object) ?? this.#owners.get(cause as object);
     const run = owner ?? this.current();
     if (!run || error instanceof BrokenInvariant) return 'other';
-    if (owner !== this.current() || !run.isStopped) run.reportUnhandled(error);
+    if (owner !== this.current() || !run.isStopped) run.reportUnhandled(error, promise);
+    if (typeof promise === 'object' && promise !== null) this.#reported.set(promise, run);
     return owner || run.isStopped ? 'library' : 'method';
   }
 
@@ -55,10 +59,11 @@ export class RejectionGuard {
   #intercept(): void {
     const emit = process.emit.bind(process) as (event: string, ...args: unknown[]) => boolean;
     const guarded: typeof emit = (event, ...args) => {
+      if (event === 'rejectionHandled') this.#reported.get(args[0] as object)?.reportHandled(args[0]);
       if (event === 'rejectionHandled' && this.#hidden.has(args[0] as object)) return true;
       if (event !== 'unhandledRejection') return emit(event, ...args);
       const [error, promise] = args;
-      const culprit = this.#blame(error);
+      const culprit = this.#blame(error, promise);
       if (culprit !== 'library') return emit(event, ...args) || culprit === 'method';
       if (typeof promise === 'object' && promise !== null) this.#hidden.add(promise);
       return true;
@@ -68,8 +73,9 @@ export class RejectionGuard {
 
   /** Bun and Deno emit nothing without a listener. */
   #listen(): void {
-    process.on('unhandledRejection', (error) => {
-      if (this.#blame(error) === 'other' && process.listenerCount('unhandledRejection') === 1) throw error;
+    process.on('rejectionHandled', (promise) => this.#reported.get(promise)?.reportHandled(promise));
+    process.on('unhandledRejection', (error, promise) => {
+      if (this.#blame(error, promise) === 'other' && process.listenerCount('unhandledRejection') === 1) throw error;
     });
   }
 }

@@ -12,6 +12,7 @@ import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { stackOf, thrownOf } from '../../common/thrown.js';
 import { type Answer, errorAnswer, resultAnswer } from '../answer.js';
 import { assert, must } from '../assert.js';
+import type { LooseEnds } from '../atomic/loose-ends.js';
 import type { ShardClient } from '../calls/shard-client.js';
 import type { ObjectItems } from '../collections/object-items.js';
 import type { Code, Kind } from '../definition.js';
@@ -82,10 +83,8 @@ export interface InnerCalls {
   step(step: InnerStep): Promise<unknown>;
   /** Throws if the run must not commit. */
   checkComplete(): void;
-  /** In a transaction, a run does not end while its calls are unfinished. */
-  readonly isAtomic?: boolean;
-  readonly isUnfinished?: boolean;
-  finish?(): Promise<void>;
+  /** Only in a transaction, where a run does not return while it has any. */
+  readonly looseEnds?: LooseEnds;
 }
 
 /** What a run needs of its coordinator. */
@@ -230,7 +229,7 @@ export class Run implements Guarded {
 
   /** True if it is part of a transaction. */
   get isAtomic(): boolean {
-    return this.inner?.isAtomic === true;
+    return this.inner?.looseEnds !== undefined;
   }
 
   /** True if the run can no longer commit. */
@@ -271,7 +270,7 @@ export class Run implements Guarded {
       const result: unknown = scopes.run({ run: this }, Reflect.apply, method, this.code.methods, args);
       this.runner.spend?.(kind.env.elapsed() - this.since);
       this.isAsync = typeof (result as PromiseLike<unknown> | undefined)?.then === 'function' || isStream(result);
-      this.isAsync ||= this.inner?.isUnfinished === true;
+      this.isAsync ||= this.inner?.looseEnds?.isEmpty === false;
       return this.isAsync ? this.#await(result) : this.#returned(result);
     } catch (error) {
       return this.#fail('thrown', error);
@@ -338,10 +337,13 @@ export class Run implements Guarded {
     return error;
   }
 
-  reportUnhandled(error: unknown): void {
+  reportHandled(promise: unknown): void {
+    this.inner?.looseEnds?.unhandled.delete(promise);
+  }
+
+  reportUnhandled(error: unknown, promise: unknown): void {
     const { env, name } = this.runner.kind;
-    // a forgotten `await` must not commit the rest of a transaction
-    if (this.isAtomic && this.isOpen) return void this.#fail('thrown', error);
+    if (this.isAtomic && this.isOpen) return void this.inner?.looseEnds?.unhandled.set(promise, error);
     env.warn(
       `unawaited ${name}`,
       `${this.title} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
@@ -409,7 +411,8 @@ export class Run implements Guarded {
   }
 
   #finish(result: unknown): void {
-    if (this.isOpen && this.inner?.isUnfinished) this.#follow(this.inner.finish?.().then(() => result));
+    const ends = this.inner?.looseEnds;
+    if (this.isOpen && ends && !ends.isEmpty) this.#follow(ends.tieUp().then(() => result));
     else this.#settle(this.#returned(result));
   }
 

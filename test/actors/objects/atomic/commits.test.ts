@@ -1,8 +1,9 @@
 /** An atomic method and its inner calls commit together or not at all. */
 import test from 'ava';
+import type { Ref } from 'nact';
 import { read } from '../../../../actors/index.js';
-import { callAs, defineObject, emitted } from '../../../../actors/objects/index.js';
-import { fail, never, outcomes, seen, upTo } from '../scripted.js';
+import { callAs, defineObject, emitted, spawnObjects } from '../../../../actors/objects/index.js';
+import { domainOf, fail, never, outcomes, seen, upTo } from '../scripted.js';
 import { type Script, script, spawnBank, started, transfer } from './bank.js';
 
 const small = { nodes: ['a', 'z'] };
@@ -102,6 +103,7 @@ test('a repetition with an idempotency key commits once, also if only others hav
 const large = script((ctx) => ctx.collections.lines.set(++ctx.state, 'x'.repeat(1_500_000)));
 const refused: Record<string, [RegExp, Script]> = {
   'a step': [/move the step 'mail'/, (_, { of }) => of('y1').plain(script((ctx) => ctx.step('mail', () => 1)))],
+  'a bad argument without an await': [/function/, (_, { of }) => void of('y1').add(fail as never)],
   'a cycle': [/wait for each other/, (_, { of }) => of('y1').plain(script(transfer('x', 1)))],
   'too much time': [/more than 10000 ms/, (_, { of }) => of('y1').plain(script(() => never))],
   'too many objects': [/more than 500 objects/, (_, { of }) => Promise.all(upTo(500).map((n) => of(`y${n}`).add(1)))],
@@ -140,3 +142,44 @@ test('durable objects and those in memory do not mix, and nothing is atomic befo
 test('atomic names only methods', (t) => {
   t.throws(() => defineObject({ state: () => 0, atomic: ['pya'], methods: { pay() {} } }), { message: /pay.*pya/ });
 });
+
+test('an error that is awaited late fails nothing', async (t) => {
+  const { domain, atomic, balances } = await started(t, {}, small);
+  const call = atomic('x', async (_, { of, sleep }) => {
+    const coupon = of('y1').add(-500);
+    await Promise.all([of('y').add(1), sleep(50)]);
+    return coupon.catch(() => 'no coupon');
+  });
+  t.is(await domain.until(call), 'no coupon');
+  t.deepEqual(await balances('y'), [101]);
+});
+
+for (const paid of [0, 1]) {
+  test(`a send that has failed after ${paid} effects, and then becomes atomic`, async (t) => {
+    const program = (atomic: string[]) => (system: Ref<never>, node: string) => {
+      const { of } = spawnBank(system, node);
+      const order = defineObject({
+        state: () => 0,
+        atomic,
+        methods: {
+          begin(ctx) {
+            ctx.send(this).pay();
+          },
+          async pay() {
+            await of('x').add(paid);
+            if (atomic.length > 0) await of('y').add(1);
+            fail();
+          },
+        },
+      });
+      return { of, orders: spawnObjects(system, order, 'orders', { shards: 1 }) };
+    };
+    const old = await domainOf(t, { nodes: ['a', 'b'], spawn: program([]) });
+    await old.until(old.node('a').actors.orders.of('k').begin());
+    await old.advance(500);
+    const domain = await old.deploy(program(['pay']));
+    await domain.advance(60_000);
+    for (const key of ['x', 'y']) t.is(await domain.until(domain.node('a').actors.of(key).add(0)), 100 + paid);
+    t.is(domain.log.join().includes('goes on as an ordinary one'), paid > 0);
+  });
+}

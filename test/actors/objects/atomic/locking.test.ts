@@ -111,8 +111,21 @@ for (const key of ['x', 'y']) {
   });
 }
 
-test('an atomic method reads the object whose ordinary method has called it', async (t) => {
+test('an atomic method does not wait for the object whose ordinary method has called it', async (t) => {
   const { domain, plain } = await started(t);
   const look = script((_, { of }) => read(of('x'), (state) => state));
-  t.is(await domain.until(plain('x', (_, { of }) => of('y').atomic(look))), 100);
+  await t.throwsAsync(domain.until(plain('x', (_, { of }) => of('y').atomic(look))), { code: 'cycle' });
+});
+
+test('a transaction waits for a full inbox without its locks', async (t) => {
+  const { domain, atomic, plain, balances } = await started(t, { inboxMax: 2 });
+  const tell = script((ctx, { of }) => (ctx.send(of('slow')).add(1), ++ctx.state));
+  void plain('slow', (_, { sleep }) => sleep(5000));
+  const calls: Promise<unknown>[] = [];
+  for (const _ of upTo(5)) {
+    calls.push(atomic('x', (_, { of }) => of('y').plain(tell)));
+    await domain.advance(200);
+  }
+  t.deepEqual(await balances('y'), [102]);
+  t.deepEqual(await domain.until(Promise.all(calls)), [101, 102, 103, 104, 105]);
 });
