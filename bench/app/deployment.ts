@@ -17,6 +17,11 @@ export const everyServer: readonly number[] = [0, 1, 2];
 
 const patienceMillis = 180_000;
 
+const serverPrograms: Partial<Record<Setup['system'], string>> = {
+  documents: 'large/node.js',
+  bank: 'across/bank-node.js',
+};
+
 /** One side. Whoever makes it has to {@link Deployment.dismiss} it. */
 export class Deployment {
   readonly #network = privateNetwork();
@@ -31,6 +36,20 @@ export class Deployment {
     readonly setup: Setup,
     private readonly programs = ownPrograms,
   ) {}
+
+  /** Starts a side for each setup, measures, and dismisses them. */
+  static async with<const Setups extends readonly Setup[], T>(
+    setups: Setups,
+    measure: (sides: { readonly [N in keyof Setups]: Deployment }) => Promise<T>,
+  ): Promise<T> {
+    const sides = setups.map((setup) => new Deployment(setup));
+    try {
+      for (const side of sides) await side.start();
+      return await measure(sides as never);
+    } finally {
+      await Promise.all(sides.map((side) => side.dismiss()));
+    }
+  }
 
   /** Starts the servers that do not run. Resolves when all copies are in place. */
   async start(): Promise<void> {
@@ -54,9 +73,15 @@ export class Deployment {
 
   /** Puts the servers under load for so long. Resolves with the calls a second. */
   rate(millis: number): Promise<number> {
+    return this.clients<ClientsNode>().call('rate', millis, patienceMillis);
+  }
+
+  /** The process with the clients that its setup needs. It starts at the first use. */
+  clients<Node>(): Remote<Node> {
+    const program = this.setup.system === 'bank' ? 'across/payers-node.js' : 'app/clients-node.js';
     const assignment = { ports: this.#ports, keys: 'keys' in this.setup ? this.setup.keys : keys };
-    this.#clients ??= startRemote<ClientsNode>('the clients', new URL('clients-node.js', import.meta.url), assignment);
-    return this.#clients.call('rate', millis, patienceMillis);
+    this.#clients ??= startRemote<ClientsNode>('the clients', new URL(program, ownPrograms), assignment);
+    return this.#clients as unknown as Remote<Node>;
   }
 
   /** Where the objects are; empty for PostgreSQL. */
@@ -105,7 +130,7 @@ export class Deployment {
     const { domain, port } = this.#network;
     const seeds = everyServer.map((each) => `${loopback}:${port + each}`);
     const directory = this.#directoryOf(index);
-    const program = this.setup.system === 'documents' ? 'large/node.js' : 'app/node.js';
+    const program = serverPrograms[this.setup.system] ?? 'app/node.js';
     const assignment: ServerAssignment = { setup: this.setup, domain, index, seeds, directory };
     const server = startRemote<ServerNode>(`server ${index}`, new URL(program, this.programs), assignment);
     this.#servers.set(index, server);

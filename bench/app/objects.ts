@@ -1,12 +1,11 @@
 /** One server's objects. This uses only the public API, so it also runs on the last release. */
 import type { RequestListener } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { start } from 'nact';
 import { firstValueFrom } from 'rxjs';
 import { expose, gateway } from '../../actors/gateway/index.js';
-import { groups, readiness, tcp } from '../../actors/index.js';
 import { defineObject, spawnObjects } from '../../actors/objects/index.js';
 import type { Placement } from '../../actors/sharding/index.js';
+import { joinDomain, pollMillis, untilWhole } from './domain.js';
 import { compute, type ObjectsSetup, type Place, sweptKeys } from './work.js';
 
 /** The objects of all types. */
@@ -23,17 +22,12 @@ export interface App {
   layout(): Promise<Partial<Placement>>;
 }
 
-const pollMillis = 50;
-
 const validate = (value: unknown) => (typeof value === 'number' ? { value } : { issues: [{ message: 'no number' }] });
 const input = [{ '~standard': { version: 1, vendor: 'bench', validate } }] as const;
 
 /** Joins the domain. */
 export function openApp({ types, durable, iterations }: ObjectsSetup, place: Place): App {
-  const { index, seeds, directory } = place;
-  const transport = tcp({ listen: seeds[index], seeds });
-  const options = { domain: place.domain, name: `server-${index}`, voters: seeds.length, transport };
-  const system = start(groups({ ...options, ...(durable && { directory }) }));
+  const system = joinDomain(place, durable);
   const counter = defineObject({
     state: () => ({ count: 0 }),
     methods: {
@@ -57,16 +51,6 @@ export function openApp({ types, durable, iterations }: ObjectsSetup, place: Pla
     }
   }
 
-  /** A placement's own `isSettled` would also wait out `rebalanceAfter`, once a server has been away. */
-  async function isWhole(): Promise<boolean> {
-    const placements = await Promise.all(all.map(({ placement }) => firstValueFrom(placement)));
-    const shards = placements.flatMap((placement) => placement.shards);
-    return (
-      shards.every(({ status, holders }) => status === 'ok' && holders.length === seeds.length) &&
-      readiness(system).isSafe
-    );
-  }
-
   return {
     increment: (key) => first.of(key).add(1),
     gateway: () =>
@@ -75,9 +59,7 @@ export function openApp({ types, durable, iterations }: ObjectsSetup, place: Pla
         expose: { counters: expose(first, { methods: { add: { input } } }) },
       }),
     sweep: async () => Math.min(...(await Promise.all(Array.from({ length: sweptKeys }, (_, n) => insist(n))))),
-    async settled() {
-      while (!(await isWhole())) await sleep(pollMillis);
-    },
+    settled: () => untilWhole(system, place, all),
     layout: () => firstValueFrom(first.placement),
   };
 }

@@ -16,9 +16,14 @@ import { connections, copies } from '../shards/counters/rows.js';
 import { loopback } from '../sockets.js';
 import type { PostgresSetup } from './work.js';
 
-/** The part of the package `pg` that is used here. */
-interface Pg {
-  readonly Pool: new (options: object) => { query(query: object): Promise<{ rows: [{ count: number }] }> };
+/** The part of a client of the package `pg` that is used here. */
+export interface Connection {
+  query<Row>(query: object): Promise<{ rows: [Row, ...Row[]] }>;
+  release(): void;
+}
+
+interface Pool extends Pick<Connection, 'query'> {
+  connect(): Promise<Connection>;
 }
 
 const debianFolder = '/usr/lib/postgresql';
@@ -29,11 +34,17 @@ const isRoot = process.getuid?.() === 0;
 const upsert =
   'insert into counters values ($1, 1) on conflict (key) do update set count = counters.count + 1 returning count';
 
-/** A server's pool, with a connection for each of its clients. Resolves with the function that adds one. */
-export async function openPool({ url, modules }: PostgresSetup): Promise<(key: string) => Promise<number>> {
-  const { Pool } = await loadClient<Pg>(modules, 'pg');
-  const pool = new Pool({ connectionString: url, max: connections / copies, idleTimeoutMillis: 0 });
-  return async (key) => (await pool.query({ name: 'add', text: upsert, values: [key] })).rows[0].count;
+/** A server's pool, with a connection for each of its clients. `options` are those of each session. */
+export async function poolOf({ url, modules }: PostgresSetup, options?: string): Promise<Pool> {
+  const pg = await loadClient<{ Pool: new (options: object) => Pool }>(modules, 'pg');
+  return new pg.Pool({ connectionString: url, max: connections / copies, idleTimeoutMillis: 0, options });
+}
+
+/** Resolves with a server's function that adds one. */
+export async function openPool(setup: PostgresSetup): Promise<(key: string) => Promise<number>> {
+  const pool = await poolOf(setup);
+  return async (key) =>
+    (await pool.query<{ count: number }>({ name: 'add', text: upsert, values: [key] })).rows[0].count;
 }
 
 /** Makes so many counters, each with a text that hardly compresses. */

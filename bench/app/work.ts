@@ -41,8 +41,15 @@ export interface PostgresSetup {
   readonly modules: string;
 }
 
-/** Where a server keeps the counters. */
-export type Setup = ObjectsSetup | DocumentsSetup | PostgresSetup;
+/** Accounts in objects, or else in a table: see bench/across. */
+export interface BankSetup {
+  readonly system: 'bank';
+  readonly keys: number;
+  readonly postgres?: PostgresSetup;
+}
+
+/** What a server keeps, and where. */
+export type Setup = ObjectsSetup | DocumentsSetup | PostgresSetup | BankSetup;
 
 /** A server's place among the others. */
 export interface Place {

@@ -1,4 +1,5 @@
 /** The command `objects`: what objects cost, beside their goals. */
+import { acrossHelp, acrossRows } from '../across/rows.js';
 import { perform } from '../command.js';
 import { commitBeforeStore, largeHelp, largeRows } from '../large/rows.js';
 import type { LargePlan } from '../large/work.js';
@@ -12,7 +13,7 @@ import { rows as smallRows } from './rows.js';
 import { runRows } from './run.js';
 import { sized, slow, stateBytes } from './work.js';
 
-const rows = { ...smallRows, ...largeRows };
+const rows = { ...smallRows, ...acrossRows, ...largeRows };
 type RowName = keyof typeof rows;
 const names = Object.keys(rows) as RowName[];
 
@@ -46,6 +47,8 @@ A call adds one to a counter in a state of ${stateBytes} bytes. Three processes 
   kill                   in each round a fourth holder joins, and a coordinator is killed; an outsider calls all shards
   sizes                  one holder calls ${sized.keys} keys of each size
   inner, inner-disk      methods with two inner calls and with none, beside --against or else a domain before the switch
+
+${acrossHelp}
 
 ${largeHelp}
 

@@ -1,5 +1,6 @@
 /** The verdicts and the command line of the benchmark of objects. */
 import test from 'ava';
+import { checkBalances } from '../../bench/across/transfers.js';
 import { run } from '../../bench/objects/command.js';
 import { type Claim, judge } from '../../bench/objects/report.js';
 import { rows } from '../../bench/objects/rows.js';
@@ -24,4 +25,10 @@ test('one slow takeover misses the goal', (t) => {
 test('a wrong row or length is refused with what is allowed', async (t) => {
   await t.throwsAsync(run(['--only', 'warm']), { message: /--only warm: give any of rate, http/ });
   await t.throwsAsync(run(['--seconds', '0']), { message: /--seconds 0: give a number from/ });
+});
+
+test('a lost transfer fails its row, although the sum of the money is right', (t) => {
+  t.notThrows(() => checkBalances([7, 13], [7, 13]));
+  t.throws(() => checkBalances([10, 10], [7, 13]), { message: 'account 0 has 10, not 7; the sum is off by 0' });
+  t.throws(() => checkBalances([7], [7, 13]), { message: /account 1 .* off by -13/ });
 });
