@@ -121,7 +121,7 @@ export const collectionMutants: readonly Mutant[] = [
     find: 'contents === undefined',
     replace: 'hit()',
     foundBy: 'actors/objects/collections/erasing',
-    title: 'last events',
+    title: 'a listener gets a removed',
   },
   {
     name: 'withheld events stay',
@@ -131,7 +131,7 @@ export const collectionMutants: readonly Mutant[] = [
     find: 'counts.length === 0',
     replace: 'hit()',
     foundBy: 'actors/objects/collections/erasing',
-    title: 'last events',
+    title: 'a listener gets a removed',
   },
   {
     name: 'withheld events outlast their marks',
@@ -141,7 +141,7 @@ export const collectionMutants: readonly Mutant[] = [
     find: 'isWithheld(oldest)',
     replace: '!hit()',
     foundBy: 'actors/objects/collections/erasing',
-    title: 'take its room',
+    title: 'a withheld event goes',
   },
   {
     name: 'a dead mark covers later leads',
