@@ -13,6 +13,8 @@ import type { ShardClient } from './calls/shard-client.js';
 import { ObjectItems } from './collections/object-items.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
+import { listingIn } from './indexes/entries.js';
+import type { Indexer } from './indexes/indexer.js';
 import type { Place } from './journal/records.js';
 import type { Slots } from './mailboxes/slots.js';
 import type { Notices } from './notices.js';
@@ -69,6 +71,8 @@ export class Activation {
   awaited = 0;
   /** Its runs since its last pause. */
   streak = 0;
+  /** Names its entries in indexes, as staged. Undefined until its state is there. */
+  listing: string | undefined;
   /** See `Coordinator.itemsOf`. */
   items: ObjectItems | undefined;
   /** Gets its effects, also those of transactions to which its task gives way. */
@@ -96,6 +100,8 @@ export class Coordinator implements Runner {
   amend = (_key: string, effects: readonly Effect[]): readonly Effect[] => effects;
   /** Called when the removal of an object is confirmed. */
   onRemoved = (): void => undefined;
+  /** Set before the first task. */
+  indexer: Indexer | undefined;
   isOver = false;
   readonly #runnable = new Set<Activation>();
   /** The open round: its number, the keys with drafts, their size, and what waits for it. */
@@ -116,6 +122,7 @@ export class Coordinator implements Runner {
     this.rows = site.store.rowsOf(term.shared);
     term.signal.addEventListener('abort', () => {
       this.isOver = true;
+      this.indexer?.end();
       for (const run of this.runs) run.replace();
       for (const refuse of this.#refusals) refuse(false);
     });
@@ -180,6 +187,14 @@ export class Coordinator implements Runner {
     return activation;
   }
 
+  /** Lets `amend` stage effects that no run depends on, without waiting for the key's tasks. */
+  interpose(key: string, amend: (activation: Activation) => void): void {
+    const activation = this.activations.get(key);
+    if (activation?.isBusy && activation.listing !== undefined) return amend(activation);
+    const { tasks } = this.enqueue(key, amend);
+    tasks.unshift(tasks.pop() as Task);
+  }
+
   /** True if a run may count as slow, and then until its end. A stream is meant to take long, unless work waits for its key. */
   times(run: Run): boolean {
     run.isTimed ||= run.resumes === 0 || Boolean(this.activations.get(run.key)?.tasks.length);
@@ -206,7 +221,8 @@ export class Coordinator implements Runner {
     const round = this.#round;
     const bytes = weightOf(effects);
     const { draft } = activation;
-    const wasAbsent = activation.stored === undefined;
+    const before = activation.stored;
+    const wasAbsent = before === undefined;
     if (activation.round !== round.number) round.changed.push(activation);
     activation.round = round.number;
     round.bytes += bytes;
@@ -226,6 +242,13 @@ export class Coordinator implements Runner {
     }
     if (this.rows.states && wasAbsent !== (activation.stored === undefined))
       draft.push({ kind: 'count', more: wasAbsent ? 1 : -1 });
+    const listing = before === activation.stored ? undefined : this.indexer?.follow(activation);
+    if (listing) {
+      const more = weightOf(listing);
+      round.bytes += more;
+      this.#unconfirmedBytes += more;
+      draft.push(listing);
+    }
     this.#wake();
   }
 
@@ -257,11 +280,17 @@ export class Coordinator implements Runner {
     const { states } = this.rows;
     const activation = new Activation(key, states ? undefined : this.term.stateOf(key));
     this.activations.set(key, activation);
-    if (!states) return activation;
-    const read = (): Packed | undefined => states.get(key);
+    // a catalog may begin during the load, but no listing of this key
+    const isIndexed = this.indexer?.catalog !== undefined;
+    const readListing = (): string => (isIndexed ? listingIn(this.rows, key) : '');
+    if (!states) {
+      activation.listing = readListing();
+      return activation;
+    }
+    const read = (): [Packed | undefined, string] => [states.get(key), readListing()];
     activation.isBusy = true;
     void this.load(read, () => {
-      activation.stored = read();
+      [activation.stored, activation.listing] = read();
       this.#wake(activation);
     });
     return activation;

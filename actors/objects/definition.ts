@@ -5,6 +5,8 @@ import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, inva
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { checkCollections } from './collections/defining.js';
 import { CallFailed } from './errors.js';
+import { checkIndexes, Schema } from './indexes/schema.js';
+import type { IndexDefinition } from './indexes/types.js';
 import type { ObjectContext, ObjectDefinition, ObjectProps } from './types.js';
 
 /** A definition without its user's types. */
@@ -18,6 +20,13 @@ export type Code = ObjectDefinition<unknown, object, unknown>;
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 type Method<State, Event, Collections> = (ctx: ObjectContext<State, Event, Collections>, ...args: any[]) => any;
 
+/**
+ * Admits a copy of a definition whose type does not tell its indexes. Unlike `unknown`, it leaves functions their context.
+ *
+ * @inline
+ */
+type Unknown<Indexes> = unknown extends Indexes ? NonNullable<unknown> | null | undefined : never;
+
 /** What a ref has, and what nact, promises and JSON look for in it. */
 const reserved = 'name path key type system group codec timeout parent dispatch then toJSON watch'.split(' ');
 
@@ -30,16 +39,17 @@ const reserved = 'name path key type system group codec timeout parent dispatch 
  * const counter = defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } });
  * ```
  */
-export function defineObject<State, Methods extends object, Event = never, Collections = unknown>(
+export function defineObject<State, Methods extends object, Event = never, Collections = unknown, Indexes = unknown>(
   definition: ObjectDefinition<
     State,
     Methods & ThisType<Methods> & Record<string, Method<State, Event, NoInfer<Collections>>>,
     Event,
-    Collections
+    Collections,
+    (Indexes & Record<string, IndexDefinition<NoInfer<State>>>) | Unknown<Indexes>
   >,
-): ObjectDefinition<State, Methods, Event, Collections> {
+): ObjectDefinition<State, Methods, Event, Collections, Indexes> {
   checkCode(definition);
-  return definition;
+  return definition as ObjectDefinition<State, Methods, Event, Collections, Indexes>;
 }
 
 function checkCode(code: Code): void {
@@ -51,6 +61,7 @@ function checkCode(code: Code): void {
     'upgrade',
     'previous',
     'collections',
+    'indexes',
     'atomic',
   ]);
   const { state, methods, version = 0, upgrade, previous } = code;
@@ -64,6 +75,7 @@ function checkCode(code: Code): void {
   }
   checkAtomic(code);
   checkCollections(code.collections);
+  checkIndexes(code.indexes);
   checkCount('version', version, 0);
   if (upgrade !== undefined || previous !== undefined) checkFunction('upgrade', upgrade);
   if (previous === undefined) return;
@@ -97,6 +109,8 @@ export function limitsIn(props: ObjectProps) {
 export class Kind {
   /** The definitions, the newest first. */
   versions: readonly Code[] = [];
+  /** Their indexes, by version. */
+  schemas: ReadonlyMap<number, Schema> = new Map();
   /** The methods that are generators in each definition. Others may return one. */
   generators: ReadonlySet<string> = new Set();
   limits = limitsIn({});
@@ -121,6 +135,7 @@ export class Kind {
     this.shards = props.shards ?? 64;
     const from = (each?: Code): Code[] => (each ? [each, ...from(each.previous)] : []);
     this.versions = from(code);
+    this.schemas = new Map(this.versions.map((each) => [each.version ?? 0, new Schema(this, each)]));
     this.isDurable = Boolean(props.durable);
     this.hasCollections = this.versions.some(({ collections }) => collections !== undefined);
     const isGenerator = (name: string): boolean =>

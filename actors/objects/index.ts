@@ -10,6 +10,7 @@ export type * from './collections/types.js';
 export { defineObject } from './definition.js';
 export { CallFailed } from './errors.js';
 export type { Listener, Listening } from './events/types.js';
+export type * from './indexes/types.js';
 export { detached } from './run/detached.js';
 export { emitted, listen, spawnObjects, watchRange } from './spawn.js';
 export type * from './types.js';

@@ -20,6 +20,10 @@ import type { Kind } from './definition.js';
 import { Eraser } from './erasing/eraser.js';
 import { Feed } from './events/feed.js';
 import { Executor } from './executor.js';
+import { Desk } from './indexes/desk.js';
+import { catalogIn } from './indexes/entries.js';
+import type { Questions } from './indexes/questions.js';
+import type { Groups } from './indexes/survey.js';
 import type { Place } from './journal/records.js';
 import { Backpressure, inboxReserve, isFull } from './mailboxes/backpressure.js';
 import { Delivery } from './mailboxes/delivery.js';
@@ -58,7 +62,7 @@ export interface Registry {
 export const clientOf = Symbol('clientOf');
 
 /** One layer. */
-export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
+export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Groups {
   readonly monitor: Monitor;
   readonly slots: Slots;
   readonly admitted = new Map<string, number>();
@@ -67,6 +71,8 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
   readonly notices: Notices;
   readonly turns: Turns;
   readonly nodes: Site['nodes'];
+  readonly desk: Desk = new Desk(this);
+  readonly firsts = new Set([0]);
   readonly isBlank = isBlank;
   transcriptBytes = 0;
   actors!: Sharded<unknown, Stored>;
@@ -124,6 +130,10 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
   clientAt({ kind, key }: Place): ShardClient | undefined {
     const layer = kind === undefined ? undefined : this.registry.layers.get(kind);
     return layer && layer.#clientFor(key);
+  }
+
+  questionsTo(shard: number): Questions {
+    return this.#clientOf(shard).questions;
   }
 
   shared(): object {
@@ -197,13 +207,14 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     term.onConnection = (connection) => lobby.add(connection);
     const readEvents = trialOfEvents(coordinator.rows);
     void coordinator.load(
-      () => [readEvents(), readForTakeover(coordinator)],
+      () => [catalogIn(coordinator.rows), readEvents(), readForTakeover(coordinator)],
       () => this.#begin(coordinator, lobby),
     );
   }
 
   #begin(coordinator: Coordinator, lobby: Lobby): void {
     const { term, rows } = coordinator;
+    coordinator.indexer = this.desk.indexerFor(coordinator);
     const backpressure = new Backpressure(this.kind, term, rows);
     const executor = new Executor(coordinator, backpressure);
     const receipts = new Receipts(coordinator);
@@ -217,7 +228,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     this.monitor.add(coordinator, backpressure);
     takeOver(services, delivery);
     new Scheduler(coordinator, delivery, backpressure, () => sweeper.wake());
-    term.onConnection = (connection) => serve(services, feed, eraser, connection);
+    term.onConnection = (connection) => serve(services, feed, eraser, this.desk, connection);
     lobby.admit(term.onConnection);
   }
 
@@ -228,13 +239,16 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
   }
 
   #clientFor(key: string): ShardClient {
-    const shard = this.actors.shardOf(key);
+    return this.#clientOf(this.actors.shardOf(key));
+  }
+
+  #clientOf(shard: number): ShardClient {
     this.#clients[shard] ??= new ShardClient(this.env, this.kind, this.port, shard, this.registry.calls);
     return this.#clients[shard];
   }
 }
 
-function serve(services: Services, feed: Feed, eraser: Eraser, connection: Connection): void {
+function serve(services: Services, feed: Feed, eraser: Eraser, desk: Desk, connection: Connection): void {
   const session = new Session(services, connection);
   const stopInforming = services.backpressure.inform(connection);
   eraser.connections.add(connection);
@@ -243,11 +257,13 @@ function serve(services: Services, feed: Feed, eraser: Eraser, connection: Conne
     session.isClosed = true;
     stopInforming();
     feed.drop(connection);
+    desk.drop(connection);
   };
   connection.onMessage = (cells) => {
     const message = decodeToCoordinator(cells);
     if (message.kind === 'call') session.take(message);
     else if (message.kind === 'transact') void services.executor.transactions.take(connection, message);
+    else if (message.kind === 'index') void desk.take(services.coordinator, connection, message);
     else if (message.kind === 'release') services.memos.release(message.id, message.ticket);
     else if (message.kind === 'rest') session.rest(message.lowest, message.had);
     else if (message.kind === 'awaiting') eraser.forgetOthers(connection.client, message);

@@ -94,6 +94,8 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
     if (isChosen && !coordinator) return 'has no coordinator yet';
     if (coordinator?.activations.size) return 'has calls, sends or timers to commit';
     if (coordinator?.loads) return 'waits for rows';
+    if (coordinator?.indexer?.catalog?.from !== undefined) return 'builds its indexes';
+    if (this.clients[shard]?.questions.isWaiting) return 'has not answered a query of an index';
     const key = this.clients[shard]?.oldestKey;
     return key === undefined ? undefined : `has not answered a call of '${key}'`;
   }

@@ -11,6 +11,7 @@ import { definitionOf, RowCodec } from './collections/row-codec.js';
 import type { RowOf, RowRange } from './collections/types.js';
 import { type Code, Kind, limitsIn } from './definition.js';
 import type { Listener, Listening } from './events/types.js';
+import { indexOf } from './indexes/handle.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
 import { type RowStore, rowStore } from './rows/rows.js';
 import { TabletStore } from './rows/stored/store.js';
@@ -34,12 +35,12 @@ const registries = new WeakMap<Environment, Registry>();
  * console.log(await spawnObjects(system, counter, 'counters').of('tea').add(5));
  * ```
  */
-export function spawnObjects<State, Methods extends object, Event, Collections = unknown>(
+export function spawnObjects<State, Methods extends object, Event, Collections = unknown, Indexes = unknown>(
   parent: Ref<never>,
-  definition: ObjectDefinition<State, Methods, Event, Collections>,
+  definition: ObjectDefinition<State, Methods, Event, Collections, Indexes>,
   name: string,
   props: ObjectProps = {},
-): Objects<State, Methods, Event, Collections> {
+): Objects<State, Methods, Event, Collections, Indexes> {
   const env = environment(environment(parent).system);
   checkOptions('spawnObjects', props, [...shardProps, ...Object.keys(limitsIn({}))]);
   const registry: Registry = registries.get(env) ?? { layers: new Map(), calls: { last: 0 } };
@@ -76,10 +77,11 @@ export function spawnObjects<State, Methods extends object, Event, Collections =
   }
   if (known.get(name) !== layer) {
     known.set(name, layer);
+    Object.defineProperty(layer.actors, 'index', { value: (index: string) => indexOf(layer, index) });
     layer.port.whenEnded(env.onLeave(() => layer.finished()));
     layer.port.whenEnded(() => known.get(name) === layer && known.delete(name));
   }
-  return layer.actors as unknown as Objects<State, Methods, Event, Collections>;
+  return layer.actors as unknown as Objects<State, Methods, Event, Collections, Indexes>;
 }
 
 function storeFor(env: Environment, props: ObjectProps & { [rowStore]?: (env: Environment) => RowStore }): RowStore {

@@ -3,6 +3,7 @@ import type { Ref } from 'nact';
 import type { GroupRef, SendTarget, TimerOptions } from '../api/index.js';
 import type { Sharded, ShardedProps } from '../sharding/index.js';
 import type { Collection, RowOf } from './collections/types.js';
+import type { IndexKey, ObjectIndex } from './indexes/types.js';
 
 declare const typesOf: unique symbol;
 
@@ -194,7 +195,7 @@ export interface ObjectContext<State, Event = never, Collections = unknown> {
  * const versionOf = ({ version = 0 }: ObjectDefinition<unknown, object>) => version;
  * ```
  */
-export interface ObjectDefinition<State, Methods, Event = never, Collections = unknown> {
+export interface ObjectDefinition<State, Methods, Event = never, Collections = unknown, Indexes = unknown> {
   /** Makes the state of an object that has none. */
   readonly state: (object: { readonly key: string }) => State;
   readonly methods: Methods;
@@ -202,6 +203,8 @@ export interface ObjectDefinition<State, Methods, Event = never, Collections = u
   readonly atomic?: readonly string[] | undefined;
   /** Ordered rows beside the state: `{ lines: collection<number, Line>() }`. */
   readonly collections?: Collections;
+  /** Orders in which all objects can be listed: `{ byBuyer: (state) => [state.buyer, state.at] }`. */
+  readonly indexes?: Indexes;
   /** Only gives the events a type: `emits: {} as Bid`. */
   readonly emits?: Event;
   /** Raise it when the state or a row gets another shape. Default 0. */
@@ -237,12 +240,14 @@ export type ObjectRef<State, Methods, Event = unknown, Collections = unknown> = 
  * const stateOf = <State>(objects: Objects<State, object>, key: string) => read(objects.of(key), (state) => state);
  * ```
  */
-export interface Objects<State, Methods, Event = unknown, Collections = unknown>
+export interface Objects<State, Methods, Event = unknown, Collections = unknown, Indexes = unknown>
   extends
     GroupRef<never>,
     Pick<Sharded<never>, 'shardOf' | 'ready' | 'placement' | 'count' | 'keys' | 'giveUp' | 'split'> {
   /** The ref to the object with this key, a string of up to 4,096 characters. */
   of(key: string): ObjectRef<State, Methods, Event, Collections>;
+  /** One of the definition's `indexes`. Throws `InvalidOption`. */
+  index<Name extends keyof Indexes & string>(name: Name): ObjectIndex<IndexKey<Indexes[Name]>, State>;
 }
 
 /**

@@ -42,6 +42,8 @@ export interface Connection {
  */
 export interface Term<State, Shared, Commit> {
   readonly shard: number;
+  /** The shard behind the last of its group. The terms of a group share `confirmed`. */
+  readonly groupEnd: number;
   /** Aborts when the term is over. Its connections close then. */
   readonly signal: AbortSignal;
   /** Names an unbroken run of the shard. The terms of one epoch have all that the earlier ones have confirmed. */
@@ -56,6 +58,8 @@ export interface Term<State, Shared, Commit> {
   readonly backlog: number;
   /** A key's state, as far as this replica has applied it. Do not change it. */
   stateOf(key: string): State | undefined;
+  /** The keys for which `stateOf` has a state. */
+  keys(): Iterable<string>;
   /** Sends a commit to all replicas. The term ends if it cannot be sent or applied. */
   commit(key: string, commit: Commit): void;
   /**
@@ -85,6 +89,8 @@ export interface LayerPort {
    * After `onError`, as for a lost shard, call the function again to try anew.
    */
   dialer(shard: number, onOpen: (connection: Connection) => void, onError: (error: Error) => void): () => void;
+  /** Begins the term of a blank shard, if this process coordinates its group. */
+  wake(shard: number): void;
   /** True if this process has a replica of the shard, and no crash can take back a commit as soon as that applies it. */
   appliesSafely(shard: number): boolean;
   /** `ctx.shared` of this process's replica of the shard, if it has one. Do not change it. */

@@ -107,8 +107,14 @@ export interface Inquiry {
   readonly wounds: boolean;
 }
 
+/** Asks the root whether an attempt still runs. The reply does not wait for its end. */
+interface Peek {
+  readonly kind: 'peek';
+  readonly id: string;
+}
+
 /** What one coordinator asks of another. */
-export type Message = Visit | Settle | Inquiry;
+export type Message = Visit | Settle | Inquiry | Peek;
 
 /** True if both name one object. */
 export function isSamePlace(one: Place, other: Place): boolean {

@@ -128,6 +128,10 @@ export class Transactions {
       case 'settle':
         await this.#participants.get(`${message.id} ${key}`)?.settle(message.tip);
         return () => true;
+      case 'peek': {
+        const isRunning = this.#deciders.has(message.id);
+        return () => isRunning;
+      }
       case 'inquiry': {
         const decider = this.#deciders.get(message.id);
         if (message.wounds) decider?.onWound();

@@ -7,6 +7,7 @@ import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { Subscriptions } from '../events/subscriptions.js';
 import type { FromFeed } from '../events/wire.js';
+import { Questions } from '../indexes/questions.js';
 import type { ProgressReader } from '../progress/reader.js';
 import type { EffectOf } from '../replica/records.js';
 import { decodeToClient, encode, notToOverhear, type Reply, type ToClient } from './wire.js';
@@ -57,6 +58,7 @@ export class ShardClient {
   /** The answers that have come over the connection. */
   #had = 0;
   #connection: Connection | undefined;
+  #questions: Questions | undefined;
   #cancelAlarm: (() => void) | undefined;
   #idle: { readonly last: number; readonly resolve: () => void } | undefined;
 
@@ -73,6 +75,12 @@ export class ShardClient {
       (connection) => this.#use(connection),
       (error) => this.#failAll(error),
     );
+  }
+
+  /** Made at their first use. */
+  get questions(): Questions {
+    this.#questions ??= new Questions(this.env, this.dial, this.#connection);
+    return this.#questions;
   }
 
   /** The key of the oldest open call. */
@@ -159,9 +167,11 @@ export class ShardClient {
       this.#full.clear();
       this.#connection = undefined;
       this.subscriptions.use(undefined);
+      this.#questions?.use(undefined);
     };
     connection.onMessage = (cells) => this.#take(decodeToClient(cells));
     this.subscriptions.use(connection);
+    this.#questions?.use(connection);
     this.#setAlarm();
     for (const [number, open] of this.#open) {
       if (open.reply) continue;
@@ -180,6 +190,8 @@ export class ShardClient {
         return this.#answer(message.number, { answer: ['result', message.data] });
       case 'progress':
         return this.#open.get(message.number)?.request.reader?.take(message.cursor, message.value);
+      case 'index':
+        return this.questions.take(message);
       case 'roll-call':
         return this.#tellOpenCalls();
       case 'full':
@@ -236,6 +248,7 @@ export class ShardClient {
     this.#cancelAlarm = undefined;
     for (const [number, open] of this.#open) this.#end(number, open, error);
     this.subscriptions.end(isFault(error) ? error : undefined);
+    this.#questions?.end(error, isFault(error));
     // the shard may come back with this node's answers, and keeps them until it hears from it
     if (error instanceof ShardLost) this.#setAlarm();
   }

@@ -5,6 +5,7 @@ import type { Answer } from '../answer.js';
 import { assertNever } from '../assert.js';
 import { type Change, isEffective, type Verdict } from '../journal/records.js';
 import { decodeFromFeed, decodeToFeed, type FromFeed, type ToFeed } from '../events/wire.js';
+import type { IndexMessage } from '../indexes/wire.js';
 import type { Cursor } from '../progress/cursor.js';
 
 /**
@@ -52,6 +53,7 @@ export interface TransactMessage {
 export type ToCoordinator =
   | CallMessage
   | Awaiting
+  | IndexMessage
   | TransactMessage
   | { readonly kind: 'release'; readonly id: string; readonly ticket: number | undefined }
   | { readonly kind: 'rest'; readonly lowest: number; readonly had: number };
@@ -74,6 +76,7 @@ export type ToClient =
   | { readonly kind: 'reply'; readonly number: number; readonly reply: Reply }
   | { readonly kind: 'progress'; readonly number: number; readonly cursor: Cursor; readonly value: Packed | undefined }
   | { readonly kind: 'transacted'; readonly number: number; readonly data: Packed }
+  | IndexMessage
   | { readonly kind: 'roll-call' }
   | { readonly kind: 'full' | 'free'; readonly key: string };
 
@@ -116,6 +119,7 @@ export function encode(message: ToCoordinator | ToClient): Cells {
       return [message.kind, message.number, message.cursor.run, message.cursor.count, message.value];
     case 'transact':
       return [message.kind, message.number, message.key, message.data];
+    case 'index':
     case 'transacted':
       return [message.kind, message.number, message.data];
     case 'release':
@@ -137,6 +141,7 @@ export function encode(message: ToCoordinator | ToClient): Cells {
 /** The message of a process. */
 export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
   const kind = cells[0];
+  if (kind === 'index') return { kind, number: cells[1] as number, data: cells[2] };
   if (kind === 'release') return { kind, id: cells[1] as string, ticket: cells[2] as number | undefined };
   if (kind === 'rest') return { kind, lowest: cells[1] as number, had: cells[2] as number };
   if (kind === 'awaiting') return { kind, below: cells[1] as number, open: cells.slice(2) as number[] };
@@ -162,6 +167,7 @@ export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
 /** The message of a coordinator. */
 export function decodeToClient(cells: Cells): ToClient | FromFeed {
   const kind = cells[0];
+  if (kind === 'index') return { kind, number: cells[1] as number, data: cells[2] };
   if (kind === 'full' || kind === 'free') return { kind, key: cells[1] as string };
   if (kind === 'roll-call') return { kind };
   if (kind === 'transacted') return { kind, number: cells[1] as number, data: cells[2] as Packed };

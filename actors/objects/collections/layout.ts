@@ -9,6 +9,7 @@ import { endOfPrefix } from './keys.js';
 /** The first character of each kind of key. */
 export const areas = {
   answers: 'a',
+  catalog: 'c',
   dead: 'd',
   head: 'h',
   item: 'i',
@@ -17,6 +18,8 @@ export const areas = {
   noOldLetters: 'o',
   question: 'q',
   withheld: 'w',
+  entry: 'x',
+  listing: 'y',
 };
 
 /** Where an object's rows are, and the id of the last call that has written one. */

@@ -24,8 +24,8 @@ export interface Page {
   readonly isCut: boolean;
 }
 
-/** Throws `InvalidOption`. */
-export function queryOf(name: string, range: RowRange<unknown> = {}): Query {
+/** Throws `InvalidOption`. A key and `behind` come after all rows with that key. */
+export function queryOf(name: string, range: RowRange<unknown> = {}, behind = '\0'): Query {
   checkOptions(`a range of '${name}'`, range, ['after', 'before', 'from', 'to', 'prefix', 'reverse', 'limit']);
   const { prefix, reverse = false, limit } = range;
   checkChoice('reverse', reverse);
@@ -35,7 +35,7 @@ export function queryOf(name: string, range: RowRange<unknown> = {}): Query {
   let { from, to } = under(prefix === undefined ? start : start + encodePrefix(prefix, 'prefix'));
   for (const option of ['from', 'after', 'to', 'before'] as const) {
     if (range[option] === undefined) continue;
-    const bound = start + encodeKey(range[option], option) + (option === 'after' || option === 'to' ? '\0' : '');
+    const bound = start + encodeKey(range[option], option) + (option === 'after' || option === 'to' ? behind : '');
     if (option === 'from' || option === 'after') from = bound > from ? bound : from;
     else to = bound < to ? bound : to;
   }

@@ -5,6 +5,7 @@ import { pack, type Packed, unpack } from '../../common/packing.js';
 import { assertNever } from '../assert.js';
 import { applyAtomic } from '../atomic/replica.js';
 import { moveLead } from '../erasing/leads.js';
+import { applyIndexing } from '../indexes/entries.js';
 import { partsOf } from '../origin.js';
 import { expireClients, noteSerial } from '../receipts/clients.js';
 import { addReceipt, expireReceipts, putReceipt } from '../receipts/table.js';
@@ -97,6 +98,9 @@ function apply(codec: Codec, rows: Rows, effect: Effect, ctx: KeyedContext): voi
       return removeTimers(rows, ctx.key);
     case 'items':
       return writeItems(rows, ctx.key, effect);
+    case 'listing':
+    case 'catalog':
+      return applyIndexing(rows, effect, ctx.key);
     case 'erase':
     case 'reap':
     case 'erase-events':

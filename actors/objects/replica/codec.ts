@@ -28,6 +28,7 @@ type Tuple =
   | ['forget', client: string, lowest: number]
   | ['memo', id: string, memo: Memo]
   | ['release', id: string]
+  | ['listing', before: string, after: string]
   | ['count', more: 1 | -1]
   | ['receipt' | 'new-receipt', user: string, id: string, receipt: Receipt]
   | ['drop', ...ids: string[]]
@@ -54,6 +55,7 @@ const encoders: { readonly [Kind in Tuple[0]]: (effect: EffectOf<Kind>) => Tuple
   release: ({ id }) => ['release', id],
   receipt: ({ user, id, receipt }) => ['receipt', user, id, receipt],
   'new-receipt': ({ user, id, receipt }) => ['new-receipt', user, id, receipt],
+  listing: ({ before, after }) => ['listing', before, after],
   count: ({ more }) => ['count', more],
   drop: ({ ids }) => ['drop', ...ids],
   tick: ({ absent }) => ['tick', ...absent],
@@ -98,6 +100,8 @@ export function decodeEffect(form: Commit[number]): Effect {
       return { kind: 'memo', id: form[1], memo: form[2] };
     case 'release':
       return { kind: 'release', id: form[1] };
+    case 'listing':
+      return { kind: 'listing', before: form[1], after: form[2] };
     case 'count':
       return { kind: 'count', more: form[1] };
     case 'receipt':

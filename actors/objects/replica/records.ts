@@ -174,6 +174,8 @@ export type Effect =
   | StoredEffect
   | { readonly kind: 'tick'; readonly absent: readonly string[] }
   | { readonly kind: 'items'; readonly revision: string; readonly writes: readonly Write[] }
+  | { readonly kind: 'listing'; readonly before: string; readonly after: string }
+  | { readonly kind: 'catalog'; readonly text: string | undefined }
   | ErasingEffect
   /** Says that a call has outlived its object, where no journal may show that: see outliving.ts. */
   | { readonly kind: 'outlived'; readonly id: string }

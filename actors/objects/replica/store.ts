@@ -12,6 +12,8 @@ import type { Effect } from './records.js';
 const blindKinds = new Set<unknown>([
   'state',
   'count',
+  'listing',
+  'catalog',
   'answer',
   'forget',
   'emit',

@@ -55,6 +55,10 @@ export class Services implements LayerPort {
     return this.connections.dialer({ shard, service: 'term', onOpen, onError });
   }
 
+  wake(shard: number): void {
+    this.#serviceFor({ service: 'term', shard, first: (this.sharding.shards[shard] as LocalShard).head.number });
+  }
+
   appliesSafely(number: number): boolean {
     const member = this.sharding.shards[number]?.head.member;
     return member !== undefined && !member.isDurable && canServe(member);

@@ -35,6 +35,10 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
     return this.#lastPart;
   }
 
+  get groupEnd(): number {
+    return this.shard - this.offset + 1 + (this.state.others?.length ?? 0);
+  }
+
   get epoch(): string {
     return epochOf(this.member, this.state);
   }
@@ -68,6 +72,10 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
     // a later claim may have moved the states into a store, and no method must run without its state
     if (actors.size === 0) this.check();
     return actors.get(key);
+  }
+
+  keys(): Iterable<string> {
+    return this.#part.actors.keys();
   }
 
   addressOf(target: unknown, message: unknown): ReturnType<typeof addressOf> {

@@ -8,6 +8,7 @@ import { storedWaitMutants } from './stored-waits.js';
 import { tabletMutants } from './tablets.js';
 import { volumeMutants } from './volumes.js';
 import { collectionMutants } from './collections.js';
+import { indexMutants } from './indexes.js';
 import { rowMutants } from './rows.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */
@@ -21,6 +22,7 @@ export const objectMutants: readonly Mutant[] = [
   ...volumeMutants,
   ...rowMutants,
   ...collectionMutants,
+  ...indexMutants,
   {
     name: "an object's result leaves before its commit is confirmed",
     rule: 'B1',

@@ -1,0 +1,111 @@
+/** `objects.index(name)`: checks ranges and cursors, and turns what a survey finds into pages. */
+import { distinctUntilChanged, firstValueFrom, map, Observable } from 'rxjs';
+import { checkOptions, invalid } from '../../common/checks.js';
+import { scopeOfCalls } from '../calls/stub.js';
+import { queryOf } from '../collections/queries.js';
+import type { Kind } from '../definition.js';
+import { CallFailed } from '../errors.js';
+import { digestOf } from '../origin.js';
+import { promiseFor } from '../run/context.js';
+import { isSame } from '../run/run.js';
+import { behindObjects } from './entries.js';
+import type { IndexCode } from './schema.js';
+import { type Groups, Survey } from './survey.js';
+import type { IndexPage, IndexRange, ObjectIndex } from './types.js';
+import type { Found, IndexQuery } from './wire.js';
+
+const bounds = ['after', 'before', 'from', 'to', 'prefix'];
+/** No entry gives a longer cursor. */
+const cursorLengthMax = 32 * 1024;
+
+/** Throws `InvalidOption`. */
+export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unknown> {
+  const { kind } = groups;
+  const survey = (query: IndexQuery) => new Observable<Found>((each) => void new Survey(groups, query, each));
+  const once = <Result>(
+    verb: IndexQuery['verb'],
+    range: IndexRange<unknown> | undefined,
+    show: (found: Found, query: IndexQuery) => Result,
+  ): Promise<Result> => {
+    const scope = scopeOfCalls();
+    const ask = async (): Promise<Result> => {
+      if (groups.env.isApplying())
+        throw new CallFailed(
+          'unavailable',
+          `each replica would query the index '${name}': query it first, and put the result into the message`,
+        );
+      const query = indexQueryOf(kind, name, verb, range);
+      const read = (): Promise<Found> => firstValueFrom(survey(query));
+      if (!scope?.run.isOpen || scope.step) return show(await read(), query);
+      // a run that goes on after a deploy must find its entry
+      const subject = `index ${name} ${digestOf(JSON.stringify({ ...query, digest: '' }), 12)}`;
+      return show((await scope.run.innerCalls().read(kind, subject, read)) as Found, query);
+    };
+    return scope ? promiseFor(scope.run, ask()) : ask();
+  };
+  const pageOf = ({ hits, hasMore }: Found, query: IndexQuery): IndexPage<unknown> => {
+    const last = hasMore ? hits.at(-1) : undefined;
+    return {
+      items: hits.map(([, key, state]) => ({ key, state: kind.stateIn(state, key) })),
+      cursor: last && cursorAt(query, last[0]),
+    };
+  };
+  codeOf(kind, name);
+  return {
+    list: (range) => once('list', range, pageOf),
+    count: (range) => once('count', range, ({ count }) => count),
+    watch(range) {
+      const query = indexQueryOf(kind, name, 'watch', range);
+      return survey(query).pipe(
+        distinctUntilChanged(isSamePage),
+        map((found) => pageOf(found, query)),
+      );
+    },
+  };
+}
+
+/** The newest index with this name. A method of the same kind gets that of its own version. */
+function codeOf(kind: Kind, name: string): IndexCode {
+  const run = scopeOfCalls()?.run;
+  const own = run?.runner.kind === kind ? kind.schemas.get(run.code.version ?? 0)?.find(name) : undefined;
+  const all = [...kind.schemas.values()].flatMap(({ indexes }) => indexes);
+  const index = own ?? all.find((each) => each.name === name);
+  if (index) return index;
+  const names = [...new Set(all.map((each) => each.name))].join(', ');
+  throw invalid('an index', `one that '${kind.name}' has (${names || 'none'})`, name);
+}
+
+function indexQueryOf(kind: Kind, name: string, verb: IndexQuery['verb'], range: IndexRange<unknown> = {}): IndexQuery {
+  checkOptions(
+    `a ${verb} of the index '${name}'`,
+    range,
+    verb === 'count' ? bounds : [...bounds, 'reverse', 'limit', 'cursor'],
+  );
+  const { cursor, ...rest } = range;
+  const query = { ...queryOf(name, rest, behindObjects), verb, name, digest: codeOf(kind, name).digest };
+  if (cursor === undefined) return query;
+  const entry = entryIn(query, cursor);
+  if (query.reverse) return entry < query.to ? { ...query, to: entry } : query;
+  return entry >= query.from ? { ...query, from: `${entry}\0` } : query;
+}
+
+/** Its checksum finds mistakes. A forged cursor is just another bound. */
+function cursorAt({ digest, reverse }: IndexQuery, entry: string): string {
+  return `${Buffer.from(entry).toString('base64url')}.${digestOf(`${digest} ${String(reverse)} ${entry}`, 12)}`;
+}
+
+function entryIn(query: IndexQuery, cursor: unknown): string {
+  const text = typeof cursor === 'string' ? cursor.slice(0, cursorLengthMax) : '';
+  const entry = Buffer.from(text.slice(0, text.indexOf('.')), 'base64url').toString();
+  if (cursorAt(query, entry) === cursor) return entry;
+  throw invalid(
+    'cursor',
+    `undefined, or from a page of the index '${query.name}' with its present function and this direction`,
+    cursor,
+  );
+}
+
+function isSamePage(one: Found, other: Found): boolean {
+  if (one.hasMore !== other.hasMore || one.hits.length !== other.hits.length) return false;
+  return one.hits.every(([entry, , state], at) => other.hits[at]?.[0] === entry && isSame(state, other.hits[at][2]));
+}

@@ -1,0 +1,111 @@
+/**
+ * A coordinator's part in indexes: it commits each state with its listing, and keeps the shard's catalog true.
+ *
+ * Invariant: the catalog names a schema before any listing by that schema commits.
+ */
+import type { Packed } from '../../common/packing.js';
+import type { Activation, Coordinator } from '../coordinator.js';
+import type { Effect } from '../replica/records.js';
+import { Build, type Builds } from './build.js';
+import { type Catalog, catalogIn, failedTag, separator } from './entries.js';
+import type { LiveRanges } from './live-ranges.js';
+import type { Schema } from './schema.js';
+
+/** While a switch is to come, an idle shard looks for it after so many milliseconds. */
+const pollMillis = 1000;
+
+/** That of one term. Make it inside a load of the catalog, before the term has any activation. */
+export class Indexer {
+  /** As last committed. */
+  catalog: Catalog | undefined;
+  /** Undefined before the domain's switch. */
+  schema: Schema | undefined;
+  /** The indexes that are known to have no failed object. Undefined once this term has marked one. */
+  sound: Set<string> | undefined = new Set<string>();
+  #build: Build | undefined;
+  #cancelPoll: (() => void) | undefined;
+
+  constructor(
+    readonly coordinator: Coordinator,
+    private readonly live: LiveRanges,
+    private readonly builds: Builds,
+    private readonly onEnd: () => void,
+  ) {
+    this.catalog = catalogIn(coordinator.rows);
+    this.#poll();
+  }
+
+  /** Call it when the term is over. */
+  end(): void {
+    this.#cancelPoll?.();
+    this.#build?.stop();
+    this.live.touchAll(this.coordinator.term.shard);
+    this.onEnd();
+  }
+
+  /** True if an index of the schema has the entries of all objects. */
+  isBuilt(name: string): boolean {
+    return this.#build?.hasSampled === true && this.catalog?.unbuilt.includes(name) === false;
+  }
+
+  /** Follows the code that the shard runs. A switch or a reload changes that within a term. */
+  refresh(): void {
+    const { env, kind, term, isOver } = this.coordinator;
+    const schema = kind.schemas.get(term.version);
+    if (schema === this.schema || !schema || isOver || !(this.catalog || env.hasSwitched())) return;
+    this.schema = schema;
+    if (!this.catalog && schema.indexes.length === 0) return;
+    const known = new Map(this.catalog?.stamps);
+    const changed = schema.indexes.filter(({ name, stamp }) => known.get(name) !== stamp).map(({ name }) => name);
+    if (changed.length > 0 || known.size !== schema.indexes.length) this.distrust(schema, changed);
+    this.#build?.stop();
+    this.#build = new Build(this, schema, this.builds);
+  }
+
+  /** Records that all objects have to be looked at, and that these indexes answer no query until then. */
+  distrust({ indexes }: Schema, names: readonly string[]): void {
+    const unbuilt = indexes
+      .map(({ name }) => name)
+      .filter((name) => names.includes(name) || this.catalog?.unbuilt.includes(name));
+    this.record({ stamps: indexes.map(({ name, stamp }) => [name, stamp]), unbuilt, from: '' });
+    this.live.touchAll(this.coordinator.term.shard);
+  }
+
+  /** Commits a catalog ahead of the open round. */
+  record(catalog: Catalog | undefined): void {
+    const { term } = this.coordinator;
+    this.catalog = catalog;
+    term.commit(`\0shard ${term.shard}`, [{ kind: 'catalog', text: catalog && JSON.stringify(catalog) }]);
+  }
+
+  /** As far as the replica has applied it. It needs a load. */
+  stateOf(key: string): Packed | undefined {
+    const { rows, term } = this.coordinator;
+    return rows.states ? rows.states.get(key) : term.stateOf(key);
+  }
+
+  /** The effect that brings an object's entries up to the state that it has staged, if they differ. It must be staged. */
+  follow(activation: Activation): Effect | undefined {
+    this.refresh();
+    if (!this.catalog || !this.schema) return undefined;
+    const { coordinator, live } = this;
+    const { key, stored, listing: before = '' } = activation;
+    const after = this.schema.listingOf(key, stored);
+    if (before === '' && after === '') return undefined;
+    activation.listing = after;
+    if (after.startsWith(failedTag) || after.includes(separator + failedTag)) {
+      this.sound = undefined;
+      coordinator.whenConfirmed(() => live.touchAll(coordinator.term.shard));
+    }
+    coordinator.whenConfirmed(() => live.touch(coordinator.term.shard, key, before, after));
+    return before === after ? undefined : { kind: 'listing', before, after };
+  }
+
+  #poll(): void {
+    const { env, kind, term } = this.coordinator;
+    this.refresh();
+    const isLast = this.schema && term.version === (kind.versions[0]?.version ?? 0);
+    if (!isLast && [...kind.schemas.values()].some(({ indexes }) => indexes.length > 0))
+      this.#cancelPoll = env.after(pollMillis, () => this.#poll());
+  }
+}

@@ -1,0 +1,133 @@
+/**
+ * Reads the entries of a group's shards, and merges them.
+ *
+ * Invariant: all that a page has of one shard is read at one moment. So no object is there twice, slips between two reads,
+ * or has a state that belongs elsewhere.
+ */
+import { type Packed, sizeOf } from '../../common/packing.js';
+import { areas, under } from '../collections/layout.js';
+import type { Query } from '../collections/queries.js';
+import type { Later, Span } from '../rows/rows.js';
+import { failedTag } from './entries.js';
+import type { Indexer } from './indexer.js';
+import type { IndexCode, Schema } from './schema.js';
+import type { Hit } from './wire.js';
+
+/** A count reads so many entries of all shards at once, and then so many of one shard at a time. */
+const counted = { first: 64, most: 8192 };
+/** A shard's first read of states takes at most so many, since they may be large. */
+const statesFirst = 16;
+
+/** An entry, with its state if that was read. */
+type Candidate = readonly [entry: string, key: string, state: Packed | undefined];
+
+/** The first entries of one shard. `most` were wanted, and `states` of them with states. */
+interface Front {
+  readonly indexer: Indexer;
+  most: number;
+  states: number;
+  candidates: readonly Candidate[];
+}
+
+/** Compares by entries, in a span's direction. */
+export function orderOf({ reverse }: Span): (one: Candidate, other: Candidate) => number {
+  return reverse ? (one, other) => (one[0] > other[0] ? -1 : 1) : (one, other) => (one[0] < other[0] ? -1 : 1);
+}
+
+/** True if these do not fit into one answer. One object always does. */
+export function areTooLarge(candidates: readonly Candidate[], bytesMax: number): boolean {
+  let bytes = 0;
+  for (const [entry, , state = ''] of candidates) bytes += 2 * Buffer.byteLength(entry) + sizeOf(state);
+  return candidates.length > 1 && bytes > bytesMax;
+}
+
+/** Undefined if the term is over. */
+function readSome(
+  indexer: Indexer,
+  { from, to, reverse }: Span,
+  most: number,
+  states = 0,
+): Later<Candidate[] | undefined> {
+  const { coordinator } = indexer;
+  const span = { from: areas.entry + from, to: areas.entry + to, reverse };
+  const read = (): Candidate[] => {
+    const found: Candidate[] = [];
+    for (const [row, length] of coordinator.rows.items.range(span)) {
+      const key = row.slice(row.length - (length as number));
+      if (found.push([row.slice(1), key, found.length < states ? indexer.stateOf(key) : undefined]) === most) break;
+    }
+    return found;
+  };
+  return coordinator.isOver ? undefined : coordinator.load(read, read);
+}
+
+async function fill(fronts: readonly Front[], span: Span): Promise<void> {
+  const loads: Promise<unknown>[] = [];
+  for (const front of fronts) {
+    const found = readSome(front.indexer, span, front.most, front.states);
+    if (found instanceof Promise) loads.push(found.then((late = []) => (front.candidates = late)));
+    else front.candidates = found ?? [];
+  }
+  await Promise.all(loads);
+}
+
+/**
+ * A page, and the entry that follows it. Undefined if it is too large. A shard is read again until it has given enough
+ * entries, and then the states of those in the page. That ends under any load, since its amounts only grow.
+ */
+export async function pageAmong(indexers: readonly Indexer[], query: Query, bytesMax: number) {
+  const { limit } = query;
+  const order = orderOf(query);
+  const most = Math.ceil(limit / indexers.length) + 2;
+  const fronts = indexers.map((indexer): Front => ({ indexer, most, states: 0, candidates: [] }));
+  for (let due = fronts; ;) {
+    await fill(due, query);
+    const merged = ([] as Candidate[]).concat(...fronts.map(({ candidates }) => candidates)).sort(order);
+    const next = merged[limit];
+    const shareOf = ({ candidates }: Front): number =>
+      candidates.findLastIndex((each) => !next || order(each, next) < 0) + 1;
+    due = fronts.filter((front) => shareOf(front) === front.most);
+    for (const front of due) front.most = Math.min(limit + 1, 4 * front.most);
+    if (due.length > 0) continue;
+    const hits = merged.slice(0, limit);
+    if (areTooLarge(hits, bytesMax)) return undefined;
+    due = fronts.filter((front) => shareOf(front) > front.states);
+    for (const front of due) front.states = Math.min(shareOf(front), 4 * front.states + statesFirst);
+    if (due.length === 0) return { hits: hits as Hit[], next: next?.[0] };
+  }
+}
+
+/** The number of entries in a span. It ends early once nobody wants it. */
+export async function countAmong(indexers: readonly Indexer[], span: Span, isWanted: () => boolean): Promise<number> {
+  const fronts = indexers.map((indexer): Front => ({ indexer, most: counted.first, states: 0, candidates: [] }));
+  await fill(fronts, span);
+  let count = 0;
+  for (const { indexer, candidates } of fronts) {
+    let isDone = candidates.length < counted.first;
+    if (isDone) count += candidates.length;
+    for (let { from } = span; !isDone && isWanted();) {
+      await new Promise<void>((resolve) => indexer.coordinator.env.soon(resolve));
+      const found = (await readSome(indexer, { from, to: span.to }, counted.most)) ?? [];
+      count += found.length;
+      isDone = found.length < counted.most;
+      from = `${found.at(-1)?.[0] ?? ''}\0`;
+    }
+  }
+  return count;
+}
+
+/** Why some object has no entry, although it may need one. */
+export async function failureAmong(
+  indexers: readonly Indexer[],
+  schema: Schema,
+  index: IndexCode,
+): Promise<string | undefined> {
+  const doubtful = indexers.filter(({ sound }) => !sound?.has(index.name));
+  const fronts = doubtful.map((indexer): Front => ({ indexer, most: 1, states: 1, candidates: [] }));
+  await fill(fronts, under(failedTag + index.start));
+  for (const { indexer, candidates } of fronts) {
+    if (candidates[0]) return schema.whyFailed(index, candidates[0][1], candidates[0][2]);
+    indexer.sound?.add(index.name);
+  }
+  return undefined;
+}

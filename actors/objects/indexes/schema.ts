@@ -1,0 +1,117 @@
+/** Checks the indexes of a definition, and runs their functions. */
+import { types } from 'node:util';
+import { InvalidOption } from '../../api/index.js';
+import { checkCount, checkOptions, invalid } from '../../common/checks.js';
+import type { Packed } from '../../common/packing.js';
+import { summaryOf } from '../../common/thrown.js';
+import { encodeKey } from '../collections/keys.js';
+import type { Code, Kind } from '../definition.js';
+import { digestOf } from '../origin.js';
+import { failedTag, separator } from './entries.js';
+import type { IndexDefinition, IndexFunction } from './types.js';
+
+const indexesMax = 32;
+
+/** One index in one version of the code. */
+export interface IndexCode {
+  readonly name: string;
+  /** What its positions begin with. */
+  readonly start: string;
+  readonly by: IndexFunction<unknown>;
+  /** Stands for the meaning of its keys. A query and its coordinator must agree on it. */
+  readonly digest: string;
+  /** Stands for all that decides its entries. */
+  readonly stamp: string;
+}
+
+/** Throws `InvalidOption`. */
+export function checkIndexes(indexes: unknown = {}): void {
+  if (typeof indexes !== 'object' || indexes === null || Symbol.iterator in indexes)
+    throw invalid('indexes', 'an object such as { byName: (state) => state.name }', indexes);
+  const all = Object.entries(indexes as Record<string, unknown>);
+  if (all.length > indexesMax) throw invalid('the number of indexes', `at most ${indexesMax}`, all.length);
+  for (const [name, each] of all) {
+    if (!/^[\p{L}\p{N}_$-]{1,64}$/u.test(name)) throw invalid("an index's name", 'up to 64 letters and digits', name);
+    const isObject = typeof each === 'object' && each !== null;
+    if (isObject) checkOptions(`the index '${name}'`, each, ['by', 'revision']);
+    const { by, revision } = (isObject ? each : { by: each, revision: 0 }) as Record<string, unknown>;
+    if (typeof by !== 'function' || types.isAsyncFunction(by))
+      throw invalid(`the index '${name}'`, 'a function that is not async, or { by, revision } with one', by);
+    checkCount(`the revision of the index '${name}'`, revision, 0);
+  }
+}
+
+function indexCodeOf(name: string, definition: IndexDefinition<unknown>, { version = 0, upgrade }: Code): IndexCode {
+  const isPlain = typeof definition === 'function';
+  const digest = digestOf(`${name} ${String(isPlain ? definition : definition.revision)}`, 12);
+  const stamp = isPlain ? digestOf(`${digest} ${version} ${String(upgrade)}`, 12) : digest;
+  return { name, start: encodeKey(name), by: isPlain ? definition : definition.by, digest, stamp };
+}
+
+/** The indexes of one version of the code. */
+export class Schema {
+  /** In the order of their names. */
+  readonly indexes: readonly IndexCode[];
+  /** Most states are staged right after their check, which then saves decoding them. */
+  #checked: { readonly key: string; readonly data: Packed; readonly listing: string } | undefined;
+
+  constructor(
+    private readonly kind: Kind,
+    private readonly code: Code,
+  ) {
+    this.indexes = Object.entries((code.indexes ?? {}) as Record<string, IndexDefinition<unknown>>)
+      .sort(([one], [other]) => (one < other ? -1 : 1))
+      .map(([name, definition]) => indexCodeOf(name, definition, code));
+  }
+
+  find(name: string): IndexCode | undefined {
+    return this.indexes.find((index) => index.name === name);
+  }
+
+  /** Throws `InvalidOption` unless all indexes can take a run's state, which is stored as `data`. */
+  check(key: string, state: unknown, data: Packed): void {
+    if (this.indexes.length === 0) return;
+    this.#checked = { key, data, listing: this.#listing((index) => this.positionOf(index, key, state)) };
+  }
+
+  /** The listing for a stored state. It marks the indexes that cannot take it, since nobody is there to refuse. */
+  listingOf(key: string, data: Packed | undefined): string {
+    if (data === undefined) return '';
+    if (this.#checked?.key === key && this.#checked.data === data) return this.#checked.listing;
+    let state: unknown;
+    return this.#listing((index) => {
+      try {
+        state ??= this.kind.stateIn(data, key, this.code);
+        return this.positionOf(index, key, state);
+      } catch {
+        return failedTag + index.start;
+      }
+    });
+  }
+
+  /** Why a listing has such a mark. */
+  whyFailed(index: IndexCode, key: string, data: Packed | undefined): string {
+    try {
+      this.positionOf(index, key, this.kind.stateIn(data, key, this.code));
+      return `an earlier function has failed for ${this.kind.title(key)}, so raise the index's revision`;
+    } catch (error) {
+      return summaryOf(error);
+    }
+  }
+
+  /** Undefined if the index leaves the object out. Throws `InvalidOption`. */
+  positionOf({ name, start, by }: IndexCode, key: string, state: unknown): string | undefined {
+    try {
+      const found = by(state, { key });
+      return found === undefined ? undefined : start + encodeKey(found, 'its key');
+    } catch (cause) {
+      const what = `the index '${name}' cannot take the state of ${this.kind.title(key)}`;
+      const remedy = 'let its function return a key, or undefined to leave the object out';
+      throw Object.assign(new InvalidOption(`${what} (${summaryOf(cause)}): ${remedy}`), { cause });
+    }
+  }
+
+  #listing(positionOf: (index: IndexCode) => string | undefined): string {
+    return this.indexes.map(positionOf).filter(Boolean).join(separator);
+  }
+}

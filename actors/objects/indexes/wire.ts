@@ -1,0 +1,40 @@
+/** What a process asks a group about an index. It goes to the coordinator of the first shard, and only after the switch. */
+import type { Packed } from '../../common/packing.js';
+import type { Query } from '../collections/queries.js';
+
+/** A checked query. Its span is one of entries. */
+export interface IndexQuery extends Query {
+  readonly verb: 'list' | 'count' | 'watch';
+  readonly name: string;
+  readonly digest: string;
+}
+
+/** A query for the shards from `first` on and below `end`. It travels as JSON, since a bound may be ill-formed text. */
+export interface Question extends IndexQuery {
+  readonly first: number;
+  readonly end: number;
+}
+
+/** An object at its entry. */
+export type Hit = readonly [entry: string, key: string, state: Packed];
+
+/** What some shards have. */
+export interface Found {
+  readonly hits: readonly Hit[];
+  readonly hasMore: boolean;
+  /** Only for `count`. */
+  readonly count: number;
+}
+
+/** With `split`, the group ends at that shard. With `later`, the index cannot answer yet. `why` follows the index's title. */
+export type Finding =
+  | ({ readonly kind: 'found'; readonly stamp: string } & Found)
+  | { readonly kind: 'split'; readonly at: number }
+  | { readonly kind: 'later' | 'too-large' | 'unknown'; readonly why: string };
+
+/** A question, or without `data` its withdrawal. Back comes a packed finding, and for `watch` later word without one. */
+export interface IndexMessage {
+  readonly kind: 'index';
+  readonly number: number;
+  readonly data: Packed | undefined;
+}

@@ -1,0 +1,134 @@
+/** Indexes that are added, changed, dropped and restored. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test from 'ava';
+import { switchVersion, versions } from '../../../../actors/index.js';
+import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
+import { fail, nodes, seen } from '../scripted.js';
+import { byA, byB, type Card, keysOf, program, script, started, type Variant } from './kit.js';
+import { expectIndexesEqualScan } from './scan.js';
+
+const none: Variant = { indexes: {} };
+const reloading = { nodes: 1, groups: { reload: true } };
+
+for (const durable of [false, true]) {
+  const where = durable ? 'on disk' : 'in memory';
+
+  test.serial(`a deploy adds, changes and drops an index, and a rollback brings it back, ${where}`, async (t) => {
+    const { domain, fill, set, keys, rows } = await started(t, { durable }, { nodes: 2 }, none);
+    const deploy = (indexes: Variant['indexes']) => domain.deploy(program({ indexes }, { durable }));
+    await fill(50);
+    t.deepEqual(rows(), []);
+    await deploy({ x: byA });
+    t.is(await keys({ limit: 2 }), 'k1 k2');
+    await deploy({ x: ({ a }) => (a === 9 ? 0 : a) });
+    t.is(await keys({ limit: 2 }), 'k9 k1');
+    await deploy({});
+    t.deepEqual(rows(), []);
+    await set('k1', {});
+    await deploy({ x: byA });
+    t.is(await keys({ limit: 2 }), 'k2 k3');
+  });
+
+  test.serial(`a build goes on where its coordinator has crashed, and its queries wait, ${where}`, async (t) => {
+    const props = { durable, shards: 1 };
+    const { domain, cards, fill, coordinator } = await started(t, props, { nodes, groups: { reload: true } }, none);
+    await fill(500);
+    const victim = await coordinator();
+    const looked = new Set<string>();
+    const variant: Variant = { indexes: { x: ({ a }, { key }) => (looked.add(key), a) } };
+    for (const { system, name } of domain.nodes) program(variant, props)(system, name);
+    const counted = cards().index('x').count();
+    await domain.until(() => looked.size > 200);
+    t.true(looked.size < 500);
+    domain.crash(victim);
+    looked.clear();
+    t.is(await domain.until(counted), 500);
+    t.true(looked.size < 490, `${looked.size}`);
+  });
+}
+
+test.serial('a new version is indexed as upgraded, also for idle objects and live pages', async (t) => {
+  const previous = { indexes: { x: byA } };
+  const next = { ...previous, previous, version: 1, upgrade: ({ a }: Card) => ({ a: a === 29 ? 0 : a }) };
+  const { domain, cards, fill, keys } = await started(t, { shards: 1 }, { nodes: 2 });
+  await fill(30);
+  await domain.deploy(program(next, { shards: 1, switchWhen: 'told' }));
+  const pages = seen(cards().index('x').watch({ limit: 2 }));
+  t.is(await keys({ limit: 2 }), 'k1 k2');
+  await domain.until(switchVersion(cards()));
+  await domain.until(() => versions(cards()).unneeded.includes(0) && pages.length > 1);
+  t.deepEqual(pages.map(keysOf), ['k1 k2', 'k29 k1']);
+});
+
+test.serial('a query by other code than its coordinator has fails, unless the revisions agree', async (t) => {
+  const held = { indexes: { x: byA, pinned: { by: byA, revision: 1 } } };
+  const asked: Variant = { indexes: { x: byB, y: byB, pinned: { by: (card) => card.a, revision: 1 } } };
+  const { fill, keys } = await started(
+    t,
+    {},
+    { spawn: (system, node) => program(node === 'z' ? asked : held, { timeout: 2000 })(system, node) },
+  );
+  await fill(2);
+  await t.throwsAsync(keys(), { code: 'unavailable', message: /'x' of 'cards' has another function.*revision/ });
+  await t.throwsAsync(keys({}, 'y'), { code: 'unavailable', message: /'y' of 'cards' is not in the code/ });
+  t.is(await keys({}, 'pinned'), 'k1 k2');
+});
+
+test.serial('a sample finds a function that has changed behind its text', async (t) => {
+  const calling = (helper: typeof byA): Variant => ({ indexes: { x: (card) => helper(card) } });
+  const { domain, fill, keys } = await started(t, {}, { nodes: 2 }, calling(byA));
+  await fill(40);
+  await domain.deploy(program(calling(byB)));
+  t.is(await keys({ limit: 2 }), 'k40 k39');
+  t.regex(domain.log.join('\n'), /index 'x' now gives cards.of.* another key/);
+});
+
+test.serial('an old state that a new index cannot take fails its queries until it is mended', async (t) => {
+  const { domain, fill, set, keys } = await started(t, {}, reloading);
+  await fill(3);
+  program({ indexes: { x: byA, y: ({ a }) => (a === 2 ? fail('not two') : a) } })(domain.node('a').system, 'a');
+  await t.throwsAsync(keys({}, 'y'), { code: 'unknown', message: /cards.of\('k2'\).*not two/ });
+  t.is(await keys(), 'k1 k2 k3');
+  await set('k2', { a: 4 });
+  t.is(await keys({}, 'y'), 'k1 k3 k2');
+});
+
+test.serial('a build passes open runs and locks, and an earlier intent commits with the new entries', async (t) => {
+  const { domain, cards, fill, keys } = await started(t, {}, reloading);
+  await fill(3);
+  let hasIntent = false;
+  const call = cards()
+    .of('k1')
+    .transact(
+      script(async (ctx, here) => {
+        await here.cards.of('k2').set({ a: 0, b: 9 });
+        hasIntent = true;
+        await here.sleep(100);
+        ctx.state.b = -9;
+        return keysOf(await here.cards.index('x').list());
+      }),
+    );
+  await domain.until(() => hasIntent);
+  program({ indexes: { x: byB } })(domain.node('a').system, 'a');
+  t.is(await domain.until(call), 'k3 k2 k1');
+  t.is(await keys(), 'k1 k3 k2');
+});
+
+test.serial('a backup has no entry of a removed object, and a restore has all others', async (t) => {
+  const variant: Variant = { indexes: { x: ({ note }) => note?.toUpperCase() } };
+  const { domain, cards, fill, set } = await started(t, { durable: true }, { nodes: 1 }, variant);
+  await fill(20, (n) => ({ note: `public ${n}` }));
+  await set('a private key', { note: 'private note' });
+  await domain.advance(35_000);
+  await domain.until(cards().of('a private key').remove());
+  const folder = await lastBackup(t, domain);
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
+  const text = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1')).join();
+  t.deepEqual([/PUBLIC/.test(text), /private/i.test(text)], [true, false]);
+  const next = await startRestored(t, [(await restoreAnew(t, folder)).directory], (system) =>
+    program(variant, { durable: true })(system, 'a'),
+  );
+  t.is(await next.until(next.node('a').actors.index('x').count()), 20);
+  await next.until(expectIndexesEqualScan(next.node('a').actors, variant));
+});
