@@ -5,6 +5,7 @@ import type { Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLay
 import { invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
 import { AtomicCalls } from './atomic/atomic-calls.js';
+import { catchUp, mayLag } from './atomic/reading.js';
 import { callFor } from './call-as.js';
 import { KeyedCalls } from './calls/keyed-calls.js';
 import { Lobby } from './calls/lobby.js';
@@ -74,6 +75,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   readonly desk: Desk = new Desk(this);
   readonly firsts = new Set([0]);
   readonly isBlank = isBlank;
+  readonly mayLag = mayLag;
   transcriptBytes = 0;
   actors!: Sharded<unknown, Stored>;
   port!: LayerPort;
@@ -179,6 +181,10 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
 
   changedViews(encoded: Commit = []): Iterable<string> {
     return viewsChangedBy(encoded.map(decodeEffect));
+  }
+
+  catchUp(shard: number, key?: string): Promise<void> {
+    return catchUp(this.#clientOf(shard), key);
   }
 
   present(state: Stored, key: string): unknown {

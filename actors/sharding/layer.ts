@@ -249,6 +249,10 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   viewOf?(shared: Shared, key: string, view: string): unknown;
   /** How the views begin that a commit may change, or without one a message. Default: all of its key. */
   changedViews?(commit?: Commit): Iterable<string>;
+  /** True if a key, or without one any, may lack what another shard has confirmed. A read then awaits `catchUp`, once. */
+  mayLag?(shared: Shared, key?: string): boolean;
+  /** Resolves when the shard has confirmed all that it lacked at the call. If it rejects, so does the read. */
+  catchUp?(shard: number, key?: string): Promise<void>;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
   /** May take over a `read`. It resolves with what one of the functions gives, now or earlier: plain data that it need not know. */

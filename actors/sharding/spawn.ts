@@ -20,7 +20,7 @@ import { watchKeys } from './node/key-checks.js';
 import { KeyMeter } from './node/key-meter.js';
 import { offerActors, offerShards } from './node/operating.js';
 import { Reconciler } from './node/reconciling.js';
-import { command, Route } from './node/routes.js';
+import { query, Route } from './node/routes.js';
 import {
   currentPlacement,
   knownPlacement,
@@ -228,14 +228,14 @@ function handleOf(sharding: Sharding): Omit<Sharded<unknown>, keyof GroupRef<nev
       distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)),
     ),
     async count() {
-      const counts = await Promise.all(shards.map((shard) => command(sharding, shard, [null, 'count', shard.number])));
+      const counts = await Promise.all(shards.map((shard) => query(sharding, shard, [null, 'count', shard.number])));
       return (counts as number[]).reduce((sum, count) => sum + count, 0);
     },
     async *keys(prefix = '') {
       checkedKey(prefix, 'prefix');
       for (const shard of shards) {
         for (let page: KeysReply = [[], true]; page[1];) {
-          page = (await command(sharding, shard, [
+          page = (await query(sharding, shard, [
             null,
             'keys',
             page[0].at(-1) ?? null,

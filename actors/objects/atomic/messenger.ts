@@ -1,6 +1,7 @@
 /** Takes the messages of transactions from one coordinator to others. Each may arrive more than once. */
 import { pack, unpack } from '../../common/packing.js';
 import { dataIn } from '../answer.js';
+import type { ShardClient } from '../calls/shard-client.js';
 import type { Coordinator } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
 import type { Message, Place } from './records.js';
@@ -8,18 +9,22 @@ import type { Message, Place } from './records.js';
 /** The pause before a message that has failed is sent again, in milliseconds. */
 const retryMillis = 250;
 
+/** Resolves with the reply of a shard's coordinator, or with the reason why none has come. */
+export async function exchange<Reply>(client: ShardClient, key: string, message: Message): Promise<Reply | CallFailed> {
+  const { codec } = client.env;
+  const reply = await client.request({ key, call: pack(codec, message), origin: undefined, isOfTransaction: true });
+  return reply instanceof CallFailed ? reply : (unpack(codec, dataIn(reply.answer)) as Reply);
+}
+
 /** That of one term. */
 export class Messenger {
   constructor(private readonly coordinator: Coordinator) {}
 
   /** Resolves with the reply, or with the reason why none has come. */
   async request<Reply>(to: Place, message: Message): Promise<Reply | CallFailed> {
-    const { site, env } = this.coordinator;
-    const client = site.clientAt(to);
+    const client = this.coordinator.site.clientAt(to);
     if (!client) return new CallFailed('unavailable', `this process has not spawned '${to.kind}'`);
-    const call = pack(env.codec, message);
-    const reply = await client.request({ key: to.key, call, origin: undefined, isOfTransaction: true });
-    return reply instanceof CallFailed ? reply : (unpack(env.codec, dataIn(reply.answer)) as Reply);
+    return exchange(client, to.key, message);
   }
 
   /** Sends a message until it has a reply. Gives undefined if the term or the need ends first. */

@@ -113,8 +113,14 @@ interface Peek {
   readonly id: string;
 }
 
+/** Comes from a reader that has found an intent, at the key or anywhere in the shard: see reading.ts. */
+interface CatchUp {
+  readonly kind: 'catch-up';
+  readonly isForShard: boolean;
+}
+
 /** What one coordinator asks of another. */
-export type Message = Visit | Settle | Inquiry | Peek;
+export type Message = Visit | Settle | Inquiry | Peek | CatchUp;
 
 /** True if both name one object. */
 export function isSamePlace(one: Place, other: Place): boolean {

@@ -21,10 +21,3 @@ export function applyAtomic({ locks, decisions }: Rows, effect: AtomicEffect, ke
       return assertNever(effect);
   }
 }
-
-/** The ids of the attempts that have intents for a key, or for any. They may be decided, so a read waits (rule Y8). */
-export function undecidedIn({ locks }: Rows, key?: string): string[] {
-  if (locks.size === 0) return [];
-  const found = key === undefined ? Array.from(locks.range(), ([, lock]) => lock) : [locks.get(key)];
-  return found.flatMap((lock) => (lock?.intents.length ? lock.attempt.id : []));
-}

@@ -9,6 +9,7 @@ import { CallFailed } from '../errors.js';
 import type { Executor, Job } from '../executor.js';
 import { Decider, type RootCall } from './decider.js';
 import { Participant } from './participant.js';
+import { Readers } from './reading.js';
 import { isSamePlace, noIntent } from './records.js';
 import type { Attempt, Inquiry, Intent, Message, Place, Visit, Visited } from './records.js';
 import { Workplace } from './workplace.js';
@@ -22,6 +23,7 @@ const fullMillis = 200;
 export class Transactions {
   readonly #coordinator: Coordinator;
   readonly #workplace: Workplace;
+  readonly #readers: Readers;
   /** By the attempt's id, and by that and the key. */
   readonly #deciders = new Map<string, Decider>();
   readonly #participants = new Map<string, Participant>();
@@ -29,6 +31,7 @@ export class Transactions {
   constructor(executor: Executor) {
     this.#coordinator = executor.coordinator;
     this.#workplace = new Workplace(executor);
+    this.#readers = new Readers(this.#workplace, this.#participants);
     this.#coordinator.term.signal.addEventListener('abort', () => {
       for (const decider of this.#deciders.values()) decider.abort();
       for (const participant of this.#participants.values()) participant.leave({ why: 'unlocked' });
@@ -132,6 +135,10 @@ export class Transactions {
         const isRunning = this.#deciders.has(message.id);
         return () => isRunning;
       }
+      case 'catch-up': {
+        const obstacle = await this.#readers.serve(message.isForShard ? undefined : key);
+        return () => obstacle;
+      }
       case 'inquiry': {
         const decider = this.#deciders.get(message.id);
         if (message.wounds) decider?.onWound();
@@ -156,7 +163,10 @@ export class Transactions {
   #join(key: string, attempt: Attempt, patience: number, intents?: readonly Intent[]): Participant {
     const name = `${attempt.id} ${key}`;
     const start = intents ? { patience, intents } : { patience };
-    const participant = new Participant(this.#workplace, key, attempt, start, () => this.#participants.delete(name));
+    const participant = new Participant(this.#workplace, key, attempt, start, () => {
+      this.#participants.delete(name);
+      this.#readers.noteEnd(name);
+    });
     this.#participants.set(name, participant);
     return participant;
   }

@@ -11,14 +11,14 @@ import { isInEpoch } from '../history.js';
 import { namesOf } from '../placement/describing.js';
 import { isLost } from '../placement/state.js';
 import { nextOf, parentOf } from '../placement/table.js';
-import { initialOf, type ReadReply } from '../shard/shard.js';
+import { initialOf, type Lagging, type ReadReply } from '../shard/shard.js';
 import { partAt, type ShardCommand, type ShardState } from '../shard/state.js';
-import { statesIn, storeOf } from '../shard/store.js';
+import { mayLag, statesIn, storeOf } from '../shard/store.js';
 import { backlogOf } from './layer-backlog.js';
 import { historyOf, isOnDisk, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { whyLate } from './slow-keys.js';
 import { lackOf, upgraded } from '../../host/callbacks/versioning.js';
-import { map, Observable } from 'rxjs';
+import { filter, firstValueFrom, map, merge, Observable } from 'rxjs';
 import { decodeValue } from '../../codec/values.js';
 import type { Services } from '../serving/services.js';
 import { must } from '../../../lib/assert.js';
@@ -52,6 +52,20 @@ export async function command({ host }: Sharding, { group }: LocalShard, message
   const ref = refToGroup(host, group);
   const [reply] = await ask(outside<ShardCommand>(ref), message, { replies: 'one', timeout: outsideOf(ref)?.timeout });
   return reply?.value;
+}
+
+/** As {@link command}, for one that reads. A shard that may lag is asked again when it has caught up (rule Y8). */
+export async function query(
+  sharding: Sharding,
+  shard: LocalShard,
+  message: ShardCommand,
+  isCaughtUp = false,
+): Promise<unknown> {
+  const reply = await command(sharding, shard, message);
+  const { lagging } = (reply ?? {}) as Partial<Lagging>;
+  if (lagging === undefined || isCaughtUp) return lagging ?? reply;
+  await sharding.settings.layer?.catchUp?.(shard.number, message[1] === 'read' ? message[2] : undefined);
+  return query(sharding, shard, message, true);
 }
 
 /** A group's state serves calls only in an epoch that the placement has on record (rules Z6 and Z16). */
@@ -176,19 +190,23 @@ export class Route implements ShardRoute {
    * A read sees this node's open calls, since they come before a fetch. And it sees all that any node has applied or
    * confirmed: calls are uniform, so this node's replica has received them (rule L7).
    */
-  async #read(key: string, f: Finder, options?: ReadOptions): Promise<unknown> {
+  async #read(key: string, f: Finder, options?: ReadOptions, isCaughtUp = false): Promise<unknown> {
     const { head, number } = this.shard;
     const { member } = head;
     const hasCalls = this.begun > this.ended;
     const isWedged = this.sharding.host.incarnation.core?.quorate === false;
-    if (!member || !isOpen(this.sharding, head) || (hasCalls && !isWedged)) return this.#fetch(key, f);
+    if (!member || !isOpen(this.sharding, head) || (hasCalls && !isWedged)) return this.#fetch(key, f, isCaughtUp);
+    const isPlain = !options?.lease && !options?.linearizable;
     let isRead = false;
+    let lags = false;
     const own = (state: unknown, at: ReadContext): unknown => {
       // the member may have lost its state or the shard while the read waited
       const part = isOpen(this.sharding, head) && partAt(state as ShardState, number - head.number);
       if (!part) return undefined;
       // a lease can outlast the quorum, and the quorum can return while a plain read waits
       if (options?.lease || options?.linearizable ? hasCalls : isWedged && !at.wedged) return undefined;
+      lags = !isCaughtUp && !(isPlain && at.wedged) && mayLag(this.sharding.settings, part, key);
+      if (lags) return undefined;
       isRead = true;
       const { version } = member.membership;
       const store = storeOf(this.sharding.settings, part);
@@ -203,7 +221,19 @@ export class Route implements ShardRoute {
       // the shard has moved away meanwhile
       if (isRead || !(error instanceof NotAMember)) throw error;
     }
-    return this.#fetch(key, f);
+    if (!lags) return this.#fetch(key, f, isCaughtUp);
+    return this.#read(key, f, options, await this.#catchUp(key, isPlain));
+  }
+
+  /** Resolves with false if the node is wedged first, which ends the wait of a plain read. */
+  #catchUp(key: string, isPlain: boolean): Promise<boolean> {
+    const { settings, rounds, host } = this.sharding;
+    const caughtUp = Promise.resolve(settings.layer?.catchUp?.(this.shard.number, key)).then(() => true);
+    const wedged = rounds.pipe(
+      filter(() => isPlain && host.incarnation.core?.quorate === false),
+      map(() => false),
+    );
+    return firstValueFrom(merge(caughtUp, wedged));
   }
 
   /** `watch` for a keyed actor. */
@@ -226,8 +256,8 @@ export class Route implements ShardRoute {
     return hasBegun ? upgraded(settings.versions, state, key, version) : initialOf(settings, key);
   }
 
-  async #fetch(key: string, f: Finder): Promise<unknown> {
-    const reply = (await command(this.sharding, this.shard, [null, 'read', key])) as ReadReply;
+  async #fetch(key: string, f: Finder, isCaughtUp: boolean): Promise<unknown> {
+    const reply = (await query(this.sharding, this.shard, [null, 'read', key], isCaughtUp)) as ReadReply;
     const found = { hasBegun: reply.length > 1, state: reply[1], version: reply[2] };
     return f(found, { wedged: false, status: 'active', position: reply[0], view: null });
   }

@@ -8,15 +8,21 @@ import { messageOf } from '../../../transport/errors.js';
 import { encodeValue } from '../../codec/values.js';
 import { MessageTooLarge } from '../../types/errors.js';
 import type { Connection } from '../layer.js';
-import { type Part, partAt } from '../shard/state.js';
-import { statesIn, storeOf } from '../shard/store.js';
+import { type Part, partAt, type ShardState } from '../shard/state.js';
+import { mayLag, statesIn, storeOf } from '../shard/store.js';
 import { Service } from './servers.js';
 
 /** What a watching process says. `want` asks for a key's present state or a layer's view, and for later ones. */
 export type ToHolder = readonly [verb: 'want' | 'drop', key: string, view?: string | undefined] | readonly ['next'];
 
-/** An update has states, and then the number of `want`s that it answers. A text says why a state cannot be sent. */
-export type ToWatcher = readonly [key: string, state: Uint8Array | string, view?: string] | readonly [wants: number];
+/**
+ * An update has states, the keys that may lag, and then the number of `want`s that it answers. A text says why a state
+ * cannot be sent.
+ */
+export type ToWatcher =
+  | readonly [key: string, state: Uint8Array | string, view?: string]
+  | readonly [lagging: string]
+  | readonly [wants: number];
 
 /** Stands for a view that is undefined. */
 export const noView = new Uint8Array();
@@ -133,10 +139,18 @@ export class Watched extends Service {
     const viewed = [...changed].flatMap((key) =>
       Array.from(subscriber.views.get(key) ?? [], ([view, sent]) => ({ key, view, sent })),
     );
+    const unchecked = [...changed];
+    const lagging: ToWatcher[] = [];
+    // only the first read counts: a later one may find a key caught up whose views have left already
+    const look = (state: ShardState): Part | undefined => {
+      const part = partAt(state, this.offset);
+      for (const key of unchecked.splice(0)) if (part && mayLag(this.sharding.settings, part, key)) lagging.push([key]);
+      return part;
+    };
     changed.clear();
     while (viewed.length > viewsMax) {
       const some = await this.readSafely((state) =>
-        this.#changedViews(partAt(state, this.offset), takeStale(subscriber, viewed.slice(-viewsMax))),
+        this.#changedViews(look(state), takeStale(subscriber, viewed.slice(-viewsMax))),
       );
       if (!this.check()) return;
       viewed.length -= viewsMax;
@@ -144,7 +158,7 @@ export class Watched extends Service {
       await new Promise<void>((resolve) => this.member.host.runtime.after(0, resolve));
     }
     const states = await this.readSafely((state) => {
-      const part = partAt(state, this.offset);
+      const part = look(state);
       if (!part) return [];
       const store = storeOf(this.sharding.settings, part);
       const encode = (actors: Part['actors']): ToWatcher[] =>
@@ -153,6 +167,7 @@ export class Watched extends Service {
       if (viewed.length === 0) return found;
       return Promise.all([found, this.#changedViews(part, takeStale(subscriber, viewed))]).then((all) => all.flat());
     });
+    states.push(...lagging);
     if (this.check()) for (const cells of [...states, [wants]]) connection.send(cells);
   }
 

@@ -14,15 +14,24 @@ interface Audience {
   last?: Uint8Array;
 }
 
+/** Gets the answer to a `want`, which says whether the key may lag. */
+type Answered = (lags?: boolean) => void;
+
 /** This process's subscriptions to the keys of one shard. */
 export class Watching {
   readonly #audiences = new Map<string, readonly Audience[]>();
   /** The `want`s that no update has answered yet. */
-  readonly #wants = new Queue<readonly [key: string, view: string | undefined, then?: (() => void) | undefined]>();
+  readonly #wants = new Queue<readonly [key: string, view: string | undefined, then?: Answered | undefined]>();
+  /** By key: the last of those who wait until it has caught up. */
+  readonly #delayed = new Map<string, Promise<void>>();
   readonly #dial: () => void;
   #connection: Connection | undefined;
 
-  constructor(sharding: Sharding, shard: LocalShard, connections: Connections) {
+  constructor(
+    private readonly sharding: Sharding,
+    private readonly shard: LocalShard,
+    connections: Connections,
+  ) {
     const onError = (error: Error): void => {
       const isEnd = error === sharding.end && !(error instanceof GroupRefused);
       const subscribers = [...this.#audiences.values()].flat().flatMap(({ isLive }) => [...isLive.keys()]);
@@ -50,7 +59,8 @@ export class Watching {
       // that holder has dropped the state instead
       if (view !== undefined && this.#find(key, undefined)) this.#want(key, undefined);
     });
-    this.#want(key, view, () => {
+    this.#wantAll(key, view, (error) => {
+      if (error) subscriber.error(error);
       if (subscriber.closed || !audience.last) return;
       audience.isLive.set(subscriber, true);
       subscriber.next(audience.last);
@@ -60,7 +70,7 @@ export class Watching {
   /** See `LayerPort.whenWatched`. */
   whenCurrent(key: string, then: () => void): void {
     const any = this.#audiences.get(key)?.[0];
-    if (any) this.#want(key, any.view, then);
+    if (any) this.#wantAll(key, any.view, then);
     else then();
   }
 
@@ -68,8 +78,28 @@ export class Watching {
     return this.#audiences.get(key)?.find((each) => each.view === view);
   }
 
+  /** As `#want`, but a key that may lag catches up first (rule Y8). Only those who come later for that key wait too. */
+  #wantAll(key: string, view: string | undefined, then: (error?: unknown) => void): void {
+    this.#want(key, view, (lags) => {
+      const earlier = this.#delayed.get(key);
+      if (!lags && !earlier) return then();
+      const failure = lags && this.#catchUp(key).catch((error: unknown) => error);
+      const own = Promise.all([failure, earlier]).then(([error]) => {
+        if (this.#delayed.get(key) === own) this.#delayed.delete(key);
+        then(error);
+      });
+      this.#delayed.set(key, own);
+    });
+  }
+
+  async #catchUp(key: string): Promise<void> {
+    await this.sharding.settings.layer?.catchUp?.(this.shard.number, key);
+    const audience = this.#audiences.get(key)?.[0];
+    if (audience) await new Promise((resolve) => this.#want(key, audience.view, resolve));
+  }
+
   /** Its answer brings all that is watched of the key up to date. */
-  #want(key: string, view: string | undefined, then?: () => void): void {
+  #want(key: string, view: string | undefined, then?: Answered): void {
     this.#wants.push([key, view, then]);
     this.#say(['want', key, view]);
     this.#dial();
@@ -81,14 +111,20 @@ export class Watching {
 
   #open(connection: Connection): void {
     let answered = 0;
+    const lagging = new Set<string>();
     this.#connection = connection;
     for (const [key, all] of this.#audiences) for (const { view } of all) this.#wants.push([key, view]);
     for (const [key, view] of this.#wants) this.#say(['want', key, view]);
     connection.onMessage = (cells) => {
       const said = cells as ToWatcher;
       if (said.length !== 1) return this.#show(...said);
+      if (typeof said[0] === 'string') return void lagging.add(said[0]);
       this.#say(['next']);
-      for (; answered < said[0]; answered++) this.#wants.shift()?.[2]?.();
+      for (; answered < said[0]; answered++) {
+        const want = this.#wants.shift();
+        want?.[2]?.(lagging.has(want[0]));
+      }
+      lagging.clear();
     };
   }
 

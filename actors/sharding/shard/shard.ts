@@ -27,7 +27,7 @@ import {
   type ShardCommand,
   type ShardState,
 } from './state.js';
-import { replyFrom, storeOf } from './store.js';
+import { mayLag, replyFrom, storeOf } from './store.js';
 import { dropTimer, nameInShard, namesInShard, timersOf } from './timers.js';
 import { setKeysAside, unsendableOf } from './unsendable-keys.js';
 import { KnownShards, type ShardName } from '../../../lib/shard-names.js';
@@ -40,6 +40,11 @@ export type ShardMessage = KeyedMessage | ShardCommand;
 
 /** The reply to `read`: the position, and the actor's state and version if it has begun. */
 export type ReadReply = readonly [position: number, state?: unknown, version?: number];
+
+/** Wraps the reply to `read`, `count` or `keys` if `ShardLayer.mayLag`. Its reader waits, so that the group need not. */
+export interface Lagging {
+  readonly lagging: unknown;
+}
 
 /** The state with which an actor begins. */
 export function initialOf({ initialState, initialStateFunc, isImmutable }: Settings, key: string): unknown {
@@ -197,18 +202,20 @@ function obey(
   }
   confirmAsHeld(ctx, offset);
   const store = storeOf(settings, part);
+  const lags = mayLag(settings, part, command[1] === 'read' ? command[2] : undefined);
+  const show = (found: unknown): void => ctx.reply(lags ? ({ lagging: found } satisfies Lagging) : found);
   const late = store && replyFrom(store, command, ctx);
-  if (late) return late.then((reply) => ctx.reply(reply)).then(() => state);
+  if (late) return late.then(show).then(() => state);
   const { actors } = part;
   switch (command[1]) {
     case 'read':
-      ctx.reply(actors.has(command[2]) ? [ctx.position, actors.get(command[2]), ctx.version] : [ctx.position]);
+      show(actors.has(command[2]) ? [ctx.position, actors.get(command[2]), ctx.version] : [ctx.position]);
       break;
     case 'keys':
-      ctx.reply(memberOfCall(ctx).membership.listings.pageOf(actors, command[2], command[3]));
+      show(memberOfCall(ctx).membership.listings.pageOf(actors, command[2], command[3]));
       break;
     case 'count':
-      ctx.reply(actors.size);
+      show(actors.size);
       break;
     case 'clear':
       if (settings.layer) throw misfit();

@@ -15,6 +15,11 @@ export function storeOf({ layer }: Settings, { shared }: Part): LayerStore | und
   return shared === undefined ? undefined : layer?.storeOf?.(shared);
 }
 
+/** See `ShardLayer.mayLag`. Ask before a store is read, since that may give later states. */
+export function mayLag({ layer }: Settings, { shared }: Part, key?: string): boolean {
+  return shared !== undefined && layer?.mayLag?.(shared, key) === true;
+}
+
 /** The states of those of these keys that have one. */
 export async function statesIn(store: LayerStore, keys: readonly string[]): Promise<Part['actors']> {
   const found = await Promise.all(keys.map(async (key) => [key, await store.stateOf(key)] as const));
