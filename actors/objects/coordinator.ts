@@ -13,8 +13,7 @@ import type { ShardClient } from './calls/shard-client.js';
 import { ObjectItems } from './collections/object-items.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
-import { listingIn } from './indexes/entries.js';
-import type { Indexer } from './indexes/indexer.js';
+import { type Catalog, listingIn } from './indexes/entries.js';
 import type { Place } from './journal/records.js';
 import type { Slots } from './mailboxes/slots.js';
 import type { Notices } from './notices.js';
@@ -53,6 +52,13 @@ export interface Task {
   (activation: Activation): Promise<void> | void;
   /** The address of the object whose ordinary method waits for it; '' if that is unknown. See rule Y7. */
   awaitedBy?: string | undefined;
+}
+
+/** What a coordinator needs of indexes/indexer.ts. */
+export interface Indexing {
+  readonly catalog: Catalog | undefined;
+  follow(activation: Activation): Effect | undefined;
+  end(): void;
 }
 
 /** A key has so many runs in a turn. Then others come first. */
@@ -101,7 +107,7 @@ export class Coordinator implements Runner {
   /** Called when the removal of an object is confirmed. */
   onRemoved = (): void => undefined;
   /** Set before the first task. */
-  indexer: Indexer | undefined;
+  indexer: Indexing | undefined;
   isOver = false;
   readonly #runnable = new Set<Activation>();
   /** The open round: its number, the keys with drafts, their size, and what waits for it. */

@@ -4,11 +4,10 @@
  *
  * Invariant: it waits for no method, since that may be waiting for the index.
  */
-import { sizeOf } from '../../common/packing.js';
+import { type Packed, sizeOf } from '../../common/packing.js';
 import { must } from '../assert.js';
-import type { Activation } from '../coordinator.js';
+import type { Activation, Coordinator, Indexing } from '../coordinator.js';
 import { type Catalog, failedTag, listingIn, positionsIn } from './entries.js';
-import type { Indexer } from './indexer.js';
 import type { IndexCode, Schema } from './schema.js';
 
 /** A step takes so many objects at first and at most, and aims at so many bytes of states. */
@@ -31,6 +30,14 @@ export class Builds {
       this.#waiting.shift()?.();
     }
   }
+}
+
+/** What a build needs of its `Indexer`. */
+interface Owner extends Indexing {
+  readonly coordinator: Coordinator;
+  stateOf(key: string): Packed | undefined;
+  distrust(schema: Schema, names: readonly string[]): void;
+  record(catalog: Catalog | undefined): void;
 }
 
 /** An object whose listing is not what the schema gives. */
@@ -56,7 +63,7 @@ export class Build {
   #keys: string[] | undefined;
 
   constructor(
-    private readonly indexer: Indexer,
+    private readonly indexer: Owner,
     private readonly schema: Schema,
     private readonly builds: Builds,
   ) {

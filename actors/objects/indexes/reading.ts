@@ -65,8 +65,11 @@ async function fill(fronts: readonly Front[], span: Span): Promise<void> {
   const loads: Promise<unknown>[] = [];
   for (const front of fronts) {
     const found = readSome(front.indexer, span, front.most, front.states);
-    if (found instanceof Promise) loads.push(found.then((late = []) => (front.candidates = late)));
-    else front.candidates = found ?? [];
+    const keep = (candidates: Candidate[] = []): void => {
+      front.candidates = candidates;
+    };
+    if (found instanceof Promise) loads.push(found.then(keep));
+    else keep(found);
   }
   await Promise.all(loads);
 }

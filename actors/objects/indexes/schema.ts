@@ -5,12 +5,20 @@ import { checkCount, checkOptions, invalid } from '../../common/checks.js';
 import type { Packed } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
 import { encodeKey } from '../collections/keys.js';
-import type { Code, Kind } from '../definition.js';
 import { digestOf } from '../origin.js';
+import type { ObjectDefinition } from '../types.js';
 import { failedTag, separator } from './entries.js';
 import type { IndexDefinition, IndexFunction } from './types.js';
 
 const indexesMax = 32;
+
+type Code = ObjectDefinition<unknown, object, unknown>;
+
+/** What a schema needs of its `Kind`. */
+interface Owner {
+  title(key: string): string;
+  stateIn(stored: Packed | undefined, key: string, code: Code): unknown;
+}
 
 /** One index in one version of the code. */
 export interface IndexCode {
@@ -56,7 +64,7 @@ export class Schema {
   #checked: { readonly key: string; readonly data: Packed; readonly listing: string } | undefined;
 
   constructor(
-    private readonly kind: Kind,
+    private readonly kind: Owner,
     private readonly code: Code,
   ) {
     this.indexes = Object.entries((code.indexes ?? {}) as Record<string, IndexDefinition<unknown>>)

@@ -52,7 +52,8 @@ export class SpanTree<Value> {
 
   /** Returns a function that removes it again. */
   add({ from, to }: Span, value: Value): () => void {
-    const priority = (this.#priority = (this.#priority * 48_271) % 0x7fffffff);
+    const priority = (this.#priority * 48_271) % 0x7fffffff;
+    this.#priority = priority;
     const node = { from, to, value, number: ++this.#count, priority, reach: to, left: undefined, right: undefined };
     const [low, high] = around(this.#root, node);
     this.#root = joined(joined(low, node), high);

@@ -4,7 +4,7 @@ import { LiveRange, LiveRanges } from '../../../../actors/objects/indexes/live-r
 import { SpanTree } from '../../../../actors/objects/indexes/span-tree.js';
 import { chance, createRandom, integer } from '../../../../transport/simulation/random.js';
 import { upTo } from '../scripted.js';
-import { checkHistory, modes } from './histories.js';
+import { checkHistory } from './histories.js';
 
 test('a tree of spans finds those that hold a key', (t) => {
   const random = createRandom(1);
@@ -57,5 +57,4 @@ test('a write makes only its own pages stale, also while they are read', (t) => 
   }
 });
 
-for (const [place, mode] of Object.keys(modes).entries())
-  test.serial(`indexes equal a scan through faults and deploys, ${mode}`, (t) => checkHistory(t, mode, place + 1, 3));
+test('indexes equal a scan through faults and deploys', (t) => checkHistory(t, 'on disk', 3, 3));

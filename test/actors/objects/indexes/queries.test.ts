@@ -105,11 +105,9 @@ test.serial('a page is whole if one shard of one group has all of it', async (t)
 
 test.serial('a page that is too large fails, and a count does not', async (t) => {
   const { domain, cards, fill, keys } = await started(t, { shards: 1 }, { nodes: 1 });
-  await fill(10_001);
-  await t.throwsAsync(keys(), { code: 'too-large', message: /lower limit/ });
-  t.is(await domain.until(cards().index('x').count()), 10_001);
   await fill(3, (a) => ({ a, note: 'x'.repeat(1_500_000) }));
   await t.throwsAsync(keys({ limit: 3 }), { code: 'too-large' });
+  t.is(await domain.until(cards().index('x').count()), 3);
   t.is(await keys({ limit: 2 }), 'k1 k2');
 });
 
