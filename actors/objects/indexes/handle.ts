@@ -1,6 +1,6 @@
 /** `objects.index(name)`: checks ranges and cursors, and turns what a survey finds into pages. */
 import { distinctUntilChanged, firstValueFrom, map, Observable } from 'rxjs';
-import { checkOptions, invalid } from '../../common/checks.js';
+import { checkChoice, checkOptions, invalid } from '../../common/checks.js';
 import { scopeOfCalls } from '../calls/stub.js';
 import { queryOf } from '../collections/queries.js';
 import type { Kind } from '../definition.js';
@@ -43,22 +43,26 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
     };
     return scope ? promiseFor(scope.run, ask()) : ask();
   };
-  const pageOf = ({ hits, hasMore }: Found, query: IndexQuery): IndexPage<unknown> => {
+  const pageOf = ({ hits, hasMore }: Found, query: IndexQuery, cursors = false): IndexPage<unknown> => {
     const last = hasMore ? hits.at(-1) : undefined;
     return {
-      items: hits.map(([, key, state]) => ({ key, state: kind.stateIn(state, key) })),
+      items: hits.map(([entry, key, state]) => ({
+        key,
+        state: kind.stateIn(state, key),
+        ...(cursors && { cursor: cursorAt(query, entry) }),
+      })),
       cursor: last && cursorAt(query, last[0]),
     };
   };
   codeOf(kind, name);
   return {
-    list: (range) => once('list', range, pageOf),
+    list: (range) => once('list', range, (found, query) => pageOf(found, query, range?.cursors)),
     count: (range) => once('count', range, ({ count }) => count),
     watch(range) {
       const query = indexQueryOf(kind, name, 'watch', range);
       return survey(query).pipe(
         distinctUntilChanged(isSamePage),
-        map((found) => pageOf(found, query)),
+        map((found) => pageOf(found, query, range?.cursors)),
       );
     },
   };
@@ -79,9 +83,10 @@ function indexQueryOf(kind: Kind, name: string, verb: IndexQuery['verb'], range:
   checkOptions(
     `a ${verb} of the index '${name}'`,
     range,
-    verb === 'count' ? bounds : [...bounds, 'reverse', 'limit', 'cursor'],
+    verb === 'count' ? bounds : [...bounds, 'reverse', 'limit', 'cursor', 'cursors'],
   );
-  const { cursor, ...rest } = range;
+  const { cursor, cursors = false, ...rest } = range;
+  checkChoice('cursors', cursors);
   const query = { ...queryOf(name, rest, behindObjects), verb, name, digest: codeOf(kind, name).digest };
   if (cursor === undefined) return query;
   const entry = entryIn(query, cursor);

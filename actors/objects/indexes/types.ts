@@ -53,6 +53,8 @@ export type IndexKey<Definition> = Definition extends (...args: never) => infer 
 export interface IndexRange<Key = RowKey> extends RowRange<Key> {
   /** Only what follows the page that has given it. It never widens the range, so pass the other options again. */
   readonly cursor?: string | undefined;
+  /** Gives each item a `cursor` for what follows it. */
+  readonly cursors?: boolean | undefined;
 }
 
 /**
@@ -64,7 +66,7 @@ export interface IndexRange<Key = RowKey> extends RowRange<Key> {
  * ```
  */
 export interface IndexPage<State> {
-  readonly items: { readonly key: string; readonly state: State }[];
+  readonly items: { readonly key: string; readonly state: State; readonly cursor?: string }[];
   /** Undefined on the last page. It holds both keys of the last item, and is not encrypted. */
   readonly cursor: string | undefined;
 }

@@ -85,7 +85,9 @@ test.serial('a cursor only narrows its range', async (t) => {
     await t.throwsAsync(keys({ reverse: !reverse, cursor }), { message: /^cursor must be/ });
     await t.throwsAsync(keys({ reverse, cursor }, 'y'), { message: /^cursor must be/ });
   }
-  t.like(await domain.until(cards().index('x').list({ limit: 9 })), { cursor: undefined });
+  const { items, cursor } = await domain.until(cards().index('x').list({ limit: 9, cursors: true }));
+  t.is(cursor, undefined);
+  t.is(await keys({ cursor: items[6]?.cursor }), 'k8 k9');
 });
 
 test.serial('a page is whole if one shard of one group has all of it', async (t) => {
