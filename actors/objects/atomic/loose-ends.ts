@@ -6,32 +6,33 @@ export class LooseEnds {
   /** By their promises: the errors that nothing has handled so far. */
   readonly unhandled = new Map<unknown, unknown>();
   readonly #open = new Set<Promise<unknown>>();
-  /** The process tells only after the turn whether an error is handled. */
-  #hasNewError = false;
+  /** The code behind a promise may throw, and the process tells only after the turn whether that is handled. */
+  #hasNews = false;
 
   constructor(private readonly env: Pick<Environment, 'soon'>) {}
 
   /** True if the run may return. */
   get isEmpty(): boolean {
-    return this.#open.size + this.unhandled.size === 0 && !this.#hasNewError;
+    return this.#open.size + this.unhandled.size === 0 && !this.#hasNews;
   }
 
   /** Notes a promise that the library gives to the method. */
   add(promise: Promise<unknown>): void {
     this.#open.add(promise);
-    promise.then(
-      () => this.#open.delete(promise),
-      () => (this.#hasNewError = this.#open.delete(promise)),
-    );
+    const end = (): void => {
+      this.#open.delete(promise);
+      this.#hasNews = true;
+    };
+    promise.then(end, end);
   }
 
   /** Waits for those promises, and for what the code behind them begins. Rejects with an error that stays unhandled. */
   async tieUp(): Promise<void> {
     do {
       await Promise.allSettled(this.#open);
-      this.#hasNewError = false;
+      this.#hasNews = false;
       await new Promise<void>((resolve) => this.env.soon(resolve));
-    } while (this.#open.size > 0 || this.#hasNewError);
+    } while (this.#open.size > 0 || this.#hasNews);
     if (this.unhandled.size > 0) throw this.unhandled.values().next().value;
   }
 }

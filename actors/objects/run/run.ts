@@ -460,6 +460,9 @@ export class Run implements Guarded {
     if (!this.hasFailed) {
       this.phase = phase;
       this.error = error;
+      // one of them may be why the method has hung
+      if (phase === 'aborted' && this.timeLeft <= 0)
+        this.inner?.looseEnds?.unhandled.forEach((each, promise) => this.reportUnhandled(each, promise));
       // the listeners of the signal belong to this run, whoever ends it
       scopes.run({ run: this }, () => this.#aborting?.abort(phase === 'thrown' ? error : this.guard(error)));
     }

@@ -183,3 +183,10 @@ for (const paid of [0, 1]) {
     t.is(domain.log.join().includes('goes on as an ordinary one'), paid > 0);
   });
 }
+
+test('the log names an unhandled error after which an atomic method has hung', async (t) => {
+  const { domain, atomic } = await started(t, {}, small);
+  const call = atomic('x', (_, { of }) => new Promise((resolve) => void of('y').add(-500).then(resolve)));
+  await t.throwsAsync(domain.until(call), { code: 'time-limit' });
+  t.regex(domain.log.join(), /has not awaited something that has failed: Error: too little/);
+});
