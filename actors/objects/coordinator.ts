@@ -14,6 +14,7 @@ import { ObjectItems } from './collections/object-items.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
 import { type Catalog, listingIn } from './indexes/entries.js';
+import type { Found, IndexQuery } from './indexes/wire.js';
 import type { Place } from './journal/records.js';
 import type { Slots } from './mailboxes/slots.js';
 import type { Notices } from './notices.js';
@@ -45,6 +46,8 @@ export interface Site {
   refOf(key: string): unknown;
   /** The client for an object of any kind. Undefined unless this system has spawned that kind. */
   clientAt(place: Place): ShardClient | undefined;
+  /** Asks all groups about an index, once. */
+  survey(query: IndexQuery): Promise<Found>;
 }
 
 /** Work that has its key to itself. It never throws or rejects. */
@@ -57,7 +60,7 @@ export interface Task {
 /** What a coordinator needs of indexes/indexer.ts. */
 export interface Indexing {
   readonly catalog: Catalog | undefined;
-  follow(activation: Activation): Effect | undefined;
+  follow(activation: Activation, effects?: readonly Effect[]): Effect | undefined;
   end(): void;
 }
 
@@ -248,7 +251,7 @@ export class Coordinator implements Runner {
     }
     if (this.rows.states && wasAbsent !== (activation.stored === undefined))
       draft.push({ kind: 'count', more: wasAbsent ? 1 : -1 });
-    const listing = before === activation.stored ? undefined : this.indexer?.follow(activation);
+    const listing = before === activation.stored ? undefined : this.indexer?.follow(activation, effects);
     if (listing) {
       const more = weightOf(listing);
       round.bytes += more;

@@ -39,17 +39,25 @@ const reserved = 'name path key type system group codec timeout parent dispatch 
  * const counter = defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } });
  * ```
  */
-export function defineObject<State, Methods extends object, Event = never, Collections = unknown, Indexes = unknown>(
+export function defineObject<
+  State,
+  Methods extends object,
+  Event = never,
+  Collections = unknown,
+  Indexes = unknown,
+  Unique = unknown,
+>(
   definition: ObjectDefinition<
     State,
     Methods & ThisType<Methods> & Record<string, Method<State, Event, NoInfer<Collections>>>,
     Event,
     Collections,
-    (Indexes & Record<string, IndexDefinition<NoInfer<State>>>) | Unknown<Indexes>
+    (Indexes & Record<string, IndexDefinition<NoInfer<State>>>) | Unknown<Indexes>,
+    (Unique & Record<string, IndexDefinition<NoInfer<State>>>) | Unknown<Unique>
   >,
-): ObjectDefinition<State, Methods, Event, Collections, Indexes> {
+): ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique> {
   checkCode(definition);
-  return definition as ObjectDefinition<State, Methods, Event, Collections, Indexes>;
+  return definition as ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique>;
 }
 
 function checkCode(code: Code): void {
@@ -62,6 +70,7 @@ function checkCode(code: Code): void {
     'previous',
     'collections',
     'indexes',
+    'unique',
     'atomic',
   ]);
   const { state, methods, version = 0, upgrade, previous } = code;
@@ -75,7 +84,7 @@ function checkCode(code: Code): void {
   }
   checkAtomic(code);
   checkCollections(code.collections);
-  checkIndexes(code.indexes);
+  checkIndexes(code);
   checkCount('version', version, 0);
   if (upgrade !== undefined || previous !== undefined) checkFunction('upgrade', upgrade);
   if (previous === undefined) return;

@@ -1,5 +1,6 @@
 /** How a call of an object fails. */
 import { revive, type Thrown } from '../common/thrown.js';
+import { NotUnique } from './unique/not-unique.js';
 
 /**
  * The library has ended a call. What a method throws reaches its caller in place of this.
@@ -47,9 +48,9 @@ export function failedAfter(code: CallFailed['code'], why: string, tookEffect: r
   return Object.assign(new CallFailed(code, why + effects, true), { tookEffect: tookEffect.slice(0, 100) });
 }
 
-const classes = { CallFailed, RangeError, ReferenceError, SyntaxError, TypeError, URIError };
+const classes = { CallFailed, NotUnique, RangeError, ReferenceError, SyntaxError, TypeError, URIError };
 
-/** The error for a caller. It has its class if that is one of JavaScript's, or {@link CallFailed}. */
+/** The error for a caller. It has its class if that is one of JavaScript's, {@link CallFailed} or {@link NotUnique}. */
 export function errorOf(thrown: Thrown): Error {
   const error = typeof thrown === 'string' ? new Error(thrown) : (revive(thrown) as Error);
   if (Object.hasOwn(classes, error.name)) Object.setPrototypeOf(error, classes[error.name as 'TypeError'].prototype);

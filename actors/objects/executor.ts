@@ -28,6 +28,7 @@ import { journalIn } from './replica/journals.js';
 import { type Memo, ticksFor } from './replica/records.js';
 import { RunContext } from './run/context.js';
 import { failure, type InnerCalls, methodOf, type Outcome, Run } from './run/run.js';
+import { gainedBy } from './unique/values.js';
 
 /** A run that waits for room looks again after so many milliseconds. */
 const pollMillis = 20;
@@ -228,7 +229,8 @@ export class Executor {
       ? !branch.terms.heedsInboxes
       : activation.awaited > 0 || this.#transactions?.isWanted(run.key) === true;
     const obstacle = this.backpressure.obstacleTo(run, waited < kind.limits.timeLimit, isAwaited);
-    if (!obstacle) return this.#end(job, run, outcome);
+    if (!obstacle)
+      return run.code.unique && !branch ? this.#claim(activation, job, run, outcome) : this.#end(job, run, outcome);
     if (!obstacle.waits)
       return this.#end(job, run, run.abort(new CallFailed('busy', `${kind.title(run.key)} is busy: ${obstacle.why}`)));
     if (branch) {
@@ -239,6 +241,21 @@ export class Executor {
     job.onWait?.();
     const pause = new Promise<void>((resolve) => env.after(pollMillis, resolve));
     return pause.then(() => this.#admit(activation, job, run, outcome, waited + pollMillis));
+  }
+
+  /** Ends an ordinary run when it has the unique values that it gains (rule UQ3). */
+  #claim(activation: Activation, job: Job, run: Run, outcome: Outcome): Promise<void> | void {
+    const { answer, effects } = outcome;
+    const state = effects.findLast((effect) => effect.kind === 'state');
+    const values = state ? gainedBy(run, state.data, activation.listing) : [];
+    if (values.length === 0) return this.#end(job, run, outcome);
+    return this.transactions.claim(run, values, (verdict) =>
+      this.#end(
+        job,
+        run,
+        verdict instanceof Error ? run.abort(verdict) : { answer, effects: [...effects, ...verdict] },
+      ),
+    );
   }
 
   #end(job: Job, run: Run, outcome: Outcome): void {

@@ -14,3 +14,4 @@ export type * from './indexes/types.js';
 export { detached } from './run/detached.js';
 export { emitted, listen, spawnObjects, watchRange } from './spawn.js';
 export type * from './types.js';
+export { NotUnique } from './unique/not-unique.js';

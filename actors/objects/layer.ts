@@ -1,5 +1,5 @@
 /** The objects of one name in one process: its clients, its replicas and its coordinators, as a layer over keyed actors. */
-import { map, shareReplay } from 'rxjs';
+import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
 import { domain, type Environment } from '../api/index.js';
 import type { Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { invalid } from '../common/checks.js';
@@ -24,7 +24,8 @@ import { Executor } from './executor.js';
 import { Desk } from './indexes/desk.js';
 import { catalogIn } from './indexes/entries.js';
 import type { Questions } from './indexes/questions.js';
-import type { Groups } from './indexes/survey.js';
+import { type Groups, Survey } from './indexes/survey.js';
+import type { Found, IndexQuery } from './indexes/wire.js';
 import type { Place } from './journal/records.js';
 import { Backpressure, inboxReserve, isFull } from './mailboxes/backpressure.js';
 import { Delivery } from './mailboxes/delivery.js';
@@ -136,6 +137,10 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
 
   questionsTo(shard: number): Questions {
     return this.#clientOf(shard).questions;
+  }
+
+  survey(query: IndexQuery): Promise<Found> {
+    return firstValueFrom(new Observable<Found>((each) => void new Survey(this, query, each)));
   }
 
   shared(): object {

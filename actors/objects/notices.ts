@@ -19,6 +19,11 @@ export class Notices {
     for (const oldest of [...this.#recent.keys()].slice(0, -shown.most)) this.#recent.delete(oldest);
   }
 
+  /** Takes back a warning whose cause has gone. */
+  withdraw(topic: string): void {
+    this.#recent.delete(topic);
+  }
+
   /** The texts, the oldest first. */
   list(): string[] {
     return [...this.#recent.values()].flatMap(({ text, until }) => (until > this.kind.env.now() ? text : []));

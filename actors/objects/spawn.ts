@@ -35,12 +35,19 @@ const registries = new WeakMap<Environment, Registry>();
  * console.log(await spawnObjects(system, counter, 'counters').of('tea').add(5));
  * ```
  */
-export function spawnObjects<State, Methods extends object, Event, Collections = unknown, Indexes = unknown>(
+export function spawnObjects<
+  State,
+  Methods extends object,
+  Event,
+  Collections = unknown,
+  Indexes = unknown,
+  Unique = unknown,
+>(
   parent: Ref<never>,
-  definition: ObjectDefinition<State, Methods, Event, Collections, Indexes>,
+  definition: ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique>,
   name: string,
   props: ObjectProps = {},
-): Objects<State, Methods, Event, Collections, Indexes> {
+): Objects<State, Methods, Event, Collections, Indexes & Unique> {
   const env = environment(environment(parent).system);
   checkOptions('spawnObjects', props, [...shardProps, ...Object.keys(limitsIn({}))]);
   const registry: Registry = registries.get(env) ?? { layers: new Map(), calls: { last: 0 } };
@@ -81,7 +88,7 @@ export function spawnObjects<State, Methods extends object, Event, Collections =
     layer.port.whenEnded(env.onLeave(() => layer.finished()));
     layer.port.whenEnded(() => known.get(name) === layer && known.delete(name));
   }
-  return layer.actors as unknown as Objects<State, Methods, Event, Collections, Indexes>;
+  return layer.actors as unknown as Objects<State, Methods, Event, Collections, Indexes & Unique>;
 }
 
 function storeFor(env: Environment, props: ObjectProps & { [rowStore]?: (env: Environment) => RowStore }): RowStore {

@@ -195,7 +195,14 @@ export interface ObjectContext<State, Event = never, Collections = unknown> {
  * const versionOf = ({ version = 0 }: ObjectDefinition<unknown, object>) => version;
  * ```
  */
-export interface ObjectDefinition<State, Methods, Event = never, Collections = unknown, Indexes = unknown> {
+export interface ObjectDefinition<
+  State,
+  Methods,
+  Event = never,
+  Collections = unknown,
+  Indexes = unknown,
+  Unique = unknown,
+> {
   /** Makes the state of an object that has none. */
   readonly state: (object: { readonly key: string }) => State;
   readonly methods: Methods;
@@ -205,6 +212,8 @@ export interface ObjectDefinition<State, Methods, Event = never, Collections = u
   readonly collections?: Collections;
   /** Orders in which all objects can be listed: `{ byBuyer: (state) => [state.buyer, state.at] }`. */
   readonly indexes?: Indexes;
+  /** Indexes that refuse a second object with one key by `NotUnique`: `{ email: (state) => state.email }`. */
+  readonly unique?: Unique;
   /** Only gives the events a type: `emits: {} as Bid`. */
   readonly emits?: Event;
   /** Raise it when the state or a row gets another shape. Default 0. */
@@ -246,7 +255,7 @@ export interface Objects<State, Methods, Event = unknown, Collections = unknown,
     Pick<Sharded<never>, 'shardOf' | 'ready' | 'placement' | 'count' | 'keys' | 'giveUp' | 'split'> {
   /** The ref to the object with this key, a string of up to 4,096 characters. */
   of(key: string): ObjectRef<State, Methods, Event, Collections>;
-  /** One of the definition's `indexes`. Throws `InvalidOption`. */
+  /** One of the definition's `indexes`, or a `unique` one. Throws `InvalidOption`. */
   index<Name extends keyof Indexes & string>(name: Name): ObjectIndex<IndexKey<Indexes[Name]>, State>;
 }
 

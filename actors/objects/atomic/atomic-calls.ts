@@ -10,6 +10,8 @@ import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { addressOf, seriesId } from '../origin.js';
 import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
+import { AtomicClaims } from '../unique/atomic-claims.js';
+import type { ClaimEffect } from '../unique/records.js';
 import { LooseEnds } from './loose-ends.js';
 import type { Messenger } from './messenger.js';
 import { noIntent, type Place, type Retreat, type Terms, type Touch, type Visit, type Visited } from './records.js';
@@ -47,7 +49,8 @@ export class AtomicCalls implements InnerCalls {
     readonly branch: Branch,
   ) {
     this.#tips = new Map(branch.tips);
-    this.looseEnds = new LooseEnds(run.runner.kind.env);
+    const claims = run.code.unique ? new AtomicClaims(run, this, branch.messenger.coordinator.site) : undefined;
+    this.looseEnds = new LooseEnds(run.runner.kind.env, claims);
   }
 
   call({ client, key, address, method, call, origin, trace }: InnerCall): Promise<unknown> {
@@ -63,7 +66,7 @@ export class AtomicCalls implements InnerCalls {
   }
 
   /** False for an object whose ordinary method waits for the transaction. */
-  #canLock(kind: Kind, key: string): boolean {
+  canLock(kind: Kind, key: string): boolean {
     const { root } = this.branch.terms.attempt;
     const callers = (this.run.origin.chain ?? []).map(([address]) => address);
     const place = callers.indexOf(addressOf(kind.name, key));
@@ -72,9 +75,14 @@ export class AtomicCalls implements InnerCalls {
 
   /** Locks an object, and gives its stored state with the transaction's changes. */
   stateOf(client: ShardClient, key: string): Promise<Packed | undefined> {
-    if (this.#canLock(client.kind, key)) return this.#inTurn(client, key, 'read') as Promise<Packed | undefined>;
+    if (this.canLock(client.kind, key)) return this.#inTurn(client, key, 'read') as Promise<Packed | undefined>;
     const why = `${this.run.title} cannot lock ${client.kind.title(key)}, whose method waits for it`;
     return Promise.reject(new CallFailed('cycle', `${why}: pass the values as arguments, or make that method atomic`));
+  }
+
+  /** Locks a unique value, and gives the keys that have claimed it earlier in the transaction. */
+  claimantsBefore(client: ShardClient, key: string, claim: ClaimEffect): Promise<string[]> {
+    return this.#inTurn(client, key, claim) as Promise<string[]>;
   }
 
   /** Any other read takes no lock, and no later run has to repeat it. */

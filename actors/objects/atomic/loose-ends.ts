@@ -1,6 +1,12 @@
 /** Keeps a forgotten `await` from committing half of a transaction (rule Y3). */
 import type { Environment } from '../../api/index.js';
 
+/** The unique values that a run has yet to claim. */
+interface Claims {
+  readonly due: readonly unknown[];
+  claim(): Promise<void>;
+}
+
 /** What one run has begun and may not have awaited. */
 export class LooseEnds {
   /** By their promises: the errors that nothing has handled so far. */
@@ -9,11 +15,14 @@ export class LooseEnds {
   /** The code behind a promise may throw, and the process tells only after the turn whether that is handled. */
   #hasNews = false;
 
-  constructor(private readonly env: Pick<Environment, 'soon'>) {}
+  constructor(
+    private readonly env: Pick<Environment, 'soon'>,
+    private readonly claims?: Claims,
+  ) {}
 
   /** True if the run may return. */
   get isEmpty(): boolean {
-    return this.#open.size + this.unhandled.size === 0 && !this.#hasNews;
+    return this.#open.size + this.unhandled.size === 0 && !this.#hasNews && !this.claims?.due.length;
   }
 
   /** Notes a promise that the library gives to the method. */
@@ -34,5 +43,6 @@ export class LooseEnds {
       await new Promise<void>((resolve) => this.env.soon(resolve));
     } while (this.#open.size > 0 || this.#hasNews);
     if (this.unhandled.size > 0) throw this.unhandled.values().next().value;
+    if (this.claims) await this.claims.claim();
   }
 }

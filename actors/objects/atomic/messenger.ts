@@ -18,7 +18,7 @@ export async function exchange<Reply>(client: ShardClient, key: string, message:
 
 /** That of one term. */
 export class Messenger {
-  constructor(private readonly coordinator: Coordinator) {}
+  constructor(readonly coordinator: Coordinator) {}
 
   /** Resolves with the reply, or with the reason why none has come. */
   async request<Reply>(to: Place, message: Message): Promise<Reply | CallFailed> {

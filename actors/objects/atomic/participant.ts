@@ -10,9 +10,19 @@ import { CallFailed } from '../errors.js';
 import { addressOf } from '../origin.js';
 import { type Effect, weightOf } from '../replica/records.js';
 import { type Ground, type Outcome, Run } from '../run/run.js';
+import type { ClaimEffect } from '../unique/records.js';
 import { AtomicCalls } from './atomic-calls.js';
 import type { Claim, Lock } from './lock.js';
-import { type Attempt, type Intent, noIntent, type Place, type Retreat, type Visit, type Visited } from './records.js';
+import {
+  type Attempt,
+  type Intent,
+  isSamePlace,
+  noIntent,
+  type Place,
+  type Retreat,
+  type Visit,
+  type Visited,
+} from './records.js';
 import type { Workplace } from './workplace.js';
 
 /** After so many milliseconds without a word, it asks the root. */
@@ -69,7 +79,8 @@ export class Participant implements Claim {
     const base = tips.get(addressOf(this.#place.kind, this.#place.key)) ?? noIntent;
     const isLost = base !== noIntent && !this.#intents.has(base);
     if (!activation || this.#end || isLost) return { retreat: this.#end ?? { why: 'unlocked' }, touched: [] };
-    if (typeof work === 'object') return this.#call(activation, visit, work, base);
+    if (typeof work === 'object')
+      return 'call' in work ? this.#call(activation, visit, work, base) : this.#claim(activation, work, base);
     const state = work === 'read' ? stateAfter(activation.stored, this.#effectsUpTo(base)) : undefined;
     const answer = resultAnswer(this.workplace.coordinator.env.codec, state);
     return this.#stage(activation, base, { answer, effects: [] });
@@ -100,7 +111,12 @@ export class Participant implements Claim {
     if (tip !== undefined) await this.settle(tip);
   }
 
-  #call(activation: Activation, visit: Visit, work: Extract<Visit['work'], object>, base: string): Promise<Visited> {
+  #call(
+    activation: Activation,
+    visit: Visit,
+    work: Extract<Visit['work'], { call: Packed }>,
+    base: string,
+  ): Promise<Visited> {
     const { coordinator, executor, messenger } = this.workplace;
     const { attempt, patience, isSerial, heedsInboxes = false, tips } = visit;
     const earlier = this.#effectsUpTo(base);
@@ -125,6 +141,13 @@ export class Participant implements Claim {
       };
       void executor.execute(activation, { ...work, source: { kind: 'method' }, end }, run, stored);
     });
+  }
+
+  /** This key stands for a unique value. The root claims last, so nobody needs its intent. */
+  #claim(activation: Activation, claim: ClaimEffect, base: string): Visited {
+    const keys = this.#effectsUpTo(base).flatMap((effect) => (effect.kind === 'claim' ? effect.key : []));
+    const effects = isSamePlace(this.attempt.root, { ...this.#place, key: claim.key }) ? [] : [claim];
+    return this.#stage(activation, base, { answer: resultAnswer(this.workplace.coordinator.env.codec, keys), effects });
   }
 
   /** The object with the rows that these effects leave. */

@@ -3,6 +3,7 @@ import type { Packed } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
 import type { Origin } from '../origin.js';
 import type { Effect } from '../replica/records.js';
+import type { ClaimEffect } from '../unique/records.js';
 
 /** An object of this domain. */
 export interface Place {
@@ -71,7 +72,7 @@ export interface Terms {
 export interface Visit extends Terms {
   readonly kind: 'visit';
   readonly tips: ReadonlyMap<string, string>;
-  readonly work: { readonly call: Packed; readonly origin: Origin } | 'read' | 'lock';
+  readonly work: { readonly call: Packed; readonly origin: Origin } | 'read' | 'lock' | ClaimEffect;
 }
 
 /** An object that a visit has locked: the intent that it has found there, and the size of all its intents. */

@@ -7,6 +7,9 @@ import { encode, type TransactMessage } from '../calls/wire.js';
 import type { Activation, Coordinator } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
 import type { Executor, Job } from '../executor.js';
+import type { Run } from '../run/run.js';
+import { claimValues, type Running, type Verdict } from '../unique/ordinary-claims.js';
+import type { Value } from '../unique/values.js';
 import { Decider, type RootCall } from './decider.js';
 import { Participant } from './participant.js';
 import { Readers } from './reading.js';
@@ -25,7 +28,7 @@ export class Transactions {
   readonly #workplace: Workplace;
   readonly #readers: Readers;
   /** By the attempt's id, and by that and the key. */
-  readonly #deciders = new Map<string, Decider>();
+  readonly #deciders = new Map<string, Running>();
   readonly #participants = new Map<string, Participant>();
 
   constructor(executor: Executor) {
@@ -53,6 +56,11 @@ export class Transactions {
     const refusal = (): CallFailed | undefined => this.#refusal(activation.key, method, since);
     const call = { activation, lock, job, refusal, caller: job.origin.chain?.at(-1)?.[0], admits: undefined };
     return lock.host(activation, call, () => this.#attemptAll(call, method));
+  }
+
+  /** Claims the unique values of an ordinary run, which keeps its key meanwhile. */
+  claim(run: Run, values: readonly Value[], end: (verdict: Verdict) => void): Promise<void> {
+    return claimValues(this.#workplace, this.#deciders, run, values, end);
   }
 
   /** True if a transaction has a key or waits for it. Its runs must then not wait for an inbox (rule B6). */

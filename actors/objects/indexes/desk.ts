@@ -8,6 +8,8 @@ import type { Connection } from '../../sharding/index.js';
 import { pack } from '../../common/packing.js';
 import { encode } from '../calls/wire.js';
 import type { Coordinator, Site } from '../coordinator.js';
+import { holdersAmong, isAboutToBeBuilt } from '../unique/answering.js';
+import { Audit } from '../unique/audit.js';
 import { Builds } from './build.js';
 import { Indexer } from './indexer.js';
 import { awaitDecided } from './intents.js';
@@ -41,6 +43,7 @@ export const tooLarge = {
 export class Desk {
   readonly live = new LiveRanges();
   readonly #builds = new Builds();
+  readonly #audit: Audit;
   /** By shard. */
   readonly #indexers = new Map<number, Indexer>();
   /** By their numbers: the questions that are being answered, or whose answers are live. */
@@ -49,12 +52,14 @@ export class Desk {
   #turn = Promise.resolve();
   #reads = 0;
 
-  constructor(private readonly site: Site) {}
+  constructor(private readonly site: Site) {
+    this.#audit = new Audit(site);
+  }
 
   /** Makes the indexer of a term. */
   indexerFor(coordinator: Coordinator): Indexer {
     const { shard } = coordinator.term;
-    const indexer = new Indexer(coordinator, this.live, this.#builds, () => this.#indexers.delete(shard));
+    const indexer = new Indexer(coordinator, this.live, this.#builds, this.#audit, () => this.#indexers.delete(shard));
     this.#indexers.set(shard, indexer);
     return indexer;
   }
@@ -95,11 +100,12 @@ export class Desk {
     const schema = indexers[0]?.schema;
     const index = schema?.find(name);
     if (indexers.length < end - first || !schema) return moving;
+    const holds = (): boolean =>
+      term.groupEnd >= end && indexers.every((each) => each.schema === schema && !each.coordinator.isOver);
+    if (question.verb === 'holders') return this.#lookUp(term, indexers, question, () => isWanted() && holds());
     if (!index) return lacking;
     if (index.digest !== question.digest) return differing;
     if (!indexers.every((indexer) => indexer.isBuilt(name))) return unbuilt;
-    const holds = (): boolean =>
-      term.groupEnd >= end && indexers.every((each) => each.schema === schema && !each.coordinator.isOver);
     if (!(await term.confirmed())) return moving;
     await awaitDecided(indexers, () => isWanted() && holds());
     await this.#nextTurn();
@@ -110,6 +116,22 @@ export class Desk {
     return failure === undefined
       ? result
       : { kind: 'unknown', why: `lacks an object until that or the function is mended: ${failure}` };
+  }
+
+  async #lookUp(
+    term: Coordinator['term'],
+    indexers: readonly Indexer[],
+    question: Question,
+    holds: () => boolean,
+  ): Promise<Result> {
+    if (isAboutToBeBuilt(indexers, question)) return unbuilt;
+    const hasAll = await term.confirmed();
+    await this.#nextTurn();
+    if (!hasAll || !holds()) return moving;
+    const found = await holdersAmong(indexers, question, this.site.kind.bytesMax, holds);
+    const isSafe = await term.confirmed();
+    if (!isSafe || !holds()) return moving;
+    return found ? { kind: 'found', stamp: '', ...found } : tooLarge;
   }
 
   #nextTurn(): Promise<void> {

@@ -22,6 +22,8 @@ export interface Catalog {
   readonly unbuilt: readonly string[];
   /** The key from which on objects have yet to be looked at, if any have. */
   readonly from?: string | undefined;
+  /** True while a unique index may have duplicates. */
+  readonly isInDoubt?: boolean | undefined;
 }
 
 /** The positions in a listing. */

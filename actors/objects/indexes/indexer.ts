@@ -6,6 +6,8 @@
 import type { Packed } from '../../common/packing.js';
 import type { Activation, Coordinator } from '../coordinator.js';
 import type { Effect } from '../replica/records.js';
+import type { Audit } from '../unique/audit.js';
+import { isUnchecked } from '../unique/values.js';
 import { Build, type Builds } from './build.js';
 import { type Catalog, catalogIn, failedTag, separator } from './entries.js';
 import type { LiveRanges } from './live-ranges.js';
@@ -22,6 +24,8 @@ export class Indexer {
   schema: Schema | undefined;
   /** The indexes that are known to have no failed object. Undefined once this term has marked one. */
   sound: Set<string> | undefined = new Set<string>();
+  /** When it has taken on its schema. */
+  since = 0;
   #build: Build | undefined;
   #cancelPoll: (() => void) | undefined;
 
@@ -29,6 +33,7 @@ export class Indexer {
     readonly coordinator: Coordinator,
     private readonly live: LiveRanges,
     private readonly builds: Builds,
+    private readonly audit: Audit,
     private readonly onEnd: () => void,
   ) {
     this.catalog = catalogIn(coordinator.rows);
@@ -40,6 +45,7 @@ export class Indexer {
     this.#cancelPoll?.();
     this.#build?.stop();
     this.live.touchAll(this.coordinator.term.shard);
+    this.audit.drop(this);
     this.onEnd();
   }
 
@@ -54,6 +60,8 @@ export class Indexer {
     const schema = kind.schemas.get(term.version);
     if (schema === this.schema || !schema || isOver || !(this.catalog || env.hasSwitched())) return;
     this.schema = schema;
+    this.since = env.elapsed();
+    if (this.catalog?.isInDoubt) this.audit.add(this);
     if (!this.catalog && schema.indexes.length === 0) return;
     const known = new Map(this.catalog?.stamps);
     const changed = schema.indexes.filter(({ name, stamp }) => known.get(name) !== stamp).map(({ name }) => name);
@@ -63,17 +71,31 @@ export class Indexer {
   }
 
   /** Records that all objects have to be looked at, and that these indexes answer no query until then. */
-  distrust({ indexes }: Schema, names: readonly string[]): void {
+  distrust({ indexes, unique }: Schema, names: readonly string[]): void {
     const unbuilt = indexes
       .map(({ name }) => name)
       .filter((name) => names.includes(name) || this.catalog?.unbuilt.includes(name));
-    this.record({ stamps: indexes.map(({ name, stamp }) => [name, stamp]), unbuilt, from: '' });
+    const isInDoubt = unique.some(({ name }) => names.includes(name));
+    this.record({
+      stamps: indexes.map(({ name, stamp }) => [name, stamp]),
+      unbuilt,
+      from: '',
+      ...(isInDoubt && { isInDoubt }),
+    });
+    if (isInDoubt) this.audit.add(this);
     this.live.touchAll(this.coordinator.term.shard);
   }
 
-  /** Commits a catalog ahead of the open round. */
+  /** Records whether a unique index may have duplicates (rule UQ6). */
+  setDoubt(isInDoubt: boolean): void {
+    if (this.catalog && isInDoubt !== Boolean(this.catalog.isInDoubt)) this.record({ ...this.catalog, isInDoubt });
+    if (isInDoubt) this.audit.add(this);
+  }
+
+  /** Commits a catalog ahead of the open round. A doubt stays unless it says otherwise. */
   record(catalog: Catalog | undefined): void {
     const { term } = this.coordinator;
+    catalog &&= { isInDoubt: this.catalog?.isInDoubt, ...catalog };
     this.catalog = catalog;
     term.commit(`\0shard ${term.shard}`, [{ kind: 'catalog', text: catalog && JSON.stringify(catalog) }]);
   }
@@ -85,7 +107,7 @@ export class Indexer {
   }
 
   /** The effect that brings an object's entries up to the state that it has staged, if they differ. It must be staged. */
-  follow(activation: Activation): Effect | undefined {
+  follow(activation: Activation, effects: readonly Effect[] = []): Effect | undefined {
     this.refresh();
     if (!this.catalog || !this.schema) return undefined;
     const { coordinator, live } = this;
@@ -93,6 +115,7 @@ export class Indexer {
     const after = this.schema.listingOf(key, stored);
     if (before === '' && after === '') return undefined;
     activation.listing = after;
+    if (this.schema.unique.length > 0 && isUnchecked(this.schema, before, after, effects)) this.setDoubt(true);
     if (after.startsWith(failedTag) || after.includes(separator + failedTag)) {
       this.sound = undefined;
       coordinator.whenConfirmed(() => live.touchAll(coordinator.term.shard));

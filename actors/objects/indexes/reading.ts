@@ -78,7 +78,7 @@ async function fill(fronts: readonly Front[], span: Span): Promise<void> {
  * A page, and the entry that follows it. Undefined if it is too large. A shard is read again until it has given enough
  * entries, and then the states of those in the page. That ends under any load, since its amounts only grow.
  */
-export async function pageAmong(indexers: readonly Indexer[], query: Query, bytesMax: number) {
+export async function pageAmong(indexers: readonly Indexer[], query: Query, bytesMax: number, hasStates = true) {
   const { limit } = query;
   const order = orderOf(query);
   const most = Math.ceil(limit / indexers.length) + 2;
@@ -94,7 +94,7 @@ export async function pageAmong(indexers: readonly Indexer[], query: Query, byte
     if (due.length > 0) continue;
     const hits = merged.slice(0, limit);
     if (areTooLarge(hits, bytesMax)) return undefined;
-    due = fronts.filter((front) => shareOf(front) > front.states);
+    due = fronts.filter((front) => hasStates && shareOf(front) > front.states);
     for (const front of due) front.states = Math.min(shareOf(front), 4 * front.states + statesFirst);
     if (due.length === 0) return { hits: hits as Hit[], next: next?.[0] };
   }

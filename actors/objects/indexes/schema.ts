@@ -33,9 +33,19 @@ export interface IndexCode {
 }
 
 /** Throws `InvalidOption`. */
-export function checkIndexes(indexes: unknown = {}): void {
+export function checkIndexes({ indexes = {}, unique = {} }: Code): void {
+  checkFunctions('indexes', indexes);
+  checkFunctions('unique', unique);
+  for (const name of Object.keys(unique))
+    if (Object.hasOwn(indexes, name))
+      throw new InvalidOption(
+        `'${name}' is in both indexes and unique: keep it in unique alone, which answers queries too`,
+      );
+}
+
+function checkFunctions(option: string, indexes: unknown): asserts indexes is object {
   if (typeof indexes !== 'object' || indexes === null || Symbol.iterator in indexes)
-    throw invalid('indexes', 'an object such as { byName: (state) => state.name }', indexes);
+    throw invalid(option, 'an object such as { byName: (state) => state.name }', indexes);
   const all = Object.entries(indexes as Record<string, unknown>);
   if (all.length > indexesMax) throw invalid('the number of indexes', `at most ${indexesMax}`, all.length);
   for (const [name, each] of all) {
@@ -60,6 +70,8 @@ function indexCodeOf(name: string, definition: IndexDefinition<unknown>, { versi
 export class Schema {
   /** In the order of their names. */
   readonly indexes: readonly IndexCode[];
+  /** Some of those. */
+  readonly unique: readonly IndexCode[];
   /** Most states are staged right after their check, which then saves decoding them. */
   #checked: { readonly key: string; readonly data: Packed; readonly listing: string } | undefined;
 
@@ -67,9 +79,13 @@ export class Schema {
     private readonly kind: Owner,
     private readonly code: Code,
   ) {
-    this.indexes = Object.entries((code.indexes ?? {}) as Record<string, IndexDefinition<unknown>>)
-      .sort(([one], [other]) => (one < other ? -1 : 1))
-      .map(([name, definition]) => indexCodeOf(name, definition, code));
+    const codesOf = (definitions: unknown = {}): IndexCode[] =>
+      Object.entries(definitions as Record<string, IndexDefinition<unknown>>).map(([name, definition]) =>
+        indexCodeOf(name, definition, code),
+      );
+    // an index that becomes unique has to be searched for duplicates
+    this.unique = codesOf(code.unique).map((index) => ({ ...index, stamp: `${index.stamp} unique` }));
+    this.indexes = [...codesOf(code.indexes), ...this.unique].sort((one, other) => (one.name < other.name ? -1 : 1));
   }
 
   find(name: string): IndexCode | undefined {

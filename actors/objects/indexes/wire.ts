@@ -4,7 +4,8 @@ import type { Query } from '../collections/queries.js';
 
 /** A checked query. Its span is one of entries. */
 export interface IndexQuery extends Query {
-  readonly verb: 'list' | 'count' | 'watch';
+  /** `holders` is the lookup of a unique index. Its digest is the stamp, and its hits have no states. */
+  readonly verb: 'list' | 'count' | 'watch' | 'holders';
   readonly name: string;
   readonly digest: string;
 }
@@ -22,7 +23,7 @@ export type Hit = readonly [entry: string, key: string, state: Packed];
 export interface Found {
   readonly hits: readonly Hit[];
   readonly hasMore: boolean;
-  /** Only for `count`. */
+  /** For `count`. For `holders`, the number of groups that may lack entries. */
   readonly count: number;
 }
 

@@ -87,6 +87,7 @@ function apply(codec: Codec, rows: Rows, effect: Effect, ctx: KeyedContext): voi
       return rows.states?.put(ctx.key, effect.data);
     case 'send':
     case 'outlived':
+    case 'claim':
       return;
     case 'answer':
       return keepAnswer(rows, effect);

@@ -8,6 +8,7 @@ import type { AtomicEffect, Decision, LockRow } from '../atomic/records.js';
 import type { Change, JournalEffect, JournalRecord, Straggler, Verdict } from '../journal/records.js';
 import type { KeyUse } from '../origin.js';
 import type { Receipt, ReceiptTable, SerialEffect } from '../receipts/records.js';
+import type { ClaimEffect } from '../unique/records.js';
 
 /** The least time between two ticks, in milliseconds. */
 export const tickMillis = 30_000;
@@ -176,6 +177,7 @@ export type Effect =
   | { readonly kind: 'items'; readonly revision: string; readonly writes: readonly Write[] }
   | { readonly kind: 'listing'; readonly before: string; readonly after: string }
   | { readonly kind: 'catalog'; readonly text: string | undefined }
+  | ClaimEffect
   | ErasingEffect
   /** Says that a call has outlived its object, where no journal may show that: see outliving.ts. */
   | { readonly kind: 'outlived'; readonly id: string }

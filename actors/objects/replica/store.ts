@@ -14,6 +14,7 @@ const blindKinds = new Set<unknown>([
   'count',
   'listing',
   'catalog',
+  'claim',
   'answer',
   'forget',
   'emit',

@@ -504,7 +504,8 @@ export class Run implements Guarded {
     if (isSame(data, must(this.before, 'a run that returns has begun')) && !isCreated) return;
     const remedy = 'spread it over more keys, or raise stateBytesMax';
     kind.checkSize(this.key, 'the state', sizeOf(data), kind.limits.stateBytesMax, remedy);
-    if (this.code.indexes) kind.schemas.get(this.code.version ?? 0)?.check(this.key, this.state, data);
+    if (this.code.indexes || this.code.unique)
+      kind.schemas.get(this.code.version ?? 0)?.check(this.key, this.state, data);
     this.effects.push({ kind: 'state', data });
   }
 }

@@ -10,6 +10,7 @@ import { volumeMutants } from './volumes.js';
 import { collectionMutants } from './collections.js';
 import { indexMutants } from './indexes.js';
 import { rowMutants } from './rows.js';
+import { uniqueMutants } from './unique.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */
 export const objectMutants: readonly Mutant[] = [
@@ -23,6 +24,7 @@ export const objectMutants: readonly Mutant[] = [
   ...rowMutants,
   ...collectionMutants,
   ...indexMutants,
+  ...uniqueMutants,
   {
     name: "an object's result leaves before its commit is confirmed",
     rule: 'B1',

@@ -1,0 +1,115 @@
+/**
+ * Claims the values of a run in a transaction, when its method has returned (rule UQ4). The index shows none of the
+ * transaction's changes. So a value's lock keeps the earlier claimants as intents, and each rival is read through the transaction.
+ */
+import type { Packed } from '../../common/packing.js';
+import { must } from '../assert.js';
+import type { Touch } from '../atomic/records.js';
+import { isDeparture, type ShardClient } from '../calls/shard-client.js';
+import type { Site } from '../coordinator.js';
+import { CallFailed } from '../errors.js';
+import { failedTag, positionsIn } from '../indexes/entries.js';
+import { addressOf } from '../origin.js';
+import { isSame, type Run } from '../run/run.js';
+import { holdersOf } from './lookup.js';
+import { NotUnique } from './not-unique.js';
+import type { ClaimEffect } from './records.js';
+import { listingBefore, lockKeyOf, schemaOf, shownAt, type Value } from './values.js';
+
+/** What it needs of `AtomicCalls`. */
+interface Calls {
+  readonly touched: ReadonlyMap<string, Touch>;
+  canLock(kind: Site['kind'], key: string): boolean;
+  stateOf(client: ShardClient, key: string): Promise<Packed | undefined>;
+  claimantsBefore(client: ShardClient, key: string, claim: ClaimEffect): Promise<string[]>;
+}
+
+/** Those of one run. */
+export class AtomicClaims {
+  /** By position: the tip of the value's lock after this run's claim. */
+  readonly #tips = new Map<string, string | undefined>();
+  #had: readonly string[] | undefined;
+
+  constructor(
+    private readonly run: Run,
+    private readonly calls: Calls,
+    private readonly site: Site,
+  ) {}
+
+  /** The values of the present state that are new, or that one of the run's calls has claimed meanwhile. */
+  get due(): Value[] {
+    const values = this.#present();
+    if (values.length > 0) this.#had ??= positionsIn(listingBefore(this.run));
+    return values.filter((value) => {
+      const touch = this.#touchOf(value);
+      if (this.#tips.has(value.position)) return touch?.tip !== this.#tips.get(value.position);
+      return !this.#had?.includes(value.position) || touch?.tip !== touch?.base;
+    });
+  }
+
+  /** Rejects if the run must fail. */
+  async claim(): Promise<void> {
+    try {
+      await Promise.all(this.due.map((value) => this.#claim(value)));
+    } catch (error) {
+      // the term is about to end, and the next one begins afresh
+      if (error instanceof CallFailed && isDeparture(error)) await new Promise(() => undefined);
+      throw error;
+    }
+  }
+
+  #present(): Value[] {
+    const { run } = this;
+    const schema = schemaOf(run);
+    try {
+      if (!run.isOpen || !this.#willBeStored()) return [];
+      return schema.unique.flatMap((index) => {
+        const position = schema.positionOf(index, run.key, run.state);
+        return position === undefined ? [] : { index, position };
+      });
+    } catch {
+      // the run meets the same error if it stores this state
+      return [];
+    }
+  }
+
+  #willBeStored(): boolean {
+    const { key, code, state, before = '', writes, ground, isRemoved } = this.run;
+    if (isRemoved || ground.isStored(key)) return !isRemoved;
+    for (const [, [, row]] of writes?.range({ from: '', to: '\uffff' }) ?? []) if (row !== null) return true;
+    return !isSame(this.site.kind.stored(code, state), before);
+  }
+
+  async #claim(value: Value): Promise<void> {
+    const { run, calls, site } = this;
+    const { index, position } = value;
+    const claim = { kind: 'claim', key: run.key, position } as const;
+    const lockKey = lockKeyOf(value);
+    const earlier = await calls.claimantsBefore(this.#clientOf(lockKey), lockKey, claim);
+    this.#tips.set(position, this.#touchOf(value)?.tip);
+    const { keys, hasMore, isComplete } = await holdersOf(site, value);
+    for (const rival of new Set([...keys, ...earlier]))
+      if (hasMore || (await this.#keeps(rival, value))) throw new NotUnique(index.name, shownAt(position));
+    if (run.isOpen) run.effects.push({ ...claim, stamp: isComplete ? index.stamp : undefined });
+  }
+
+  async #keeps(rival: string, { index, position }: Value): Promise<boolean> {
+    const { run, calls, site } = this;
+    if (rival === run.key) return false;
+    // an ordinary caller commits later, if at all
+    if (!calls.canLock(site.kind, rival)) return true;
+    // a caller within the transaction may yet drop the value, and is checked when it returns
+    if (run.origin.chain?.some(([caller]) => caller === addressOf(site.kind.name, rival))) return false;
+    const listing = schemaOf(run).listingOf(rival, await calls.stateOf(this.#clientOf(rival), rival));
+    return positionsIn(listing).some((each) => each === position || each === failedTag + index.start);
+  }
+
+  #touchOf(value: Value): Touch | undefined {
+    const { touched } = this.calls;
+    return touched.size > 0 ? touched.get(addressOf(this.site.kind.name, lockKeyOf(value))) : undefined;
+  }
+
+  #clientOf(key: string): ShardClient {
+    return must(this.site.clientAt({ kind: this.site.kind.name, key }), 'a coordinator has spawned its own objects');
+  }
+}
