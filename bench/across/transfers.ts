@@ -70,7 +70,11 @@ export function measureUnlocking({ rounds }: Timing): Promise<number[][]> {
     for (let round = 1; round <= rounds; round++) {
       await side.start();
       const victim = await findDecider(side);
-      const kill = async (): Promise<number> => (await Promise.all([millis(), side.kill([victim])]))[0];
+      const kill = async (): Promise<number> => {
+        const now = millis();
+        await side.kill([victim]);
+        return now;
+      };
       const written = at((victim + 1) % everyServer.length).call('writeHeld', null);
       const [{ viewAt, writes }, killedAt] = await Promise.all([written, sleep(heldMillis).then(kill)]);
       const ends = writes.map((write) => write.at);

@@ -1,4 +1,10 @@
-/** What the sides of the transfers share. */
+/** What the sides of these rows share. */
+
+/** The length of a page. */
+export const pageItems = 50;
+
+/** The orders of the smaller side whose pages are timed. */
+export const fewOrders = 1000;
 
 /** No transfer of a run can empty an account that begins with so much. */
 export const openingBalance = 1_000_000_000;

@@ -20,6 +20,7 @@ const patienceMillis = 180_000;
 const serverPrograms: Partial<Record<Setup['system'], string>> = {
   documents: 'large/node.js',
   bank: 'across/bank-node.js',
+  orders: 'across/orders-node.js',
 };
 
 /** One side. Whoever makes it has to {@link Deployment.dismiss} it. */

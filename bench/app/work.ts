@@ -48,8 +48,15 @@ export interface BankSetup {
   readonly postgres?: PostgresSetup;
 }
 
+/** Orders with so many indexes: see bench/across. */
+export interface OrdersSetup {
+  readonly system: 'orders';
+  readonly keys: number;
+  readonly indexes: 0 | 1 | 2;
+}
+
 /** What a server keeps, and where. */
-export type Setup = ObjectsSetup | DocumentsSetup | PostgresSetup | BankSetup;
+export type Setup = ObjectsSetup | DocumentsSetup | PostgresSetup | BankSetup | OrdersSetup;
 
 /** A server's place among the others. */
 export interface Place {

@@ -25,7 +25,7 @@ ${commandLine('objects')} [options]
   --seconds 1            length of a measurement; half of it in 'sizes'
   --rounds 3             measurements of each side
   --warm-up 20           seconds for each set of processes before that
-  --objects 1000000      objects whose memory is measured
+  --objects 1000000      objects in 'memory' and 'page'; also the most in 'indexed' and 'live'
   --shards 64
   --size 500             megabytes of objects in the rows from 'join' on
   --commit ${commitBeforeStore}      the other side of 'cached'; by default the last commit without a store
