@@ -3,7 +3,7 @@ import { defaultCodec } from '../codec/codec.js';
 import { checkMillis, checkOptions } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { anyRefs } from '../messages/references.js';
-import { unwrap } from '../objects/answer.js';
+import { errorIn, isError, unwrap } from '../objects/answer.js';
 import { callFor } from '../objects/call-as.js';
 import { plainUser } from '../objects/calls/plain-user.js';
 import { scopeOfCalls } from '../objects/calls/stub.js';
@@ -13,20 +13,28 @@ import { ObjectItems } from '../objects/collections/object-items.js';
 import { RowCodec } from '../objects/collections/row-codec.js';
 import type { RowOf } from '../objects/collections/types.js';
 import { Kind } from '../objects/definition.js';
+import { CallFailed } from '../objects/errors.js';
 import { NumberedCalls } from '../objects/former/numbered-calls.js';
+import type { IndexKey } from '../objects/indexes/types.js';
+import type { Origin } from '../objects/origin.js';
 import { ProgressReader } from '../objects/progress/reader.js';
 import type { Transcript } from '../objects/progress/transcript.js';
 import { commit } from '../objects/replica/apply.js';
 import { endOf } from '../objects/replica/mailboxes.js';
 import { type Control, type Effect, emptyShared } from '../objects/replica/records.js';
 import { MemoryRows } from '../objects/rows/memory.js';
-import { RunContext } from '../objects/run/context.js';
-import { Run, type Runner, scopes } from '../objects/run/run.js';
-import type { Caller, ObjectDefinition, ObjectProps, ObjectRef, User } from '../objects/types.js';
+import { promiseFor, RunContext } from '../objects/run/context.js';
+import { methodOf, type Outcome, Run, type Runner, type Scope, scopes } from '../objects/run/run.js';
+import type { Caller, ObjectDefinition, ObjectProps, ObjectRef } from '../objects/types.js';
 import { Misused } from './errors.js';
+import { type Begin, Branch, type Party, transact } from './object-transaction.js';
+import { type Turn, Turns } from './object-turns.js';
 
 /** So many timers at one instant count as an endless loop. */
 const firingsMax = 20_000;
+
+/** Numbers the objects, since several may have one key. */
+let objects = 0;
 
 /**
  * An object under test, and what it has committed. A `message` for an object is `[method, ...args]`.
@@ -36,13 +44,15 @@ const firingsMax = 20_000;
  * const isIdle = ({ timers, sends }: TestObject<unknown, object>) => timers.length + sends.length === 0;
  * ```
  */
-export interface TestObject<State, Methods, Event = unknown, Collections = unknown> {
-  /** Has the methods. Other objects under test can call it, and send to it. */
+export interface TestObject<State, Methods, Event = unknown, Collections = unknown, Indexes = unknown> {
+  /** Has the methods. Other objects under test can call it, also in an atomic method, and send to it. */
   readonly ref: ObjectRef<State, Methods, Event, Collections>;
   /** A copy of the state. */
   readonly state: State;
   /** A copy of the rows of each collection, in their order. */
   readonly collections: { readonly [Name in keyof Collections]: RowOf<Collections[Name]>[] };
+  /** Its key in each index that lists it. An object that is not stored is in none. Only a domain refuses a taken unique key. */
+  readonly indexes: { readonly [Name in keyof Indexes]?: IndexKey<Indexes[Name]> };
   /** All sends so far. None is delivered. */
   readonly sends: readonly { readonly to: unknown; readonly message: unknown }[];
   readonly events: readonly Event[];
@@ -56,6 +66,13 @@ class TestRef {
   constructor(readonly key: string) {}
 }
 
+/** As in a domain, the action of a step may only read, and so may code that outlasts a transaction. */
+function modeIn(scope: Scope | undefined): Origin['mode'] {
+  if (!scope) return undefined;
+  const { run, step } = scope;
+  return step?.phase === 'open' || (run.isAtomic && !run.isOpen) ? 'stray' : run.origin.mode;
+}
+
 /**
  * Runs one object with no domain. It begins with `initialState` and `initialRows`, if given. Throws `InvalidOption`.
  *
@@ -65,8 +82,15 @@ class TestRef {
  * console.log(await counter.ref.add(5), counter.state);
  * ```
  */
-export function testObject<State, Methods extends object, Event, Collections = unknown>(
-  definition: ObjectDefinition<State, Methods, Event, Collections>,
+export function testObject<
+  State,
+  Methods extends object,
+  Event,
+  Collections = unknown,
+  Indexes = unknown,
+  Unique = unknown,
+>(
+  definition: ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique>,
   options: {
     readonly key?: string;
     readonly initialState?: NoInfer<State>;
@@ -74,14 +98,15 @@ export function testObject<State, Methods extends object, Event, Collections = u
       readonly [Name in keyof Collections]?: Iterable<Readonly<RowOf<Collections[Name]>>>;
     }>;
   } & Pick<ObjectProps, 'timeLimit' | 'stateBytesMax'> = {},
-): TestObject<State, Methods, Event, Collections> {
+): TestObject<State, Methods, Event, Collections, Indexes & Unique> {
   checkOptions('testObject', options, ['key', 'initialState', 'timeLimit', 'stateBytesMax', 'initialRows']);
   const { key = 'test' } = options;
   const ref = new TestRef(key);
   const refs: unknown[] = [];
   const sends: { to: unknown; message: unknown }[] = [];
   const events: Event[] = [];
-  let [now, ids, queue] = [0, 0, Promise.resolve<unknown>(undefined)];
+  const [address, turns] = [String(++objects), new Turns()];
+  let [now, ids] = [0, 0];
   // a ref or a target is stored as its place in `refs`
   const placeOf = (each: unknown): number => (refs.includes(each) ? refs.indexOf(each) : refs.push(each) - 1);
   const isRef = (value: object): boolean => value instanceof TestRef || anyRefs.isRef(value);
@@ -128,41 +153,56 @@ export function testObject<State, Methods extends object, Event, Collections = u
   const rowsOf = (name: string): unknown[] =>
     new RowCodec(kind, key, name).rowsIn({ items: [...items.range(under(encodeKey(name)))], isCut: false });
 
-  const run = async (
-    call: Packed,
-    id: number,
-    first: Effect[],
-    user?: User,
-    reader?: ProgressReader,
-  ): Promise<unknown> => {
-    // as in a domain, the action of a step may only read
-    const mode = scopes.getStore()?.step?.phase === 'open' ? 'stray' : undefined;
+  const party: Party = {
+    turns,
+    commit(effects) {
+      stored = commit(codec, stored, effects, ctx as never);
+      for (const effect of effects) {
+        if (effect.kind === 'emit') events.push(unpack(codec, effect.event) as Event);
+        if (effect.kind !== 'send') continue;
+        const sent = unpack(codec, effect.message) as Control | undefined;
+        sends.push({ to: refs[Number(effect.group)], message: sent?.$object === 'send' ? sent.call : sent });
+      }
+    },
+  };
+  const beginOf = (call: Packed, origin: Origin, reader?: ProgressReader): Begin => {
     const onStream = ({ run, values, listeners }: Transcript): void => {
       reader?.take({ run, count: 0 });
       listeners.add(() => reader?.take({ run, count: values.end }, values.at(values.end - 1)));
     };
-    // nothing interrupts or retries a method here, so it needs no journal
-    const own = new Run(
-      runner,
-      key,
-      { id: `${key}:${id}`, keep: 0, user, mode },
-      (each) => new NumberedCalls(each),
-      onStream,
-    );
-    const { answer, effects } = await own.begin(stored, call, new RunContext(own));
-    const result = unwrap(codec, answer);
-    stored = commit(codec, stored, [...first, ...effects], ctx as never);
-    for (const effect of effects) {
-      if (effect.kind === 'emit') events.push(unpack(codec, effect.event) as Event);
-      if (effect.kind !== 'send') continue;
-      const sent = unpack(codec, effect.message) as Control | undefined;
-      sends.push({ to: refs[Number(effect.group)], message: sent?.$object === 'send' ? sent.call : sent });
-    }
-    return result;
+    return (earlier, callsOf) => {
+      const own = new Run(runner, key, origin, callsOf, onStream);
+      const rows = items.fork();
+      let state = stored;
+      for (const effect of earlier) {
+        if (effect.kind === 'state') state = effect.data;
+        if (effect.kind === 'remove') state = undefined;
+        if (effect.kind === 'items' || effect.kind === 'remove') rows.stage(effect);
+      }
+      own.ground = { ...runner, isStored: () => state !== undefined, itemsOf: () => rows };
+      own.innerCalls();
+      return own.begin(state, call, new RunContext(own));
+    };
   };
-  const inTurn = <T>(task: () => Promise<T>): Promise<T> => (queue = queue.then(task, task));
+  /** `first` commits with the method. */
+  const run = async (turn: Turn, method: string, begin: Begin, first: Effect[] = []): Promise<Outcome> => {
+    if (definition.atomic?.includes(method)) return transact(party, turn, begin, first);
+    // nothing interrupts or retries an ordinary method here, so it needs no journal
+    const outcome = await begin([], (each) => new NumberedCalls(each));
+    if (!isError(outcome.answer)) party.commit([...first, ...outcome.effects]);
+    return outcome;
+  };
+  const resultOf = ({ answer }: Outcome): unknown => unwrap(codec, answer);
+  /** The calls that wait for this one, and itself. */
+  const chainTo = (method: string, from?: Run): NonNullable<Origin['chain']> => {
+    const callers = from?.isOpen ? (from.origin.chain ?? []) : [];
+    const chain = [...callers, [address, `${kind.title(key)}.${method}`] as const];
+    const cycle = chain.slice(chain.findIndex(([each]) => each === address)).map(([, title]) => title);
+    if (cycle.length === 1 || !from?.isAtomic) return chain;
+    throw new CallFailed('cycle', `these would wait for each other: ${cycle.join(' > ')}; make one a ctx.send`);
+  };
   const timers = () => [...(ctx.shared.timers.get(key) ?? [])].sort(([, a], [, b]) => a.at - b.at || a.id - b.id);
-  const advance = async (millis: number): Promise<void> => {
+  const advance = async (turn: Turn, millis: number): Promise<void> => {
     checkMillis('the time of advance', millis, 0);
     const end = now + millis;
     for (let [next] = timers(), firings = 0; next && next[1].at <= end; [next] = timers()) {
@@ -170,20 +210,34 @@ export function testObject<State, Methods extends object, Event, Collections = u
       firings = at > now ? 1 : firings + 1;
       if (firings > firingsMax) throw new Misused(`timers keep setting timers without a delay, ${firingsMax} so far`);
       now = Math.max(now, at);
-      await run(call, id, [endOf('timers', slot, next[1], now)]);
+      const method = methodOf(codec, call);
+      const begin = beginOf(call, { id: `${key}:${id}`, keep: 0, chain: chainTo(method) });
+      resultOf(await run(turn, method, begin, [endOf('timers', slot, next[1], now)]));
     }
     now = end;
   };
   const call = (name: string, args: readonly unknown[], caller: Caller = {}): Promise<unknown> => {
     const reader = new ProgressReader(kind, name, caller);
+    const from = scopeOfCalls()?.run;
     // as in a domain, a method gets no values of its inner calls
-    const isInner = scopeOfCalls() !== undefined;
-    if (isInner) reader.miss();
-    const begin = async (): Promise<unknown> => {
-      const user = plainUser(kind, caller.user);
-      return inTurn(run.bind(undefined, pack(codec, [name, ...args]), ++ids, [], user, isInner ? undefined : reader));
+    if (from) reader.miss();
+    const start = async (): Promise<unknown> => {
+      const origin = {
+        keep: 0,
+        user: plainUser(kind, caller.user),
+        mode: modeIn(scopes.getStore()),
+        chain: chainTo(name, from),
+      };
+      const packed = pack(codec, [name, ...args]);
+      const beginWith = (id: string): Begin => beginOf(packed, { ...origin, id }, from ? undefined : reader);
+      if (from?.isOpen && from.inner instanceof Branch) return resultOf(await from.inner.visit(party, beginWith));
+      const begin = beginWith(`${key}:${++ids}`);
+      const outcome = await turns.take(from, (turn) => run(turn, name, begin));
+      const error = from?.isAtomic && errorIn(codec, outcome.answer);
+      if (from && error instanceof CallFailed && error.code === 'ended') throw from.refusal();
+      return resultOf(outcome);
     };
-    return reader.attachTo(begin());
+    return reader.attachTo(from?.isAtomic ? promiseFor(from, start()) : start());
   };
   Reflect.set(ref, callFor, call);
   for (const name of Object.keys(definition.methods)) Reflect.set(ref, name, (...args: unknown[]) => call(name, args));
@@ -191,12 +245,17 @@ export function testObject<State, Methods extends object, Event, Collections = u
     ref: ref as ObjectRef<State, Methods, Event, Collections>,
     sends,
     events,
-    advance: (millis) => inTurn(() => advance(millis)),
+    advance: (millis) => turns.take(undefined, (turn) => advance(turn, millis)),
     get state() {
       return kind.stateIn(stored, key) as State;
     },
     get collections() {
       return Object.fromEntries(Object.keys(definition.collections ?? {}).map((name) => [name, rowsOf(name)])) as never;
+    },
+    get indexes() {
+      const all = stored === undefined ? [] : (kind.schemas.get(runner.version)?.indexes ?? []);
+      const keys = all.map(({ name, by }) => [name, by(kind.stateIn(stored, key), { key })]);
+      return Object.fromEntries(keys.filter(([, found]) => found !== undefined)) as never;
     },
     get timers() {
       return timers().map(([slot, { at, call }]) => {

@@ -129,3 +129,25 @@ test('a long advance runs each call, timer and retry at its time', async (t) => 
     [0, 3600, 7200, 10_800],
   );
 });
+
+test('testObject shows its key in each index, and a bad key fails the call', async (t) => {
+  const definition = defineObject({
+    state: () => ({ price: 1 }),
+    indexes: {
+      byPrice: (s, { key }) => [s.price, key],
+    },
+    unique: {
+      dear: { by: (s) => (s.price > 9 ? s.price : undefined), revision: 1 },
+    },
+    methods: { set: (ctx, price: number) => void (ctx.state.price = price), drop: (ctx) => ctx.remove() },
+  });
+  const tea = testObject(definition, { key: 'tea' });
+  t.deepEqual(tea.indexes, {});
+  await tea.ref.set(5);
+  await t.throwsAsync(tea.ref.set(NaN), { message: /the index 'byPrice' cannot take/ });
+  t.deepEqual(tea.indexes, { byPrice: [5, 'tea'] });
+  await tea.ref.set(10);
+  t.is(tea.indexes.dear satisfies number | undefined, 10);
+  await tea.ref.drop();
+  t.deepEqual(tea.indexes, {});
+});
