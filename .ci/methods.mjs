@@ -201,6 +201,14 @@ export const methods = {
       ...batches(night, { count: 76, size: 19 }, '--points 1000'),
     ],
   },
+  transactions: {
+    what: 'generates atomic and ordinary methods that append to lists, under faults; seeks cycles in the history',
+    program: 'dist/test/verification/transactions/main.js',
+    steps: (night) => [
+      ...batches(night, { count: 200, size: 100 }),
+      ...batches(night, { count: 200, size: 100 }, '--voters'),
+    ],
+  },
   programs: {
     what: 'runs random programs over the public API',
     program: 'dist/test/actors/testkit/programs/main.js',

@@ -7,7 +7,7 @@ import { type Excused, type Excuses, Tally } from '../verification/excusing/tall
 export async function playSeeds<
   World extends { readonly counts: ReadonlyMap<string, number>; readonly excused?: readonly Excused[] },
 >(
-  method: 'durable' | 'cuts' | 'composing' | 'shards' | 'deploys' | 'objects',
+  method: 'durable' | 'cuts' | 'composing' | 'shards' | 'deploys' | 'objects' | 'transactions',
   play: (
     seed: number,
     hasVoters: boolean,

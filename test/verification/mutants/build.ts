@@ -76,6 +76,7 @@ export function prepare(mutant: Mutant | undefined): string {
     'verification/stalls',
     'verification/history',
     'verification/objects',
+    'verification/transactions',
     'actors/operating',
   ];
   for (const part of ['lib', 'transport', 'actors', ...tests.map((name) => `test/${name}`)]) {

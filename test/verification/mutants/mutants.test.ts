@@ -71,11 +71,11 @@ for (const mutant of [...mutants, ...toolMutants, ...burstMutants]) {
   });
 }
 
-test('each mutant breaks a rule of docs/internals/protocol.md, and no two have one name', (t) => {
-  const protocol = readFileSync(new URL('../../../../docs/internals/protocol.md', import.meta.url), 'utf8');
-  const stated = new Set(
-    [...protocol.matchAll(/^- \*\*([ABDGIJEKSOFTLRVWPXQHNMZU]\d+)\.\*\*/gm)].map(([, rule]) => rule),
+test('each mutant breaks a rule in docs/internals, and no two have one name', (t) => {
+  const pages = ['protocol', 'transactions', 'indexes', 'unique'].map((page) =>
+    readFileSync(new URL(`../../../../docs/internals/${page}.md`, import.meta.url), 'utf8'),
   );
+  const stated = new Set([...pages.join('\n').matchAll(/^- \*\*([A-Z]+\d+)\.\*\*/gm)].map(([, rule]) => rule));
   for (const { name, rule } of mutants) t.true(stated.has(rule), `${name}: rule ${rule}`);
   t.is(new Set(mutants.map(({ name }) => name)).size, mutants.length);
 });
@@ -116,6 +116,7 @@ test('there is a mutant for each rule that a counterexample stands behind', (t) 
     ...['B1', 'B2', 'B3', 'B4', 'B5'],
     ...['I1', 'I2', 'I3', 'I4', 'I5', 'I6', 'I7', 'I8', 'I9'],
     ...['U1', 'U2', 'U3', 'U4', 'U5', 'U6'],
+    ...['Y1', 'Y2', 'Y3', 'Y4', 'Y5', 'Y6', 'Y7'],
     ...['W1', 'W2', 'W3', 'W4', 'W5'],
     ...['F1', 'F2', 'F4', 'F5', 'F6', 'F7', 'F8', 'F10', 'F13'],
   ];

@@ -1,4 +1,5 @@
 /** The mutants of objects, terms and watchers: see B1 to B7, Z12 and Z13 in docs/internals/protocol.md. */
+import { atomicMutants } from './atomic.js';
 import { eventMutants } from './events.js';
 import { joinerMutants } from './object-joiners.js';
 import { journalMutants } from './journals.js';
@@ -14,6 +15,7 @@ import { uniqueMutants } from './unique.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */
 export const objectMutants: readonly Mutant[] = [
+  ...atomicMutants,
   ...joinerMutants,
   ...journalMutants,
   ...progressMutants,

@@ -5,29 +5,18 @@
 import { versions } from '../../../actors/index.js';
 import { between, chance, integer, pick, shuffled } from '../../../transport/simulation/random.js';
 import { placementOf } from '../../actors/sharding/kit.js';
+import type { Arena } from './arena.js';
 import { versionOf } from './object.js';
 import { enterSplit, splitAll } from './splits.js';
-import type { World } from './world.js';
 
-type Fault = (world: World) => Promise<void>;
+type Fault = (world: Arena) => Promise<void>;
 
 /** Waits for a node that has just taken a step of a split, begun or ended a method, or been told something. */
-async function aim(world: World): Promise<string> {
+async function aim(world: Arena): Promise<string> {
   const { domain, random, told } = world;
   const seer = await enterSplit(world);
   if (seer !== undefined) return chance(random, 0.7) ? seer : pick(random, world.running);
-  const kind = pick(random, [
-    'run',
-    'run',
-    'return',
-    'return',
-    'confirmed',
-    'result',
-    'state',
-    'event',
-    'tried',
-    'pay',
-  ]);
+  const kind = pick(random, world.aims);
   await world.burst();
   world.call();
   const [from, end] = [told.length, domain.now + 200];
@@ -38,7 +27,7 @@ async function aim(world: World): Promise<string> {
 }
 
 /** All holders of a shard, or any nodes but one. */
-async function several(world: World): Promise<readonly string[]> {
+async function several(world: Arena): Promise<readonly string[]> {
   const { random, running, domain } = world;
   const { shards = [] } = placementOf(domain.node(await aim(world)).actors.objects) ?? {};
   const holders = shards.length > 0 ? pick(random, shards).holders.filter((node) => running.includes(node)) : [];
@@ -46,13 +35,13 @@ async function several(world: World): Promise<readonly string[]> {
   return shuffled(random, running).slice(integer(random, 1, running.length - 1));
 }
 
-async function kill(world: World, nodes: readonly string[], how?: 'losePower'): Promise<void> {
+async function kill(world: Arena, nodes: readonly string[], how?: 'losePower'): Promise<void> {
   for (const node of nodes) world.kill(node, how);
   await world.linger();
   world.boot();
 }
 
-async function stall(world: World, nodes: readonly string[]): Promise<void> {
+async function stall(world: Arena, nodes: readonly string[]): Promise<void> {
   world.note('stalls', nodes.join(' '));
   world.excuse(nodes);
   for (const node of nodes) world.domain.pause(node);
@@ -63,7 +52,7 @@ async function stall(world: World, nodes: readonly string[]): Promise<void> {
   await world.linger(500);
 }
 
-async function cut(world: World, nodes: readonly string[], millis?: number): Promise<void> {
+async function cut(world: Arena, nodes: readonly string[], millis?: number): Promise<void> {
   world.note('cuts', nodes.join(' '));
   world.excuse(nodes);
   world.domain.partition(nodes);
@@ -73,14 +62,14 @@ async function cut(world: World, nodes: readonly string[], millis?: number): Pro
   await world.linger(500);
 }
 
-async function move(world: World): Promise<void> {
+async function move(world: Arena): Promise<void> {
   const node = await aim(world);
   if (world.plan.hasVoters || world.hosts.includes('f') || chance(world.random, 0.6)) await world.leave(node);
   else world.hosts = [...world.hosts, 'f'];
   await world.rest();
 }
 
-async function replace(world: World, node: string, release: number): Promise<void> {
+async function replace(world: Arena, node: string, release: number): Promise<void> {
   await (chance(world.random, 0.3) ? enterSplit(world) : world.burst());
   if (chance(world.random, 0.3)) world.kill(node);
   else await world.leave(node);
@@ -89,7 +78,7 @@ async function replace(world: World, node: string, release: number): Promise<voi
 }
 
 /** Rolls the next release out, at times after a first try that is rolled back, or with a kill around the switch. */
-async function deploy(world: World): Promise<void> {
+async function deploy(world: Arena): Promise<void> {
   const { random, release, domain } = world;
   const nodes = shuffled(random, world.roster);
   const [old, next] = [versionOf(release), versionOf(release + 1)];
@@ -134,18 +123,18 @@ const roughOnDisk: Readonly<Record<string, Fault>> = {
   },
 };
 
-async function inflict(world: World, faults: Readonly<Record<string, Fault>>): Promise<void> {
+async function inflict(world: Arena, faults: Readonly<Record<string, Fault>>): Promise<void> {
   const [what, fault] = pick(world.random, Object.entries(faults));
   world.note(`fault: ${what}`);
   await fault(world);
 }
 
 /** Some rounds of faults, each up to the next rest. */
-export async function storm(world: World): Promise<void> {
+export async function storm(world: Arena, [least, most] = [4, 6]): Promise<void> {
   const { random, plan, domain } = world;
   if (plan.isFullySplit) await splitAll(world);
   const hangsAt = integer(random, 1, 20);
-  for (let left = integer(random, 4, 6); left > 0; left--) {
+  for (let left = integer(random, least, most); left > 0; left--) {
     if (left === hangsAt) pick(random, domain.nodes).actors.hang();
     if (chance(random, 0.15)) await deploy(world);
     else if (chance(random, 0.7)) await inflict(world, gentle);

@@ -42,13 +42,13 @@ function shardsAt(system: Ref<never>): Promise<Held[]> {
 /** The sends, timers, memos, journals and sessions. Some minutes of rest must end them all. */
 export async function leftoversAt(system: Ref<never>): Promise<string[]> {
   return (await shardsAt(system)).flatMap(([group, shared]) => {
-    if (shared?.receipts?.bytes) return `${group} keeps ${shared.receipts.bytes} bytes of receipts`;
-    return (
+    const kept = (
       ['inboxes', 'timers', 'failed', 'memos', 'sessions', 'journals', 'stragglers', 'locks', 'decisions'] as const
     ).flatMap((part) => {
       const keys = [...(shared?.[part]?.keys() ?? [])];
       return keys.length > 0 ? `${group} keeps ${keys.length} ${part}, such as ${String(keys[0])}` : [];
     });
+    return shared?.receipts?.bytes ? [`${group} keeps ${shared.receipts.bytes} bytes of receipts`, ...kept] : kept;
   });
 }
 

@@ -1,5 +1,6 @@
 /** `npm run verify -- objects`: objects whose methods use chance, clocks and I/O, under faults. */
 import { playSeeds } from '../../harness/seeds.js';
-import { play, storyOf } from './run.js';
+import { storyOf } from './arena.js';
+import { play } from './run.js';
 
 await playSeeds('objects', play, storyOf);

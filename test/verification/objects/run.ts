@@ -67,10 +67,3 @@ async function evidenceOf(world: World): Promise<Evidence> {
   world.story.push(`${domain.now.toFixed(3)} == committed: ${JSON.stringify({ histories, errands, bookings })}`);
   return { told, outages, histories, errands, bookings, living: running.map((node) => world.labelOf(node)) };
 }
-
-/** The plan, and the faults and all that was told among the lines of the log. */
-export function storyOf({ plan, story, domain, told }: World): string[] {
-  const words = told.map(({ time, process, ...word }) => `${time.toFixed(3)} ${process} ${JSON.stringify(word)}`);
-  const lines = [...words, ...story, ...domain.log];
-  return [JSON.stringify(plan), ...lines.sort((one, other) => parseFloat(one) - parseFloat(other))];
-}

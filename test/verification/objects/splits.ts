@@ -2,17 +2,15 @@
 import { chance, pick } from '../../../transport/simulation/random.js';
 import { placementOf } from '../../actors/sharding/kit.js';
 import { allSteps, sightOf, steps } from '../../actors/splitting/steps.js';
-import { name } from './workload.js';
-import type { World } from './world.js';
+import type { Arena } from './arena.js';
 
 /** An earlier fault may hold a split up. The next waits so long for its step, in milliseconds. */
 const patienceMillis = 300;
 
 /** The groups of several shards, as some process knows them. */
-function wideGroupsIn({ random, able }: World) {
+function wideGroupsIn({ random, able }: Arena) {
   if (able.length === 0) return [];
-  const { objects, errands } = pick(random, able);
-  return Object.entries({ [name]: objects, desks: errands.desks }).flatMap(([type, actors]) =>
+  return Object.entries(pick(random, able).types).flatMap(([type, actors]) =>
     (placementOf(actors)?.groups ?? []).flatMap(({ first, last }) =>
       first < last ? { type, actors, first, at: (first + last + 1) >> 1 } : [],
     ),
@@ -20,7 +18,7 @@ function wideGroupsIn({ random, able }: World) {
 }
 
 /** Gives each shard a group of its own, under calls. */
-export async function splitAll(world: World): Promise<void> {
+export async function splitAll(world: Arena): Promise<void> {
   for (let groups = wideGroupsIn(world); groups.length > 0; groups = wideGroupsIn(world)) {
     const splits = Promise.all(groups.map(({ actors, first }) => actors.split(first)));
     await world.burst();
@@ -31,7 +29,7 @@ export async function splitAll(world: World): Promise<void> {
 }
 
 /** Mostly begins a split, and goes on to some step of it. Resolves with the first node that is there. */
-export async function enterSplit(world: World): Promise<string | undefined> {
+export async function enterSplit(world: Arena): Promise<string | undefined> {
   const { domain, random } = world;
   const groups = wideGroupsIn(world);
   if (groups.length === 0 || chance(random, 0.3)) return undefined;

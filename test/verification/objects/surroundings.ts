@@ -2,12 +2,12 @@
 import type { Word } from './told.js';
 
 /** What differs between a simulated process and a real one. */
-export interface Surroundings {
+export interface Surroundings<Said = Word> {
   readonly random: () => number;
   readonly clock: () => number;
   /** I/O that takes about so long. */
   readonly io: (millis: number) => Promise<void>;
-  readonly tell: (word: Word) => void;
+  readonly tell: (word: Said) => void;
 }
 
 /** A process, as its methods see it. */

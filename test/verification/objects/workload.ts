@@ -46,6 +46,10 @@ export class Workload implements Home {
     this.errands = new Errands(system, this, program.errands, program.props);
   }
 
+  get types() {
+    return { [name]: this.objects, desks: this.errands.desks };
+  }
+
   pick<T>(list: readonly T[]): T {
     return list[Math.floor(this.around.random() * list.length)]!;
   }

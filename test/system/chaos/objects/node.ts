@@ -2,7 +2,6 @@
  * A process with the workload of objects, for `../sharding/cluster.ts`. Its arguments are the release, the time limit
  * and the setup. It leaves on SIGTERM, and ends when its node does.
  */
-import { writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
@@ -11,11 +10,11 @@ import { start } from 'nact';
 import { domain, groups, leaveDomain, versions } from 'nact-groups';
 import { combineLatest, filter, firstValueFrom } from 'rxjs';
 import { allSteps, sightOf, steps } from '../../../actors/splitting/steps.js';
-import { monotonic } from '../../../harness/waiting.js';
 import { leftoversAt, removeOrphansAt } from '../../../verification/objects/leftovers.js';
 import { name, Workload } from '../../../verification/objects/workload.js';
 import type { Setup } from '../sharding/told.js';
 import { transportOf } from '../sharding/transport.js';
+import { tellAs } from './telling.js';
 
 /** Without a bound, a busy machine would queue calls until they time out. */
 const openMax = 4;
@@ -29,20 +28,9 @@ const { label, options, network, props, keys, rate } = setup;
 const system = start(groups({ ...options, transport: await transportOf(network) }));
 const errands = { props: { shards: 2, timeout: 1000 }, hasRelays: true, hasHolds: true };
 const program = { label, release, keys, errands, props: { ...props, timeLimit } };
+const tell = (word: object): void => tellAs(label, word);
 const workload = new Workload(system, program, { random: Math.random, clock: Date.now, io, tell });
 let mustStall = false;
-
-/** `console.log` may keep a line in memory, and a kill would lose it. */
-function tell(word: object): void {
-  const line = Buffer.from(`${JSON.stringify({ ...word, process: label, time: monotonic() })}\n`);
-  for (let at = 0; at < line.length;) {
-    try {
-      at += writeSync(1, line, at);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error;
-    }
-  }
-}
 
 async function io(millis: number): Promise<void> {
   await Promise.all([stat(process.execPath), sleep(millis)]);

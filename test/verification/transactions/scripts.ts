@@ -1,0 +1,110 @@
+/**
+ * Generates methods. They avoid only what must fail: no call returns to a waiting object, and what an ordinary method
+ * awaits uses only later keys. An atomic method takes its objects in any order.
+ */
+
+/** An inner call, or a `read` of that key. */
+export type Branch = { readonly script: Script; readonly isCaught: boolean } | string;
+
+/** Each object has one list in its state, and one in its rows. The branches of a step run in parallel. */
+export type Step =
+  | { readonly kind: 'state' | 'rows'; readonly appends: boolean }
+  | { readonly kind: 'wait'; readonly millis: number }
+  | { readonly kind: 'inner'; readonly branches: readonly Branch[] }
+  | { readonly kind: 'send' | 'timer'; readonly script: Script };
+
+/** What one method does. */
+export interface Script {
+  readonly key: string;
+  readonly method: 'atomic' | 'ordinary';
+  readonly steps: readonly Step[];
+  /** The probability that a run throws after its steps. */
+  readonly throws: number;
+}
+
+interface Setting {
+  /** The keys that the callers leave to it. */
+  readonly free: readonly string[];
+  readonly depth: number;
+  readonly isWithin: boolean;
+  readonly mayPost: boolean;
+}
+
+/** Appends to the state's list. */
+export const append: Step = { kind: 'state', appends: true };
+
+/** A script that does not throw. */
+export function scriptOf(method: Script['method'], key: string, ...steps: Step[]): Script {
+  return { key, method, steps, throws: 0 };
+}
+
+/** An inner call that takes one step. */
+export function callOf(key: string, step = append): Step {
+  return { kind: 'inner', branches: [{ script: scriptOf('ordinary', key, step), isCaught: false }] };
+}
+
+/** Draws the scripts of one process. */
+export class Scripts {
+  constructor(
+    private readonly keys: readonly string[],
+    private readonly random: () => number,
+  ) {}
+
+  pick<T>(list: readonly T[]): T {
+    return list[Math.floor(this.random() * list.length)]!;
+  }
+
+  /** A script for a call from outside. */
+  draw(): Script {
+    return this.#script(this.pick(this.keys), { free: this.keys, depth: 0, isWithin: false, mayPost: true });
+  }
+
+  #script(key: string, outer: Setting): Script {
+    const method = this.random() < (outer.isWithin ? 0.3 : 0.7) ? 'atomic' : 'ordinary';
+    const isWithin = outer.isWithin || method === 'atomic';
+    const free = isWithin ? outer.free.filter((each) => each !== key) : outer.free.slice(outer.free.indexOf(key) + 1);
+    const setting = { ...outer, free, isWithin, depth: outer.depth + 1 };
+    const length = this.pick(outer.depth === 0 ? [2, 3, 4] : [1, 1, 2]);
+    const steps = Array.from({ length }, () => this.#steps(key, setting)).flat();
+    return { key, method, steps, throws: this.random() < 0.12 ? 1 : 0 };
+  }
+
+  #steps(key: string, setting: Setting): Step[] {
+    const { random } = this;
+    if (setting.free.length > 0 && random() < ([0.5, 0.25, 0.15][setting.depth - 1] ?? 0))
+      return [
+        { kind: 'inner', branches: Array.from({ length: this.pick([1, 1, 2, 3]) }, () => this.#branch(setting)) },
+      ];
+    // the longest pause outlasts a claim's first patience, and makes participants ask
+    if (random() < 0.12) return [{ kind: 'wait', millis: this.pick([1, 1, 3, 3, 10, 120]) }];
+    if (!setting.mayPost || random() > 0.06)
+      return [{ kind: this.pick(['state', 'state', 'rows']), appends: random() < 0.6 }];
+    const kind = this.pick(['send', 'timer'] as const);
+    return [append, { kind, script: this.#posted(kind === 'timer' ? key : this.pick(this.keys)) }];
+  }
+
+  #branch(setting: Setting): Branch {
+    const key = this.pick(setting.free);
+    return this.random() < 0.25 ? key : { script: this.#script(key, setting), isCaught: this.random() < 0.7 };
+  }
+
+  /** Some try of it succeeds. Like its sender it appends, so the lists show whether both have committed. */
+  #posted(key: string): Script {
+    const { method, steps } = this.#script(key, { free: this.keys, depth: 0, isWithin: false, mayPost: false });
+    const caught = (branch: Branch): Branch => (typeof branch === 'string' ? branch : { ...branch, isCaught: true });
+    const safe = steps.map((step) => (step.kind === 'inner' ? { ...step, branches: step.branches.map(caught) } : step));
+    return { key, method, steps: [...safe, append], throws: method === 'atomic' ? 0.2 : 0 };
+  }
+}
+
+/** A script in one line. */
+export function textOf({ key, method, steps, throws }: Script): string {
+  const ofBranch = (branch: Branch): string =>
+    typeof branch === 'string' ? `read ${branch}` : `${branch.isCaught ? 'try ' : ''}${textOf(branch.script)}`;
+  const texts = steps.map((step) => {
+    if (step.kind === 'wait') return `wait ${step.millis}`;
+    if (step.kind === 'inner') return step.branches.map(ofBranch).join(' | ');
+    return 'script' in step ? `${step.kind} ${textOf(step.script)}` : `${step.kind}${step.appends ? '+' : ''}`;
+  });
+  return `${method} ${key} (${texts.join('; ')}${throws > 0 ? '; throw' : ''})`;
+}

@@ -1,0 +1,49 @@
+/** A short form of `npm run verify -- transactions`. */
+import test from 'ava';
+import { play, type World } from './run.js';
+import { callOf, scriptOf, type Step } from './scripts.js';
+
+const wait = (millis: number): Step => ({ kind: 'wait', millis });
+const reads = (key: string): Step[] => [
+  { kind: 'inner', branches: [key] },
+  callOf(key, { kind: 'state', appends: false }),
+];
+
+/** A slow transaction uses two objects, and a quick one tries to use both in between. No fault strikes. */
+async function crossPairs({ domain }: World): Promise<void> {
+  const { actors } = domain.node('a');
+  const [read, write] = [reads('y3')[1]!, callOf('y3')];
+  for (const first of [...reads('x2'), callOf('x2')]) {
+    for (const [second, other, throws] of [
+      [read, write, 0],
+      [write, read, 0],
+      [read, write, 1],
+    ] as const) {
+      const slow = scriptOf('atomic', 'x0', first, wait(30), second);
+      const quick = { ...scriptOf('atomic', 'y1', wait(10), callOf('x2'), other), throws };
+      await domain.until(
+        Promise.allSettled([slow, quick].map((script) => actors.call('call', { id: actors.fresh(), script }))),
+      );
+      await domain.advance(200);
+    }
+  }
+}
+
+let crossed: ReturnType<typeof play> | undefined;
+
+// a test for each, so that a mutant can name the anomaly that it must cause
+for (const anomaly of ['LOST-UPDATE', 'READ-SKEW', 'WRITE-SKEW', 'ABORTED-READ', 'violation at all']) {
+  test.serial(`crossing pairs show no ${anomaly}`, async (t) => {
+    const { violation = '' } = await (crossed ??= play(1, false, crossPairs));
+    t.notRegex(violation, anomaly === 'violation at all' ? /./ : new RegExp(`^${anomaly}:`, 'm'));
+  });
+}
+
+test.serial('npm run verify -- transactions --seed 11', async (t) => {
+  const { world, violation } = await play(11);
+  t.is(violation, undefined);
+  for (const how of ['call', 'keyed', 'nested', 'send', 'timer'])
+    t.true(world.counts.has(`committed: atomic ${how}`), how);
+  t.true(world.counts.has('commits that change both types'));
+  t.true(world.counts.has('runs that another process has repeated'));
+});
