@@ -28,10 +28,10 @@ export function connect<Gateway>(url: string | readonly string[], options: Clien
 
   const remoteOf = (name: string, key: string | undefined, given: CallOptions = {}): object => {
     const { signal } = given;
-    const inUrl = key === undefined ? '' : `?key=${encodeURIComponent(key)}`;
+    const inUrl = key === undefined ? '' : `key=${encodeURIComponent(key)}`;
     const inBody = inUrl.length > queryLengthMax ? [key] : [];
     const pathOf = (method: string): string =>
-      `${name}/${encodeURIComponent(method)}${inBody.length > 0 ? '?key-in-body' : inUrl}&v=2`;
+      `${name}/${encodeURIComponent(method)}?${inBody.length > 0 ? 'key-in-body' : inUrl}&v=2`;
     const here: Place = {
       storeOf: (suffix) => stream.storeOf(key === undefined ? name + suffix : `${name}${suffix}/${key}`),
       observe(suffix, next, error) {
@@ -41,16 +41,15 @@ export function connect<Gateway>(url: string | readonly string[], options: Clien
         signal?.addEventListener('abort', stop);
         return () => (signal?.removeEventListener('abort', stop), stop());
       },
-      setPresence: (argument) => calls.ask(pathOf(':presence'), bodyOf([...inBody, gateways.id, argument])),
+      ask: (method, args, until) => calls.ask(pathOf(method), bodyOf([...inBody, ...args]), until),
+      setPresence: (argument) => here.ask(':presence', [gateways.id, argument]),
     };
     const own = {
       [place]: here,
       watch: (next?: (value: unknown) => void, error?: (error: unknown) => void): unknown =>
         here.observe('', next, error),
       read: () =>
-        inBody.length > 0
-          ? calls.ask(pathOf('read'), bodyOf(inBody), signal)
-          : calls.ask(`${name}${inUrl}${inUrl ? '&' : '?'}v=2`, undefined, signal),
+        inBody.length > 0 ? here.ask('read', [], signal) : calls.ask(`${name}?${inUrl}&v=2`, undefined, signal),
     };
     const methodOf =
       (method: string) =>
@@ -68,9 +67,7 @@ export function connect<Gateway>(url: string | readonly string[], options: Clien
 /** Promises and JSON must find nothing in such an object. */
 function withAnyName(own: object, make: (name: string) => unknown): object {
   const get = (_: object, name: string | symbol): unknown =>
-    typeof name === 'symbol' || name in own || name === 'then' || name === 'toJSON'
-      ? Reflect.get(own, name)
-      : make(name);
+    typeof name === 'symbol' || name in own || name === 'then' || name === 'toJSON' ? own[name as never] : make(name);
   return new Proxy(own, { get });
 }
 
@@ -81,21 +78,21 @@ function checkedKey(key: unknown): string {
 
 function checkedUrls(given: string | readonly string[]): string[] {
   const page = (globalThis as { location?: { href: string } }).location?.href;
-  const urls = [given].flat().map((url) => {
+  const urls = [given].flat();
+  return (urls.length > 0 ? urls : ['']).map((url) => {
     try {
       const { protocol, href } = new URL(url, page);
       if (url && /^https?:$/.test(protocol)) return href.replace(/\/+$/, '');
     } catch {
       // the next line says what is wanted
     }
-    throw new TypeError(`connect needs a URL such as 'http://localhost:8080/api', not '${url}'`);
+    throw new TypeError(`connect needs a URL such as 'http://localhost/api', not '${url}'`);
   });
-  if (urls.length === 0) throw new TypeError('connect needs at least one URL');
-  return urls;
 }
 
 function checkedOptions(options: ClientOptions): ClientOptions {
-  const [known, { timeout = 60_000 }] = [['headers', 'credentials', 'timeout'], options];
+  const known = ['headers', 'credentials', 'timeout'];
+  const { timeout = 60_000 } = options;
   for (const name of Object.keys(options))
     if (!known.includes(name)) throw new TypeError(`connect has no option '${name}'; it has ${known.join(', ')}`);
   if (typeof timeout !== 'number' || !(timeout > 0))

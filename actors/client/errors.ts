@@ -54,7 +54,8 @@ export class GatewayError extends Error {
 
 /** The problem in an answer. One that no gateway has written says nothing about the call. */
 export async function problemIn(response: Response): Promise<Problem> {
-  const [{ status, url, headers }, text] = [response, await response.text()];
+  const { status, url, headers } = response;
+  const text = await response.text();
   const wait = headers.get('retry-after') ?? '';
   const retryAfter = Math.max(0, (+wait >= 0 ? 1000 * +wait : Date.parse(wait) - Date.now()) || 0);
   if (hasType(response, 'application/problem+json')) return { ...(JSON.parse(text) as Problem), status, retryAfter };

@@ -7,6 +7,7 @@ export { connect } from './connect.js';
 export { emitted } from './emitted.js';
 export { GatewayError } from './errors.js';
 export { presence } from './presence.js';
+export { readQuery, watchQuery } from './queries.js';
 export type * from './types.js';
 export { userChanged } from './user-changed.js';
 export { watchRange } from './watch-range.js';

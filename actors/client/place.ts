@@ -7,6 +7,8 @@ export interface Place {
   storeOf(suffix: string): Store<unknown>;
   /** As `Watchable.watch`, for the store with this suffix. */
   observe(suffix: string, next?: (value: never) => void, error?: (error: unknown) => void): unknown;
+  /** Posts a request that may be repeated freely. */
+  ask(method: string, args: unknown[], signal?: AbortSignal): Promise<unknown>;
   /** Tells a gateway the page's new entry. */
   setPresence(argument: string): Promise<unknown>;
 }
@@ -17,6 +19,6 @@ export const place = Symbol();
 /** Throws `TypeError` for what is no ref. */
 export function placeOf(ref: unknown): Place {
   const found = (ref as { [place]?: Place } | undefined)?.[place];
-  if (!found) throw new TypeError(`a ref must be from of(key), not ${String(ref)}`);
+  if (!found) throw new TypeError(`a ref must be from a client, not ${String(ref)}`);
   return found;
 }

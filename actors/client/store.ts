@@ -51,9 +51,9 @@ export class Store<Value> {
     private readonly firstStream?: (isConfirmed: boolean) => number,
   ) {
     const key = (Symbol.observable as symbol | undefined) ?? '@@observable';
-    Reflect.set(this, key, () => ({
+    (this as Record<string | symbol, unknown>)[key] = () => ({
       subscribe: (observer: Observer<Value>) => ({ unsubscribe: this.observe(observer) }),
-    }));
+    });
   }
 
   get live(): Live<Value> {

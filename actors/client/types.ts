@@ -138,6 +138,37 @@ export type WatchedRange<Key> = {
 } & { readonly reverse?: boolean | undefined; readonly limit?: number | undefined };
 
 /**
+ * Which page of a query a client wants. The server derives the range.
+ *
+ * @example
+ * ```ts
+ * const lamps: QueryOptions<string> = { input: 'lamp', limit: 20 };
+ * ```
+ */
+export type QueryOptions<Input> =
+  | ({
+      /** Default: the query's `limitMax`. */
+      readonly limit?: number | undefined;
+      /** That of the page before. */
+      readonly cursor?: string | undefined;
+    } & (undefined extends Input ? { readonly input?: Input } : { readonly input: Input }))
+  | (undefined extends Input ? undefined : never);
+
+/**
+ * Some objects in the order of an index, each as the rule `watch` shows it.
+ *
+ * @example
+ * ```ts
+ * const total = ({ items }: QueryPage<number>) => items.reduce((sum, { value }) => sum + value, 0);
+ * ```
+ */
+export interface QueryPage<Value> {
+  readonly items: { readonly key: string; readonly value: Json<Value> }[];
+  /** Leads this user to the next page. Only the last page lacks it. */
+  readonly cursor?: string;
+}
+
+/**
  * Options of the calls, reads and subscriptions of one `of`.
  *
  * @example
@@ -211,12 +242,15 @@ export type GatewayClient<Gateway> = {
           event?: infer Event;
           presence?: infer Present;
           rows?: infer Rows;
+          queries?: infer Queries;
         };
       }
         ? HasKeys extends true
           ? {
               /** The object, actor or entry with this key. */
               of: (key: string, options?: CallOptions) => Remote<View, Methods, Event, Present, Rows>;
+              /** Only carries the types for {@link watchQuery} and {@link readQuery}. */
+              readonly '~queries': Queries;
             }
           : Remote<View, Methods, Event, Present>
         : never;

@@ -11,6 +11,7 @@ import { addressedIn, idempotencyKeyIn, validated, valuesIn } from './input.js';
 import { jsonOf } from './json.js';
 import type { LookUps } from './look-ups.js';
 import { otherUser, Problem, problemOfCall, quoted, unavailable } from './problem.js';
+import { admitQuery } from './queries/admission.js';
 import { Reply } from './reply.js';
 import { everybody } from './user-tag.js';
 
@@ -34,6 +35,23 @@ export class Calls {
     const reply = new Reply(visit, this.host, method !== undefined);
     const outcome = method === undefined ? this.#read(visit, reply, name) : this.#call(visit, reply, name, method);
     reply.end(await outcome.catch(this.host.problemOf));
+  }
+
+  /** Answers with one page of a named query. */
+  async serveQuery(visit: Visit, name: string): Promise<void> {
+    const reply = new Reply(visit, this.host, false);
+    reply.end(await this.#query(visit, reply, name).catch(this.host.problemOf));
+  }
+
+  async #query(visit: Visit, reply: Reply, name: string): Promise<Outcome> {
+    const { exchange, user } = visit;
+    const { lookUps, limits } = this.host;
+    const { key, args } = await addressedIn(visit, limits);
+    const query = await lookUps.time(exchange, admitQuery(this.host, { user, name, key, args: await args() }));
+    reply.expect();
+    return lookUps.time(exchange, query.read()).catch((error: unknown) => {
+      throw query.problemOf(error) ?? error;
+    });
   }
 
   async #read(visit: Visit, reply: Reply, name: string): Promise<Outcome> {

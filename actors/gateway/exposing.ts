@@ -7,6 +7,7 @@ import {
   type Caller,
   type CollectionDefinition,
   emitted,
+  type ObjectIndex,
   type Objects,
   type RowOf,
   type User,
@@ -16,6 +17,7 @@ import { type Sharded, watch } from '../sharding/index.js';
 import type { ShardedMap, SharedMap } from '../toolkit/index.js';
 import { checkFunction, checkOptions, invalid } from '../common/checks.js';
 import { Problem, quoted } from './problem.js';
+import type { QueryRules, QuerySignatures } from './queries/types.js';
 import type {
   CollectionRules,
   Exposed,
@@ -38,17 +40,20 @@ export interface Source {
 }
 
 type Method = Omit<MethodRules<[]>, 'input'> & { readonly input: readonly StandardSchemaV1[] };
+type NamedQuery = QueryRules<Record<string, () => unknown>, StandardSchemaV1>;
 type Rules = WatchRules<unknown, unknown> & {
   readonly methods?: Record<string, Method> | undefined;
   readonly events?: ((event: unknown, user: User, key: string) => unknown) | undefined;
   readonly presence?: PresenceRules<unknown, unknown, unknown> | undefined;
   readonly collections?: Record<string, CollectionRules<never, unknown>> | undefined;
+  readonly queries?: Record<string, NamedQuery> | undefined;
 };
 type AnyObjects = Objects<
   unknown,
   Record<string, (ctx: never, ...args: unknown[]) => unknown>,
   unknown,
-  Record<string, CollectionDefinition>
+  Record<string, CollectionDefinition>,
+  Record<string, () => unknown>
 >;
 
 /**
@@ -63,6 +68,7 @@ type RangeListing<Collections> = {
 /** One entry of `expose`. */
 export class Exposure {
   readonly methods: ReadonlyMap<string, Method>;
+  readonly queries: ReadonlyMap<string, NamedQuery>;
 
   constructor(
     readonly target: unknown,
@@ -70,6 +76,7 @@ export class Exposure {
     readonly rules: Rules,
   ) {
     this.methods = new Map(Object.entries(rules.methods ?? {}));
+    this.queries = new Map(Object.entries(rules.queries ?? {}));
   }
 
   /** Throws a {@link Problem} unless this is a key here, and the user may use it. Only `true` allows. */
@@ -93,6 +100,11 @@ export class Exposure {
   /** Only objects have methods, events or a presence. */
   objectAt(key: string): ReturnType<AnyObjects['of']> {
     return (this.target as AnyObjects).of(key);
+  }
+
+  /** Only objects have indexes. Throws `InvalidOption`. */
+  indexAt(name: string): ObjectIndex<unknown, unknown> {
+    return (this.target as AnyObjects).index(name);
   }
 
   /** Calls a listed method. */
@@ -129,8 +141,10 @@ export function expose<
   Who = never,
   Collections = unknown,
   Ranges extends RangeListing<Collections> = Record<never, never>,
+  Indexes = unknown,
+  Schemas = unknown,
 >(
-  objects: Objects<State, Methods, Event, Collections>,
+  objects: Objects<State, Methods, Event, Collections, Indexes>,
   rules: WatchRules<State, View> & {
     readonly methods?: (Listed & Listing<Methods>) | undefined;
     /** Picks what a user gets of an event: `true` for all of it, `false` or nothing for none. It must not await anything. */
@@ -139,6 +153,8 @@ export function expose<
     readonly presence?: PresenceRules<Input, Value, Who> | undefined;
     /** The collections whose ranges clients may watch. */
     readonly collections?: (Ranges & NoInfer<RangeListing<Collections>>) | undefined;
+    /** The lists that clients may read and watch. They leave out each object for which `watch` gives `false` or nothing. */
+    readonly queries?: { readonly [Name in keyof Schemas]: QueryRules<NoInfer<Indexes>, Schemas[Name]> } | undefined;
   },
 ): Exposed<
   true,
@@ -147,7 +163,8 @@ export function expose<
   // the detour keeps the place of this call from suggesting a rule that it lacks
   Shown extends infer Each ? (Each extends true ? Event : Exclude<Each, false | null | void>) : never,
   [Who] extends [never] ? never : { input: Input; value: Value; user: Who },
-  ShownRows<Collections, Ranges>
+  ShownRows<Collections, Ranges>,
+  QuerySignatures<Schemas, View>
 >;
 /** The value of each key can be read and watched. */
 export function expose<Value, View>(
@@ -160,15 +177,20 @@ export function expose<State, View>(actors: Sharded<never, State>, rules: WatchR
 export function expose<State, View>(
   actor: GroupRef<never, State>,
   // or objects would fit here too, and lose the type of their state
-  rules: WatchRules<State, View> & { readonly methods?: undefined; readonly collections?: undefined },
+  rules: WatchRules<State, View> & {
+    readonly methods?: undefined;
+    readonly collections?: undefined;
+    readonly queries?: undefined;
+  },
 ): Exposed<false, View>;
 export function expose(target: unknown, given: object): unknown {
-  checkOptions('expose', given, ['allow', 'watch', 'methods', 'events', 'presence', 'collections']);
+  checkOptions('expose', given, ['allow', 'watch', 'methods', 'events', 'presence', 'collections', 'queries']);
   const rules = given as Rules;
   for (const name of ['allow', 'watch', 'events'] as const)
     if (rules[name] !== undefined) checkFunction(name, rules[name]);
   const exposure = new Exposure(target, sourceOf(target), rules);
   if (rules.collections !== undefined) checkCollections(exposure, rules.collections);
+  if (rules.queries !== undefined) checkQueries(exposure, rules.queries);
   if (rules.events || rules.presence !== undefined) checkLive(exposure);
   else if (!rules.watch && !rules.collections && exposure.methods.size === 0)
     throw new InvalidOption('expose needs watch, or some methods, or events, or a presence, or collections');
@@ -201,12 +223,34 @@ function checkCollections(exposure: Exposure, collections: NonNullable<Rules['co
   for (const [name, rules] of Object.entries(collections)) {
     watchRange(exposure.objectAt(''), name);
     checkOptions(`the collection '${name}'`, rules, ['watch', 'key', 'limitMax']);
-    const { key, limitMax = 1 } = rules;
+    const { key, limitMax } = rules;
     checkFunction(`watch of '${name}'`, rules.watch);
     if (key !== undefined && !isSchema(key)) throw invalid(`key of '${name}'`, 'a Standard Schema', key);
-    if (!Number.isInteger(limitMax) || limitMax < 1 || limitMax > limitMaxMost)
-      throw invalid(`limitMax of '${name}'`, `a whole number from 1 to ${limitMaxMost}`, limitMax);
+    checkLimit(name, limitMax);
   }
+}
+
+function checkQueries(exposure: Exposure, queries: unknown): void {
+  if (typeof queries !== 'object' || queries === null || Symbol.iterator in queries)
+    throw invalid('queries', 'an object such as { mine: { index, range } }', queries);
+  if (!(exposure.target as Partial<AnyObjects>).index)
+    throw new InvalidOption('only the result of spawnObjects can be exposed with queries');
+  if (!exposure.rules.watch)
+    throw new InvalidOption('queries need the rule watch, which picks what users see of an item');
+  for (const [name, rules] of exposure.queries) {
+    if (!/^[\p{L}\p{N}_$-]{1,40}$/u.test(name)) throw invalid("a query's name", 'up to 40 letters and digits', name);
+    checkOptions(`the query '${name}'`, rules, ['index', 'range', 'input', 'limitMax']);
+    const { index, range, input, limitMax } = rules;
+    exposure.indexAt(index);
+    checkFunction(`range of '${name}'`, range);
+    if (input !== undefined && !isSchema(input)) throw invalid(`input of '${name}'`, 'one Standard Schema', input);
+    checkLimit(name, limitMax);
+  }
+}
+
+function checkLimit(name: string, limitMax = 1): void {
+  if (!Number.isInteger(limitMax) || limitMax < 1 || limitMax > limitMaxMost)
+    throw invalid(`limitMax of '${name}'`, `a whole number from 1 to ${limitMaxMost}`, limitMax);
 }
 
 function checkMethod(target: unknown, name: string, method: Method): void {

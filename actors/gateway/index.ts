@@ -5,5 +5,6 @@
  */
 export { expose } from './exposing.js';
 export { gateway } from './gateway.js';
+export type * from './queries/types.js';
 export type * from './rules.js';
 export type * from './types.js';

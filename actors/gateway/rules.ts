@@ -130,6 +130,7 @@ export interface Exposed<
   Event = unknown,
   Present = unknown,
   Rows = unknown,
+  Queries = unknown,
 > {
   readonly '~types': {
     readonly hasKeys: HasKeys;
@@ -138,5 +139,6 @@ export interface Exposed<
     readonly event: Event;
     readonly presence: Present;
     readonly rows: Rows;
+    readonly queries: Queries;
   };
 }

@@ -14,6 +14,7 @@ import { Failures } from './failures.js';
 import { LookUps } from './look-ups.js';
 import { checkSite } from './origins.js';
 import { Problem, quoted, unavailable } from './problem.js';
+import { Secret } from './queries/cursors.js';
 import { succeed } from './reloading.js';
 import { ridingIfAsked } from './streams/riding-exchange.js';
 import { refuseStream, Streams } from './streams/streams.js';
@@ -57,6 +58,8 @@ export class Server {
       problemOf: this.#problemOf,
       onChangedIn: changeWarner(env),
     };
+    // joining the other gateways takes a view change, for which no page should wait
+    if ([...settings.exposures.values()].some(({ queries }) => queries.size > 0)) Secret.of(env);
     this.#calls = new Calls(host);
     this.#streams = new Streams(host, this.#budget);
     this.#renewEarlier = succeed(env, this.#streams);
@@ -137,6 +140,7 @@ export class Server {
     if (path === 'watch') return this.#streams.serve(visit);
     share.take('calls', 1);
     if (method === ':presence') return this.#streams.setPresence(visit, name);
+    if (method === ':query') return this.#calls.serveQuery(visit, name);
     const isRead = method === 'read' && hasKeyInBody(exchange.query);
     return this.#calls.serve(visit, name, isRead ? undefined : method);
   }

@@ -4,19 +4,15 @@ import type { Observable } from 'rxjs';
 import { InvalidOption } from '../../index.js';
 import { type RowRange, watchRange } from '../../objects/index.js';
 import { pushed } from '../exposing.js';
-import { checkedArray, decodedIfValid, parsed, validated } from '../input.js';
+import { validated } from '../input.js';
 import { Problem, quoted } from '../problem.js';
 import type { Topic } from './feeds.js';
-import type { Target } from './paths.js';
-
-const argumentLengthMax = 8192;
+import { argumentsIn, type Target } from './paths.js';
 
 /** What the target's argument names. Throws a {@link Problem} unless the program has listed it. */
 export async function rangeOf(target: Target, depthMax: number): Promise<Topic> {
-  const { argument = '', exposure, key } = target;
-  if (argument.length > argumentLengthMax)
-    throw new Problem('too-large', `a range may take ${argumentLengthMax} characters`);
-  const [name, given = {}] = checkedArray(parsed(Buffer.from(decodedIfValid(argument))), depthMax);
+  const { exposure, key } = target;
+  const [name, given = {}] = argumentsIn(target, depthMax);
   if (typeof name !== 'string' || typeof given !== 'object' || given === null || Array.isArray(given))
     throw new Problem('bad-request', 'give a collection and a range, such as ["lines",{"limit":50}]');
   const { collections = {} } = exposure.rules;

@@ -2,26 +2,29 @@
 import type { Share } from '../budget.js';
 import type { Entry } from '../peers/board.js';
 import { peersOf } from '../peers/peers.js';
+import { admitQuery } from '../queries/admission.js';
+import { Windows } from '../queries/windows.js';
 import { EventSubscription } from './events.js';
 import { Feed, type Topic } from './feeds.js';
 import { Bases } from './frames.js';
 import type { StreamsHost } from './host.js';
-import { type Path, type Target, targetOf } from './paths.js';
+import { LivePage } from './live-page.js';
+import { argumentsIn, type Path, type Target, targetOf } from './paths.js';
 import { entryOf, listOf, topicOf } from './presence.js';
 import { rangeOf } from './ranges.js';
+import { pauseAfter, retryMillis } from './retries.js';
 import type { Stream } from './stream.js';
 import { ViewSubscription } from './views.js';
 
 /** What a subscription counts towards `limits.bytesMax`. */
 export const subscriptionBytes = 1024;
-/** The pause after the first failure to admit a path, and the longest, in milliseconds. */
-const retryMillis = { first: 250, last: 4000 };
 /** An entry of a presence outlasts its stream by so many milliseconds, in which its page begins the next. */
 const lingerMillis = { usual: 1500, renewed: 5000 };
 
 /** That of one gateway. */
 export class Subscriber {
   readonly #feeds = new Map<string, Feed>();
+  readonly #windows = new Windows();
   readonly #bases: Bases;
 
   /** `share` is for what all subscriptions have in common. */
@@ -43,11 +46,12 @@ export class Subscriber {
     // the released wire counts all paths at once
     let isCounted = !isV2;
     for (let tries = 1; !stream.isOver; tries++) {
-      const millis = Math.min(retryMillis.last, retryMillis.first * 2 ** (tries - 1));
+      const millis = pauseAfter(tries);
       try {
         const target = targetOf(this.host, path);
         if (!isCounted) share.take('subscriptions', 1);
         isCounted = true;
+        if (path.rule === 'queries') return await this.#beginPage(stream, path, tries > 1);
         await target.exposure.admit(user, path.key);
         const entry = path.rule === 'presence' && (await entryOf(target, user, self, this.host.limits.depthMax));
         const topic = path.rule === 'collections' ? await rangeOf(target, this.host.limits.depthMax) : target;
@@ -76,6 +80,14 @@ export class Subscriber {
       this.#feeds.get(path) ??
       this.#feedOf(path, entry ? listOf(peersOf(this.host.env).board, topicOf(target)) : topic);
     stream.add(new ViewSubscription(stream, feed, this.#bases, wasDelayed));
+  }
+
+  async #beginPage(stream: Stream, path: Path, wasDelayed: boolean): Promise<void> {
+    const { host } = this;
+    const args = argumentsIn(path, host.limits.depthMax);
+    const query = await admitQuery(host, { ...path, user: stream.terms.user, args });
+    const pages = new LivePage(host.env, this.#windows, query, path.path);
+    if (!stream.isOver) stream.add(new ViewSubscription(stream, pages, this.#bases, wasDelayed));
   }
 
   #feedOf(path: string, topic: Topic): Feed {

@@ -1,9 +1,17 @@
 /** A subscription to the views of one path. */
 import type { User } from '../../objects/index.js';
 import type { Scope } from '../../common/async-context.js';
-import type { Feed, Watcher } from './feeds.js';
+import type { Watcher } from './feeds.js';
 import type { Base, Bases, Frame } from './frames.js';
 import type { Part, Stream } from './stream.js';
+
+/** Where the views of a path come from. */
+export interface Views {
+  readonly path: string;
+  /** Gives a watcher the present view, and later ones. */
+  join(watcher: ViewSubscription): void;
+  leave(watcher: ViewSubscription): void;
+}
 
 /** It leaves out what its client has, and skips views while the client does not read. */
 export class ViewSubscription implements Watcher, Part {
@@ -15,7 +23,7 @@ export class ViewSubscription implements Watcher, Part {
   /** A client may have dropped its view while the subscription `wasDelayed`. */
   constructor(
     private readonly stream: Stream,
-    private readonly feed: Feed,
+    private readonly feed: Views,
     private readonly bases: Bases,
     wasDelayed: boolean,
   ) {
@@ -48,6 +56,13 @@ export class ViewSubscription implements Watcher, Part {
 
   fail(error: unknown): void {
     this.stream.fail(this.feed.path, error, this);
+  }
+
+  /** Tells the client why it waits. The next view ends that, even if it is the same. */
+  delay(error: unknown, tries: number): void {
+    const problem = this.context.runInAsyncScope(this.stream.terms.problemOf, undefined, error);
+    this.#id = '';
+    this.stream.tell('delayed', { watch: this.feed.path, tries, ...problem.toJSON() });
   }
 
   catchUp(): void {

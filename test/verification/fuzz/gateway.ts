@@ -15,7 +15,8 @@ import {
 import { serveFetch } from '../../../actors/gateway/mounts/fetch.js';
 import { checkSite } from '../../../actors/gateway/origins.js';
 import { Problem } from '../../../actors/gateway/problem.js';
-import { pathIn } from '../../../actors/gateway/streams/paths.js';
+import { opened } from '../../../actors/gateway/queries/cursors.js';
+import { argumentsIn, pathIn } from '../../../actors/gateway/streams/paths.js';
 import { entryIn } from '../../../actors/gateway/streams/presence.js';
 import { wordIn } from '../../../actors/gateway/streams/streams.js';
 import { Cursors } from '../../../actors/objects/events/cursors.js';
@@ -184,6 +185,7 @@ const paths: Target = {
     bytesOf(
       `via=a.b-c&ride=r1 rooms:events:${cursors.at(17)}/hall`,
       'page=p&end=r1 rooms:presence:7.%5B{"typing":[true]}%5D/a/b:events',
+      'page=p orders:query:%5B"mine",{"limit":2}%5D',
     ),
   run(input) {
     const [query = '', text = ''] = Buffer.from(input).toString().split(' ');
@@ -192,7 +194,10 @@ const paths: Target = {
       ok(word.length <= 100 && encodeURIComponent(word) === word);
     }
     const found = pathIn(text);
-    deepStrictEqual(pathIn(found.path), { ...found, argument: undefined });
+    const keepsArgument = found.rule === 'collections' || found.rule === 'queries';
+    deepStrictEqual(pathIn(found.path), keepsArgument ? found : { ...found, argument: undefined });
+    unlessRefused(() => argumentsIn(found, depthMax));
+    strictEqual(opened(Buffer.alloc(64), query, text), undefined);
     strictEqual(found.key, /\/(.*)/s.exec(text)?.[1]);
     const { argument = '' } = found;
     const count = cursors.countIn(argument);

@@ -44,6 +44,7 @@ import { rewrite } from './rewrite.js';
 import { mountMutants } from './mounts.js';
 import { tabMutants } from './tabs.js';
 import { gatewayMutants } from './gateway.js';
+import { queryMutants } from './queries.js';
 import { streamMutants } from './streams.js';
 import { peersMutants } from './peers.js';
 import { objectMutants } from './objects.js';
@@ -79,6 +80,7 @@ const mutants = [
   ...mountMutants,
   ...tabMutants,
   ...gatewayMutants,
+  ...queryMutants,
   ...streamMutants,
   ...peersMutants,
   ...toolMutants,

@@ -1,0 +1,34 @@
+/** Checks what a query's `range` returns. A slip there must never show more than its author has meant. */
+import type { RowRange } from '../../objects/index.js';
+import { checkOptions, invalid } from '../../common/checks.js';
+import { Problem } from '../problem.js';
+import type { QueryRange } from './types.js';
+
+const bounds = ['prefix', 'startsWith', 'after', 'before', 'from', 'to'] as const;
+
+/** `title` names the query. Throws a {@link Problem} for a refusal, and `InvalidOption` for a slip. */
+export function checkedRange(title: string, given: object | false | undefined): RowRange<unknown> {
+  if (!given) throw new Problem('forbidden', `you may not use ${title}`);
+  const what = `the range of ${title}`;
+  checkOptions(what, given, [...bounds, 'all', 'reverse']);
+  const own: QueryRange = { ...given };
+  const { all, startsWith, ...range } = own;
+  for (const bound of bounds)
+    if (bound in given && own[bound] === undefined)
+      throw invalid(`${bound} in ${what}`, 'a key, or be left out', own[bound]);
+  if (range.prefix !== undefined && !Array.isArray(range.prefix))
+    throw invalid(
+      `prefix in ${what}`,
+      'an array (for one string give from and to, for a search startsWith)',
+      own.prefix,
+    );
+  if (startsWith !== undefined && (typeof startsWith !== 'string' || range.prefix))
+    throw invalid(`startsWith in ${what}`, 'a string, and without prefix', startsWith);
+  if (all !== true && bounds.every((bound) => isEmpty(own[bound])))
+    throw invalid(what, 'bounded, or have all: true to show the whole index', given);
+  return { prefix: startsWith, ...range } as RowRange<unknown>;
+}
+
+function isEmpty(bound: unknown): boolean {
+  return bound === undefined || bound === '' || (Array.isArray(bound) && bound.length === 0);
+}

@@ -1,0 +1,83 @@
+/** Live pages over an index whose answers the test gives. */
+import { setImmediate } from 'node:timers/promises';
+import test from 'ava';
+import { Observable, type Subscriber } from 'rxjs';
+import type { Problem } from '../../../../actors/gateway/problem.js';
+import { Query, type Window } from '../../../../actors/gateway/queries/query.js';
+import { Windows } from '../../../../actors/gateway/queries/windows.js';
+import type { Frame } from '../../../../actors/gateway/streams/frames.js';
+import { LivePage } from '../../../../actors/gateway/streams/live-page.js';
+import { Scope } from '../../../../actors/common/async-context.js';
+import { CallFailed } from '../../../../actors/objects/index.js';
+import { textOf } from './shop.js';
+
+class Stage {
+  readonly asked: Subscriber<Window>[] = [];
+  readonly timers = new Set<() => void>();
+  readonly #windows = new Windows();
+
+  open(range = {}) {
+    const index = { watch: () => new Observable<Window>((each) => void this.asked.push(each)) };
+    const exposure = { rules: { watch: () => 0 } };
+    const query = new Query({ title: 'q', exposure, index, range, limit: 1, jsonOf: textOf } as never);
+    const after = (_millis: number, run: () => void) => (this.timers.add(run), () => this.timers.delete(run));
+    const page = new LivePage({ after } as never, this.#windows, query, 'path');
+    const seen: unknown[] = [];
+    const watcher = {
+      isReading: true,
+      context: new Scope('test'),
+      wants: (): boolean => watcher.isReading,
+      show: ({ data }: Frame) => seen.push(/(\w*)}$/.exec(data)?.[1]),
+      delay: ({ code }: Problem) => seen.push(`waits: ${code}`),
+      fail: ({ code }: Problem) => seen.push(`ends: ${code}`),
+    };
+    page.join(watcher as never);
+    return { page, watcher, seen };
+  }
+
+  async answer(key: string): Promise<void> {
+    this.asked.at(-1)?.next({ items: [{ key, state: 0 }], cursor: undefined });
+    await setImmediate();
+  }
+
+  get openCount(): number {
+    return this.asked.filter(({ closed }) => !closed).length;
+  }
+}
+
+test('equal ranges share one subscription, but a newcomer gets nothing that was asked for before it', async (t) => {
+  const stage = new Stage();
+  const pages = [stage.open(), stage.open(), stage.open()];
+  for (const key of ['a', 'b', 'c']) await stage.answer(key);
+  pages.push(stage.open());
+  await stage.answer('c');
+  t.is(pages.map(({ seen }) => seen.join('')).join(), 'abc,bc,bc,c');
+  t.deepEqual([stage.asked.length, stage.openCount], [3, 1]);
+  for (const { page } of pages) page.leave();
+  t.is(stage.openCount, 0);
+  for (const from of [new Date(0), new Date(0).toJSON(), Infinity, -Infinity]) stage.open({ from });
+  t.is(stage.openCount, 4);
+});
+
+test('a client that does not read skips pages, and then gets the last', async (t) => {
+  const stage = new Stage();
+  const { page, watcher, seen } = stage.open();
+  watcher.isReading = false;
+  for (const key of ['a', 'b']) await stage.answer(key);
+  watcher.isReading = true;
+  page.join(watcher as never);
+  await setImmediate();
+  t.deepEqual(seen, ['b']);
+});
+
+test('a page waits for an index that is being built, and ends if it is too large', async (t) => {
+  const stage = new Stage();
+  const [{ seen }, other] = [stage.open(), stage.open()];
+  stage.asked[0]?.error(new CallFailed('unavailable', 'it is being built'));
+  other.page.leave();
+  t.is(stage.timers.size, 1);
+  for (const run of stage.timers) run();
+  await stage.answer('a');
+  stage.asked[1]?.error(new CallFailed('too-large', 'it has too many bytes'));
+  t.deepEqual(seen, ['waits: unavailable', 'a', 'ends: too-large']);
+});
