@@ -1,9 +1,9 @@
 /**
- * A marketplace with sign-in, live prices and a chat for each listing, on three processes behind one address.
+ * A marketplace with sign-in, live lists, a checkout and a chat for each listing, on three processes behind one address.
  *
  *     npm run market     prints the address; PORT changes the port, and DIRECTORY the place of the data
  *
- * Sign up in a normal and in a private window, and chat. Then `kill -9` one of the printed processes: the pages go on at
+ * Sign up in a normal and in a private window, and trade. Then `kill -9` one of the printed processes: the pages go on at
  * another server. Ctrl-C ends all, and the next start finds the data in `market-data`.
  *
  * Begin to read at api.ts, which lists what pages may do. This file only keeps three processes of server.ts running.

@@ -6,12 +6,13 @@ import { leaveDomain } from 'nact-groups';
 import { accounts } from './accounts.js';
 import { api } from './api.js';
 import { assistants } from './assistants.js';
-import { catalogs } from './catalogs.js';
 import { chats } from './chats.js';
 import { listings } from './listings.js';
+import { orders } from './orders.js';
 import { sessions } from './sessions.js';
 import { signIn } from './sign-in.js';
 import { system } from './system.js';
+import { wallets } from './wallets.js';
 
 const { PORT = '3000' } = process.env;
 const filesAt = (path: string, base = import.meta.url) => express.static(fileURLToPath(new URL(path, base)));
@@ -29,7 +30,7 @@ app.use('/client', filesAt('.', import.meta.resolve('nact-groups/client')));
 app.use('/page', filesAt('page'));
 app.use(filesAt('../../../examples/market/public'));
 
-await Promise.all([accounts, assistants, catalogs, chats, listings, sessions].map((objects) => objects.ready()));
+await Promise.all([accounts, assistants, chats, listings, orders, sessions, wallets].map((objects) => objects.ready()));
 await once(app.listen(Number(PORT), '127.0.0.1'), 'listening');
 
 await new Promise((resolve) => process.on('SIGINT', resolve).on('SIGTERM', resolve));

@@ -1,7 +1,7 @@
 /** Signing up, in and out. */
 import { userChanged } from 'nact-groups/client';
-import { client } from './client.js';
-import { field, form, h } from './elements.js';
+import { client, type Visit } from './client.js';
+import { dollars, field, form, h } from './elements.js';
 
 async function changeUser(method: string, path: string, body = {}): Promise<void> {
   const headers = { 'content-type': 'application/json' };
@@ -28,13 +28,22 @@ function signInDialog(): HTMLDialogElement {
 }
 
 /** What the header offers a member or a guest. */
-export function accountBar(me: string | null): HTMLElement[] {
+export function accountBar({ me, signal }: Visit): HTMLElement[] {
   if (!me) {
     const dialog = signInDialog();
     return [h('button', { onclick: () => dialog.showModal() }, 'Sign in or join'), dialog];
   }
+  const balance = h('span', { className: 'note' });
+  client.wallets.of(me, { signal }).watch(
+    (left) => balance.replaceChildren(`${dollars(left)} to spend`),
+    // the member has signed out
+    () => balance.remove(),
+  );
   return [
     h('b', {}, me),
+    balance,
+    h('a', { href: '#bought' }, 'Orders'),
+    h('a', { href: '#sold' }, 'Sales'),
     h('a', { href: '#sell', className: 'button' }, 'Sell'),
     form('row', [h('button', { className: 'quiet' }, 'Sign out')], () => changeUser('DELETE', '/session')),
   ];

@@ -1,42 +1,23 @@
-/** The front page: the newest listings, each with its live price. */
+/** The front page: what is for sale, newest first. */
+import { watchQuery } from 'nact-groups/client';
+import type { Listing } from '../listings.js';
 import { client, type Visit } from './client.js';
 import { cover } from './cover.js';
 import { dollars, h } from './elements.js';
+import { cardList } from './list.js';
 
-/** Puts a card at the front of the list. The result removes it. */
-function addCard(list: HTMLElement, key: string, signal: AbortSignal): () => void {
-  const link = h('a', { href: `#listing/${key}`, className: 'panel' }, 'Loading…');
-  const card = h('li', {}, link);
-  list.prepend(card);
-  const stop = client.listings.of(key, { signal }).watch((listing) => {
-    if (!listing) return;
-    link.replaceChildren(
-      cover(key, listing.title),
-      h('h2', {}, listing.title),
-      h('p', { className: 'price' }, dollars(listing.price)),
-      h('p', { className: 'note' }, `Sold by ${listing.seller}`),
-    );
+/** Listings come, go and change their prices while it is shown. */
+export function catalogView(cursor: string | undefined, { signal }: Visit): HTMLElement {
+  const { elements, show, fail } = cardList<Listing>({
+    href: '#',
+    ifEmpty: 'Nothing is for sale.',
+    card: ({ key, value: { title, price, seller } }) => [
+      cover(key, title),
+      h('h2', {}, title),
+      h('p', { className: 'price' }, dollars(price)),
+      h('p', { className: 'note' }, `Sold by ${seller}`),
+    ],
   });
-  return () => {
-    stop();
-    card.remove();
-  };
-}
-
-/** New listings appear as they come. */
-export function catalogView({ signal }: Visit): HTMLElement {
-  const list = h('ul', { className: 'cards' });
-  const note = h('p', { className: 'note' });
-  const cards = new Map<string, () => void>();
-  client.catalogs.of('all', { signal }).watch(({ newest }) => {
-    note.textContent =
-      newest.length > 0 ? 'Ask the seller, or make an offer.' : 'Nothing is for sale yet. Be the first!';
-    for (const key of newest.toReversed()) if (!cards.has(key)) cards.set(key, addCard(list, key, signal));
-    for (const [key, remove] of cards) {
-      if (newest.includes(key)) continue;
-      remove();
-      cards.delete(key);
-    }
-  });
-  return h('section', { className: 'stack' }, h('h1', {}, 'Good things, second hand'), note, list);
+  signal.addEventListener('abort', watchQuery(client.listings, 'forSale', { cursor }, show, fail));
+  return h('section', { className: 'stack' }, h('h1', {}, 'Good things, second hand'), ...elements);
 }

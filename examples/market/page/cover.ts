@@ -5,7 +5,6 @@ import { h } from './elements.js';
 export function cover(key: string, title: string): HTMLElement {
   const [letter = ''] = title;
   const element = h('div', { className: 'cover', ariaHidden: 'true' }, letter);
-  // by the golden angle, neighbours get distant colours
-  element.style.setProperty('--hue', String(Number(key) * 137.5));
+  element.style.setProperty('--hue', String(parseInt(key, 16) % 360));
   return element;
 }

@@ -4,6 +4,7 @@ import { catalogView } from './catalog.js';
 import { client, type Visit } from './client.js';
 import { h, messageOf } from './elements.js';
 import { listingView } from './listing.js';
+import { ordersView } from './orders.js';
 import { sellView } from './sell.js';
 
 const status = h('span', { id: 'status', role: 'status' });
@@ -13,18 +14,20 @@ let shown = new AbortController();
 let me: Visit['me'] | undefined;
 
 function viewOf(visit: Visit): HTMLElement {
-  const key = /^#listing\/(\d+)$/.exec(location.hash)?.[1];
-  if (key) return listingView(key, visit);
-  if (location.hash === '#sell' && visit.me) return sellView(visit.me, visit.signal);
-  return catalogView(visit);
+  const [view, rest] = location.hash.slice(1).split('/');
+  if (view === 'listing' && rest) return listingView(rest, visit);
+  if (view === 'sell' && visit.me) return sellView(visit.me, visit.signal);
+  if (view === 'bought' || view === 'sold') return ordersView(view, rest, visit);
+  return catalogView(rest, visit);
 }
 
 function show(): void {
   if (me === undefined) return;
   shown.abort();
   shown = new AbortController();
-  account.replaceChildren(...accountBar(me));
-  main.replaceChildren(viewOf({ me, signal: shown.signal }));
+  const visit = { me, signal: shown.signal };
+  account.replaceChildren(...accountBar(visit));
+  main.replaceChildren(viewOf(visit));
   main.focus({ preventScroll: true });
 }
 
@@ -34,10 +37,10 @@ client.status.subscribe((now) => {
   status.textContent = now?.server ? `Live at ${now.server}` : 'Connecting…';
 });
 addEventListener('hashchange', show);
-client.catalogs.of('all').watch(
-  (catalog) => {
-    if (catalog.me === me) return;
-    me = catalog.me;
+client.names.of('mine').watch(
+  (name) => {
+    if (name === me) return;
+    me = name;
     show();
   },
   (error) => main.replaceChildren(h('p', { role: 'alert' }, messageOf(error))),

@@ -17,6 +17,7 @@ async function fill(box: HTMLTextAreaElement, draft: StreamingCall<string, strin
 
 /** Leads to the new listing. */
 export function sellView(me: string, signal: AbortSignal): HTMLElement {
+  const key = crypto.randomUUID();
   const title = h('input', { maxLength: 80, required: true });
   const price = priceInput();
   const description = h('textarea', { maxLength: 1000, rows: 5, required: true });
@@ -32,6 +33,7 @@ export function sellView(me: string, signal: AbortSignal): HTMLElement {
   return form('panel stack narrow', children, async (button) => {
     if (button === draft) return fill(description, client.assistants.of(me, { signal }).draft(title.value));
     const goods = { title: title.value, description: description.value, price: price.valueAsNumber };
-    location.hash = `listing/${await client.catalogs.of('all', { signal }).sell(goods)}`;
+    await client.listings.of(key, { signal }).open(goods);
+    location.hash = `listing/${key}`;
   });
 }

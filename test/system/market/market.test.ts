@@ -1,4 +1,5 @@
 /** The example of the marketplace, as a seller, a buyer and a guest use it. */
+import { randomUUID } from 'node:crypto';
 import test, { type ExecutionContext } from 'ava';
 import type { Page } from 'playwright-core';
 import {
@@ -94,7 +95,59 @@ async function call(url: string, path: string, argument: unknown, cookie: string
   return (await fetch(`${url}api/${path}`, { method: 'POST', headers, body: JSON.stringify([argument]) })).text();
 }
 
-(lack ? test.skip : test)('members sell, chat and bargain through kills, and a restart keeps it all', async (t) => {
+async function cookieOf(page: Page): Promise<string> {
+  const [session] = await page.context().cookies();
+  return `market=${session?.value ?? ''}`;
+}
+
+/** All begin at ann's lamp. Bob buys it while a server dies, and then both others want the same cup. */
+async function trade(
+  t: ExecutionContext,
+  site: Running,
+  url: string,
+  { ann, bob, cat }: Record<'ann' | 'bob' | 'cat', Page>,
+): Promise<void> {
+  const open = (page: Page, name: string) => page.getByRole('link', { name, exact: true }).click();
+  const titlesAt = (page: Page) => page.locator('.cards h2').allTextContents();
+  const list = async (title: string, price: number, key: string = randomUUID()) => {
+    t.is(await call(url, `listings/open?key=${key}`, { title, description: 'Fine', price }, await cookieOf(ann)), '');
+    return key;
+  };
+  const buy = async (page: Page, key: string, price: number) =>
+    call(url, `orders/place?key=${key}`, price, await cookieOf(page));
+
+  const [cup, piano] = [await list('Cup', 2), await list('Piano', 900)];
+  t.regex(await buy(bob, piano, 900), /You have only \$100/);
+  t.regex(await buy(bob, piano, 9), /The price has changed/);
+  t.regex(await buy(ann, cup, 2), /your own/);
+  await Promise.all(Array.from({ length: 24 }, () => list('Spoon', 1)));
+  await open(cat, 'Flea market');
+  await open(cat, 'Older');
+  await sees(cat, '$38');
+  t.deepEqual(await titlesAt(cat), ['Piano', 'Cup', `Brass lamp ${markup}`]);
+
+  await open(ann, 'Sales');
+  await sees(ann, 'Nothing yet.');
+  const server = (await cat.locator('#status.live').innerText()).replace('Live at ', '');
+  await press(bob, 'Buy');
+  const replaced = await kill(site, `${server} is up as`);
+  for (const page of [ann, bob]) await sees(page, 'From ann to bob');
+  await sees(bob, '$62 to spend');
+  await cat.getByText('$38').waitFor({ state: 'hidden' });
+  t.deepEqual(await titlesAt(cat), ['Piano', 'Cup']);
+  await open(cat, 'Orders');
+  await sees(cat, 'Nothing yet.');
+  await replaced();
+
+  const answers = await Promise.all([bob, cat].map((page) => buy(page, cup, 2)));
+  t.regex(answers.toSorted().join(), /^,.*not for sale/);
+  for (const page of [ann, answers[0] ? cat : bob]) await sees(page, 'Cup');
+  t.deepEqual(await titlesAt(ann), ['Cup', `Brass lamp ${markup}`]);
+  await sees(ann, '$140 to spend');
+  await isSound(t, cat);
+}
+
+(lack ? test.skip : test)('members sell, chat and buy through kills, and a restart keeps it all', async (t) => {
   const env = await newEnvironment(t, 'lamp');
   const site = await startSite(t, env);
   const url = `http://127.0.0.1:${env['PORT'] ?? ''}/`;
@@ -112,13 +165,14 @@ async function call(url: string, path: string, argument: unknown, cookie: string
   await enter(bob, 'Create account', 'bob');
   await sees(bob, 'Sign out');
   const [session] = await bob.context().cookies();
-  const cookie = `market=${session?.value ?? ''}`;
+  const cookie = await cookieOf(bob);
   t.true(session?.httpOnly);
 
   await sees(guest, '$40');
   await submit(ann, 'New price', '38');
   await sees(guest, '$38');
-  t.regex(await call(url, 'listings/reprice?key=1', 1, cookie), /Only the seller/);
+  const key = ann.url().split('/').at(-1) ?? '';
+  t.regex(await call(url, `listings/reprice?key=${key}`, 1, cookie), /Only the seller/);
 
   await submit(ann, 'Message', markup);
   for (const page of [bob, guest]) await page.getByRole('link', { name: 'Brass lamp' }).click();
@@ -148,7 +202,7 @@ async function call(url: string, path: string, argument: unknown, cookie: string
   await hasLines(t, tab, lines);
   await press(bob, 'Sign out');
   await sees(ann, 'Also here: guests');
-  t.regex(await call(url, 'chats/say?key=1', 'Still me', cookie), /Sign in first/);
+  t.regex(await call(url, `chats/say?key=${key}`, 'Still me', cookie), /Sign in first/);
   await enter(bob, 'Create account', 'cat');
   await sees(ann, 'Also here: cat, guests');
   for (const page of [bob, tab]) {
@@ -167,5 +221,6 @@ async function call(url: string, path: string, argument: unknown, cookie: string
   await ann.context().setOffline(false);
   await hasLines(t, ann, [...lines, 'I am back.']);
   await hasLines(t, bob, [...publicLines, 'I am back.']);
+  await trade(t, again, url, { ann, bob: guest, cat: bob });
   t.is(await interrupt(again), 0);
 });
