@@ -4,11 +4,13 @@ import type { Hashed } from './passwords.js';
 import { stored, system } from './system.js';
 
 const account = defineObject({
-  state: (): { password?: Hashed } => ({}),
+  state: (): { email?: string; password?: Hashed } => ({}),
+  unique: { email: ({ email }) => email?.toLowerCase() },
   methods: {
-    /** False if the name is taken. */
-    claim({ state }, password: Hashed) {
+    /** False if the name is taken. Fails with `NotUnique` if the address is, and then leaves the name free. */
+    claim({ state }, email: string, password: Hashed) {
       if (state.password) return false;
+      state.email = email;
       state.password = password;
       return true;
     },

@@ -5,7 +5,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import express, { type NextFunction, type Request, type Response } from 'express';
-import type { User } from 'nact-groups/objects';
+import { NotUnique, type User } from 'nact-groups/objects';
 import { rateLimit } from 'nact-groups/toolkit';
 import { z } from 'zod';
 import { accounts } from './accounts.js';
@@ -26,8 +26,10 @@ const credentials = z.object({
   password: z.string().min(8, 'A password has at least 8 characters.').max(200),
 });
 
-async function credentialsIn(request: Request): Promise<z.infer<typeof credentials>> {
-  const { data, error } = credentials.safeParse(request.body);
+const application = credentials.extend({ email: z.email('A new account needs an e-mail address.').max(254) });
+
+async function formIn<Form>(request: Request, schema: z.ZodType<Form>): Promise<Form> {
+  const { data, error } = schema.safeParse(request.body);
   if (error) throw new Refused(error.issues[0]?.message);
   const { allowed } = await tries.take(request.ip ?? '');
   if (!allowed) throw new Refused('Too many tries. Wait a minute.');
@@ -61,14 +63,14 @@ export async function userOf(request: IncomingMessage): Promise<User> {
 export const signIn = express.Router();
 
 signIn.post('/accounts', express.json(), async (request, response) => {
-  const { name, password } = await credentialsIn(request);
-  const isNew = await accounts.of(name).claim(await hashed(password));
+  const { name, email, password } = await formIn(request, application);
+  const isNew = await accounts.of(name).claim(email, await hashed(password));
   if (!isNew) throw new Refused('That name is taken.');
   await beginSession(name, request, response);
 });
 
 signIn.post('/session', express.json(), async (request, response) => {
-  const { name, password } = await credentialsIn(request);
+  const { name, password } = await formIn(request, credentials);
   const known = await accounts.of(name).password();
   if (!known || !(await matches(password, known))) throw new Refused('The name or the password is wrong.');
   await beginSession(name, request, response);
@@ -81,5 +83,6 @@ signIn.delete('/session', async (request, response) => {
 
 signIn.use((error: unknown, _request: Request, response: Response, next: NextFunction) => {
   if (error instanceof Refused) response.status(400).type('text').send(error.message);
+  else if (error instanceof NotUnique) response.status(400).type('text').send('That address has an account.');
   else next(error);
 });

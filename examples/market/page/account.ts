@@ -14,14 +14,25 @@ async function changeUser(method: string, path: string, body = {}): Promise<void
 function signInDialog(): HTMLDialogElement {
   const name = h('input', { autocomplete: 'username', required: true });
   const password = h('input', { type: 'password', autocomplete: 'current-password', required: true });
+  const email = h('input', { type: 'email', autocomplete: 'email' });
   const signUp = h('button', { className: 'quiet' }, 'Create account');
   const cancel = h('button', { type: 'button', className: 'quiet', onclick: () => dialog.close() }, 'Cancel');
   const buttons = h('div', { className: 'row' }, h('button', {}, 'Sign in'), signUp, cancel);
   const fields = form(
     'stack',
-    [h('h2', {}, 'Welcome'), field('Name', name), field('Password', password), buttons],
+    [
+      h('h2', {}, 'Welcome'),
+      field('Name', name),
+      field('Password', password),
+      field('E-mail, for a new account', email),
+      buttons,
+    ],
     (button) =>
-      changeUser('POST', button === signUp ? '/accounts' : '/session', { name: name.value, password: password.value }),
+      changeUser('POST', button === signUp ? '/accounts' : '/session', {
+        name: name.value,
+        password: password.value,
+        email: email.value,
+      }),
   );
   const dialog = h('dialog', { ariaLabel: 'Welcome', className: 'panel' }, fields);
   return dialog;

@@ -37,10 +37,16 @@ async function submit(page: Page, label: string, text: string): Promise<void> {
   await page.keyboard.press('Enter');
 }
 
-async function enter(page: Page, button: string, name: string, password = `secret of ${name}`): Promise<void> {
+async function enter(
+  page: Page,
+  button: string,
+  name: string,
+  { password = `secret of ${name}`, email = `${name}@example.com` } = {},
+): Promise<void> {
   if (!(await page.getByRole('dialog').isVisible())) await press(page, 'Sign in or join');
   await page.getByLabel('Name').fill(name);
   await page.getByLabel('Password').fill(password);
+  await page.getByLabel('E-mail').fill(button === 'Sign in' ? '' : email);
   await press(page, button);
 }
 
@@ -159,7 +165,9 @@ async function trade(
   await sell(t, site, ann);
   await enter(bob, 'Create account', 'Ann');
   await sees(bob, 'That name is taken.');
-  await enter(bob, 'Sign in', 'ann', 'a wrong guess');
+  await enter(bob, 'Create account', 'bob', { email: 'Ann@Example.com' });
+  await sees(bob, 'That address has an account.');
+  await enter(bob, 'Sign in', 'ann', { password: 'a wrong guess' });
   await sees(bob, 'The name or the password is wrong.');
   await isSound(t, bob);
   await enter(bob, 'Create account', 'bob');
