@@ -28,7 +28,20 @@ async function* linesOf(tablets: Tablets, state: ShardState, width?: number): As
   for (const part of [...partsOf(state), ...(state.parting?.parts ?? [])].slice(0, width)) {
     const shared = part.shared ?? emptyShared();
     yield* isStored(shared) ? storedLines(tablets, shared) : linesInMemory(part, shared as Shared);
+    yield* transactionLines(shared);
   }
+}
+
+/** The other lines lack these changes. An intent counts if a decision, in any log, has it or a later one as its tip. */
+function* transactionLines({ locks, decisions }: Pick<Shared, 'locks' | 'decisions'>): Iterable<object> {
+  for (const [key, { attempt, intents }] of locks ?? []) {
+    for (const { id, base, effects } of intents) {
+      const written = effects.findLast((effect) => effect.kind === 'state');
+      const changes = { effects: effects.map(({ kind }) => kind), ...(written && monitor.stored(written.data)) };
+      yield { event: 'intent', key, id, base, attempt: attempt.id, root: attempt.root, ...changes };
+    }
+  }
+  for (const [attempt, { tips }] of decisions ?? []) yield { event: 'decision', attempt, tips };
 }
 
 async function* linesInMemory({ actors }: Part, shared: Shared): AsyncIterable<object> {

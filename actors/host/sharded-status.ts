@@ -25,6 +25,8 @@ export interface ShardedStatus {
   waiting(): string[];
   /** The same for one shard, with its place. */
   shard(number: number): { status: ShardStatus; waiting: string[]; table: ShownTable } | undefined;
+  /** See `LayerMonitor.transactions`. */
+  transactions(): (Record<'ends' | 'reruns', Readonly<Record<string, number>>> & { locks: number }) | undefined;
   /** What is still going to happen by itself, in words. A lost shard is at rest, and so is a calm after a departure. */
   unrest(): string | undefined;
   /** False until the node has compared its settings with those of the others. */

@@ -9,6 +9,7 @@ import type { Environment } from '../api/index.js';
 import type { LayerPort } from '../sharding/index.js';
 import type { Packed } from '../common/packing.js';
 import { assert, must } from './assert.js';
+import type { Report } from './atomic/report.js';
 import type { ShardClient } from './calls/shard-client.js';
 import { ObjectItems } from './collections/object-items.js';
 import type { Kind } from './definition.js';
@@ -38,6 +39,7 @@ export interface Site {
   readonly quota: Quota;
   readonly room: Room;
   readonly notices: Notices;
+  readonly report: Report;
   readonly turns: Turns;
   /** The ids of the domain's nodes, now and after each change. */
   readonly nodes: Observable<readonly string[]>;

@@ -1,11 +1,13 @@
 /** The objects of one name in one process: its clients, its replicas and its coordinators, as a layer over keyed actors. */
 import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
 import { domain, type Environment } from '../api/index.js';
-import type { Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
+import type { Cells, Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
 import { AtomicCalls } from './atomic/atomic-calls.js';
+import { runErrand } from './atomic/messenger.js';
 import { catchUp, mayLag } from './atomic/reading.js';
+import { Report } from './atomic/report.js';
 import { callFor } from './call-as.js';
 import { KeyedCalls } from './calls/keyed-calls.js';
 import { Lobby } from './calls/lobby.js';
@@ -71,6 +73,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   readonly quota: Quota;
   readonly room: Room;
   readonly notices: Notices;
+  readonly report: Report;
   readonly turns: Turns;
   readonly nodes: Site['nodes'];
   readonly desk: Desk = new Desk(this);
@@ -97,6 +100,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     this.quota = new Quota(kind);
     this.room = new Room(this, registry.layers);
     this.notices = new Notices(kind);
+    this.report = new Report(kind, this.notices, (place) => this.clientAt(place));
     this.monitor = new Monitor(env.codec, this.#clients, this);
   }
 
@@ -190,6 +194,10 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
 
   catchUp(shard: number, key?: string): Promise<void> {
     return catchUp(this.#clientOf(shard), key);
+  }
+
+  runErrand([key, message]: Cells): ReturnType<typeof runErrand> {
+    return runErrand(this.#clientFor(String(key)), String(key), message as Packed);
   }
 
   present(state: Stored, key: string): unknown {

@@ -77,6 +77,17 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
     return this.site?.notices.list() ?? [];
   }
 
+  waiting(shared: object): readonly string[] {
+    return this.site?.report.waiting(shared) ?? [];
+  }
+
+  transactions(): ReturnType<NonNullable<LayerMonitor['transactions']>> {
+    if (!this.site?.report.isUsed) return undefined;
+    const { ends, reruns } = this.site.report;
+    const locks = [...this.#terms.values()].reduce((sum, { coordinator }) => sum + coordinator.rows.locks.size, 0);
+    return { ends, reruns, locks };
+  }
+
   fullKey(shard: number): string | undefined {
     return this.#terms.get(shard)?.backpressure.firstFull;
   }
@@ -92,6 +103,10 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
     const run = coordinator?.runs.values().next().value;
     if (run) return `runs ${run.title}`;
     if (isChosen && !coordinator) return 'has no coordinator yet';
+    const { locks, decisions } = (coordinator?.term.shared ?? {}) as Partial<Shared>;
+    const [locked] = locks?.keys() ?? [];
+    if (locked !== undefined) return `has '${locked}' locked by a transaction`;
+    if (decisions?.size) return 'has a committed transaction to announce';
     if (coordinator?.activations.size) return 'has calls, sends or timers to commit';
     if (coordinator?.loads) return 'waits for rows';
     if (coordinator?.indexer?.catalog?.from !== undefined) return 'builds its indexes';

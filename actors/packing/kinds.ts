@@ -69,6 +69,7 @@ function endsRun(effect: Effect): boolean {
   const isAnswer = ([outcome, data]: readonly unknown[]) =>
     (outcome === 'result' || outcome === 'error') && isPacked(data);
   if (effect.kind === 'answer') return isAnswer(effect.answer);
+  if (effect.kind === 'lock') return typeof effect.attempt?.root?.key === 'string';
   if (effect.kind === 'memo') return isAnswer(effect.memo.answer);
   if (effect.kind === 'receipt') return isAnswer(effect.receipt.answer);
   return (effect.kind === 'take' || effect.kind === 'fail') && ['inboxes', 'timers'].includes(effect.box);

@@ -48,6 +48,8 @@ export interface Term<State, Shared, Commit> {
   readonly signal: AbortSignal;
   /** Names an unbroken run of the shard. The terms of one epoch have all that the earlier ones have confirmed. */
   readonly epoch: string;
+  /** True if the shard has begun anew in this epoch, as after it was given up. */
+  readonly isFirstEpoch: boolean;
   /** True if the term has begun late, by `ShardLayer.isBlank`. No earlier term has then seen what the shard holds. */
   readonly wasBlank?: boolean;
   /** The version that the shard runs. */
@@ -101,6 +103,8 @@ export interface LayerPort {
   whenWatched(key: string, then: () => void): void;
   /** Calls `then` as soon as no backup holds this process's sends. A backup that has an effect of `then` has all that is confirmed now. */
   whenNotHeld(then: () => void): void;
+  /** Asks `runErrand` in any process that has spawned these other actors, perhaps twice. A text says why no answer has come. */
+  sendErrand(name: string, cells: Cells, timeout: number): Promise<Cells | string>;
   /** Calls `then` once this process has no part in the shards any more. */
   whenEnded(then: () => void): void;
   /** Begins the span of a call, or with that span's `context` the span of its run. Undefined if nothing is recorded. */
@@ -170,6 +174,10 @@ export interface LayerMonitor<State = unknown, Shared = unknown> {
   afresh?(id: number): unknown;
   /** Sentences that `explain` shows in this process. */
   warnings?(): readonly string[];
+  /** The same for each shard of which it has a replica. */
+  waiting?(shared: Shared): readonly string[];
+  /** For the metrics: this process's transactions by outcome, their reruns by cause, and the locks that it coordinates. */
+  transactions?(): (Record<'ends' | 'reruns', Readonly<Record<string, number>>> & { locks: number }) | undefined;
   /** A key whose inbox is full, if this process coordinates the shard. */
   fullKey(shard: number): string | undefined;
   /** The run that has been going on longest in this process. */
@@ -228,7 +236,7 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
         capture: <Value>(map: ReadonlyMap<unknown, Value>, copy?: (value: Value) => unknown) => unknown,
       ) => unknown)
     | undefined;
-  /** The replicated function for commits. `ctx` is a `KeyedContext`. */
+  /** The replicated function for commits. `ctx` is a `KeyedContext`. After its `passLimits()`, a full outbox refuses no send. */
   commit(state: State, commit: Commit, ctx: never): State | void;
   /** Called when a term of this process has begun. */
   coordinate(term: Term<State, Shared, Commit>): void;
@@ -253,6 +261,8 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   mayLag?(shared: Shared, key?: string): boolean;
   /** Resolves when the shard has confirmed all that it lacked at the call. If it rejects, so does the read. */
   catchUp?(shard: number, key?: string): Promise<void>;
+  /** Answers `LayerPort.sendErrand`. After undefined, another process is asked. */
+  runErrand?(cells: Cells): Promise<Cells | string | undefined>;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
   /** May take over a `read`. It resolves with what one of the functions gives, now or earlier: plain data that it need not know. */

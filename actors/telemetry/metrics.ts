@@ -14,7 +14,7 @@ export type Attributes = {
   readonly 'nact_groups.group'?: string;
   readonly 'nact_groups.target'?: string;
   readonly 'nact_groups.status'?: string;
-  readonly 'nact_groups.reason'?: 'malformed' | 'foreign' | 'unknown' | 'unauthentic';
+  readonly 'nact_groups.reason'?: string;
   readonly 'network.io.direction'?: 'transmit' | 'receive';
 };
 
@@ -50,6 +50,7 @@ const byTarget = { by: ['nact_groups.group', 'nact_groups.target'] } as const;
 const byStatus = { by: ['nact_groups.group', 'nact_groups.status'] } as const;
 const byDirection = { by: ['network.io.direction'] } as const;
 const byReason = { by: ['nact_groups.reason'] } as const;
+const byCause = { by: ['nact_groups.group', 'nact_groups.reason'] } as const;
 const timed = { ...byGroup, bounds: durations };
 const sized = { ...byGroup, bounds: sizes };
 
@@ -85,6 +86,9 @@ export const metrics = {
   shardGroups: gauge('shards.groups', '{group}', 'Groups that hold the shards, in the whole domain', byGroup),
   shardSplits: gauge('shards.splitting', '{group}', 'Groups of shards whose split is under way', byGroup),
   inbox: gauge('shards.inbox', '{message}', 'Sends that wait in the inboxes of objects', byGroup),
+  transactions: counter('shards.transactions', '{call}', 'Atomic calls that have committed or aborted here', byStatus),
+  reruns: counter('shards.reruns', '{run}', 'Runs of atomic methods that have given way here', byCause),
+  locks: gauge('shards.locks', '{object}', 'Objects coordinated here that transactions of others have locked', byGroup),
   nodes: gauge('nodes', '{node}', 'Nodes in the domain'),
   suspected: gauge('nodes.suspected', '{node}', 'Nodes that this node does not hear'),
   suspicions: counter('suspicions', '{suspicion}', 'Times that this node began to suspect another'),

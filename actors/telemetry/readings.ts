@@ -139,6 +139,7 @@ export class Readings {
     const placement = attributesOf(host, group);
     for (const [status, shards] of Object.entries(counts))
       this.#put({ ...placement, 'nact_groups.status': status }, { shards });
+    this.#readTransactions(sharded, placement);
     const groups = sharded.groups();
     const held = groups.filter((each) => host.members.has(each.group));
     this.#put(placement, {
@@ -146,6 +147,16 @@ export class Readings {
       shardGroups: groups.length,
       shardSplits: groups.filter(({ split }) => split !== undefined).length,
     });
+  }
+
+  #readTransactions(sharded: NonNullable<LocalMember['sharded']>, attributes: Attributes): void {
+    const counted = sharded.transactions();
+    if (!counted) return;
+    this.#put(attributes, { locks: counted.locks });
+    for (const [status, transactions] of Object.entries(counted.ends))
+      this.#put({ ...attributes, 'nact_groups.status': status }, { transactions });
+    for (const [reason, reruns] of Object.entries(counted.reruns))
+      this.#put({ ...attributes, 'nact_groups.reason': reason }, { reruns });
   }
 
   /** Only for a group that has had a timer or a send. A series goes to 0: an exporter may repeat the last value of one that ends. */

@@ -32,6 +32,8 @@ export interface Staged {
   timersWeight: number;
   /** What was full, if the call has got `BacklogFull`. */
   overflow?: string;
+  /** True if its sends were admitted earlier, so that a full outbox takes them. */
+  passesLimits?: boolean;
 }
 
 /** What the oldest member knows about transmitting one log. It is no part of the replicated state. */

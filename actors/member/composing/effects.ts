@@ -127,7 +127,7 @@ export function stageSend(member: LocalMember, staged: Staged, to: unknown, give
   const message = checked(encodeValue(sent, host.refs));
   const count = (membership.systemState?.unconfirmed ?? 0) + staged.sends;
   const weight = (membership.systemState?.unconfirmedWeight ?? 0) + staged.sendsWeight;
-  const shares = outboxSharesOf(membership.systemState);
+  const shares = staged.passesLimits ? Infinity : outboxSharesOf(membership.systemState);
   if (count >= sendsMax * shares || weight + message.length > sendsBytesMax * shares)
     throw noted(
       staged,
@@ -162,7 +162,7 @@ function checkTarget({ group, membership }: LocalMember, staged: Staged, target:
     count += log.count;
     weight += log.weight;
   }
-  const shares = outboxSharesOf(membership.systemState);
+  const shares = staged.passesLimits ? Infinity : outboxSharesOf(membership.systemState);
   if (2 * count >= sendsMax * shares || 2 * (weight + bytes) > sendsBytesMax * shares)
     throw noted(staged, new BacklogFull(group, 'sends', count, weight, target));
 }

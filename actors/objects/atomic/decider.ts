@@ -3,6 +3,7 @@
  *
  * Invariant: it ends once, by staging the end of its call or by giving way.
  */
+import { isError } from '../answer.js';
 import type { Activation } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
 import type { Job } from '../executor.js';
@@ -148,6 +149,7 @@ export class Decider implements Claim, Branch {
     // an error also tells what the method has read, so its locks stay as long
     this.messenger.safely(() => {
       const { id } = this.attempt;
+      workplace.coordinator.site.report.ends[isError(ending.answer) ? 'aborted' : 'committed'] += 1;
       const { tips = [] } = workplace.coordinator.rows.decisions.get(id) ?? {};
       const written = new Set(tips.map(({ place }) => addressOf(place.kind, place.key)));
       if (written.size > 0) void workplace.announce(id, tips);

@@ -13,16 +13,8 @@ import { type Ground, type Outcome, Run } from '../run/run.js';
 import type { ClaimEffect } from '../unique/records.js';
 import { AtomicCalls } from './atomic-calls.js';
 import type { Claim, Lock } from './lock.js';
-import {
-  type Attempt,
-  type Intent,
-  isSamePlace,
-  noIntent,
-  type Place,
-  type Retreat,
-  type Visit,
-  type Visited,
-} from './records.js';
+import { inDoubt, isSamePlace, noIntent } from './records.js';
+import type { Attempt, Intent, Place, Retreat, Visit, Visited } from './records.js';
 import type { Workplace } from './workplace.js';
 
 /** After so many milliseconds without a word, it asks the root. */
@@ -105,9 +97,11 @@ export class Participant implements Claim {
   }
 
   async #inquire(wounds: boolean): Promise<void> {
-    const { id, root } = this.attempt;
-    const inquiry = { kind: 'inquiry', id, about: this.#place, wounds } as const;
+    const { id, root, epoch } = this.attempt;
+    const inquiry = { kind: 'inquiry', id, epoch, about: this.#place, wounds } as const;
     const tip = await this.workplace.messenger.insist<string>(root, inquiry, () => !this.#end);
+    if (tip === inDoubt && !this.#end && this.#intents.size > 0)
+      this.workplace.coordinator.site.report.noteDoubt(this.#place.key, this.attempt);
     if (tip !== undefined) await this.settle(tip);
   }
 

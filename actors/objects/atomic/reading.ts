@@ -5,7 +5,7 @@
 import { isDeparture, type ShardClient } from '../calls/shard-client.js';
 import { CallFailed } from '../errors.js';
 import type { Shared } from '../replica/records.js';
-import { exchange } from './messenger.js';
+import { exchange, obstacleIn } from './messenger.js';
 import type { Attempt } from './records.js';
 import type { Workplace } from './workplace.js';
 
@@ -24,12 +24,14 @@ export function mayLag(shared: object, key?: string): boolean {
 }
 
 /** See `ShardLayer.catchUp`. */
-export async function catchUp(client: ShardClient, key: string | undefined): Promise<void> {
+export async function catchUp(client: ShardClient, key: string | undefined, isAgain = false): Promise<void> {
   const { kind } = client;
   const reply = await exchange<string>(client, key ?? '', { kind: 'catch-up', isForShard: key === undefined });
   if (reply === '') return;
   const what = `${key === undefined ? `the keys of '${kind.name}'` : kind.title(key)} cannot be read`;
   if (typeof reply === 'string') throw new CallFailed('unavailable', `${what}: ${reply}`);
+  // a node that was excluded is back by now
+  if (isDeparture(reply) && !isAgain) return catchUp(client, key, true);
   if (reply.cause instanceof Error) throw reply.cause;
   const why = `the outcome of a transaction is still unknown after ${kind.limits.timeout} ms: explain names it`;
   throw new CallFailed('timeout', `${what}: ${why}`);
@@ -72,8 +74,7 @@ export class Readers {
         if (isRunning === true) return end();
         // after a departure the reader asks the next term
         if (isRunning === false || isDeparture(isRunning)) return;
-        const { message } = isRunning.cause instanceof Error ? isRunning.cause : isRunning;
-        end(`the outcome of the atomic method '${method}' of '${root.kind}' is unknown: ${message}`);
+        end(`the outcome of the atomic method '${method}' of '${root.kind}' is unknown: ${obstacleIn(isRunning)}`);
       });
     });
   }

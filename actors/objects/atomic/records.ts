@@ -21,10 +21,15 @@ export interface Attempt {
   /** The object that decides, and its method. */
   readonly root: Place;
   readonly method: string;
+  /** `Term.epoch` of the root. */
+  readonly epoch: string;
 }
 
 /** As a base or a tip, it stands for an object as it is committed. */
 export const noIntent = '';
+
+/** The tip from a root that has lost its memory of the attempt. No intent has this id, so it aborts too. */
+export const inDoubt = '?';
 
 /** The effects of one inner call, which has run on those of the intent `base`. */
 export interface Intent {
@@ -103,6 +108,7 @@ export interface Settle {
 export interface Inquiry {
   readonly kind: 'inquiry';
   readonly id: string;
+  readonly epoch: string;
   readonly about: Place;
   /** True if an older attempt waits for the lock. */
   readonly wounds: boolean;

@@ -13,7 +13,7 @@ import type { Value } from '../unique/values.js';
 import { Decider, type RootCall } from './decider.js';
 import { Participant } from './participant.js';
 import { Readers } from './reading.js';
-import { isSamePlace, noIntent } from './records.js';
+import { inDoubt, isSamePlace, noIntent } from './records.js';
 import type { Attempt, Inquiry, Intent, Message, Place, Visit, Visited } from './records.js';
 import { Workplace } from './workplace.js';
 
@@ -87,11 +87,13 @@ export class Transactions {
     const { env, kind } = this.#coordinator;
     const root = { kind: kind.name, key: call.activation.key };
     const since = env.now();
+    const { epoch } = this.#coordinator.term;
+    const { reruns } = this.#coordinator.site.report;
     let order: readonly Place[] = [root];
     let patience = firstPatience;
     let isSerial = false;
     while (!this.#coordinator.isOver) {
-      const attempt = { id: this.#workplace.freshId(), since, call: call.job.origin.id, root, method };
+      const attempt = { id: this.#workplace.freshId(), since, call: call.job.origin.id, root, method, epoch };
       const heedsInboxes = this.#mayWait(call, env.now() - since);
       const decider = new Decider(this.#workplace, call, { attempt, patience, isSerial, heedsInboxes });
       this.#deciders.set(attempt.id, decider);
@@ -99,6 +101,7 @@ export class Transactions {
       const retreat: Awaited<Decider['ended']> = await decider.ended;
       this.#deciders.delete(attempt.id);
       if (!retreat) return;
+      reruns[retreat.why] = (reruns[retreat.why] ?? 0) + 1;
       if (retreat.why === 'full') {
         call.job.onWait?.();
         await new Promise<void>((resolve) => env.after(fullMillis, resolve));
@@ -180,8 +183,10 @@ export class Transactions {
   }
 
   /** An attempt that has ended without a decision is aborted (rule Y5). */
-  #decidedTip({ id, about }: Inquiry): string {
-    const tips = this.#coordinator.rows.decisions.get(id)?.tips;
+  #decidedTip({ id, epoch, about }: Inquiry): string {
+    const { rows, term } = this.#coordinator;
+    const tips = rows.decisions.get(id)?.tips;
+    if (!tips && term.isFirstEpoch && epoch !== term.epoch) return inDoubt;
     return tips?.find(({ place }) => isSamePlace(place, about))?.tip ?? noIntent;
   }
 }

@@ -18,6 +18,7 @@ export class Workplace {
 
   constructor(readonly executor: Executor) {
     this.coordinator = executor.coordinator;
+    this.coordinator.site.report.isUsed = true;
     this.messenger = new Messenger(this.coordinator);
   }
 

@@ -66,6 +66,9 @@ export function commit(
   ctx: KeyedContext,
   rows = rowsIn(ctx),
 ): Packed | undefined {
+  // a decided transaction cannot be refused any more
+  if (effects.some(({ kind }) => kind === 'unlock') && effects.some(({ kind }) => kind === 'send'))
+    (ctx as KeyedContext & { passLimits(): void }).passLimits();
   for (const effect of effects) if (effect.kind === 'send') send(effect.group, unpack(codec, effect.message), ctx);
   for (const effect of effects) {
     if (effect.kind === 'state' && !rows.states) state = effect.data;

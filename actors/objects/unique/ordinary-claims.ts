@@ -46,7 +46,7 @@ export async function claimValues(
   });
   for (let isDone = false; !isDone;) {
     const id = workplace.freshId();
-    claim = new Claim(workplace, { ...age, id }, values, end);
+    claim = new Claim(workplace, { ...age, id, epoch: workplace.coordinator.term.epoch }, values, end);
     running.set(id, claim);
     isDone = await claim.ended;
     running.delete(id);

@@ -4,7 +4,8 @@ import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus, statusOf } 
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
 import { serverOf } from '../serving/servers.js';
 import { backlogOf } from './layer-backlog.js';
-import { currentPlacement, historyOf, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
+import { currentPlacement, historyOf, knownPlacement, labelOf, partOf } from './sharding.js';
+import type { LocalShard, Sharding } from './sharding.js';
 import { slowCallOf, spelled } from './slow-keys.js';
 import { lastCopiesOf } from './waiting.js';
 import { firstOf, groupsIn, nextOf, parentOf, slotsByShard } from '../placement/table.js';
@@ -48,6 +49,7 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
         table: { title: 'Shard', columns: shardColumns, rows: [...shardRows(state, [number])], total: 1 },
       };
     },
+    transactions: () => sharding.settings.layer?.monitor?.transactions?.(),
     unrest: () => unrestOf(sharding),
     isAccepted: () => sharding.isAccepted === true,
     shortages: () => shortagesOf(sharding),
@@ -112,9 +114,18 @@ function troublesOf(sharding: Sharding, state: PlacementState, only?: number): s
     lines.push(`${shardsThat(state.slots, starting, 'has', 'have')} not begun: ${remedyFor(starting)}`);
   if (short.length > 0)
     lines.push(`${shardsThat(state.slots, short, 'has', 'have')} fewer than ${replicas} replicas: ${remedyFor(short)}`);
+  lines.push(...waitsInLayer(sharding, isMeant));
   const slow = sharding.shards.flatMap((shard) => (isMeant(shard.number) && slowCallOf(sharding, shard)) || []);
   const slowest = slow.sort((a, b) => b.millis - a.millis).slice(0, namedMax);
   return [...lines, ...slowest.map((call) => `shard ${call.shard} is slow: ${spelled(call)}`)];
+}
+
+function waitsInLayer({ shards, settings }: Sharding, isMeant: (shard: number) => boolean): string[] {
+  const all = shards.flatMap((shard) => {
+    const shared = isMeant(shard.number) ? partOf(shard)?.shared : undefined;
+    return shared === undefined ? [] : (settings.layer?.monitor?.waiting?.(shared) ?? []);
+  });
+  return all.length > namedMax ? [...all.slice(0, namedMax), `and ${all.length - namedMax} more such waits`] : all;
 }
 
 function lossOf({ settings: { name } }: Sharding, state: PlacementState, first: number): string {

@@ -8,6 +8,7 @@ import { partAt, type ShardState } from '../shard/state.js';
 import { type LocalShard, partOf, shardFor, type Sharding } from '../node/sharding.js';
 import { timeRun } from '../node/slow-keys.js';
 import { type Acceptor, Connections, type Wish } from './connections.js';
+import { sendErrand, serveErrands } from './errands.js';
 import { canServe, serverOf } from './servers.js';
 import { Terms } from './terms.js';
 import { Watched } from './watched.js';
@@ -48,6 +49,7 @@ export class Services implements LayerPort {
     sharding.rounds
       .subscribe({ next: poll, complete: poll })
       .add(sharding.host.domain.subscribe(() => sharding.wake()));
+    if (sharding.settings.layer) this.whenEnded(serveErrands(sharding));
   }
 
   dialer(...[number, onOpen, onError]: Parameters<LayerPort['dialer']>): () => void {
@@ -84,6 +86,10 @@ export class Services implements LayerPort {
     const waiting = this.sharding.host.sendHolds.on(this.sharding.settings);
     if (waiting) waiting.set(then, () => this.whenNotHeld(then));
     else then();
+  }
+
+  sendErrand(...errand: Parameters<LayerPort['sendErrand']>): ReturnType<LayerPort['sendErrand']> {
+    return sendErrand(this.sharding, ...errand);
   }
 
   whenEnded(then: () => void): void {

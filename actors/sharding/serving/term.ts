@@ -43,6 +43,10 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
     return epochOf(this.member, this.state);
   }
 
+  get isFirstEpoch(): boolean {
+    return this.epoch === this.state.history?.origin;
+  }
+
   get version(): number {
     return this.membership.version;
   }

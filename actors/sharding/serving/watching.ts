@@ -59,18 +59,19 @@ export class Watching {
       // that holder has dropped the state instead
       if (view !== undefined && this.#find(key, undefined)) this.#want(key, undefined);
     });
-    this.#wantAll(key, view, (error) => {
+    const begin = (error?: unknown): void => {
       if (error) subscriber.error(error);
       if (subscriber.closed || !audience.last) return;
       audience.isLive.set(subscriber, true);
       subscriber.next(audience.last);
-    });
+    };
+    this.#want(key, view, (lags = false) => this.#inTurn(key, lags, begin));
   }
 
-  /** See `LayerPort.whenWatched`. */
+  /** See `LayerPort.whenWatched`. A call has had its key after all earlier transactions, so it need not catch up. */
   whenCurrent(key: string, then: () => void): void {
     const any = this.#audiences.get(key)?.[0];
-    if (any) this.#wantAll(key, any.view, then);
+    if (any) this.#want(key, any.view, () => this.#inTurn(key, false, then));
     else then();
   }
 
@@ -78,18 +79,16 @@ export class Watching {
     return this.#audiences.get(key)?.find((each) => each.view === view);
   }
 
-  /** As `#want`, but a key that may lag catches up first (rule Y8). Only those who come later for that key wait too. */
-  #wantAll(key: string, view: string | undefined, then: (error?: unknown) => void): void {
-    this.#want(key, view, (lags) => {
-      const earlier = this.#delayed.get(key);
-      if (!lags && !earlier) return then();
-      const failure = lags && this.#catchUp(key).catch((error: unknown) => error);
-      const own = Promise.all([failure, earlier]).then(([error]) => {
-        if (this.#delayed.get(key) === own) this.#delayed.delete(key);
-        then(error);
-      });
-      this.#delayed.set(key, own);
+  /** A key that may lag catches up first (rule Y8). Only those who come later for that key wait too. */
+  #inTurn(key: string, lags: boolean, then: (error?: unknown) => void): void {
+    const earlier = this.#delayed.get(key);
+    if (!lags && !earlier) return then();
+    const failure = lags && this.#catchUp(key).catch((error: unknown) => error);
+    const own = Promise.all([failure, earlier]).then(([error]) => {
+      if (this.#delayed.get(key) === own) this.#delayed.delete(key);
+      then(error);
     });
+    this.#delayed.set(key, own);
   }
 
   async #catchUp(key: string): Promise<void> {

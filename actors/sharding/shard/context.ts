@@ -2,7 +2,7 @@
 import type { ActorPath, Ref } from 'nact';
 import { outside } from '../../host/nact/nact-internals.js';
 import { memberOf } from '../../host/registry.js';
-import { checkedName, checkedOptions } from '../../member/composing/effects.js';
+import { checkedName, checkedOptions, stagedFor } from '../../member/composing/effects.js';
 import { KeyedRef } from '../../messages/references.js';
 import type { ReplicatedContext } from '../../types/composing.js';
 import { EffectRefused } from '../../types/errors.js';
@@ -120,6 +120,11 @@ export class KeyedCall implements KeyedContext<unknown> {
 
   get send(): KeyedContext['send'] {
     return this.#ctx.send;
+  }
+
+  /** See `ShardLayer.commit`. */
+  passLimits(): void {
+    stagedFor(memberOfCall(this.#ctx), this.#ctx, 'send', 'message').passesLimits = true;
   }
 
   get #group(): string {

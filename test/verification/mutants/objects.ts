@@ -1,5 +1,6 @@
 /** The mutants of objects, terms and watchers: see B1 to B7, Z12 and Z13 in docs/internals/protocol.md. */
 import { atomicMutants } from './atomic.js';
+import { atomicReadMutants } from './atomic-reads.js';
 import { eventMutants } from './events.js';
 import { joinerMutants } from './object-joiners.js';
 import { journalMutants } from './journals.js';
@@ -19,6 +20,7 @@ export const objectMutants: readonly Mutant[] = [
   ...joinerMutants,
   ...journalMutants,
   ...progressMutants,
+  ...atomicReadMutants,
   ...eventMutants,
   ...storedWaitMutants,
   ...tabletMutants,

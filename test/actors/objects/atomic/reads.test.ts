@@ -63,6 +63,20 @@ test('the wait of a read is bounded, and a plain one ends when its node is wedge
   t.deepEqual(await domain.until(look(), 10), [100, true]);
 });
 
+test('a new watcher that waits outlasts the exclusion of its node', async (t) => {
+  const { domain, of, release } = await decided(t);
+  const { id } = domain.node('z');
+  const states = seen(watch(of('y')));
+  await domain.advance(300);
+  domain.pause('z');
+  await domain.advance(10_000);
+  release();
+  domain.resume('z');
+  await domain.until(() => states.length > 0);
+  t.deepEqual(states, [101]);
+  t.not(domain.node('z').id, id);
+});
+
 for (const durable of [false, true]) {
   test(`reads pass a running transaction, and show nothing of it${durable ? ', on disk' : ''}`, async (t) => {
     const { domain, atomic } = await started(t, { durable });

@@ -1,0 +1,81 @@
+/**
+ * An *errand* is a question to a layer that this process has not spawned. It knows neither that layer's shards nor their
+ * holders, so it asks a member of the placement.
+ */
+import type { NodeId } from '../../../lib/ids.js';
+import { objectionTo } from '../../host/callbacks/authorizing.js';
+import type { Host } from '../../host/host.js';
+import { postToLayer } from '../../messages/remote.js';
+import { deferred } from '../../queues/deferred.js';
+import type { Cells } from '../layer.js';
+import type { Sharding } from '../node/sharding.js';
+
+/** The pause before the next member is asked, or a full link is tried again. In milliseconds. */
+const retryMillis = 50;
+
+/** The answer, or the reason why there is none. Undefined if another process should be asked. */
+type Outcome = Cells | string | undefined;
+
+/** No actors have such a name. */
+function spelled(address: string | number): string {
+  return `\0errand ${JSON.stringify(address)}`;
+}
+
+function membersOf({ domain }: Host, name: string): NodeId[] {
+  return domain.value?.groups.get(name)?.members.map(({ node }) => node) ?? [];
+}
+
+/** Gives other processes' errands to the layer, until the result is called. */
+export function serveErrands({ host, settings }: Sharding): () => void {
+  const reply = (to: NodeId, number: number, outcome: Outcome): void => {
+    if (host.phase === 'left' || !host.incarnation.domain?.nodes.some(({ id }) => id === to)) return;
+    if (!postToLayer(host, to, spelled(number), [outcome]))
+      host.runtime.after(retryMillis, () => reply(to, number, outcome), 'background');
+  };
+  const serve = async (from: NodeId, cells: Cells): Promise<Outcome> => {
+    const objection = objectionTo(host, settings.name, from);
+    return objection === null
+      ? settings.layer?.runErrand?.(cells)
+      : `'${settings.name}' refuses this process: ${objection}`;
+  };
+  return host.layers.listen(spelled(settings.name), (from, [number, cells]: readonly [number, Cells]) => {
+    void serve(from, cells)
+      .catch(String)
+      .then((outcome) => reply(from, number, outcome));
+  });
+}
+
+/** See `LayerPort.sendErrand`. */
+export async function sendErrand(
+  sharding: Sharding,
+  name: string,
+  cells: Cells,
+  millis: number,
+): Promise<Cells | string> {
+  const { host } = sharding;
+  const until = host.runtime.now() + millis;
+  for (let turn = 0; host.runtime.now() < until && !sharding.end; turn++) {
+    const members = membersOf(host, name);
+    const member = members[turn % members.length];
+    if (member === undefined) return `no process has spawned '${name}': start one`;
+    const outcome = await askMember(host, member, name, cells, until);
+    if (outcome !== undefined) return outcome;
+    await new Promise<void>((resolve) => host.runtime.after(retryMillis, resolve, 'background'));
+  }
+  return `no process that has spawned '${name}' has answered within ${millis} ms`;
+}
+
+function askMember(host: Host, member: NodeId, name: string, cells: Cells, until: number): Promise<Outcome> {
+  const { runtime, layers } = host;
+  const number = layers.nextNumber();
+  const { promise, resolve } = deferred<Outcome>();
+  const stop = layers.listen(spelled(number), (from, [outcome]: [Outcome]) => from === member && resolve(outcome));
+  const views = host.domain.subscribe(() => membersOf(host, name).includes(member) || resolve(undefined));
+  const timer = runtime.after(until - runtime.now(), () => resolve(undefined), 'background');
+  if (member === host.incarnation.id || !postToLayer(host, member, spelled(name), [number, cells])) resolve(undefined);
+  return promise.finally(() => {
+    stop();
+    views.unsubscribe();
+    runtime.cancel(timer);
+  });
+}
