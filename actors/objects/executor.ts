@@ -16,14 +16,15 @@ import { withheldJournal } from './erasing/withheld.js';
 import { CallFailed, failedAfter, listed } from './errors.js';
 import { numberedCallsMark } from './former/memo-rules.js';
 import { NumberedCalls } from './former/numbered-calls.js';
+import type { Job, JobRunner } from './job.js';
 import { type Ending, endJournal } from './journal/ending.js';
-import { Journal, type OuterCall, Tickets } from './journal/journal.js';
+import { Journal, Tickets } from './journal/journal.js';
 import { JournaledCalls } from './journal/journaled-calls.js';
 import type { JournalRecord } from './journal/records.js';
 import { recover } from './journal/recovery.js';
 import type { Backpressure } from './mailboxes/backpressure.js';
 import { isOfEarlierUse, type Origin } from './origin.js';
-import { RecentTranscripts, type Transcript } from './progress/transcript.js';
+import { RecentTranscripts } from './progress/transcript.js';
 import { journalIn } from './replica/journals.js';
 import { type Memo, ticksFor } from './replica/records.js';
 import { RunContext } from './run/context.js';
@@ -35,22 +36,8 @@ const pollMillis = 20;
 /** One deploy may move a run so often, so it is resumed so many times even with fewer `attempts`. */
 const resumptionsLeast = 3;
 
-/** A method to run. */
-export interface Job extends OuterCall {
-  /** False if nobody would hear of a failure now. Default: somebody would. */
-  readonly hasCaller?: () => boolean;
-  /** Called while the method has ended, and waits for room. */
-  readonly onWait?: (() => void) | undefined;
-  /** True if others have cancelled it while it gave way to them. It then neither runs nor ends. */
-  readonly isCancelled?: () => boolean;
-  /** Called if the method streams. Without it, the values are dropped. */
-  readonly onStream?: (transcript: Transcript) => void;
-  /** Stages the ending's effects, with whatever keeps the answer. It is not called if the term is over first. */
-  readonly end: (ending: Ending, run: Run) => void;
-}
-
 /** Runs the methods of one term. */
-export class Executor {
+export class Executor implements JobRunner {
   readonly journals: Drafts<JournalRecord>;
   readonly transcripts: RecentTranscripts;
   #transactions: Transactions | undefined;

@@ -6,7 +6,7 @@
 import { isError } from '../answer.js';
 import type { Activation } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
-import type { Job } from '../executor.js';
+import type { Job } from '../job.js';
 import type { Ending } from '../journal/ending.js';
 import { addressOf } from '../origin.js';
 import { Run } from '../run/run.js';

@@ -8,13 +8,13 @@ import { errorAnswer, resultAnswer } from '../answer.js';
 import type { Activation } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
 import { addressOf } from '../origin.js';
-import { type Effect, weightOf } from '../replica/records.js';
+import { type Effect, weightOf, type Intent } from '../replica/records.js';
 import { type Ground, type Outcome, Run } from '../run/run.js';
 import type { ClaimEffect } from '../unique/records.js';
 import { AtomicCalls } from './atomic-calls.js';
 import type { Claim, Lock } from './lock.js';
 import { inDoubt, isSamePlace, noIntent } from './records.js';
-import type { Attempt, Intent, Place, Retreat, Visit, Visited } from './records.js';
+import type { Attempt, Place, Retreat, Visit, Visited } from './records.js';
 import type { Workplace } from './workplace.js';
 
 /** After so many milliseconds without a word, it asks the root. */

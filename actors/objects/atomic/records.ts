@@ -2,7 +2,6 @@
 import type { Packed } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
 import type { Origin } from '../origin.js';
-import type { Effect } from '../replica/records.js';
 import type { ClaimEffect } from '../unique/records.js';
 
 /** An object of this domain. */
@@ -31,19 +30,6 @@ export const noIntent = '';
 /** The tip from a root that has lost its memory of the attempt. No intent has this id, so it aborts too. */
 export const inDoubt = '?';
 
-/** The effects of one inner call, which has run on those of the intent `base`. */
-export interface Intent {
-  readonly id: string;
-  readonly base: string;
-  readonly effects: readonly Effect[];
-}
-
-/** The lock of one object. */
-export interface LockRow {
-  readonly attempt: Attempt;
-  readonly intents: readonly Intent[];
-}
-
 /** An object, and the last of its intents that counts. */
 export interface Tip {
   readonly place: Place;
@@ -54,13 +40,6 @@ export interface Tip {
 export interface Decision {
   readonly tips: readonly Tip[];
 }
-
-/** The parts of a commit that concern transactions. */
-export type AtomicEffect =
-  | { readonly kind: 'lock'; readonly attempt: Attempt; readonly intent: Intent | undefined }
-  | { readonly kind: 'unlock' }
-  | { readonly kind: 'decide'; readonly id: string; readonly tips: readonly Tip[] }
-  | { readonly kind: 'forget-decision'; readonly id: string };
 
 /** What all inner calls of an attempt share. */
 export interface Terms {

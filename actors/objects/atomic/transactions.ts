@@ -6,7 +6,7 @@ import { assertNever } from '../assert.js';
 import { encode, type TransactMessage } from '../calls/wire.js';
 import type { Activation, Coordinator } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
-import type { Executor, Job } from '../executor.js';
+import type { Job, JobRunner } from '../job.js';
 import type { Run } from '../run/run.js';
 import { claimValues, type Running, type Verdict } from '../unique/ordinary-claims.js';
 import type { Value } from '../unique/values.js';
@@ -14,7 +14,8 @@ import { Decider, type RootCall } from './decider.js';
 import { Participant } from './participant.js';
 import { Readers } from './reading.js';
 import { inDoubt, isSamePlace, noIntent } from './records.js';
-import type { Attempt, Inquiry, Intent, Message, Place, Visit, Visited } from './records.js';
+import type { Intent } from '../replica/records.js';
+import type { Attempt, Inquiry, Message, Place, Visit, Visited } from './records.js';
 import { Workplace } from './workplace.js';
 
 /** The first wait for a lock behind an ordinary method, in milliseconds. */
@@ -31,7 +32,7 @@ export class Transactions {
   readonly #deciders = new Map<string, Running>();
   readonly #participants = new Map<string, Participant>();
 
-  constructor(executor: Executor) {
+  constructor(executor: JobRunner) {
     this.#coordinator = executor.coordinator;
     this.#workplace = new Workplace(executor);
     this.#readers = new Readers(this.#workplace, this.#participants);

@@ -1,7 +1,7 @@
 /** What the roots and the participants of one term share. */
 import { randomBytes } from 'node:crypto';
 import type { Coordinator } from '../coordinator.js';
-import type { Executor } from '../executor.js';
+import type { JobRunner } from '../job.js';
 import { Lock } from './lock.js';
 import { Messenger } from './messenger.js';
 import type { Tip } from './records.js';
@@ -16,7 +16,7 @@ export class Workplace {
   #prefix: string | undefined;
   #ids = 0;
 
-  constructor(readonly executor: Executor) {
+  constructor(readonly executor: JobRunner) {
     this.coordinator = executor.coordinator;
     this.coordinator.site.report.isUsed = true;
     this.messenger = new Messenger(this.coordinator);

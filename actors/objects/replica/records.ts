@@ -4,7 +4,7 @@
  */
 import type { Packed } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
-import type { AtomicEffect, Decision, LockRow } from '../atomic/records.js';
+import type { Attempt, Decision, Tip } from '../atomic/records.js';
 import type { Change, JournalEffect, JournalRecord, Straggler, Verdict } from '../journal/records.js';
 import type { KeyUse } from '../origin.js';
 import type { Receipt, ReceiptTable, SerialEffect } from '../receipts/records.js';
@@ -93,6 +93,19 @@ export interface SortedPage<Value> {
   readonly values: Value[];
 }
 
+/** The effects of one inner call, which has run on those of the intent `base`. */
+export interface Intent {
+  readonly id: string;
+  readonly base: string;
+  readonly effects: readonly Effect[];
+}
+
+/** The lock of one object. */
+export interface LockRow {
+  readonly attempt: Attempt;
+  readonly intents: readonly Intent[];
+}
+
 /** The rows of a shard as plain data. rows/rows.ts explains them, and only rows/memory.ts changes them. */
 export interface Shared {
   readonly inboxes: Map<string, Box>;
@@ -111,6 +124,13 @@ export interface Shared {
   tick: number;
   readonly events: { readonly last: KeptEvent[]; bytes: number; count: number };
 }
+
+/** The parts of a commit that concern transactions. */
+export type AtomicEffect =
+  | { readonly kind: 'lock'; readonly attempt: Attempt; readonly intent: Intent | undefined }
+  | { readonly kind: 'unlock' }
+  | { readonly kind: 'decide'; readonly id: string; readonly tips: readonly Tip[] }
+  | { readonly kind: 'forget-decision'; readonly id: string };
 
 /** The parts of a commit that concern letters. */
 export type LetterEffect =

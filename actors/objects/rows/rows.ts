@@ -7,10 +7,10 @@
 import type { Packed } from '../../common/packing.js';
 import type { ShardLayer } from '../../sharding/index.js';
 import type { Answer } from '../answer.js';
-import type { Decision, LockRow } from '../atomic/records.js';
+import type { Decision } from '../atomic/records.js';
 import type { Entry, JournalRow, Straggler } from '../journal/records.js';
 import type { ClientRecord, Receipt } from '../receipts/records.js';
-import type { BoxName, FailedLetter, KeptEvent, KeptMemo, Letter, Slot } from '../replica/records.js';
+import type { BoxName, FailedLetter, KeptEvent, KeptMemo, Letter, Slot, LockRow } from '../replica/records.js';
 
 /** A value, or its promise if rows have to be fetched first. */
 export type Later<T> = T | Promise<T>;
