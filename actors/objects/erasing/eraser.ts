@@ -106,7 +106,9 @@ export class Eraser {
     const { env, rows, isOver } = this.coordinator;
     const counts = isOver ? [] : withheldCounts(rows);
     if (counts.length === 0) return;
-    await new Promise<void>((resolve) => (this.#cancelEvents = env.after(eventMillis, resolve)));
+    await new Promise<void>((resolve) => {
+      this.#cancelEvents = env.after(eventMillis, resolve);
+    });
     await this.#commit({ kind: 'erase-events', counts });
   }
 
