@@ -39,7 +39,9 @@ export class Decider implements Claim, Branch {
   onGrant = (): void => undefined;
   #resolve!: (retreat: Retreat | undefined) => void;
   /** Undefined if no further attempt is needed. */
-  readonly ended = new Promise<Retreat | undefined>((resolve) => (this.#resolve = resolve));
+  readonly ended = new Promise<Retreat | undefined>((resolve) => {
+    this.#resolve = resolve;
+  });
   #isOver = false;
   /** By address: the other objects that it may have locked. */
   readonly #locked = new Map<string, Place>();

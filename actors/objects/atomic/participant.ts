@@ -36,7 +36,9 @@ export class Participant implements Claim {
   readonly #cancelInquiry: () => void;
   /** Undefined if it has ended without the lock. */
   onGrant!: (activation: Activation | undefined) => void;
-  readonly #granted = new Promise<Activation | undefined>((resolve) => (this.onGrant = resolve));
+  readonly #granted = new Promise<Activation | undefined>((resolve) => {
+    this.onGrant = resolve;
+  });
 
   constructor(
     private readonly workplace: Workplace,

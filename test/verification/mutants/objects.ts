@@ -54,7 +54,7 @@ export const objectMutants: readonly Mutant[] = [
     rule: 'B1',
     why: 'A call that has failed goes on calling others.',
     file: '../actors/objects/calls/stub.js',
-    find: "if (run.phase === 'returned') return callPlainly(made);",
+    find: "if (run.phase === 'returned' && !run.isAtomic) return callPlainly(made);",
     replace: 'if (hit()) return callPlainly(made);',
     foundBy: 'actors/objects/committing',
     title: 'after its time limit',
