@@ -36,7 +36,7 @@ export class Builds {
 interface Owner extends Indexing {
   readonly coordinator: Coordinator;
   stateOf(key: string): Packed | undefined;
-  distrust(schema: Schema, names: readonly string[]): void;
+  suspect(schema: Schema, name: string): void;
   record(catalog: Catalog | undefined): void;
 }
 
@@ -99,11 +99,17 @@ export class Build {
   }
 
   async #sample(): Promise<void> {
-    const { indexer, schema } = this;
-    const { rows, term, kind } = indexer.coordinator;
+    const { rows, term } = this.indexer.coordinator;
     const keys = rows.states ? await this.#keysFrom('') : [];
     for (const key of term.keys()) if (keys.push(key) >= step.first) break;
-    const misfits = await this.#misfitsAmong(keys);
+    this.#report(await this.#misfitsAmong(keys));
+    this.hasSampled = true;
+  }
+
+  /** Tells of those that the catalog does not explain. Another build then takes the place of this one. */
+  #report(misfits: readonly Misfit[]): void {
+    const { indexer, schema } = this;
+    const { kind } = indexer.coordinator;
     if (this.#isStopped) return;
     for (const index of schema.indexes) {
       const { unbuilt, from = '' } = this.#catalog;
@@ -112,25 +118,25 @@ export class Build {
       );
       if (!misfit) continue;
       const what = `the index '${index.name}' now gives ${kind.title(misfit.key)} another key, and is built again`;
-      const remedy =
-        'let its function depend on the state alone, and raise its revision when code that it calls changes';
+      const remedy = 'let its function depend on the state alone, and raise its revision whenever a key changes';
       indexer.coordinator.warn(`index ${index.name}`, `${what}: ${remedy}`);
-      indexer.distrust(schema, [index.name]);
+      indexer.suspect(schema, index.name);
     }
-    this.hasSampled = true;
   }
 
   async #advance(): Promise<void> {
     const { indexer } = this;
-    const { stamps, unbuilt, from = '' } = this.#catalog;
+    const { stamps, source, unbuilt, from = '' } = this.#catalog;
     const size = this.#size;
     const keys = await this.#keysFrom(from);
     const misfits = await this.#misfitsAmong(keys);
+    this.#report(misfits);
+    if (this.#isStopped) return;
     await Promise.all(misfits.map(({ key }) => this.#mend(key)));
     if (keys.length > 0 && !(await indexer.coordinator.confirmed())) return;
     if (this.#isStopped) return;
-    if (keys.length === size) indexer.record({ stamps, unbuilt, from: `${keys.at(-1) as string}\0` });
-    else indexer.record(stamps.length > 0 ? { stamps, unbuilt: [] } : undefined);
+    if (keys.length === size) indexer.record({ stamps, source, unbuilt, from: `${keys.at(-1) as string}\0` });
+    else indexer.record(stamps.length > 0 ? { stamps, source, unbuilt: [] } : undefined);
   }
 
   async #keysFrom(from: string): Promise<string[]> {

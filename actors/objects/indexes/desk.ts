@@ -59,7 +59,7 @@ export class Desk {
   /** Makes the indexer of a term. */
   indexerFor(coordinator: Coordinator): Indexer {
     const { shard } = coordinator.term;
-    const indexer = new Indexer(coordinator, this.live, this.#builds, this.#audit, () => this.#indexers.delete(shard));
+    const indexer = new Indexer(coordinator, this.live, this.#builds, this.#audit, this.#indexers);
     this.#indexers.set(shard, indexer);
     return indexer;
   }
@@ -107,9 +107,15 @@ export class Desk {
     if (index.digest !== question.digest) return differing;
     if (!indexers.every((indexer) => indexer.isBuilt(name))) return unbuilt;
     if (!(await term.confirmed())) return moving;
-    await awaitDecided(indexers, () => isWanted() && holds());
+    const obstacles: string[] = [];
+    await awaitDecided(
+      indexers,
+      () => obstacles.length === 0 && isWanted() && holds(),
+      (why) => obstacles.push(why),
+    );
     await this.#nextTurn();
     if (!isWanted() || !holds()) return moving;
+    if (obstacles[0]) return { kind: 'unavailable', why: obstacles[0] };
     const result = await this.#read(indexers, question, index.stamp, isWanted);
     const failure = await failureAmong(indexers, schema, index);
     if (!(await term.confirmed()) || !holds()) return moving;

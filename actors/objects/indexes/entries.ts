@@ -18,6 +18,8 @@ export const behindObjects = ';';
 export interface Catalog {
   /** By name: the stamp of the code that writes the index. */
   readonly stamps: readonly (readonly [name: string, stamp: string])[];
+  /** See `Schema.source`. */
+  readonly source: string;
   /** The indexes whose entries may be missing or wrong. */
   readonly unbuilt: readonly string[];
   /** The key from which on objects have yet to be looked at, if any have. */

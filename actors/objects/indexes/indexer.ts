@@ -26,6 +26,8 @@ export class Indexer {
   sound: Set<string> | undefined = new Set<string>();
   /** When it has taken on its schema. */
   since = 0;
+  /** A function that reads a clock must not be built for ever. */
+  readonly #suspected = new Map<string, Schema>();
   #build: Build | undefined;
   #cancelPoll: (() => void) | undefined;
 
@@ -34,7 +36,8 @@ export class Indexer {
     private readonly live: LiveRanges,
     private readonly builds: Builds,
     private readonly audit: Audit,
-    private readonly onEnd: () => void,
+    /** Those of its kind in this process, by shard. */
+    private readonly all: Map<number, Indexer>,
   ) {
     this.catalog = catalogIn(coordinator.rows);
     this.#poll();
@@ -46,7 +49,7 @@ export class Indexer {
     this.#build?.stop();
     this.live.touchAll(this.coordinator.term.shard);
     this.audit.drop(this);
-    this.onEnd();
+    this.all.delete(this.coordinator.term.shard);
   }
 
   /** True if an index of the schema has the entries of all objects. */
@@ -65,19 +68,34 @@ export class Indexer {
     if (!this.catalog && schema.indexes.length === 0) return;
     const known = new Map(this.catalog?.stamps);
     const changed = schema.indexes.filter(({ name, stamp }) => known.get(name) !== stamp).map(({ name }) => name);
-    if (changed.length > 0 || known.size !== schema.indexes.length) this.distrust(schema, changed);
+    if (changed.length > 0 || this.catalog?.source !== schema.source) this.distrust(schema, changed);
+    this.#rebuild(schema);
+  }
+
+  /** Builds an index again whose function has changed behind its stamp. Other shards' samples may have missed that. */
+  suspect(schema: Schema, name: string): void {
+    for (const each of this.all.values()) {
+      if (each.schema !== schema || each.#suspected.get(name) === schema) continue;
+      each.#suspected.set(name, schema);
+      each.distrust(schema, [name]);
+      each.#rebuild(schema);
+    }
+  }
+
+  #rebuild(schema: Schema): void {
     this.#build?.stop();
     this.#build = new Build(this, schema, this.builds);
   }
 
   /** Records that all objects have to be looked at, and that these indexes answer no query until then. */
-  distrust({ indexes, unique }: Schema, names: readonly string[]): void {
+  distrust({ indexes, unique, source }: Schema, names: readonly string[]): void {
     const unbuilt = indexes
       .map(({ name }) => name)
       .filter((name) => names.includes(name) || this.catalog?.unbuilt.includes(name));
     const isInDoubt = unique.some(({ name }) => names.includes(name));
     this.record({
       stamps: indexes.map(({ name, stamp }) => [name, stamp]),
+      source,
       unbuilt,
       from: '',
       ...(isInDoubt && { isInDoubt }),

@@ -5,6 +5,7 @@
 import { Messenger } from '../atomic/messenger.js';
 import type { Attempt } from '../atomic/records.js';
 import type { Coordinator } from '../coordinator.js';
+import { CallFailed } from '../errors.js';
 import type { Indexer } from './indexer.js';
 
 /** The pause between two looks at the locks, in milliseconds. It doubles. Most are gone before their roots are asked. */
@@ -16,8 +17,12 @@ interface Held {
   readonly attempt: Attempt;
 }
 
-/** Resolves when each intent that these shards have now is gone, or is known to have been undecided. */
-export async function awaitDecided(indexers: readonly Indexer[], isWanted: () => boolean): Promise<void> {
+/** Resolves when each intent that these shards have now is gone, or is known to have been undecided. `onBlocked` hears of a root that cannot be asked. */
+export async function awaitDecided(
+  indexers: readonly Indexer[],
+  isWanted: () => boolean,
+  onBlocked?: (why: string) => void,
+): Promise<void> {
   let held: Held[] = [];
   for (const { coordinator } of indexers)
     for (const [key, { attempt, intents }] of coordinator.rows.locks.range())
@@ -27,7 +32,11 @@ export async function awaitDecided(indexers: readonly Indexer[], isWanted: () =>
     isWanted() && !running.has(id) && coordinator.rows.locks.get(key)?.attempt.id === id;
   const ask = async ({ coordinator, attempt: { root, id } }: Held): Promise<void> => {
     const isNeeded = (): boolean => held.some(({ attempt }) => attempt.id === id);
-    if (await new Messenger(coordinator).insist<boolean>(root, { kind: 'peek', id }, isNeeded)) running.add(id);
+    const messenger = new Messenger(coordinator);
+    const reply = await messenger.request<boolean>(root, { kind: 'peek', id });
+    const hasFailed = reply instanceof CallFailed;
+    if (hasFailed && isNeeded()) onBlocked?.(`waits for a transaction of '${root.kind}': ${reply.message}`);
+    if (hasFailed ? await messenger.insist<boolean>(root, { kind: 'peek', id }, isNeeded) : reply) running.add(id);
   };
   for (let millis = pause.first; held[0]; millis = Math.min(2 * millis, pause.most)) {
     const { env } = held[0].coordinator;

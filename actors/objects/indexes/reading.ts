@@ -15,8 +15,8 @@ import type { Hit } from './wire.js';
 
 /** A count reads so many entries of all shards at once, and then so many of one shard at a time. */
 const counted = { first: 64, most: 8192 };
-/** A shard's first read of states takes at most so many, since they may be large. */
-const statesFirst = 16;
+/** A page's first read of states takes at most so many, since they may be large. */
+const statesFirst = 64;
 
 /** An entry, with its state if that was read. */
 type Candidate = readonly [entry: string, key: string, state: Packed | undefined];
@@ -95,7 +95,13 @@ export async function pageAmong(indexers: readonly Indexer[], query: Query, byte
     const hits = merged.slice(0, limit);
     if (areTooLarge(hits, bytesMax)) return undefined;
     due = fronts.filter((front) => hasStates && shareOf(front) > front.states);
-    for (const front of due) front.states = Math.min(shareOf(front), 4 * front.states + statesFirst);
+    let room = statesFirst + 3 * hits.filter(([, , state]) => state !== undefined).length;
+    due = due.filter((front) => {
+      const more = Math.min(room, shareOf(front) - front.states);
+      front.states += more;
+      room -= more;
+      return more > 0;
+    });
     if (due.length === 0) return { hits: hits as Hit[], next: next?.[0] };
   }
 }

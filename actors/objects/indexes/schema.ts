@@ -72,6 +72,8 @@ export class Schema {
   readonly indexes: readonly IndexCode[];
   /** Some of those. */
   readonly unique: readonly IndexCode[];
+  /** Stands for the text of all that decides entries, whatever the revisions say. */
+  readonly source: string;
   /** Most states are staged right after their check, which then saves decoding them. */
   #checked: { readonly key: string; readonly data: Packed; readonly listing: string } | undefined;
 
@@ -86,6 +88,8 @@ export class Schema {
     // an index that becomes unique has to be searched for duplicates
     this.unique = codesOf(code.unique).map((index) => ({ ...index, stamp: `${index.stamp} unique` }));
     this.indexes = [...codesOf(code.indexes), ...this.unique].sort((one, other) => (one.name < other.name ? -1 : 1));
+    const texts = this.indexes.map(({ name, by }) => `${name} ${String(by)}`);
+    this.source = digestOf([code.version ?? 0, String(code.upgrade), ...texts].join(), 12);
   }
 
   find(name: string): IndexCode | undefined {

@@ -42,6 +42,7 @@ interface Part {
 /** One query, until its subscriber goes. */
 export class Survey {
   readonly #parts: Part[];
+  #hasShown = false;
   /** Set during a round. */
   #cancelAlarm: (() => void) | undefined;
 
@@ -59,6 +60,10 @@ export class Survey {
     });
   }
 
+  get #title(): string {
+    return `the index '${this.query.name}' of '${this.groups.kind.name}'`;
+  }
+
   #beginRound(): void {
     const stale = this.#parts.filter(({ isStale }) => isStale);
     if (this.#cancelAlarm || stale.length === 0 || this.subscriber.closed) return;
@@ -70,7 +75,8 @@ export class Survey {
     const { env, limits } = this.groups.kind;
     this.#cancelAlarm = env.after(limits.timeout, () => {
       const why = this.#parts.find(({ delay }) => delay)?.delay?.why;
-      if (why !== undefined) this.#fail('unavailable', why);
+      if (why !== undefined && this.#hasShown) env.warn(this.#title, `a live page waits, since ${this.#title} ${why}`);
+      if (why !== undefined && !this.#hasShown) this.#fail('unavailable', why);
       else if (this.query.verb === 'watch') this.#setAlarm();
       else this.#fail('timeout', `has not answered within ${limits.timeout} ms: see explain`);
     });
@@ -145,12 +151,12 @@ export class Survey {
     this.#cancelAlarm?.();
     this.#cancelAlarm = undefined;
     const hasMore = merged.length > hits.length || all.some((found) => found.hasMore);
+    this.#hasShown = true;
     this.subscriber.next({ hits, hasMore, count: all.reduce((sum, { count }) => sum + count, 0) });
     this.#beginRound();
   }
 
   #fail(code: CallFailed['code'], why: string, options?: ErrorOptions): void {
-    const text = `the index '${this.query.name}' of '${this.groups.kind.name}' ${why}`;
-    this.subscriber.error(new CallFailed(code, text, false, options));
+    this.subscriber.error(new CallFailed(code, `${this.#title} ${why}`, false, options));
   }
 }

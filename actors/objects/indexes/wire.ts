@@ -31,7 +31,7 @@ export interface Found {
 export type Finding =
   | ({ readonly kind: 'found'; readonly stamp: string } & Found)
   | { readonly kind: 'split'; readonly at: number }
-  | { readonly kind: 'later' | 'too-large' | 'unknown'; readonly why: string };
+  | { readonly kind: 'later' | 'too-large' | 'unavailable' | 'unknown'; readonly why: string };
 
 /** A question, or without `data` its withdrawal. Back comes a packed finding, and for `watch` later word without one. */
 export interface IndexMessage {

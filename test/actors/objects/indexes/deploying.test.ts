@@ -23,6 +23,7 @@ for (const durable of [false, true]) {
     t.is(await keys({ limit: 2 }), 'k1 k2');
     await deploy({ x: ({ a }) => (a === 9 ? 0 : a) });
     t.is(await keys({ limit: 2 }), 'k9 k1');
+    t.notRegex(domain.log.join(), /another key/, 'the stamp has told of the edit');
     await deploy({});
     t.deepEqual(rows(), []);
     await set('k1', {});
@@ -59,6 +60,7 @@ test.serial('a new version is indexed as upgraded, also for idle objects and liv
   await domain.until(switchVersion(cards()));
   await domain.until(() => versions(cards()).unneeded.includes(0) && pages.length > 1);
   t.deepEqual(pages.map(keysOf), ['k1 k2', 'k29 k1']);
+  t.notRegex(domain.log.join(), /another key/, 'the stamp has told of the upgrade');
 });
 
 test.serial('a query by other code than its coordinator has fails, unless the revisions agree', async (t) => {
@@ -131,4 +133,32 @@ test.serial('a backup has no entry of a removed object, and a restore has all ot
   );
   t.is(await next.until(next.node('a').actors.index('x').count()), 20);
   await next.until(expectIndexesEqualScan(next.node('a').actors, variant));
+});
+
+test.serial('an edit under the same revision is found, even if it concerns one object', async (t) => {
+  const { domain, fill, keys } = await started(t, { shards: 1 }, reloading, {
+    indexes: { x: { by: byA, revision: 1 } },
+  });
+  await fill(30);
+  program({ indexes: { x: { by: ({ a }) => (a === 29 ? 0 : a), revision: 1 } } }, { shards: 1 })(
+    domain.node('a').system,
+    'a',
+  );
+  await keys();
+  await domain.expectConverged();
+  t.is(await keys({ limit: 2 }), 'k29 k1');
+});
+
+test.serial('a live page outlasts a long time with other code', async (t) => {
+  const props = { timeout: 1000 };
+  const { domain, cards, set } = await started(t, props, reloading);
+  const pages = seen(cards().index('x').watch());
+  await domain.until(() => pages.length > 0);
+  for (const x of [byB, byA]) {
+    program({ indexes: { x } }, props)(domain.node('a').system, 'a');
+    await set('k', { a: 1, note: x.name });
+    await domain.advance(2000);
+  }
+  t.deepEqual(pages.map(keysOf), ['', 'k']);
+  t.regex(domain.log.join(), /a live page waits.*another function/);
 });

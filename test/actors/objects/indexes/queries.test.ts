@@ -135,7 +135,7 @@ test.serial('objects that move in a range are on each page once, with fitting st
 });
 
 test.serial('a live page follows its range through a split and a crash, and ends with its process', async (t) => {
-  const { domain, cards, fill, set, coordinator } = await started(t, {}, { nodes });
+  const { domain, cards, fill, set, keys, coordinator } = await started(t, {}, { nodes });
   await fill(5);
   const pages = seen(cards().index('x').watch({ limit: 2 }));
   const steps = [
@@ -149,7 +149,9 @@ test.serial('a live page follows its range through a split and a crash, and ends
   ];
   for (const step of steps) {
     await step();
+    const present = await keys({ limit: 2 });
     await domain.advance(200);
+    t.is(keysOf(pages.at(-1)), present);
   }
   await domain.leave('z');
   t.is(pages.pop(), 'complete');
