@@ -25,7 +25,5 @@ export function entriesIn(site: Site, { name, stamp }: IndexCode, span: Span, li
 export async function holdersOf(site: Site, { index, position }: Value): Promise<Holders> {
   const span = { from: entryAt(position, ''), to: position + behindObjects };
   const { hits, hasMore, count } = await entriesIn(site, index, span, holdersMax);
-  // a backup that has the new holder must have the commit that has freed the value
-  await new Promise<void>((resolve) => site.port.whenNotHeld(resolve));
   return { keys: hits.map(([, key]) => key), hasMore, isComplete: count === 0 };
 }

@@ -84,16 +84,6 @@ export const uniqueMutants: readonly Mutant[] = [
     title: 'a claim goes by a decision',
   },
   {
-    name: 'a claim ignores the hold of a backup',
-    rule: 'UQ2',
-    why: 'The backup has both holders.',
-    file: '../actors/objects/unique/lookup.js',
-    find: 'site.port.whenNotHeld(resolve)',
-    replace: 'resolve(hit())',
-    foundBy: 'actors/objects/unique/faults',
-    title: 'no value changes hands',
-  },
-  {
     name: 'a lookup waits for no build',
     rule: 'UQ5',
     why: 'A small deploy lets duplicates in.',

@@ -64,17 +64,19 @@ test.serial('a claim goes by a decision that the other object has not heard yet'
   }
 });
 
-test.serial('no value changes hands while a backup holds the node of its claimant', async (t) => {
-  const { domain, of, set, split, findAt } = await started(t, { durable: true }, { nodes });
+test.serial('no value changes hands while a backup holds the node of its holder', async (t) => {
+  const props = { durable: true, replicas: 1, rebalanceAfter: 100 };
+  const { domain, of, set, split, findAt } = await started(t, props, { nodes });
   await split();
-  const [key, email] = [await findAt('a'), await findAt('b', lockOf)];
-  await set('ann', email);
-  const release = hostOf(domain.node('a').system).sendHolds.begin();
-  await set('ann');
+  await domain.advance(2000);
+  const [key, email, holder] = [await findAt('a'), await findAt('b', lockOf), await findAt('c')];
+  await set(holder, email);
+  await set(key, 'another');
+  const release = hostOf(domain.node('c').system).sendHolds.begin();
+  const drop = of(holder).set();
+  await domain.advance(100);
   let isDone = false;
-  const call = of(key)
-    .set(email)
-    .then(() => (isDone = true));
+  const call = Promise.all([drop, verdictOf(of(key).set(email)).then(() => (isDone = true))]);
   await domain.advance(500);
   t.false(isDone);
   release();
