@@ -61,16 +61,11 @@ export class AtomicClaims {
   #present(): Value[] {
     const { run } = this;
     const schema = schemaOf(run);
-    try {
-      if (!run.isOpen || !this.#willBeStored()) return [];
-      return schema.unique.flatMap((index) => {
-        const position = schema.positionOf(index, run.key, run.state);
-        return position === undefined ? [] : { index, position };
-      });
-    } catch {
-      // the run meets the same error if it stores this state
-      return [];
-    }
+    if (!run.isOpen || !unlessThrown(() => this.#willBeStored())) return [];
+    return schema.unique.flatMap((index) => {
+      const position = unlessThrown(() => schema.positionOf(index, run.key, run.state));
+      return position === undefined ? [] : { index, position };
+    });
   }
 
   #willBeStored(): boolean {
@@ -111,5 +106,14 @@ export class AtomicClaims {
 
   #clientOf(key: string): ShardClient {
     return must(this.site.clientAt({ kind: this.site.kind.name, key }), 'a coordinator has spawned its own objects');
+  }
+}
+
+/** The run meets the same error if it stores its state. */
+function unlessThrown<Result>(f: () => Result): Result | undefined {
+  try {
+    return f();
+  } catch {
+    return undefined;
   }
 }

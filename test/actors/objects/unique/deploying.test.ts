@@ -1,6 +1,6 @@
 /** Unique indexes that are added, changed and dropped. */
 import test from 'ava';
-import { nodes, upTo } from '../scripted.js';
+import { fail, nodes, upTo } from '../scripted.js';
 import { program, started, usual, type Variant, verdictOf } from './kit.js';
 
 const none: Variant = {};
@@ -84,4 +84,12 @@ test.serial('calls go on while a deploy adds the index, and each duplicate is na
   t.deepEqual([...new Set(explained().match(/\w+(?=' is in)/g))].sort(), doubled.toSorted());
   t.regex(doubled.join(), /^z[^c]*$/);
   await expectRest();
+});
+
+test.serial('a caller keeps its value although a second index fails for its state', async (t) => {
+  const { domain, set, atomic, verdicts } = await started(t, {}, reloading);
+  await set('ann', 'x');
+  const phone = (_: unknown, { key }: { key: string }) => (key === 'ann' ? fail() : undefined);
+  program({ unique: { ...usual.unique, phone } } as Variant)(domain.node('a').system, 'a');
+  t.is(await verdicts(atomic('ann', (_, { of }) => of('bob').set('x'))), 'taken');
 });
