@@ -3,13 +3,14 @@
  * the files of three killed nodes, and their state. Add an archive for each new format, and never replace one.
  * A name such as `shards-2` writes durable shards instead, `versions-4` actors with versions, `shared-5` shared logs, `objects-3` objects,
  * `switched-6` a switched domain, `journals-4` journals, `ranges-5` groups of many shards, `stored-7` stores,
- * `forms-3` every stored form of objects, and `periodic-3` repeating timers and what came with them.
+ * `atomic-7` transactions and indexes, `forms-3` every stored form of objects, and `periodic-3` repeating timers and what came with them.
  */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openStage, root } from '../../../harness/stage.js';
 import { salesOf, writeShops } from '../shops.js';
+import { writeAtomic } from './atomic.js';
 import { writeComposing } from './composing.js';
 import { writeForms } from './forms.js';
 import { writeJournals } from './journals.js';
@@ -37,6 +38,7 @@ const write = {
   forms: writeForms,
   journals: writeJournals,
   stored: writeStored,
+  atomic: writeAtomic,
   ranges: writeRanges,
   periodic: writePeriodic,
 }[kind];
