@@ -1,6 +1,7 @@
 /** Turns what a client asks for, `[query, { input, limit, cursor }]`, into a {@link Query}. No part of it is a bound. */
 import type { Environment } from '../../index.js';
 import type { User } from '../../objects/index.js';
+import { stackOf, thrownOf } from '../../common/thrown.js';
 import type { ChangeWarner } from '../changed-values.js';
 import type { Exposure } from '../exposing.js';
 import { validated } from '../input.js';
@@ -43,20 +44,46 @@ export async function admitQuery(host: QueriesHost, { user, name, key, args }: A
   const [checked] = rules.input ? await validated([rules.input], [input]) : [];
   const bounds = checkedRange(title, await rules.range(user, checked));
   const index = exposure.indexAt(rules.index);
-  // this checks the keys, and asks nobody
-  index.watch(bounds);
+  try {
+    // this checks the keys, and asks nobody
+    index.watch(bounds);
+  } catch (error) {
+    if (input === undefined) throw error;
+    // the slip may be the rule's, and the bounds are not for the client to see
+    host.env.warn(`gateway input of ${title}`, `${title} has refused an input: ${String(error)}`);
+    throw new Problem('invalid', `this input makes no key for ${title}: give a shorter or well-formed one`);
+  }
 
   const secret = Secret.of(host.env);
-  const owner = JSON.stringify([name, exposure.spawnedAs, query, user.id]);
+  // equal cursors for two inputs would tell that no hidden key lies between them
+  const owner = JSON.stringify([name, exposure.spawnedAs, { input }, query, user.id]);
   const range = { ...bounds, cursor: cursor && (opened(await secret.read(), owner, cursor) ?? '') };
   try {
     index.watch(range);
   } catch {
-    throw new Problem('invalid', `this cursor is too old, or not yours from ${title}: begin at the first page`);
+    throw new Problem(
+      'invalid',
+      `this cursor is too old, or not yours from ${title} with this input: begin at the first page`,
+    );
   }
   const seal = async (plain: string): Promise<string> => sealed(await secret.read(), owner, plain);
   const warn = host.onChangedIn(title);
-  return new Query({ title, exposure, user, index, range, limit, seal, jsonOf: (page) => jsonOf(page, warn) });
+  const onHidden = (hidden: string, error: unknown): void =>
+    host.env.error(
+      `gateway ${title}`,
+      `${title} hides ${quoted(hidden)}, for which watch has failed: ${stackOf(thrownOf(error))}`,
+    );
+  return new Query({
+    title,
+    exposure,
+    user,
+    index,
+    range,
+    limit,
+    seal,
+    onHidden,
+    jsonOf: (page) => jsonOf(page, warn),
+  });
 }
 
 function checkedOptions(

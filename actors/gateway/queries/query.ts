@@ -1,7 +1,7 @@
 /**
  * One user's request for a page. It reads a *window* of the index, which grows while the rules hide too much of it.
  *
- * Invariant: up to `hiddenMax`, a page and its cursor are as if the hidden objects did not exist.
+ * Invariant: up to `hiddenMax` and the bytes of a window, a page and its cursor are as if the hidden objects did not exist.
  */
 import { CallFailed, type IndexPage, type IndexRange, type ObjectIndex, type User } from '../../objects/index.js';
 import type { Exposure } from '../exposing.js';
@@ -25,6 +25,8 @@ export interface Admitted {
   readonly range: IndexRange<unknown>;
   readonly limit: number;
   readonly seal: (cursor: string) => Promise<string>;
+  /** Learns of an object for which `watch` has thrown. */
+  readonly onHidden: (key: string, error: unknown) => void;
   readonly jsonOf: (page: unknown) => string;
 }
 
@@ -32,6 +34,8 @@ export interface Admitted {
 export class Query {
   /** Of the window. One more item than the page has says whether another page follows. */
   #size: number;
+  /** True once a window has had too many bytes. It then grows no more. */
+  #hasShrunk = false;
   /** What `allow` has said about the keys of the last window. */
   #verdicts = new Map<string, boolean>();
 
@@ -46,7 +50,22 @@ export class Query {
 
   /** The present page, as JSON. */
   async read(): Promise<string> {
-    return (await this.pageIn(await this.admitted.index.list(this.range))) ?? this.read();
+    try {
+      const page = await this.pageIn(await this.admitted.index.list(this.range));
+      if (page !== undefined) return page;
+    } catch (error) {
+      if (!this.shrinksAfter(error)) throw error;
+    }
+    return this.read();
+  }
+
+  /** True if a grown window was too large: `range` has then shrunk, and the page may be short. */
+  shrinksAfter(error: unknown): boolean {
+    const sizeMin = this.admitted.limit + 1;
+    if (this.#size === sizeMin || this.problemOf(error)?.code !== 'too-large') return false;
+    this.#size = Math.max(sizeMin, Math.floor(this.#size / 2));
+    this.#hasShrunk = true;
+    return true;
   }
 
   /** The page as JSON. Undefined if the window was too small: `range` has then grown. */
@@ -55,7 +74,7 @@ export class Query {
     const shown = await this.#shownIn(window);
     const isFull = shown.length > limit;
     const sizeMax = limit + 1 + hiddenMax;
-    if (!isFull && window.cursor !== undefined && this.#size < sizeMax) {
+    if (!isFull && window.cursor !== undefined && !this.#hasShrunk && this.#size < sizeMax) {
       this.#size = Math.min(sizeMax, 2 * this.#size);
       return undefined;
     }
@@ -75,17 +94,21 @@ export class Query {
 
   async #shownIn({ items }: Window): Promise<{ key: string; value: unknown; cursor: string | undefined }[]> {
     const { exposure, user, limit } = this.admitted;
-    const { allow, watch } = exposure.rules;
+    const { allow } = exposure.rules;
     const verdicts = new Map<string, boolean>();
     const judge = async (key: string) =>
       verdicts.set(key, this.#verdicts.get(key) ?? (await allow?.(user, key)) === true);
     const shown = [];
     for (let at = 0; at < items.length && shown.length <= limit; at += batchSize) {
       const batch = items.slice(at, at + batchSize);
-      if (allow) await Promise.all(batch.map(({ key }) => judge(key)));
+      const failures = new Map<string, unknown>();
+      if (allow)
+        await Promise.all(batch.map(({ key }) => judge(key).catch((error: unknown) => failures.set(key, error))));
       for (const { key, state, cursor } of batch) {
+        if (shown.length > limit) break;
+        if (failures.has(key)) throw failures.get(key);
         if (allow && !verdicts.get(key)) continue;
-        const value = watch?.(state, user, key) ?? false;
+        const value = this.#valueOf(key, state);
         // JSON refuses a promise, and so must a page that ends before it
         if (value instanceof Promise) this.admitted.jsonOf(value);
         if (value !== false) shown.push({ key, value, cursor });
@@ -93,5 +116,16 @@ export class Query {
     }
     this.#verdicts = verdicts;
     return shown;
+  }
+
+  /** False hides the object. Another try would throw again, so one odd state must not hold up the list. */
+  #valueOf(key: string, state: unknown): unknown {
+    const { exposure, user, onHidden } = this.admitted;
+    try {
+      return exposure.rules.watch?.(state, user, key) ?? false;
+    } catch (error) {
+      onHidden(key, error);
+      return false;
+    }
   }
 }

@@ -2,15 +2,19 @@
  * Follows each window once for all its live pages at this gateway, before any user's rules.
  *
  * Invariant: a follower's first window is read after it has come. So a newcomer makes all change to a new subscription.
+ * Invariant: the window that is kept counts towards the share of its oldest follower.
  */
 import { inspect, isDeepStrictEqual } from 'node:util';
 import type { Observable, Subscription } from 'rxjs';
+import type { Codec } from '../../index.js';
 import { inEmptyContext } from '../../common/async-context.js';
+import type { Share } from '../budget.js';
 import { unavailable } from '../problem.js';
 import type { Query, Window } from './query.js';
 
 /** It must not change a window, and gets nothing after an error. */
 export interface Follower {
+  readonly share: Share;
   next(window: Window): void;
   error(error: unknown): void;
 }
@@ -22,11 +26,13 @@ const inFull = { depth: null, maxArrayLength: null, maxStringLength: null, custo
 export class Windows {
   readonly #all = new Map<string, Shared>();
 
+  constructor(private readonly codec: Codec) {}
+
   /** Follows the query's present range, until the result is called. Throws `InvalidOption`. */
   follow({ admitted, range }: Query, follower: Follower): () => void {
     const id = `${admitted.title} ${inspect(range, inFull)}`;
     const forget = (): unknown => this.#all.get(id) === shared && this.#all.delete(id);
-    const shared: Shared = this.#all.get(id) ?? new Shared(admitted.index.watch(range), forget);
+    const shared: Shared = this.#all.get(id) ?? new Shared(admitted.index.watch(range), this.codec, forget);
     this.#all.set(id, shared);
     shared.join(follower);
     return () => shared.leave(follower);
@@ -41,9 +47,13 @@ class Shared {
   /** True until the present subscription has given a window. */
   #isStarting = false;
   #last: Window | undefined;
+  /** The encoded size of the last window, and who has taken that from its share. */
+  #bytes = 0;
+  #payer: Follower | undefined;
 
   constructor(
     private readonly windows: Observable<Window>,
+    private readonly codec: Codec,
     private readonly forget: () => unknown,
   ) {}
 
@@ -53,8 +63,35 @@ class Shared {
   }
 
   leave(follower: Follower): void {
-    this.#followers.delete(follower);
-    if (this.#followers.size > 0) return;
+    if (!this.#followers.delete(follower)) return;
+    if (follower === this.#payer || this.#followers.size === 0) this.#charge(this.#bytes);
+  }
+
+  /** Drops followers until one has room for the window. Ends if none is left. */
+  #charge(bytes: number): void {
+    this.#refund();
+    this.#bytes = bytes;
+    for (const follower of this.#followers.keys()) {
+      try {
+        follower.share.take('bytes', bytes);
+        this.#payer = follower;
+        return;
+      } catch (error) {
+        this.#followers.delete(follower);
+        follower.error(error);
+      }
+    }
+    this.#end();
+  }
+
+  #refund(): void {
+    this.#payer?.share.take('bytes', -this.#bytes);
+    this.#payer = undefined;
+  }
+
+  #end(): void {
+    this.#refund();
+    this.#last = undefined;
     this.#subscription?.unsubscribe();
     this.forget();
   }
@@ -75,18 +112,23 @@ class Shared {
 
   #take(window: Window): void {
     const isNews = !this.#isStarting || !isDeepStrictEqual(window, this.#last);
+    this.#last = window;
+    try {
+      if (isNews) this.#charge(this.codec.encode(window).length);
+    } catch (error) {
+      return this.#fail(error);
+    }
     let hasNewcomers = false;
     for (const [follower, first] of this.#followers) {
       if (first > this.#number) hasNewcomers = true;
       else if (isNews || first === this.#number) follower.next(window);
     }
-    this.#last = window;
     this.#isStarting = false;
     if (hasNewcomers) this.#start();
   }
 
   #fail(error: unknown): void {
-    this.forget();
+    this.#end();
     for (const follower of this.#followers.keys()) follower.error(error);
   }
 }

@@ -1,5 +1,6 @@
 /** Brings the pages of a query to one subscription. It judges one window at a time, so no page overtakes a later one. */
 import type { Environment } from '../../index.js';
+import type { Share } from '../budget.js';
 import { Problem } from '../problem.js';
 import type { Query, Window } from '../queries/query.js';
 import type { Follower, Windows } from '../queries/windows.js';
@@ -22,6 +23,7 @@ export class LivePage implements Views, Follower {
     private readonly windows: Windows,
     private readonly query: Query,
     readonly path: string,
+    readonly share: Share,
   ) {}
 
   join(watcher: ViewSubscription): void {
@@ -43,6 +45,7 @@ export class LivePage implements Views, Follower {
 
   /** An index that is being built, or a failed look-up, holds up only this subscription. */
   error(error: unknown): void {
+    if (this.query.shrinksAfter(error)) return this.#follow();
     const problem = this.query.problemOf(error);
     if (Problem.is(error) || problem?.code === 'too-large') return this.#watcher.fail(problem ?? error);
     this.leave();

@@ -24,7 +24,7 @@ const lingerMillis = { usual: 1500, renewed: 5000 };
 /** That of one gateway. */
 export class Subscriber {
   readonly #feeds = new Map<string, Feed>();
-  readonly #windows = new Windows();
+  readonly #windows: Windows;
   readonly #bases: Bases;
 
   /** `share` is for what all subscriptions have in common. */
@@ -32,6 +32,7 @@ export class Subscriber {
     private readonly host: StreamsHost,
     share: Share,
   ) {
+    this.#windows = new Windows(host.env.codec);
     this.#bases = new Bases(share);
     // joining the other gateways takes a view change, for which no page should wait
     if ([...host.exposures.values()].some(({ rules }) => rules.presence)) void peersOf(host.env).board.entries('');
@@ -86,7 +87,7 @@ export class Subscriber {
     const { host } = this;
     const args = argumentsIn(path, host.limits.depthMax);
     const query = await admitQuery(host, { ...path, user: stream.terms.user, args });
-    const pages = new LivePage(host.env, this.#windows, query, path.path);
+    const pages = new LivePage(host.env, this.#windows, query, path.path, stream.terms.share);
     if (!stream.isOver) stream.add(new ViewSubscription(stream, pages, this.#bases, wasDelayed));
   }
 

@@ -124,3 +124,58 @@ test('expose names what is wrong with a query', async (t) => {
     t.throws(() => expose(orders, { watch: () => 0, queries: queries as never }), { name: 'InvalidOption', message });
   t.throws(() => expose(orders, { queries: { q } }), { message: /need the rule watch/ });
 });
+
+test('the states behind a live page count towards bytesMax, hidden ones too', async (t) => {
+  const [{ orders, clientOf }] = await startShop(t, ['a'], { bytesMax: 60_000 });
+  await orders.of('b').place('bob', 1);
+  const page = new Watched(clientOf('ann').orders, 'all');
+  await page.until('');
+  await orders.of('b').pad(40_000);
+  await page.until('too-many');
+  await gives(t, '', clientOf('ann').orders, 'mine');
+});
+
+test('the cursors of two inputs cannot be compared or exchanged', async (t) => {
+  const [{ orders, clientOf }] = await startShop(t);
+  for (const at of [5, 6]) await orders.of(`a${at}`).place('ann', at);
+  const ann = clientOf('ann').orders;
+  const { cursor } = await readQuery(ann, 'since', { input: 1, limit: 1 });
+  t.not((await readQuery(ann, 'since', { input: 2, limit: 1 })).cursor, cursor);
+  await gives(t, 'invalid', ann, 'since', { input: 2, cursor });
+  await gives(t, 'a6', ann, 'since', { input: 1, cursor });
+});
+
+test('a list outlasts a watch that throws, and an allow that throws behind the page', async (t) => {
+  const [{ orders, clientOf, hooks, log }] = await startShop(t);
+  for (const [at, key] of ['odd', 'a', 'b', 'behind'].entries()) await orders.of(key).place('ann', at);
+  hooks.watch = (key) => {
+    if (key === 'odd') throw new Error('no such field');
+    return true;
+  };
+  hooks.allow = (_user, key) => key !== 'behind' || Promise.reject(new Error('no such entry'));
+  await gives(t, 'a +', clientOf('ann').orders, 'all', { limit: 1 });
+  t.regex(log.lines.join(), /hides .*odd.*no such field/);
+  t.is(await outcomeOf(clientOf('ann').orders, 'all'), 'failed');
+});
+
+test('large hidden states make a page short, and its cursor leads past them', async (t) => {
+  const [{ orders, clientOf }] = await startShop(t);
+  await Promise.all(
+    Array.from({ length: 120 }, async (_, at) => {
+      await orders.of(`b${at}`).place('bob', at);
+      await orders.of(`b${at}`).pad(40_000);
+    }),
+  );
+  await orders.of('a').place('ann', 200);
+  const ann = clientOf('ann').orders;
+  await gives(t, ' +', ann, 'all', { limit: 1 });
+  const { cursor } = await readQuery(ann, 'all', { limit: 1 });
+  await gives(t, 'a', ann, 'all', { limit: 1, cursor });
+});
+
+test('input that passes its schema but makes no key is invalid', async (t) => {
+  const [{ clientOf }] = await startShop(t);
+  const ann = clientOf('ann').orders;
+  await gives(t, 'invalid', ann, 'noted', { input: 'x'.repeat(3000) });
+  await gives(t, 'invalid', ann, 'since', { input: 9e15 });
+});

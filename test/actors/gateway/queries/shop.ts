@@ -11,10 +11,12 @@ import { userOf } from '../asking.js';
 import { listening, startSite } from '../site.js';
 
 const order = defineObject({
-  state: () => ({ buyer: '', at: new Date(0), note: '' }),
+  state: () => ({ buyer: '', at: new Date(0), note: '', text: '' }),
   indexes: { byBuyer: (s) => [s.buyer, s.at], byTime: (s) => s.at, byNote: (s) => s.note },
   methods: {
-    place: (ctx, buyer: string, at: number, note: string = '') => void (ctx.state = { buyer, at: new Date(at), note }),
+    place: (ctx, buyer: string, at: number, note: string = '') =>
+      void (ctx.state = { buyer, at: new Date(at), note, text: '' }),
+    pad: (ctx, length: number) => void (ctx.state.text = 'x'.repeat(length)),
     cancel: (ctx) => ctx.remove(),
   },
 });
@@ -22,6 +24,7 @@ const order = defineObject({
 /** The rules that a test may replace. */
 class Hooks {
   allow = (_user: User, key: string): unknown => !key.startsWith('locked');
+  watch = (_key: string | undefined): boolean => true;
   range = (): unknown => false;
 }
 
@@ -34,7 +37,7 @@ function spawnShop(system: Ref<never>, hooks: Hooks, limits: GatewayLimits) {
     expose: {
       orders: expose(orders, {
         allow: async (user, key) => hooks.allow(user, key) as boolean,
-        watch: ({ buyer, at }, user) => buyer === user.id && { at },
+        watch: ({ buyer, at }, user, key) => hooks.watch(key) && buyer === user.id && { at },
         queries: {
           mine: { index: 'byBuyer', range: (user) => ({ prefix: [user.id], reverse: true }), limitMax: 3 },
           since: {

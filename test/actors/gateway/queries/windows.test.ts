@@ -2,6 +2,7 @@
 import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { Observable, type Subscriber } from 'rxjs';
+import { Budget, limitsIn, Share } from '../../../../actors/gateway/budget.js';
 import type { Problem } from '../../../../actors/gateway/problem.js';
 import { Query, type Window } from '../../../../actors/gateway/queries/query.js';
 import { Windows } from '../../../../actors/gateway/queries/windows.js';
@@ -14,14 +15,15 @@ import { textOf } from './shop.js';
 class Stage {
   readonly asked: Subscriber<Window>[] = [];
   readonly timers = new Set<() => void>();
-  readonly #windows = new Windows();
+  readonly budget = new Budget(limitsIn({ bytesMax: 1000 }));
+  readonly #windows = new Windows({ encode: textOf } as never);
 
   open(range = {}) {
     const index = { watch: () => new Observable<Window>((each) => void this.asked.push(each)) };
     const exposure = { rules: { watch: () => 0 } };
     const query = new Query({ title: 'q', exposure, index, range, limit: 1, jsonOf: textOf } as never);
     const after = (_millis: number, run: () => void) => (this.timers.add(run), () => this.timers.delete(run));
-    const page = new LivePage({ after } as never, this.#windows, query, 'path');
+    const page = new LivePage({ after } as never, this.#windows, query, 'path', new Share(this.budget, {}));
     const seen: unknown[] = [];
     const watcher = {
       isReading: true,
@@ -80,4 +82,16 @@ test('a page waits for an index that is being built, and ends if it is too large
   await stage.answer('a');
   stage.asked[1]?.error(new CallFailed('too-large', 'it has too many bytes'));
   t.deepEqual(seen, ['waits: unavailable', 'a', 'ends: too-large']);
+});
+
+test('a shared window counts once, for its oldest follower that has room', async (t) => {
+  const stage = new Stage();
+  const [first, full, last] = [stage.open(), stage.open(), stage.open()];
+  for (const key of ['a', 'b'.repeat(100)]) await stage.answer(key);
+  t.deepEqual([first.page.share.bytes, stage.budget.bytes], [100, 100]);
+  full.page.share.take('bytes', 450);
+  first.page.leave();
+  t.deepEqual([first.page.share.bytes, full.seen.at(-1), last.page.share.bytes], [0, 'ends: too-many', 100]);
+  await stage.answer('c'.repeat(400));
+  t.deepEqual([last.seen.at(-1), stage.budget.bytes, stage.openCount], ['ends: too-many', 450, 0]);
 });
