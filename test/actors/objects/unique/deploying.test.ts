@@ -90,6 +90,6 @@ test.serial('a caller keeps its value although a second index fails for its stat
   const { domain, set, atomic, verdicts } = await started(t, {}, reloading);
   await set('ann', 'x');
   const phone = (_: unknown, { key }: { key: string }) => (key === 'ann' ? fail() : undefined);
-  program({ unique: { ...usual.unique, phone } } as Variant)(domain.node('a').system, 'a');
+  program({ unique: { ...usual.unique, phone } })(domain.node('a').system, 'a');
   t.is(await verdicts(atomic('ann', (_, { of }) => of('bob').set('x'))), 'taken');
 });
