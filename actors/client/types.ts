@@ -250,7 +250,7 @@ export type GatewayClient<Gateway> = {
               /** The object, actor or entry with this key. */
               of: (key: string, options?: CallOptions) => Remote<View, Methods, Event, Present, Rows>;
               /** Only carries the types for {@link watchQuery} and {@link readQuery}. */
-              readonly '~queries': Queries;
+              readonly '~queries'?: Queries;
             }
           : Remote<View, Methods, Event, Present>
         : never;

@@ -68,10 +68,11 @@ export async function admitQuery(host: QueriesHost, { user, name, key, args }: A
   }
   const seal = async (plain: string): Promise<string> => sealed(await secret.read(), owner, plain);
   const warn = host.onChangedIn(title);
-  const onHidden = (hidden: string, error: unknown): void =>
+  // a key may be a secret
+  const onHidden = (error: unknown): void =>
     host.env.error(
       `gateway ${title}`,
-      `${title} hides ${quoted(hidden)}, for which watch has failed: ${stackOf(thrownOf(error))}`,
+      `${title} hides an object for which watch has failed: ${stackOf(thrownOf(error))}`,
     );
   return new Query({
     title,

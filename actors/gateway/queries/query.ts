@@ -26,7 +26,7 @@ export interface Admitted {
   readonly limit: number;
   readonly seal: (cursor: string) => Promise<string>;
   /** Learns of an object for which `watch` has thrown. */
-  readonly onHidden: (key: string, error: unknown) => void;
+  readonly onHidden: (error: unknown) => void;
   readonly jsonOf: (page: unknown) => string;
 }
 
@@ -124,7 +124,7 @@ export class Query {
     try {
       return exposure.rules.watch?.(state, user, key) ?? false;
     } catch (error) {
-      onHidden(key, error);
+      onHidden(error);
       return false;
     }
   }

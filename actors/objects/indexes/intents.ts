@@ -4,6 +4,7 @@
  */
 import { Messenger } from '../atomic/messenger.js';
 import type { Attempt } from '../atomic/records.js';
+import { isDeparture } from '../calls/shard-client.js';
 import type { Coordinator } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
 import type { Indexer } from './indexer.js';
@@ -35,7 +36,8 @@ export async function awaitDecided(
     const messenger = new Messenger(coordinator);
     const reply = await messenger.request<boolean>(root, { kind: 'peek', id });
     const hasFailed = reply instanceof CallFailed;
-    if (hasFailed && isNeeded()) onBlocked?.(`waits for a transaction of '${root.kind}': ${reply.message}`);
+    if (hasFailed && !isDeparture(reply) && isNeeded())
+      onBlocked?.(`waits for a transaction of '${root.kind}': ${reply.message}`);
     if (hasFailed ? await messenger.insist<boolean>(root, { kind: 'peek', id }, isNeeded) : reply) running.add(id);
   };
   for (let millis = pause.first; held[0]; millis = Math.min(2 * millis, pause.most)) {

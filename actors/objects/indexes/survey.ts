@@ -116,7 +116,7 @@ export class Survey {
       this.groups.firsts.add(finding.at);
       this.#parts.push(rest);
       for (const half of [part, rest]) this.#ask(half);
-    } else if (finding.kind === 'later')
+    } else if (finding.kind === 'later' || (finding.kind === 'unavailable' && this.#hasShown))
       this.#putOff(part, finding.why, part.delay ? 2 * part.delay.millis : pause.first);
     else this.#fail(finding.kind, finding.why);
   }

@@ -154,7 +154,8 @@ test('a list outlasts a watch that throws, and an allow that throws behind the p
   };
   hooks.allow = (_user, key) => key !== 'behind' || Promise.reject(new Error('no such entry'));
   await gives(t, 'a +', clientOf('ann').orders, 'all', { limit: 1 });
-  t.regex(log.lines.join(), /hides .*odd.*no such field/);
+  t.regex(log.lines.join(), /hides an object.*no such field/);
+  t.notRegex(log.lines.join(), /\bodd\b/);
   t.is(await outcomeOf(clientOf('ann').orders, 'all'), 'failed');
 });
 
