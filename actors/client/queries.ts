@@ -17,7 +17,7 @@ export function watchQuery<
   Queries extends Record<Name, Record<'input' | 'value', unknown>>,
   Name extends keyof Queries,
 >(
-  objects: { readonly '~queries'?: Queries },
+  objects: { readonly '~queries': Queries },
   name: Name,
   ...options: Shortened<[QueryOptions<Queries[Name]['input']>]>
 ): Live<QueryPage<Queries[Name]['value']>>;
@@ -26,7 +26,7 @@ export function watchQuery<
   Queries extends Record<Name, Record<'input' | 'value', unknown>>,
   Name extends keyof Queries,
 >(
-  objects: { readonly '~queries'?: Queries },
+  objects: { readonly '~queries': Queries },
   name: Name,
   options: QueryOptions<Queries[Name]['input']>,
   next: (page: QueryPage<Queries[Name]['value']>) => void,
@@ -53,7 +53,7 @@ export function watchQuery(
  * ```
  */
 export function readQuery<Queries extends Record<Name, Record<'input' | 'value', unknown>>, Name extends keyof Queries>(
-  objects: { readonly '~queries'?: Queries },
+  objects: { readonly '~queries': Queries },
   name: Name,
   ...options: Shortened<[QueryOptions<Queries[Name]['input']>, AbortSignal | undefined]>
 ): Promise<QueryPage<Queries[Name]['value']>>;

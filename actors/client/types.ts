@@ -249,9 +249,12 @@ export type GatewayClient<Gateway> = {
           ? {
               /** The object, actor or entry with this key. */
               of: (key: string, options?: CallOptions) => Remote<View, Methods, Event, Present, Rows>;
-              /** Only carries the types for {@link watchQuery} and {@link readQuery}. */
-              readonly '~queries'?: Queries;
-            }
+            } & (keyof Queries extends never
+              ? unknown
+              : {
+                  /** Only carries the types for {@link watchQuery} and {@link readQuery}. */
+                  readonly '~queries': Queries;
+                })
           : Remote<View, Methods, Event, Present>
         : never;
     }

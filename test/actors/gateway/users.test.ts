@@ -235,3 +235,9 @@ test('a component that subscribes anew whenever it renders comes to rest', async
   await eventually(() => shown === 'ann', 'a view that stays');
   t.is(page.requests, 2);
 });
+
+test('a double of objects without queries needs only of, as in release 0.4.0', async (t) => {
+  const { client } = await startPage(t, 'a token');
+  const lists: typeof client.lists = { of: client.lists.of };
+  t.is(await lists.of('k').add('tea'), 1);
+});
