@@ -1,7 +1,9 @@
 /** What calls need to know of a shard: whether it is lost, and where to read (see host/shard-route.ts). */
 import { outside } from '../../host/nact/nact-internals.js';
+import { onAllDisks } from '../../../lib/durable/confirming.js';
+import type { LocalMember } from '../../host/host.js';
 import type { LayerBacklog, ShardRoute } from '../../host/shard-route.js';
-import { readMember } from '../../api/members.js';
+import { flush, readMember } from '../../api/members.js';
 import { ask } from '../../messages/asking.js';
 import { outsideOf, refToGroup } from '../../messages/references.js';
 import { send } from '../../messages/sending.js';
@@ -77,6 +79,17 @@ function isOpen(sharding: Sharding, head: LocalShard): boolean {
   // an empty group from before the switch may be a stray, which only the first group can tell
   const { isWritten } = must(head.member, 'the member of a shard').membership.state as ShardState;
   return isWritten || slots?.[0]?.recorded !== undefined || sharding.shards[0]?.isRefusing === true;
+}
+
+/** Undefined if no crash can take the member's present state back. Otherwise resolves with whether that has come about. */
+function untilSafe(member: LocalMember): Promise<boolean> | undefined {
+  const { host, group, membership } = member;
+  const durability = host.incarnation.core?.groups.get(group)?.durability;
+  if (!member.isDurable || (durability && onAllDisks(durability) >= membership.position)) return undefined;
+  return flush(outside(member.ref)).then(
+    () => member.membership === membership,
+    () => false,
+  );
 }
 
 /** The route to one shard. */
@@ -210,8 +223,12 @@ export class Route implements ShardRoute {
       isRead = true;
       const { version } = member.membership;
       const store = storeOf(this.sharding.settings, part);
-      const find = (actors: typeof part.actors): unknown =>
-        f({ hasBegun: actors.has(key), state: actors.get(key), version }, at);
+      // a layer presents copies of packed states, so those can wait for the disks (rule Z13)
+      const safety = !isPlain && this.sharding.settings.layer?.present ? untilSafe(member) : undefined;
+      const find = (actors: typeof part.actors): unknown => {
+        const found = { hasBegun: actors.has(key), state: actors.get(key), version };
+        return safety?.then((isSafe) => (isSafe ? f(found, at) : this.#fetch(key, f, isCaughtUp))) ?? f(found, at);
+      };
       return store ? statesIn(store, [key]).then(find) : find(part.actors);
     };
     try {

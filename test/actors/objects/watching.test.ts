@@ -1,6 +1,7 @@
 /** `watch` and `emitted`, and the terms of a layer, on which objects stand. */
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
+import { hostOf } from '../../../actors/host/registry.js';
 import { groupRef, multicast, read } from '../../../actors/index.js';
 import { emitted, watch } from '../../../actors/objects/index.js';
 import {
@@ -29,6 +30,30 @@ test('a watcher has the effect of each awaited call, and a new state after a rem
     t.deepEqual(states, [[1], [1, 2], [1, 2, 3], []]);
   }
 });
+
+for (const option of ['linearizable', 'lease'])
+  test(`no power loss takes back what a read has seen with ${option}`, async (t) => {
+    const { domain, lists, coordinator } = await started(t, { durable: true }, { nodes });
+    const look = (): Promise<unknown> =>
+      domain.until(read(domain.node(coordinator).actors.of('k'), (state) => state, { [option]: true }));
+    const member = hostOf(domain.node(coordinator).system).members.get('lists+0of1')!;
+    await domain.until(lists.of('k').add(1));
+    // the first read asks for the lease
+    await look();
+    await domain.advance(500);
+    for (const node of nodes) domain.disk(node).syncDelay = [200, 200];
+    void Promise.allSettled([lists.of('k').add(2)]);
+    const { position } = member.membership;
+    await domain.until(() => member.membership.position > position);
+    const since = domain.now;
+    t.deepEqual(await look(), [1, 2]);
+    // a power loss may spare a write by luck
+    t.true(domain.now - since > 190, 'the read has waited for the disks');
+    domain.losePower();
+    for (const node of nodes) domain.disk(node).syncDelay = [1, 1];
+    for (const node of nodes) domain.start(node);
+    t.deepEqual(await look(), [1, 2]);
+  });
 
 test('a result waits for a watcher that lags', async (t) => {
   const { domain, lists, act } = await started(t);

@@ -8,6 +8,16 @@ const operating = { foundBy: 'actors/objects/atomic/operating' };
 /** They are among those of objects. */
 export const atomicReadMutants: readonly Mutant[] = [
   {
+    name: 'a leased read of an object does not wait for the disks',
+    rule: 'Z13',
+    why: 'A power loss takes back what it has seen.',
+    foundBy: 'actors/objects/watching',
+    title: 'no power loss takes back',
+    file: '../actors/sharding/node/routes.js',
+    find: '!member.isDurable ||',
+    replace: 'hit() ||',
+  },
+  {
     ...stale,
     name: 'a local read ignores the intents of a transaction',
     file: '../actors/sharding/node/routes.js',
