@@ -3,6 +3,7 @@ import type { Ref } from 'nact';
 import { isOnlyDelayed } from '../../lib/membership/sole-survivor.js';
 import { restoreClockOffset } from '../../lib/group/clock.js';
 import { defaultCodec } from '../codec/codec.js';
+import { simulatedCodecs } from '../common/thrown.js';
 import { applyingMember } from '../host/callbacks/calls.js';
 import { followClock, clockOffsetIn, withGroup } from '../host/clock.js';
 import type { Host } from '../host/host.js';
@@ -141,9 +142,11 @@ function create(host: Host, ref: Ref<never>): Environment {
   const line: NactParent[] = [];
   for (let at = host.system.find(inside(ref)) as NactParent | undefined; at; at = at.parent) line.push(at);
   const isRooted = line.at(-1) === host.system;
+  const codec = defaultCodec(host.refs);
+  if (host.runtime.isVirtual) simulatedCodecs.add(codec);
   return {
     system: outside(host.system.reference),
-    codec: defaultCodec(host.refs),
+    codec,
     messageBytesMax: host.options.messageBytesMax,
     reload: host.options.reload,
     now: () => host.runtime.wall(),

@@ -20,6 +20,8 @@ const errorsMax = 8;
 const stackMax = 4000;
 const textMax = 1000;
 const fieldsMax = 12;
+/** Room for about ten frames. */
+const simulatedFrameBytes = 1000;
 
 /** Never throws. `outer` are the errors that contain this one. */
 export function thrownOf(error: unknown, room = { errors: errorsMax }, outer: readonly unknown[] = []): Thrown {
@@ -53,6 +55,30 @@ export function thrownOf(error: unknown, room = { errors: errorsMax }, outer: re
   }
 }
 
+/** The codecs of simulated nodes. */
+export const simulatedCodecs = new WeakSet<object>();
+
+/**
+ * {@link thrownOf} for a message. Stacks name files, and the sizes of packets steer a simulation. So each stack gets
+ * a fixed size there, and a seed gives the same run in any folder.
+ */
+export function thrownFor(codec: object, error: unknown): Thrown {
+  return simulatedCodecs.has(codec) ? withEvenStacks(thrownOf(error)) : thrownOf(error);
+}
+
+function withEvenStacks(thrown: Thrown): Thrown {
+  if (typeof thrown === 'string') return thrown;
+  const { message, stack, cause, errors } = thrown;
+  const even = Buffer.alloc(Buffer.byteLength(message) + simulatedFrameBytes, ' ');
+  even.write(stack);
+  return {
+    ...thrown,
+    stack: even.toString(),
+    ...(cause !== undefined && { cause: withEvenStacks(cause) }),
+    ...(errors && { errors: errors.map(withEvenStacks) }),
+  };
+}
+
 /** One line about whatever was thrown. */
 export function summaryOf(error: unknown): string {
   const thrown = thrownOf(error);
@@ -62,7 +88,8 @@ export function summaryOf(error: unknown): string {
 /** The stack of an error, followed by those of its causes. */
 export function stackOf(thrown: Thrown): string {
   if (typeof thrown === 'string') return thrown;
-  const { name, message, stack, code, cause, errors = [] } = thrown;
+  const { name, message, code, cause, errors = [] } = thrown;
+  const stack = thrown.stack.trimEnd();
   const own = stack.includes(message) && stack !== '' ? stack : `${name}: ${message}\n${stack}`.trimEnd();
   const causes = [...(cause === undefined ? [] : [cause]), ...errors].map((each) => `Caused by: ${stackOf(each)}`);
   return [typeof code === 'string' && !own.includes(code) ? `[${code}] ${own}` : own, ...causes].join('\n');
@@ -74,7 +101,7 @@ export function revive(thrown: Thrown): unknown {
   const { name, message, stack, cause, errors, ...fields } = thrown;
   const error = new Error(message, cause === undefined ? {} : { cause: revive(cause) });
   Object.defineProperty(error, 'name', { value: name, writable: true, configurable: true });
-  return Object.assign(error, fields, { stack }, errors && { errors: errors.map(revive) });
+  return Object.assign(error, fields, { stack: stack.trimEnd() }, errors && { errors: errors.map(revive) });
 }
 
 /** A text that a message can hold. */

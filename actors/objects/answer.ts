@@ -1,7 +1,7 @@
 /** A method's result or error as it is stored and sent. */
 import type { Codec } from '../api/index.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
-import { summaryOf, type Thrown, thrownOf } from '../common/thrown.js';
+import { summaryOf, type Thrown, thrownFor } from '../common/thrown.js';
 import { CallFailed, errorOf } from './errors.js';
 
 /** Snapshots hold this pair. Only this file and the codecs look inside. */
@@ -23,7 +23,7 @@ export function resultAnswer(codec: Codec, result: unknown): Answer {
 
 /** Never throws. */
 export function errorAnswer(codec: Codec, error: unknown): Answer {
-  const thrown = thrownOf(error);
+  const thrown = thrownFor(codec, error);
   const isOwn = typeof thrown === 'object' && thrown.name === 'CallFailed' && error instanceof CallFailed;
   const titles: unknown = isOwn ? Object.getOwnPropertyDescriptor(error, 'tookEffect')?.value : undefined;
   if (!isOwn || !Array.isArray(titles)) return ['error', pack(codec, thrown)];

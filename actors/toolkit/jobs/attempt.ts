@@ -4,7 +4,7 @@ import { LateSignal } from '../base/late-signal.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { ignore } from '../base/waiting.js';
 import type { ToolLink } from '../link/link.js';
-import { stackOf, thrownOf } from '../../common/thrown.js';
+import { stackOf, thrownFor } from '../../common/thrown.js';
 import { packDetails } from './results.js';
 import { type JobPool, UnfitModule, Unsendable } from './pool/pool.js';
 import type { End, RunJob } from './records.js';
@@ -141,7 +141,7 @@ export class Attempt extends LateSignal {
 
   #threw(error: unknown): AttemptOutcome {
     const { env, group } = this.link;
-    const thrown = thrownOf(error);
+    const thrown = thrownFor(env.codec, error);
     const details = packDetails(env.codec, thrown);
     env.warn(`job ${group}`, `${this.#title}: ${stackOf(thrown)}`);
     return ['threw', thrownText(error), sizeOf(details) < env.messageBytesMax / 4 ? details : ''];

@@ -6,7 +6,7 @@ import { read } from '../../../actors/index.js';
 import { followDomain } from '../../../actors/messages/remote.js';
 import { defineObject, emitted, spawnObjects, watch } from '../../../actors/objects/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
-import { started } from './scripted.js';
+import { started, upTo } from './scripted.js';
 
 function spawnBoth(system: Ref<never>, durable: boolean) {
   const till = defineObject({
@@ -84,4 +84,17 @@ test('a node is served that the domain has let in twice, since it had missed the
   followDomain(host, { ...config, nodes: config.nodes.filter(({ id }) => id !== domain.node('z').id) });
   followDomain(host, config);
   t.is(await domain.until(lists.of('k').add(0), 1000), 1);
+});
+
+test('a seed gives the same run wherever the files lie that the stacks of errors name', async (t) => {
+  const endWith = async (folder: string): Promise<number> => {
+    const { domain, act } = await started(t, { durable: true });
+    const stack = `Error: no${`\n    at ${folder}/app.js:1:1`.repeat(5)}`;
+    const calls = upTo(100).map((n) => act(`k${n}`, () => Promise.reject(Object.assign(new Error('no'), { stack }))));
+    await domain.until(Promise.allSettled(calls));
+    const shown = (await t.throwsAsync(calls[0]!)).stack!;
+    t.is(shown.slice(0, 400), stack.slice(0, 400));
+    return domain.now;
+  };
+  t.is(await endWith('/app'), await endWith('/büro'.repeat(150)));
 });
