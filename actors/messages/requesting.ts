@@ -75,6 +75,7 @@ export function payloadFor(target: RequestTarget, message: unknown, context?: Ui
       `'${group}' uses codec '${spoken}', not '${codec.name}': pass its codec to groupRef(system, '${group}', { codec })`,
     );
   }
+  if (key !== undefined) target.route?.checkMessage(message);
   const encoded = codec.encode(key === undefined ? message : [key, message]);
   return finished(host, codec.name === codecName ? encoded : guarded(encoded), context);
 }

@@ -198,6 +198,12 @@ export class Coordinator implements Runner {
     return activation;
   }
 
+  /** True if this task waits for no other, but only for its key's state or for a turn. */
+  isNext(key: string, task: Task): boolean {
+    const activation = this.activations.get(key);
+    return activation?.tasks[0] === task && (activation.listing === undefined || this.#runnable.has(activation));
+  }
+
   /** Lets `amend` stage effects that no run depends on, without waiting for the key's tasks. */
   interpose(key: string, amend: (activation: Activation) => void): void {
     const activation = this.activations.get(key);

@@ -14,7 +14,7 @@ import { Lobby } from './calls/lobby.js';
 import { Memos } from './calls/memos.js';
 import { type Services, Session } from './calls/session.js';
 import { type CallCounter, ShardClient } from './calls/shard-client.js';
-import { callMethod, scopeOfCalls } from './calls/stub.js';
+import { callMethod, checkMessage, scopeOfCalls } from './calls/stub.js';
 import { decodeToCoordinator } from './calls/wire.js';
 import type { Query } from './collections/queries.js';
 import { pageIn, viewsChangedBy } from './collections/views.js';
@@ -203,6 +203,8 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   present(state: Stored, key: string): unknown {
     return this.kind.stateIn(state, key);
   }
+
+  readonly checkMessage = checkMessage;
 
   /** A method's `read` is an entry of its journal, or takes a lock. */
   intercept(

@@ -265,6 +265,8 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   runErrand?(cells: Cells): Promise<Cells | string | undefined>;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
+  /** Throws to refuse a `dispatch`, `multicast` or `ask` at its sender. */
+  checkMessage?(message: unknown): void;
   /** May take over a `read`. It resolves with what one of the functions gives, now or earlier: plain data that it need not know. */
   intercept?(
     key: string,

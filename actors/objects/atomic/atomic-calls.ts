@@ -4,7 +4,7 @@
  */
 import { InvalidOption } from '../../api/index.js';
 import type { Packed } from '../../common/packing.js';
-import { type Answer, isError, unwrap } from '../answer.js';
+import { type Answer, errorAnswer, isError, resultAnswer, unwrap } from '../answer.js';
 import { isDeparture, type ShardClient } from '../calls/shard-client.js';
 import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
@@ -75,7 +75,10 @@ export class AtomicCalls implements InnerCalls {
 
   /** Locks an object, and gives its stored state with the transaction's changes. */
   stateOf(client: ShardClient, key: string): Promise<Packed | undefined> {
-    if (this.canLock(client.kind, key)) return this.#inTurn(client, key, 'read') as Promise<Packed | undefined>;
+    const { runner, key: own, origin } = this.run;
+    const waiting = [addressOf(runner.kind.name, own), ...(origin.chain ?? []).map(([address]) => address)];
+    const work = waiting.includes(addressOf(client.kind.name, key)) ? 'read-back' : 'read';
+    if (this.canLock(client.kind, key)) return this.#inTurn(client, key, work) as Promise<Packed | undefined>;
     const why = `${this.run.title} cannot lock ${client.kind.title(key)}, whose method waits for it`;
     return Promise.reject(new CallFailed('cycle', `${why}: pass the values as arguments, or make that method atomic`));
   }
@@ -165,6 +168,16 @@ export class AtomicCalls implements InnerCalls {
       this.#tips.set(address, tip);
     }
     return undefined;
+  }
+}
+
+/** What a read of a run's object gives while that run waits for it: the state with its changes so far. */
+export function readBack({ runner: { kind }, code, state, isRemoved }: Run): Visited {
+  const { codec } = kind.env;
+  try {
+    return { answer: resultAnswer(codec, isRemoved ? undefined : kind.stored(code, state)), touched: [] };
+  } catch (error) {
+    return { answer: errorAnswer(codec, error), touched: [] };
   }
 }
 

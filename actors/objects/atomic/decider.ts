@@ -10,7 +10,7 @@ import type { Job } from '../job.js';
 import type { Ending } from '../journal/ending.js';
 import { addressOf } from '../origin.js';
 import { Run } from '../run/run.js';
-import { AtomicCalls, type Branch } from './atomic-calls.js';
+import { AtomicCalls, type Branch, readBack } from './atomic-calls.js';
 import type { Claim, Host, Lock } from './lock.js';
 import type { Messenger } from './messenger.js';
 import { isSamePlace, noIntent } from './records.js';
@@ -81,6 +81,11 @@ export class Decider implements Claim, Branch {
     run.innerCalls();
     const end = (ending: Ending): void => this.#decide(ending);
     return this.workplace.executor.execute(activation, { ...job, end }, run, activation.stored);
+  }
+
+  /** Answers a read of the root. */
+  readBack(): Visited {
+    return readBack(this.#run);
   }
 
   onWound(): void {

@@ -105,11 +105,13 @@ export class Lock {
     if (this.#isQueued) return;
     if (this.#waiting.length === 0) return this.onIdle();
     this.#isQueued = true;
-    this.coordinator.enqueue(this.key, (activation) => {
-      this.#isQueued = false;
-      return this.#begin(activation);
-    });
+    this.coordinator.enqueue(this.key, this.#task);
   }
+
+  readonly #task: Task = (activation) => {
+    this.#isQueued = false;
+    return this.#begin(activation);
+  };
 
   #begin(activation: Activation): Promise<void> {
     for (const waiting of this.#waiting) waiting.isDue = true;
@@ -153,7 +155,7 @@ export class Lock {
 
   #watch(waiting: Waiting, patience: number): void {
     waiting.cancelAlarm = this.coordinator.env.after(patience, () => {
-      if (this.#holder) this.#watch(waiting, patience);
+      if (this.#holder || this.coordinator.isNext(this.key, this.#task)) this.#watch(waiting, patience);
       else waiting.claim.onBlocked();
     });
   }

@@ -12,8 +12,8 @@ export class LooseEnds {
   /** By their promises: the errors that nothing has handled so far. */
   readonly unhandled = new Map<unknown, unknown>();
   readonly #open = new Set<Promise<unknown>>();
-  /** The code behind a promise may throw, and the process tells only after the turn whether that is handled. */
-  #hasNews = false;
+  /** Whenever the method's code has run it may have thrown, and the process tells only after the turn whether that is handled. */
+  #hasNews = true;
 
   constructor(
     private readonly env: Pick<Environment, 'soon'>,

@@ -11,7 +11,7 @@ import { addressOf } from '../origin.js';
 import { type Effect, weightOf, type Intent } from '../replica/records.js';
 import { type Ground, type Outcome, Run } from '../run/run.js';
 import type { ClaimEffect } from '../unique/records.js';
-import { AtomicCalls } from './atomic-calls.js';
+import { AtomicCalls, readBack } from './atomic-calls.js';
 import type { Claim, Lock } from './lock.js';
 import { inDoubt, isSamePlace, noIntent } from './records.js';
 import type { Attempt, Place, Retreat, Visit, Visited } from './records.js';
@@ -75,6 +75,7 @@ export class Participant implements Claim {
     if (!activation || this.#end || isLost) return { retreat: this.#end ?? { why: 'unlocked' }, touched: [] };
     if (typeof work === 'object')
       return 'call' in work ? this.#call(activation, visit, work, base) : this.#claim(activation, work, base);
+    if (work === 'read-back') return this.#readBack();
     const state = work === 'read' ? stateAfter(activation.stored, this.#effectsUpTo(base)) : undefined;
     const answer = resultAnswer(this.workplace.coordinator.env.codec, state);
     return this.#stage(activation, base, { answer, effects: [] });
@@ -137,6 +138,12 @@ export class Participant implements Claim {
       };
       void executor.execute(activation, { ...work, source: { kind: 'method' }, end }, run, stored);
     });
+  }
+
+  /** Of several runs, nothing tells which one waits. A reader whose caller has ended is on a dead branch. */
+  #readBack(): Visited {
+    const [run, other] = this.#runs;
+    return run && !other ? readBack(run) : { retreat: { why: 'overlap' }, touched: [] };
   }
 
   /** This key stands for a unique value. The root claims last, so nobody needs its intent. */

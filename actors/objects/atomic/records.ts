@@ -56,7 +56,8 @@ export interface Terms {
 export interface Visit extends Terms {
   readonly kind: 'visit';
   readonly tips: ReadonlyMap<string, string>;
-  readonly work: { readonly call: Packed; readonly origin: Origin } | 'read' | 'lock' | ClaimEffect;
+  /** `read-back` reads an object whose own run waits for this visit. */
+  readonly work: { readonly call: Packed; readonly origin: Origin } | 'read' | 'read-back' | 'lock' | ClaimEffect;
 }
 
 /** An object that a visit has locked: the intent that it has found there, and the size of all its intents. */

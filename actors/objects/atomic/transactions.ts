@@ -1,7 +1,6 @@
 /** A coordinator's part in transactions: it runs atomic methods until one attempt ends them, and serves other coordinators. */
 import type { Connection } from '../../sharding/index.js';
 import { pack, unpack } from '../../common/packing.js';
-import { resultAnswer } from '../answer.js';
 import { assertNever } from '../assert.js';
 import { encode, type TransactMessage } from '../calls/wire.js';
 import type { Activation, Coordinator } from '../coordinator.js';
@@ -164,12 +163,12 @@ export class Transactions {
 
   #visit(key: string, visit: Visit): Promise<Visited> | Visited {
     const { attempt, patience } = visit;
-    const { env, kind, activations } = this.#coordinator;
+    const { kind } = this.#coordinator;
     if (!isSamePlace(attempt.root, { kind: kind.name, key }))
       return (this.#participants.get(`${attempt.id} ${key}`) ?? this.#join(key, attempt, patience)).visit(visit);
     // only a read comes back to the root, since a call would be a cycle
-    if (!this.#deciders.has(attempt.id)) return { retreat: { why: 'unlocked' }, touched: [] };
-    return { answer: resultAnswer(env.codec, activations.get(key)?.stored), touched: [] };
+    const decider = this.#deciders.get(attempt.id);
+    return decider instanceof Decider ? decider.readBack() : { retreat: { why: 'unlocked' }, touched: [] };
   }
 
   #join(key: string, attempt: Attempt, patience: number, intents?: readonly Intent[]): Participant {

@@ -40,6 +40,14 @@ export function scopeOfCalls(): Scope | undefined {
   return scope;
 }
 
+/** Throws if a transaction sends a call as a plain message, which would leave at once and again in each run. */
+export function checkMessage(message: unknown): void {
+  const run = scopes.getStore()?.run;
+  if (!run?.isAtomic || !run.isOpen || !Array.isArray(message)) return;
+  const why = `${run.title} is part of an atomic method, which may run again or roll back`;
+  throw new InvalidOption(`${why}: write ctx.send(ref).${String(message[0])}(...), not dispatch, multicast or ask`);
+}
+
 /** Calls a method. The promise is also async iterable. Never throws. */
 export function callMethod(
   client: ShardClient,

@@ -161,6 +161,10 @@ export class Route implements ShardRoute {
     }
   }
 
+  checkMessage(message: unknown): void {
+    this.sharding.settings.layer?.checkMessage?.(message);
+  }
+
   label(key: string): string {
     return labelOf(this.sharding, key);
   }

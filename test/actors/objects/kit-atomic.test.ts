@@ -90,7 +90,12 @@ test('calls without an await belong to the transaction, and their errors fail it
 test('code that outlasts an atomic method may only read, and so may a step that calls one', async (t) => {
   const [a, b, c] = accounts();
   let late!: Promise<unknown[]>;
-  await atomic(a, () => void (late = tick().then(() => outcomes([b.ref.add(0), b.ref.add(1)]))));
+  const call: Promise<unknown> = atomic(a, () => {
+    late = tick()
+      .then(() => call)
+      .then(() => outcomes([b.ref.add(0), b.ref.add(1)]));
+  });
+  await call;
   t.regex((await late).join(), /^100,.*ended/);
   await t.throwsAsync(plain(a, (ctx) => ctx.step('pay', () => atomic(b, () => c.ref.add(1)))));
   t.deepEqual(states(b, c), [100, 100]);

@@ -8,6 +8,26 @@ const operating = { foundBy: 'actors/objects/atomic/operating' };
 /** They are among those of objects. */
 export const atomicReadMutants: readonly Mutant[] = [
   {
+    name: 'a read of a caller in a transaction gives its stored state',
+    rule: 'Y3',
+    why: 'It misses the changes of its own transaction.',
+    foundBy: 'actors/objects/atomic/commits',
+    title: 'a read of a waiting caller',
+    file: '../actors/objects/atomic/atomic-calls.js',
+    find: 'waiting.includes(addressOf(client.kind.name, key))',
+    replace: '!hit()',
+  },
+  {
+    name: 'a transaction may dispatch to an object',
+    rule: 'Y3',
+    why: 'The message outlasts a rollback.',
+    foundBy: 'actors/objects/atomic/commits',
+    title: 'a message that no rollback',
+    file: '../actors/objects/calls/stub.js',
+    find: '!Array.isArray(message)',
+    replace: 'hit()',
+  },
+  {
     name: 'a leased read of an object does not wait for the disks',
     rule: 'Z13',
     why: 'A power loss takes back what it has seen.',

@@ -1,8 +1,9 @@
 /** An atomic method and its inner calls commit together or not at all. */
 import test from 'ava';
-import type { Ref } from 'nact';
-import { read } from '../../../../actors/index.js';
+import { dispatch, type Ref } from 'nact';
+import { ask, multicast, read } from '../../../../actors/index.js';
 import { callAs, defineObject, emitted, spawnObjects } from '../../../../actors/objects/index.js';
+import { coldProps } from '../cold/rows.js';
 import { domainOf, fail, never, outcomes, seen, upTo } from '../scripted.js';
 import { type Script, script, spawnBank, started, transfer } from './bank.js';
 
@@ -83,6 +84,56 @@ test('calls without an await belong to the transaction, and their errors fail it
     });
   t.deepEqual(await domain.until(outcomes([untidy(500), untidy(5)])), ['too little', 101]);
   t.deepEqual(await balances('x', 'y1', 'y2'), [101, 105, 95]);
+});
+
+test.serial('an error without an await fails a run that has called nobody', async (t) => {
+  const { domain, atomic, balances } = await started(t, {}, small);
+  const untidy: Script = (ctx) => {
+    void Promise.reject(new Error('no'));
+    return ++ctx.state;
+  };
+  // ava would take the method's own error for one of the test
+  const listeners = process.listeners('unhandledRejection');
+  process.removeAllListeners('unhandledRejection');
+  const calls = [atomic('x', untidy), atomic('x', (_, { of }) => of('y').plain(script(untidy)))];
+  const ends = await domain.until(outcomes(calls));
+  for (const listener of listeners) process.on('unhandledRejection', listener);
+  t.deepEqual(ends, ['no', 'no']);
+  t.deepEqual(await balances('x', 'y'), [100, 100]);
+});
+
+test('a read of a waiting caller, or of the own object, shows its changes so far', async (t) => {
+  const { domain, atomic } = await started(t, {}, small);
+  const descend =
+    (next?: string, ...rest: string[]): Script =>
+    (ctx, { of }) => {
+      ctx.state += 1;
+      if (next) return of(next).plain(script(descend(...rest)));
+      return Promise.all(['x', 'y1', 'y2', 'y3'].map((key) => read(of(key), (state) => state)));
+    };
+  t.deepEqual(await domain.until(atomic('x', descend('y1', 'y2'))), [101, 101, 101, 100]);
+});
+
+test('a message that no rollback would take back is refused', async (t) => {
+  const { domain, atomic, plain, balances } = await started(t, {}, small);
+  const ways: Script[] = [
+    (_, { of }) => dispatch(of('y'), ['add', 1]),
+    (_, { of }) => void multicast(of('y'), ['add', 1]),
+    async (_, { of }) => void (await ask(of('y'), ['add', 1], { replies: 'one' })),
+  ];
+  for (const way of ways) {
+    await t.throwsAsync(domain.until(atomic('x', way)), { message: /roll back: write ctx.send\(ref\).add\(/ });
+    await domain.until(plain('x', way));
+  }
+  await domain.advance(100);
+  t.deepEqual(await balances('y'), [103]);
+});
+
+test('a transaction does not give way to a slow read from the disk', async (t) => {
+  const { domain, atomic } = await started(t, coldProps([200]), small);
+  let runs = 0;
+  await domain.until(atomic('x', (_, { of }) => (runs++, of('y').add(1))));
+  t.is(runs, 1);
 });
 
 test('code that outlasts an atomic method changes nothing', async (t) => {
