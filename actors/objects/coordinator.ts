@@ -15,6 +15,7 @@ import { ObjectItems } from './collections/object-items.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
 import { type Catalog, listingIn } from './indexes/entries.js';
+import type { Tally } from './indexes/tally.js';
 import type { Found, IndexQuery } from './indexes/wire.js';
 import type { Place } from './journal/records.js';
 import type { Slots } from './mailboxes/slots.js';
@@ -40,6 +41,7 @@ export interface Site {
   readonly room: Room;
   readonly notices: Notices;
   readonly report: Report;
+  readonly tally: Tally;
   readonly turns: Turns;
   /** The ids of the domain's nodes, now and after each change. */
   readonly nodes: Observable<readonly string[]>;
@@ -62,6 +64,7 @@ export interface Task {
 /** What a coordinator needs of indexes/indexer.ts. */
 export interface Indexing {
   readonly catalog: Catalog | undefined;
+  compare(activation: Activation): void;
   follow(activation: Activation, effects?: readonly Effect[]): Effect | undefined;
   end(): void;
 }

@@ -16,6 +16,7 @@ import { withheldJournal } from './erasing/withheld.js';
 import { CallFailed, failedAfter, listed } from './errors.js';
 import { numberedCallsMark } from './former/memo-rules.js';
 import { NumberedCalls } from './former/numbered-calls.js';
+import type { Schema } from './indexes/schema.js';
 import type { Job, JobRunner } from './job.js';
 import { type Ending, endJournal } from './journal/ending.js';
 import { Journal, Tickets } from './journal/journal.js';
@@ -29,12 +30,18 @@ import { journalIn } from './replica/journals.js';
 import { type Memo, ticksFor } from './replica/records.js';
 import { RunContext } from './run/context.js';
 import { failure, type InnerCalls, methodOf, type Outcome, Run } from './run/run.js';
-import { gainedBy } from './unique/values.js';
+import { gainedBy, schemaOf } from './unique/values.js';
 
 /** A run that waits for room looks again after so many milliseconds. */
 const pollMillis = 20;
 /** One deploy may move a run so often, so it is resumed so many times even with fewer `attempts`. */
 const resumptionsLeast = 3;
+
+/** A run's locks on its unique values, and the indexes by which it has them. It drops them if it cannot commit at once. */
+interface Grant {
+  readonly schema: Schema;
+  isDropped: boolean;
+}
 
 /** Runs the methods of one term. */
 export class Executor implements JobRunner {
@@ -82,6 +89,7 @@ export class Executor implements JobRunner {
   }
 
   #begin(activation: Activation, job: Job): Promise<void> | void {
+    if (activation.round === 0) this.coordinator.indexer?.compare(activation);
     this.transcripts.drop(job.origin.id);
     const record = this.journals.get(job.origin.id);
     if (record) return this.#continue(activation, job, record);
@@ -198,26 +206,52 @@ export class Executor implements JobRunner {
   }
 
   /** Ends a run when there is room for its effects. */
-  #admit(activation: Activation, job: Job, run: Run, outcome: Outcome, waited = 0): Promise<void> | void {
+  #admit(
+    activation: Activation,
+    job: Job,
+    run: Run,
+    outcome: Outcome,
+    waited = 0,
+    grant?: Grant,
+  ): Promise<void> | void {
     return this.coordinator.rows.load(
       () => this.backpressure.hasTooManyTimers(run),
-      () => this.#endOrWait(activation, job, run, outcome, waited),
+      () => this.#endOrWait(activation, job, run, outcome, waited, grant),
     );
   }
 
-  #endOrWait(activation: Activation, job: Job, run: Run, outcome: Outcome, waited: number): Promise<void> | void {
+  #endOrWait(
+    activation: Activation,
+    job: Job,
+    run: Run,
+    outcome: Outcome,
+    waited: number,
+    grant?: Grant,
+  ): Promise<void> | void {
     const { coordinator } = this;
     const { env, kind } = coordinator;
-    if (coordinator.isOver || outcome.effects.length === 0) return this.#end(job, run, outcome);
-    if (coordinator.isCongested)
-      return coordinator.confirmed().then(() => this.#admit(activation, job, run, outcome, waited));
+    if (coordinator.isOver) return this.#end(job, run, outcome);
     const branch = run.inner instanceof AtomicCalls ? run.inner.branch : undefined;
+    const schema = kind.schemas.get(coordinator.version);
+    const hasUnique = schema !== undefined && schema.unique.length > 0;
+    if (branch && hasUnique && schema.code !== run.code && !run.hasFailed) {
+      // a switch or a reload has come, so it has not claimed the values that it would commit
+      branch.onRetreat({ why: 'unlocked' });
+      return this.#end(job, run, failure(kind, run.error));
+    }
+    if (outcome.effects.length === 0) return this.#end(job, run, outcome);
+    if (coordinator.isCongested)
+      return coordinator.confirmed().then(() => this.#admit(activation, job, run, outcome, waited, grant));
     const isAwaited = branch
       ? !branch.terms.heedsInboxes
       : activation.awaited > 0 || this.#transactions?.isWanted(run.key) === true;
     const obstacle = this.backpressure.obstacleTo(run, waited < kind.limits.timeLimit, isAwaited);
+    if (grant) grant.isDropped = obstacle?.waits === true || grant.schema !== schema;
+    if (grant?.isDropped) return;
     if (!obstacle)
-      return run.code.unique && !branch ? this.#claim(activation, job, run, outcome) : this.#end(job, run, outcome);
+      return hasUnique && !branch && !grant
+        ? this.#claim(activation, job, run, outcome, waited)
+        : this.#end(job, run, outcome);
     if (!obstacle.waits)
       return this.#end(job, run, run.abort(new CallFailed('busy', `${kind.title(run.key)} is busy: ${obstacle.why}`)));
     if (branch) {
@@ -231,17 +265,19 @@ export class Executor implements JobRunner {
   }
 
   /** Ends an ordinary run when it has the unique values that it gains (rule UQ3). */
-  #claim(activation: Activation, job: Job, run: Run, outcome: Outcome): Promise<void> | void {
+  #claim(activation: Activation, job: Job, run: Run, outcome: Outcome, waited: number): Promise<void> | void {
     const { answer, effects } = outcome;
     const state = effects.findLast((effect) => effect.kind === 'state');
     const values = state ? gainedBy(run, state.data, activation.listing) : [];
     if (values.length === 0) return this.#end(job, run, outcome);
-    return this.transactions.claim(run, values, (verdict) =>
-      this.#end(
-        job,
-        run,
-        verdict instanceof Error ? run.abort(verdict) : { answer, effects: [...effects, ...verdict] },
-      ),
+    const grant: Grant = { schema: schemaOf(run), isDropped: false };
+    const claimed = this.transactions.claim(run, values, (verdict) =>
+      verdict instanceof Error
+        ? this.#end(job, run, run.abort(verdict))
+        : this.#admit(activation, job, run, { answer, effects: [...effects, ...verdict] }, waited, grant),
+    );
+    return claimed.then(() =>
+      grant.isDropped ? this.#admit(activation, job, run, outcome, waited + pollMillis) : undefined,
     );
   }
 

@@ -27,6 +27,7 @@ import { Desk } from './indexes/desk.js';
 import { catalogIn } from './indexes/entries.js';
 import type { Questions } from './indexes/questions.js';
 import { type Groups, Survey } from './indexes/survey.js';
+import { Tally } from './indexes/tally.js';
 import type { Found, IndexQuery } from './indexes/wire.js';
 import type { Place } from './journal/records.js';
 import { Backpressure, inboxReserve, isFull } from './mailboxes/backpressure.js';
@@ -77,6 +78,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   readonly turns: Turns;
   readonly nodes: Site['nodes'];
   readonly desk: Desk = new Desk(this);
+  readonly tally: Tally = new Tally(this);
   readonly firsts = new Set([0]);
   readonly isBlank = isBlank;
   readonly mayLag = mayLag;

@@ -59,7 +59,7 @@ export class Transactions {
   }
 
   /** Claims the unique values of an ordinary run, which keeps its key meanwhile. */
-  claim(run: Run, values: readonly Value[], end: (verdict: Verdict) => void): Promise<void> {
+  claim(run: Run, values: readonly Value[], end: (verdict: Verdict) => Promise<void> | void): Promise<void> {
     return claimValues(this.#workplace, this.#deciders, run, values, end);
   }
 

@@ -1,6 +1,6 @@
 /**
  * Brings the listings of a shard's objects up to a schema, in the order of their keys. That adds, changes and drops indexes.
- * The catalog says how far it has come, so the next term goes on there.
+ * The catalog says how far it has come, so the next term goes on there. What earlier terms have built, it compares slowly.
  *
  * Invariant: it waits for no method, since that may be waiting for the index.
  */
@@ -8,17 +8,27 @@ import { type Packed, sizeOf } from '../../common/packing.js';
 import { must } from '../assert.js';
 import type { Activation, Coordinator, Indexing } from '../coordinator.js';
 import { type Catalog, failedTag, listingIn, positionsIn } from './entries.js';
+import { outlast } from './intents.js';
 import type { IndexCode, Schema } from './schema.js';
 
 /** A step takes so many objects at first and at most, and aims at so many bytes of states. */
 const step = { first: 8, most: 256, bytes: 1024 * 1024 };
 /** So many steps of one kind of objects are under way in a process. */
 const stepsMax = 4;
+/** A process takes a step of a patrol once in so many milliseconds, for each kind. */
+const patrolMillis = 250;
 
 /** Lets the builds of one kind take turns. */
 export class Builds {
   #free = stepsMax;
   readonly #waiting: (() => void)[] = [];
+  #bookedUntil = 0;
+
+  /** Books a step of a patrol, and gives the milliseconds until then. */
+  book(now: number): number {
+    this.#bookedUntil = Math.max(now, this.#bookedUntil) + patrolMillis;
+    return this.#bookedUntil - now;
+  }
 
   async inTurn(work: () => Promise<void>): Promise<void> {
     this.#free -= 1;
@@ -47,16 +57,21 @@ interface Misfit {
   readonly wanted: string;
 }
 
-function differsIn({ start }: IndexCode, { found, wanted }: Misfit): boolean {
-  const isOwn = (position: string): boolean => position.startsWith(start) || position === failedTag + start;
-  return positionsIn(found).find(isOwn) !== positionsIn(wanted).find(isOwn);
+function positionIn({ start }: IndexCode, listing: string): string | undefined {
+  return positionsIn(listing).find((position) => position.startsWith(start) || position === failedTag + start);
+}
+
+function differsIn(index: IndexCode, { found, wanted }: Misfit): boolean {
+  return positionIn(index, found) !== positionIn(index, wanted);
 }
 
 /** The build for one schema in one term. */
 export class Build {
-  /** True once a few objects have shown whether a function has changed behind its stamp. */
+  /** True once a few objects have been compared, and no intent is left that other code has claimed for. */
   hasSampled = false;
   #isStopped = false;
+  /** The key from which on the patrol has yet to compare, while it lasts. */
+  #patrolFrom: string | undefined;
   #endStep: (() => void) | undefined;
   #size = step.first;
   /** For states in memory: the keys that are left. Later objects have their listings from the start. */
@@ -79,11 +94,49 @@ export class Build {
     this.#endStep?.();
   }
 
+  /** Compares an object ahead of the patrol. */
+  compare({ key, stored, listing: found = '' }: Activation): void {
+    if (this.#patrolFrom === undefined || key < this.#patrolFrom) return;
+    const wanted = this.schema.listingOf(key, stored);
+    if (found !== wanted) this.#report([{ key, found, wanted }]);
+  }
+
   async #run(): Promise<void> {
+    const { indexer, schema } = this;
+    const { coordinator } = indexer;
+    const { unbuilt, from } = this.#catalog;
+    const mayHaveIntents = coordinator.rows.locks.size + coordinator.activations.size > 0;
     // what an earlier schema has staged must be in the rows
-    if (!(await this.indexer.coordinator.confirmed())) return;
-    await this.#inTurn(() => this.#sample());
-    while (!this.#isStopped && this.indexer.catalog?.from !== undefined) await this.#inTurn(() => this.#advance());
+    if (!(await coordinator.confirmed())) return;
+    if (mayHaveIntents && schema.unique.some(({ name }) => unbuilt.includes(name)))
+      await outlast(
+        [indexer],
+        ({ hasIntents }) => hasIntents,
+        () => !this.#isStopped,
+      );
+    let hasSeenAll = from === '' || schema.indexes.length === 0;
+    await this.#inTurn(async () => {
+      if ((await this.#sample()) < step.first) hasSeenAll = true;
+    });
+    while (!this.#isStopped && indexer.catalog?.from !== undefined) await this.#inTurn(() => this.#advance());
+    if (!hasSeenAll) await this.#patrol();
+  }
+
+  /** Compares all listings, since no stamp shows a change in the code that a function calls (rule IX9). */
+  async #patrol(): Promise<void> {
+    const { env } = this.indexer.coordinator;
+    this.#keys = undefined;
+    this.#patrolFrom = '';
+    while (!this.#isStopped && this.#patrolFrom !== undefined) {
+      const from = this.#patrolFrom;
+      // a stop drops the rest
+      await new Promise<void>((resolve) => {
+        this.#endStep = env.after(this.builds.book(env.elapsed()), resolve);
+      });
+      await this.#inTurn(async () => {
+        this.#patrolFrom = (await this.#compareFrom(from)).next;
+      });
+    }
   }
 
   /** The loads of a replica that has ended may never settle, and must not keep the turn. */
@@ -98,12 +151,14 @@ export class Build {
     );
   }
 
-  async #sample(): Promise<void> {
+  /** Gives the number of its objects. */
+  async #sample(): Promise<number> {
     const { rows, term } = this.indexer.coordinator;
     const keys = rows.states ? await this.#keysFrom('') : [];
     for (const key of term.keys()) if (keys.push(key) >= step.first) break;
     this.#report(await this.#misfitsAmong(keys));
     this.hasSampled = true;
+    return keys.length;
   }
 
   /** Tells of those that the catalog does not explain. Another build then takes the place of this one. */
@@ -111,6 +166,7 @@ export class Build {
     const { indexer, schema } = this;
     const { kind } = indexer.coordinator;
     if (this.#isStopped) return;
+    for (const index of schema.unique) this.#noteShift(index, misfits);
     for (const index of schema.indexes) {
       const { unbuilt, from = '' } = this.#catalog;
       const misfit = misfits.find(
@@ -124,19 +180,33 @@ export class Build {
     }
   }
 
-  async #advance(): Promise<void> {
-    const { indexer } = this;
-    const { stamps, source, unbuilt, from = '' } = this.#catalog;
+  /** Once one value has changed, no lookup can go by the old entries. */
+  #noteShift(index: IndexCode, misfits: readonly Misfit[]): void {
+    const { unbuilt, shifted = [] } = this.#catalog;
+    if (!unbuilt.includes(index.name) || shifted.includes(index.name)) return;
+    if (misfits.some((each) => positionIn(index, each.found) !== undefined && differsIn(index, each)))
+      this.indexer.record({ ...this.#catalog, shifted: [...shifted, index.name] });
+  }
+
+  /** Compares the objects of one step. The next begins at `next`, if there is one. */
+  async #compareFrom(from: string) {
     const size = this.#size;
     const keys = await this.#keysFrom(from);
     const misfits = await this.#misfitsAmong(keys);
     this.#report(misfits);
+    return { keys, misfits, next: keys.length === size ? `${keys.at(-1) as string}\0` : undefined };
+  }
+
+  async #advance(): Promise<void> {
+    const { indexer } = this;
+    const { stamps, from = '' } = this.#catalog;
+    const { keys, misfits, next } = await this.#compareFrom(from);
     if (this.#isStopped) return;
     await Promise.all(misfits.map(({ key }) => this.#mend(key)));
     if (keys.length > 0 && !(await indexer.coordinator.confirmed())) return;
     if (this.#isStopped) return;
-    if (keys.length === size) indexer.record({ stamps, source, unbuilt, from: `${keys.at(-1) as string}\0` });
-    else indexer.record(stamps.length > 0 ? { stamps, source, unbuilt: [] } : undefined);
+    if (next === undefined) indexer.record(stamps.length > 0 ? { stamps, unbuilt: [] } : undefined);
+    else indexer.record({ ...this.#catalog, from: next });
   }
 
   async #keysFrom(from: string): Promise<string[]> {

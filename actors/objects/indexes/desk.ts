@@ -8,8 +8,9 @@ import type { Connection } from '../../sharding/index.js';
 import { pack } from '../../common/packing.js';
 import { encode } from '../calls/wire.js';
 import type { Coordinator, Site } from '../coordinator.js';
-import { holdersAmong, isAboutToBeBuilt } from '../unique/answering.js';
+import { holdersAmong, whyLookupWaits } from '../unique/answering.js';
 import { Audit } from '../unique/audit.js';
+import { isBound } from '../unique/binding.js';
 import { Builds } from './build.js';
 import { Indexer } from './indexer.js';
 import { awaitDecided } from './intents.js';
@@ -25,6 +26,10 @@ const readsPerTurn = 16;
 
 const moving: Finding = { kind: 'later', why: 'has a shard without a coordinator: see explain' };
 const unbuilt: Finding = { kind: 'later', why: 'is still being built: try again later' };
+const unbound: Finding = {
+  kind: 'later',
+  why: 'waits for the builds of other groups, or for claims that began before: see explain',
+};
 const lacking: Finding = {
   kind: 'later',
   why: 'is not in the code that its coordinator runs: add an index in one deploy, and begin to query it in the next',
@@ -106,17 +111,16 @@ export class Desk {
     if (!index) return lacking;
     if (index.digest !== question.digest) return differing;
     if (!indexers.every((indexer) => indexer.isBuilt(name))) return unbuilt;
+    if (schema.unique.includes(index) && !isBound(this.site, indexers, index)) return unbound;
     if (!(await term.confirmed())) return moving;
     const obstacles: string[] = [];
-    await awaitDecided(
-      indexers,
-      () => obstacles.length === 0 && isWanted() && holds(),
-      (why) => obstacles.push(why),
-    );
+    await awaitDecided(indexers, () => obstacles.length === 0 && isWanted() && holds(), {
+      onBlocked: (why) => obstacles.push(why),
+    });
     await this.#nextTurn();
     if (!isWanted() || !holds()) return moving;
     if (obstacles[0]) return { kind: 'unavailable', why: obstacles[0] };
-    const result = await this.#read(indexers, question, index.stamp, isWanted);
+    const result = await this.#read(indexers, question, index.edition, isWanted);
     const failure = await failureAmong(indexers, schema, index);
     if (!(await term.confirmed()) || !holds()) return moving;
     return failure === undefined
@@ -130,14 +134,16 @@ export class Desk {
     question: Question,
     holds: () => boolean,
   ): Promise<Result> {
-    if (isAboutToBeBuilt(indexers, question)) return unbuilt;
+    const why = whyLookupWaits(indexers, question);
+    if (why !== undefined) return { kind: 'later', why };
     const hasAll = await term.confirmed();
     await this.#nextTurn();
     if (!hasAll || !holds()) return moving;
     const found = await holdersAmong(indexers, question, this.site.kind.bytesMax, holds);
     const isSafe = await term.confirmed();
     if (!isSafe || !holds()) return moving;
-    return found ? { kind: 'found', stamp: '', ...found } : tooLarge;
+    if (whyLookupWaits(indexers, question) !== undefined) return unbuilt;
+    return found ? { kind: 'found', edition: '', ...found } : tooLarge;
   }
 
   #nextTurn(): Promise<void> {
@@ -161,12 +167,18 @@ export class Desk {
   async #read(
     indexers: readonly Indexer[],
     question: Question,
-    stamp: string,
+    edition: string,
     isWanted: () => boolean,
   ): Promise<Result> {
     if (question.verb === 'count')
-      return { kind: 'found', stamp, hits: [], hasMore: false, count: await countAmong(indexers, question, isWanted) };
+      return {
+        kind: 'found',
+        edition,
+        hits: [],
+        hasMore: false,
+        count: await countAmong(indexers, question, isWanted),
+      };
     const page = await pageAmong(indexers, question, this.site.kind.bytesMax);
-    return page ? { kind: 'found', stamp, ...page, hasMore: page.next !== undefined, count: 0 } : tooLarge;
+    return page ? { kind: 'found', edition, ...page, hasMore: page.next !== undefined, count: 0 } : tooLarge;
   }
 }

@@ -18,10 +18,10 @@ export const behindObjects = ';';
 export interface Catalog {
   /** By name: the stamp of the code that writes the index. */
   readonly stamps: readonly (readonly [name: string, stamp: string])[];
-  /** See `Schema.source`. */
-  readonly source: string;
   /** The indexes whose entries may be missing or wrong. */
   readonly unbuilt: readonly string[];
+  /** The unique ones among those whose values may have changed. Their lookups wait. */
+  readonly shifted?: readonly string[] | undefined;
   /** The key from which on objects have yet to be looked at, if any have. */
   readonly from?: string | undefined;
   /** True while a unique index may have duplicates. */

@@ -35,7 +35,7 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
           `each replica would query the index '${name}': query it first, and put the result into the message`,
         );
       const query = indexQueryOf(kind, name, verb, range);
-      const read = (): Promise<Found> => firstValueFrom(survey(query));
+      const read = (): Promise<Found> => groups.tally.query(`${name}.${verb}`, () => firstValueFrom(survey(query)));
       if (!scope?.run.isOpen || scope.step) return show(await read(), query);
       // a run that goes on after a deploy must find its entry
       const subject = `index ${name} ${digestOf(JSON.stringify({ ...query, digest: '' }), 12)}`;

@@ -11,7 +11,7 @@ import { isUnchecked } from '../unique/values.js';
 import { Build, type Builds } from './build.js';
 import { type Catalog, catalogIn, failedTag, separator } from './entries.js';
 import type { LiveRanges } from './live-ranges.js';
-import type { Schema } from './schema.js';
+import { type Schema, uniqueTag } from './schema.js';
 
 /** While a switch is to come, an idle shard looks for it after so many milliseconds. */
 const pollMillis = 1000;
@@ -24,8 +24,10 @@ export class Indexer {
   schema: Schema | undefined;
   /** The indexes that are known to have no failed object. Undefined once this term has marked one. */
   sound: Set<string> | undefined = new Set<string>();
-  /** When it has taken on its schema. */
+  /** When its last build has begun. */
   since = 0;
+  /** By name, since then: see unique/binding.ts. */
+  bindings = new Map<string, 'begun' | 'done'>();
   /** A function that reads a clock must not be built for ever. */
   readonly #suspected = new Map<string, Schema>();
   #build: Build | undefined;
@@ -52,9 +54,19 @@ export class Indexer {
     this.all.delete(this.coordinator.term.shard);
   }
 
+  /** See `Build.hasSampled`. */
+  get hasSampled(): boolean {
+    return this.#build?.hasSampled === true;
+  }
+
+  /** Call it for an object that is loaded anyway. */
+  compare(activation: Activation): void {
+    this.#build?.compare(activation);
+  }
+
   /** True if an index of the schema has the entries of all objects. */
   isBuilt(name: string): boolean {
-    return this.#build?.hasSampled === true && this.catalog?.unbuilt.includes(name) === false;
+    return this.hasSampled && this.catalog?.unbuilt.includes(name) === false;
   }
 
   /** Follows the code that the shard runs. A switch or a reload changes that within a term. */
@@ -63,12 +75,14 @@ export class Indexer {
     const schema = kind.schemas.get(term.version);
     if (schema === this.schema || !schema || isOver || !(this.catalog || env.hasSwitched())) return;
     this.schema = schema;
-    this.since = env.elapsed();
     if (this.catalog?.isInDoubt) this.audit.add(this);
     if (!this.catalog && schema.indexes.length === 0) return;
     const known = new Map(this.catalog?.stamps);
     const changed = schema.indexes.filter(({ name, stamp }) => known.get(name) !== stamp).map(({ name }) => name);
-    if (changed.length > 0 || this.catalog?.source !== schema.source) this.distrust(schema, changed);
+    const shifted = schema.unique
+      .filter(({ name, digest }) => known.get(name)?.endsWith(uniqueTag) && !known.get(name)?.startsWith(digest))
+      .map(({ name }) => name);
+    if (changed.length > 0 || known.size > schema.indexes.length) this.#distrust(schema, changed, shifted);
     this.#rebuild(schema);
   }
 
@@ -77,26 +91,30 @@ export class Indexer {
     for (const each of this.all.values()) {
       if (each.schema !== schema || each.#suspected.get(name) === schema) continue;
       each.#suspected.set(name, schema);
-      each.distrust(schema, [name]);
+      each.#distrust(schema, [name], [name]);
       each.#rebuild(schema);
     }
   }
 
   #rebuild(schema: Schema): void {
+    this.since = this.coordinator.env.elapsed();
+    this.bindings = new Map();
     this.#build?.stop();
     this.#build = new Build(this, schema, this.builds);
   }
 
   /** Records that all objects have to be looked at, and that these indexes answer no query until then. */
-  distrust({ indexes, unique, source }: Schema, names: readonly string[]): void {
+  #distrust({ indexes, unique }: Schema, names: readonly string[], shifted: readonly string[]): void {
     const unbuilt = indexes
       .map(({ name }) => name)
       .filter((name) => names.includes(name) || this.catalog?.unbuilt.includes(name));
     const isInDoubt = unique.some(({ name }) => names.includes(name));
     this.record({
       stamps: indexes.map(({ name, stamp }) => [name, stamp]),
-      source,
       unbuilt,
+      shifted: unique
+        .map(({ name }) => name)
+        .filter((name) => shifted.includes(name) || this.catalog?.shifted?.includes(name)),
       from: '',
       ...(isInDoubt && { isInDoubt }),
     });

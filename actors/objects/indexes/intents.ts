@@ -7,7 +7,6 @@ import type { Attempt } from '../atomic/records.js';
 import { isDeparture } from '../calls/shard-client.js';
 import type { Coordinator } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
-import type { Indexer } from './indexer.js';
 
 /** The pause between two looks at the locks, in milliseconds. It doubles. Most are gone before their roots are asked. */
 const pause = { first: 1, asking: 8, most: 128 };
@@ -16,21 +15,57 @@ interface Held {
   readonly coordinator: Coordinator;
   readonly key: string;
   readonly attempt: Attempt;
+  readonly hasIntents: boolean;
 }
 
-/** Resolves when each intent that these shards have now is gone, or is known to have been undecided. `onBlocked` hears of a root that cannot be asked. */
-export async function awaitDecided(
-  indexers: readonly Indexer[],
-  isWanted: () => boolean,
-  onBlocked?: (why: string) => void,
-): Promise<void> {
-  let held: Held[] = [];
-  for (const { coordinator } of indexers)
+type Shards = readonly { readonly coordinator: Coordinator }[];
+
+function locksAmong(shards: Shards): Held[] {
+  const held: Held[] = [];
+  for (const { coordinator } of shards)
     for (const [key, { attempt, intents }] of coordinator.rows.locks.range())
-      if (intents.length > 0) held.push({ coordinator, key, attempt });
+      held.push({ coordinator, key, attempt, hasIntents: intents.length > 0 });
+  return held;
+}
+
+function isThere({ coordinator, key, attempt }: Held): boolean {
+  return coordinator.rows.locks.get(key)?.attempt.id === attempt.id;
+}
+
+/** Resolves when the chosen ones of the present locks are gone. It wounds those that stay, since they may be waiting for it. */
+export async function outlast(
+  shards: Shards,
+  isChosen: (lock: Held) => boolean,
+  isWanted: () => boolean,
+): Promise<void> {
+  const awaitEnd = async (held: Held): Promise<void> => {
+    const {
+      coordinator,
+      key,
+      attempt: { id, epoch, root },
+    } = held;
+    const wound = { kind: 'inquiry', id, epoch, about: { kind: coordinator.kind.name, key }, wounds: true } as const;
+    const matters = (): boolean => isWanted() && isThere(held);
+    for (let millis = pause.first; matters(); millis *= 2) {
+      if (millis === pause.most) void new Messenger(coordinator).insist(root, wound, matters);
+      await new Promise<void>((resolve) => coordinator.env.after(Math.min(millis, pause.most), resolve));
+    }
+  };
+  await Promise.all(locksAmong(shards).filter(isChosen).map(awaitEnd));
+}
+
+/**
+ * Resolves when each intent that these shards have now is gone, or is known to have been undecided. With `keys`, only
+ * theirs count. `onBlocked` hears of a root that cannot be asked.
+ */
+export async function awaitDecided(
+  shards: Shards,
+  isWanted: () => boolean,
+  { keys, onBlocked }: { readonly keys?: ReadonlySet<string>; readonly onBlocked?: (why: string) => void },
+): Promise<void> {
+  let held = locksAmong(shards).filter(({ key, hasIntents }) => hasIntents && (!keys || keys.has(key)));
   const running = new Set<string>();
-  const matters = ({ coordinator, key, attempt: { id } }: Held): boolean =>
-    isWanted() && !running.has(id) && coordinator.rows.locks.get(key)?.attempt.id === id;
+  const matters = (each: Held): boolean => isWanted() && !running.has(each.attempt.id) && isThere(each);
   const ask = async ({ coordinator, attempt: { root, id } }: Held): Promise<void> => {
     const isNeeded = (): boolean => held.some(({ attempt }) => attempt.id === id);
     const messenger = new Messenger(coordinator);

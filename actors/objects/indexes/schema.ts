@@ -11,6 +11,8 @@ import { failedTag, separator } from './entries.js';
 import type { IndexDefinition, IndexFunction } from './types.js';
 
 const indexesMax = 32;
+/** Ends the stamp of a unique index. */
+export const uniqueTag = ' unique';
 
 type Code = ObjectDefinition<unknown, object, unknown>;
 
@@ -28,7 +30,9 @@ export interface IndexCode {
   readonly by: IndexFunction<unknown>;
   /** Stands for the meaning of its keys. A query and its coordinator must agree on it. */
   readonly digest: string;
-  /** Stands for all that decides its entries. */
+  /** All groups must agree on it. With a revision, their texts may differ. */
+  readonly edition: string;
+  /** Stands for the text of all that decides its entries. It begins with the digest. */
   readonly stamp: string;
 }
 
@@ -62,8 +66,9 @@ function checkFunctions(option: string, indexes: unknown): asserts indexes is ob
 function indexCodeOf(name: string, definition: IndexDefinition<unknown>, { version = 0, upgrade }: Code): IndexCode {
   const isPlain = typeof definition === 'function';
   const digest = digestOf(`${name} ${String(isPlain ? definition : definition.revision)}`, 12);
-  const stamp = isPlain ? digestOf(`${digest} ${version} ${String(upgrade)}`, 12) : digest;
-  return { name, start: encodeKey(name), by: isPlain ? definition : definition.by, digest, stamp };
+  const by = isPlain ? definition : definition.by;
+  const stamp = `${digest} ${digestOf([by, version, upgrade].join(), 12)}`;
+  return { name, start: encodeKey(name), by, digest, edition: isPlain ? stamp : digest, stamp };
 }
 
 /** The indexes of one version of the code. */
@@ -72,24 +77,24 @@ export class Schema {
   readonly indexes: readonly IndexCode[];
   /** Some of those. */
   readonly unique: readonly IndexCode[];
-  /** Stands for the text of all that decides entries, whatever the revisions say. */
-  readonly source: string;
   /** Most states are staged right after their check, which then saves decoding them. */
   #checked: { readonly key: string; readonly data: Packed; readonly listing: string } | undefined;
 
   constructor(
     private readonly kind: Owner,
-    private readonly code: Code,
+    readonly code: Code,
   ) {
     const codesOf = (definitions: unknown = {}): IndexCode[] =>
       Object.entries(definitions as Record<string, IndexDefinition<unknown>>).map(([name, definition]) =>
         indexCodeOf(name, definition, code),
       );
     // an index that becomes unique has to be searched for duplicates
-    this.unique = codesOf(code.unique).map((index) => ({ ...index, stamp: `${index.stamp} unique` }));
+    this.unique = codesOf(code.unique).map((index) => ({
+      ...index,
+      edition: index.edition + uniqueTag,
+      stamp: index.stamp + uniqueTag,
+    }));
     this.indexes = [...codesOf(code.indexes), ...this.unique].sort((one, other) => (one.name < other.name ? -1 : 1));
-    const texts = this.indexes.map(({ name, by }) => `${name} ${String(by)}`);
-    this.source = digestOf([code.version ?? 0, String(code.upgrade), ...texts].join(), 12);
   }
 
   find(name: string): IndexCode | undefined {

@@ -12,6 +12,7 @@ import { CallFailed } from '../errors.js';
 import { tooLarge } from './desk.js';
 import type { Questions } from './questions.js';
 import { areTooLarge, orderOf } from './reading.js';
+import type { Tally } from './tally.js';
 import type { Finding, Found, IndexQuery } from './wire.js';
 
 /** The pause before a group is asked again, in milliseconds. It doubles. */
@@ -21,6 +22,7 @@ const pause = { first: 2, most: 500 };
 export interface Groups {
   readonly env: Environment;
   readonly kind: Kind;
+  readonly tally: Tally;
   /** The shards at which groups are known to begin. Groups only split, and say so when they are asked. */
   readonly firsts: Set<number>;
   questionsTo(shard: number): Questions;
@@ -42,6 +44,7 @@ interface Part {
 /** One query, until its subscriber goes. */
 export class Survey {
   readonly #parts: Part[];
+  readonly #patientUntil: number;
   #hasShown = false;
   /** Set during a round. */
   #cancelAlarm: (() => void) | undefined;
@@ -51,6 +54,7 @@ export class Survey {
     private readonly query: IndexQuery,
     private readonly subscriber: Subscriber<Found>,
   ) {
+    this.#patientUntil = groups.kind.env.elapsed() + (query.patience ?? Infinity);
     const firsts = [...groups.firsts].sort((one, other) => one - other);
     this.#parts = firsts.map((first, at) => ({ first, end: firsts[at + 1] ?? groups.kind.shards, isStale: true }));
     this.#beginRound();
@@ -122,6 +126,7 @@ export class Survey {
   }
 
   #putOff(part: Part, why: string, millis: number): void {
+    if (this.groups.kind.env.elapsed() > this.#patientUntil) return this.#fail('unavailable', why);
     part.cancel?.();
     part.found = undefined;
     part.delay = { why, millis: Math.min(millis, pause.most) };
@@ -132,7 +137,7 @@ export class Survey {
     const { query } = this;
     const all = this.#parts.map(({ found }) => found);
     if (!all.every((found) => found !== undefined)) return;
-    if (all.some(({ stamp }) => stamp !== all[0]?.stamp))
+    if (all.some(({ edition }) => edition !== all[0]?.edition))
       return this.#parts.forEach((part) =>
         this.#putOff(part, 'has groups that run different code: finish the deploy', pause.most),
       );
@@ -152,7 +157,9 @@ export class Survey {
     this.#cancelAlarm = undefined;
     const hasMore = merged.length > hits.length || all.some((found) => found.hasMore);
     this.#hasShown = true;
-    this.subscriber.next({ hits, hasMore, count: all.reduce((sum, { count }) => sum + count, 0) });
+    const count = all.reduce((sum, found) => sum + found.count, 0);
+    const aliases = all.flatMap((found) => found.aliases ?? []);
+    this.subscriber.next({ hits, hasMore, count, ...(aliases.length > 0 && { aliases }) });
     this.#beginRound();
   }
 

@@ -16,8 +16,8 @@ export type IndexFunction<State> = (
 ) => RowKey | readonly [RowKey, ...RowKey[]] | undefined;
 
 /**
- * An index is built again when the text of its function changes, or the objects' `version` or `upgrade`. With a `revision`,
- * that alone counts: raise it whenever any object gets another key. Use one if the function calls your code, or is bundled.
+ * An index is built again when its `revision`, the text of its function, or the objects' `version` or `upgrade` changes.
+ * Raise the revision whenever any object gets another key. Use one if the function calls your code, or is bundled.
  *
  * @example
  * ```ts

@@ -4,10 +4,21 @@ import type { Query } from '../collections/queries.js';
 
 /** A checked query. Its span is one of entries. */
 export interface IndexQuery extends Query {
-  /** `holders` is the lookup of a unique index. Its digest is the stamp, and its hits have no states. */
+  /** `holders` is the lookup of a unique index. Its digest is the edition, and its hits have no states. */
   readonly verb: 'list' | 'count' | 'watch' | 'holders';
   readonly name: string;
   readonly digest: string;
+  readonly claimant?: Claimant | undefined;
+  /** It fails if a group puts it off after so many milliseconds. */
+  readonly patience?: number;
+}
+
+/** The object for which a lookup is made. Each coordinator applies its own function to the state. */
+export interface Claimant {
+  readonly key: string;
+  /** As stored, then encoded, in Base64. */
+  readonly state: string;
+  readonly version: number;
 }
 
 /** A query for the shards from `first` on and below `end`. It travels as JSON, since a bound may be ill-formed text. */
@@ -25,11 +36,13 @@ export interface Found {
   readonly hasMore: boolean;
   /** For `count`. For `holders`, the number of groups that may lack entries. */
   readonly count: number;
+  /** For `holders`: the other positions that coordinators give the claimant. */
+  readonly aliases?: readonly string[];
 }
 
 /** With `split`, the group ends at that shard. With `later`, the index cannot answer yet. `why` follows the index's title. */
 export type Finding =
-  | ({ readonly kind: 'found'; readonly stamp: string } & Found)
+  | ({ readonly kind: 'found'; readonly edition: string } & Found)
   | { readonly kind: 'split'; readonly at: number }
   | { readonly kind: 'later' | 'too-large' | 'unavailable' | 'unknown'; readonly why: string };
 

@@ -2,7 +2,7 @@
  * Claims the values of a run in a transaction, when its method has returned (rule UQ4). The index shows none of the
  * transaction's changes. So a value's lock keeps the earlier claimants as intents, and each rival is read through the transaction.
  */
-import type { Packed } from '../../common/packing.js';
+import { type Packed, sizeOf } from '../../common/packing.js';
 import { must } from '../assert.js';
 import type { Touch } from '../atomic/records.js';
 import { isDeparture, type ShardClient } from '../calls/shard-client.js';
@@ -11,10 +11,10 @@ import { CallFailed } from '../errors.js';
 import { failedTag, positionsIn } from '../indexes/entries.js';
 import { addressOf } from '../origin.js';
 import { isSame, type Run } from '../run/run.js';
-import { holdersOf } from './lookup.js';
+import { claimantOf, holdersOf, type Plea } from './lookup.js';
 import { NotUnique } from './not-unique.js';
 import type { ClaimEffect } from './records.js';
-import { listingBefore, lockKeyOf, schemaOf, shownAt, type Value } from './values.js';
+import { listingBefore, lockKeyOf, schemaOf, shownAt, unlessThrown, type Value, widen } from './values.js';
 
 /** What it needs of `AtomicCalls`. */
 interface Calls {
@@ -49,9 +49,18 @@ export class AtomicClaims {
 
   /** Rejects if the run must fail. */
   async claim(): Promise<void> {
+    const { run, due } = this;
+    const { env, kind, tally } = this.site;
+    if (due.length === 0) return;
+    const data = kind.stored(run.code, run.state);
+    kind.checkSize(run.key, 'the state', sizeOf(data), kind.bytesMax, 'spread it over more keys');
+    const claimant = claimantOf(env.codec, run.key, data, run.code.version);
+    const count = tally.claim(run.method, run.origin.trace);
     try {
-      await Promise.all(this.due.map((value) => this.#claim(value)));
+      await Promise.all(due.map((value) => this.#claim(value, { claimant, patience: kind.limits.timeLimit / 2 })));
+      count();
     } catch (error) {
+      count(error);
       // the term is about to end, and the next one begins afresh
       if (error instanceof CallFailed && isDeparture(error)) await new Promise(() => undefined);
       throw error;
@@ -61,7 +70,8 @@ export class AtomicClaims {
   #present(): Value[] {
     const { run } = this;
     const schema = schemaOf(run);
-    if (!run.isOpen || !unlessThrown(() => this.#willBeStored())) return [];
+    // the executor repeats a run of other code
+    if (!run.isOpen || schema.code !== run.code || !unlessThrown(() => this.#willBeStored())) return [];
     return schema.unique.flatMap((index) => {
       const position = unlessThrown(() => schema.positionOf(index, run.key, run.state));
       return position === undefined ? [] : { index, position };
@@ -75,14 +85,18 @@ export class AtomicClaims {
     return !isSame(this.site.kind.stored(code, state), before);
   }
 
-  async #claim(value: Value): Promise<void> {
+  async #claim(value: Value, plea: Plea, positions = new Set([value.position])): Promise<void> {
     const { run, calls, site } = this;
     const { index, position } = value;
     const claim = { kind: 'claim', key: run.key, position } as const;
-    const lockKey = lockKeyOf(value);
-    const earlier = await calls.claimantsBefore(this.#clientOf(lockKey), lockKey, claim);
+    const earlier: string[] = [];
+    for (const each of positions) {
+      const lockKey = lockKeyOf({ position: each });
+      earlier.push(...(await calls.claimantsBefore(this.#clientOf(lockKey), lockKey, claim)));
+    }
     this.#tips.set(position, this.#touchOf(value)?.tip);
-    const { keys, hasMore, isComplete } = await holdersOf(site, value);
+    const { keys, hasMore, isComplete, aliases } = await holdersOf(site, value, plea);
+    if (widen(positions, aliases, index)) return this.#claim(value, plea, positions);
     for (const rival of new Set([...keys, ...earlier]))
       if (hasMore || (await this.#keeps(rival, value))) throw new NotUnique(index.name, shownAt(position));
     if (run.isOpen) run.effects.push({ ...claim, stamp: isComplete ? index.stamp : undefined });
@@ -106,14 +120,5 @@ export class AtomicClaims {
 
   #clientOf(key: string): ShardClient {
     return must(this.site.clientAt({ kind: this.site.kind.name, key }), 'a coordinator has spawned its own objects');
-  }
-}
-
-/** The run meets the same error if it stores its state. */
-function unlessThrown<Result>(f: () => Result): Result | undefined {
-  try {
-    return f();
-  } catch {
-    return undefined;
   }
 }

@@ -4,15 +4,16 @@
  *
  * Invariant: a value is unlocked only when the run's commit is safe, or has been ruled out under this attempt.
  */
+import { must } from '../assert.js';
 import { type Attempt, noIntent, type Place, type Visited } from '../atomic/records.js';
 import type { Workplace } from '../atomic/workplace.js';
 import { isDeparture } from '../calls/shard-client.js';
 import { CallFailed } from '../errors.js';
 import type { Run } from '../run/run.js';
-import { holdersOf } from './lookup.js';
+import { claimantOf, holdersOf, type Plea } from './lookup.js';
 import { NotUnique } from './not-unique.js';
 import type { ClaimEffect } from './records.js';
-import { lockKeyOf, shownAt, type Value } from './values.js';
+import { lockKeyOf, shownAt, type Value, widen } from './values.js';
 
 /** What a run may commit with, or why it may not. */
 export type Verdict = readonly ClaimEffect[] | Error;
@@ -24,21 +25,38 @@ export interface Running {
   abort(): void;
 }
 
-/** Calls `end` once, also if the term is over first. That must stage the run's commit at once. */
+/** A value, with the positions that the next attempt locks for it. */
+interface Wish extends Value {
+  readonly plea: Plea;
+  readonly positions: Set<string>;
+}
+
+/** Calls `end` once, also if the term is over first. The values stay locked until its result has settled. */
 export async function claimValues(
   workplace: Workplace,
   running: Map<string, Running>,
   run: Run,
   values: readonly Value[],
-  end: (verdict: Verdict) => void,
+  end: (verdict: Verdict) => Promise<void> | void,
 ): Promise<void> {
-  const { env, kind } = workplace.coordinator;
+  const { env, kind, site } = workplace.coordinator;
   if (!env.hasSwitched()) {
     const why = 'unique indexes begin when the domain has switched from release 0.4.0: see docs/deploying.md';
     return end(new CallFailed('unavailable', `${run.title} sets a unique value, but ${why}`));
   }
   const age = { since: env.now(), call: run.origin.id, root: { kind: kind.name, key: run.key }, method: run.method };
   const millis = Math.max(kind.limits.timeLimit, kind.limits.timeout - kind.limits.timeLimit);
+  const { data } = must(
+    run.effects.findLast((effect) => effect.kind === 'state'),
+    'only a state gains a value',
+  );
+  const plea = { claimant: claimantOf(env.codec, run.key, data, run.code.version), patience: millis / 2 };
+  const wishes = values.map((value) => ({ ...value, plea, positions: new Set([value.position]) }));
+  const count = site.tally.claim(run.method, run.origin.trace);
+  const countAndEnd: typeof end = (verdict) => {
+    count(verdict instanceof Error ? verdict : undefined);
+    return end(verdict);
+  };
   let claim: Claim | undefined;
   const cancelAlarm = env.after(millis, () => {
     const why = `could not claim its unique values within ${millis} ms, and commits nothing: see explain`;
@@ -46,7 +64,7 @@ export async function claimValues(
   });
   for (let isDone = false; !isDone;) {
     const id = workplace.freshId();
-    claim = new Claim(workplace, { ...age, id, epoch: workplace.coordinator.term.epoch }, values, end);
+    claim = new Claim(workplace, { ...age, id, epoch: workplace.coordinator.term.epoch }, wishes, countAndEnd);
     running.set(id, claim);
     isDone = await claim.ended;
     running.delete(id);
@@ -67,16 +85,22 @@ class Claim implements Running {
   constructor(
     private readonly workplace: Workplace,
     private readonly attempt: Attempt,
-    private readonly values: readonly Value[],
-    private readonly end: (verdict: Verdict) => void,
+    private readonly wishes: readonly Wish[],
+    private readonly end: (verdict: Verdict) => Promise<void> | void,
   ) {
-    this.#places = values.map((value) => ({ kind: attempt.root.kind, key: lockKeyOf(value) }));
+    this.#places = wishes
+      .flatMap(({ positions }) => [...positions])
+      .map((position) => ({ kind: attempt.root.kind, key: lockKeyOf({ position }) }));
     this.#begin().catch((error: Error) => this.#fail(error));
   }
 
   /** With all its locks it waits for no transaction that runs, and so need not give way. */
   onWound(): void {
-    if (this.#phase !== 'locking') return;
+    if (this.#phase === 'locking') this.#giveWay();
+  }
+
+  #giveWay(): void {
+    if (this.#phase === 'over') return;
     this.#phase = 'over';
     this.#unlock();
     this.#resolve(false);
@@ -89,9 +113,13 @@ class Claim implements Running {
   decide(verdict: Verdict): void {
     if (this.#phase === 'over') return;
     this.#phase = 'over';
-    this.end(verdict);
-    this.workplace.messenger.safely(() => this.#unlock());
-    this.#resolve(true);
+    const release = (): void => {
+      this.workplace.messenger.safely(() => this.#unlock());
+      this.#resolve(true);
+    };
+    const pending = this.end(verdict);
+    if (pending) void pending.then(release);
+    else release();
   }
 
   async #begin(): Promise<void> {
@@ -99,7 +127,9 @@ class Claim implements Running {
     await Promise.all(this.#places.map((place) => this.#lock(place)));
     if (this.#phase !== 'locking') return;
     this.#phase = 'looking';
-    this.decide(await Promise.all(this.values.map((value) => this.#check(value))));
+    const claims = await Promise.all(this.wishes.map((wish) => this.#check(wish)));
+    if (claims.every((claim) => claim !== undefined)) this.decide(claims);
+    else this.#giveWay();
   }
 
   async #lock(place: Place): Promise<void> {
@@ -114,11 +144,13 @@ class Claim implements Running {
     if ('retreat' in reply) this.onWound();
   }
 
-  async #check(value: Value): Promise<ClaimEffect> {
-    const { index, position } = value;
+  /** Undefined if it needs further locks. */
+  async #check(wish: Wish): Promise<ClaimEffect | undefined> {
+    const { index, position, positions, plea } = wish;
     const { key } = this.attempt.root;
-    const { keys, isComplete } = await holdersOf(this.workplace.coordinator.site, value);
+    const { keys, isComplete, aliases } = await holdersOf(this.workplace.coordinator.site, wish, plea);
     if (keys.some((holder) => holder !== key)) throw new NotUnique(index.name, shownAt(position));
+    if (widen(positions, aliases, index)) return undefined;
     return { kind: 'claim', key, position, stamp: isComplete ? index.stamp : undefined };
   }
 
@@ -128,7 +160,8 @@ class Claim implements Running {
     if (isDeparture(error)) return;
     const { root, method } = this.attempt;
     const what = `${this.workplace.coordinator.kind.title(root.key)}.${method} could not claim its unique values, and commits nothing`;
-    const why = error.cause instanceof Error ? error.cause.message : 'a shard has not answered; see explain';
+    const own = this.#phase === 'looking' ? error.message : 'a shard has not answered; see explain';
+    const why = error.cause instanceof Error ? error.cause.message : own;
     this.decide(new CallFailed('unavailable', `${what}: ${why}`, false, { cause: error.cause }));
   }
 

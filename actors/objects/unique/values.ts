@@ -1,4 +1,5 @@
 /** The values of unique indexes, and which of them a run gains: see docs/internals/unique.md. */
+import { InvalidOption } from '../../api/index.js';
 import type { Packed } from '../../common/packing.js';
 import { decodeKeys } from '../collections/keys.js';
 import type { RowKey } from '../collections/types.js';
@@ -14,9 +15,25 @@ export interface Value {
   readonly position: string;
 }
 
+/** A value may have so many positions, one for each program that runs. */
+const positionsMax = 8;
+
+/** Adds to the positions that a claim locks for one value. True if it has lacked any. Throws `InvalidOption`. */
+export function widen(positions: Set<string>, aliases: readonly string[], { name }: IndexCode): boolean {
+  const { size } = positions;
+  for (const alias of aliases) positions.add(alias);
+  if (positions.size <= positionsMax) return positions.size > size;
+  throw new InvalidOption(
+    `the unique index '${name}' gives one state ever new values: let its function depend on the state alone`,
+  );
+}
+
+/** What the keys of values begin with. */
+export const lockTag = '\0unique ';
+
 /** The key whose lock stands for a value. No state is stored under it. */
 export function lockKeyOf({ position }: Pick<Value, 'position'>): string {
-  return `\0unique ${digestOf(position)}`;
+  return lockTag + digestOf(position);
 }
 
 /** The value at a position, as errors and logs show it. */
@@ -36,9 +53,9 @@ function valuesIn({ unique }: Schema, listing: string, earlier = ''): Value[] {
   });
 }
 
-/** The indexes of a run's code. */
-export function schemaOf({ runner, code }: Run): Schema {
-  return runner.kind.schemas.get(code.version ?? 0) as Schema;
+/** The indexes by which a run would commit now. After a switch or a reload, they are not those of its code. */
+export function schemaOf({ runner }: Run): Schema {
+  return runner.kind.schemas.get(runner.version) as Schema;
 }
 
 /** The listing of the state with which a run has begun. An object that is not stored has no values. */
@@ -59,4 +76,13 @@ export function isUnchecked(schema: Schema, before: string, after: string, effec
     ({ index, position }) =>
       !effects.some((each) => each.kind === 'claim' && each.position === position && each.stamp === index.stamp),
   );
+}
+
+/** A state for which the code fails has no value. */
+export function unlessThrown<Result>(f: () => Result): Result | undefined {
+  try {
+    return f();
+  } catch {
+    return undefined;
+  }
 }

@@ -63,6 +63,20 @@ test.serial('a new version is indexed as upgraded, also for idle objects and liv
   t.notRegex(domain.log.join(), /another key/, 'the stamp has told of the upgrade');
 });
 
+test.serial('a unique index binds through the switch to a version with another function', async (t) => {
+  const previous = { indexes: {}, unique: { x: byA } };
+  const next = { indexes: {}, unique: { x: byB }, previous, version: 1, upgrade: ({ a }: Card) => ({ b: a }) };
+  const { domain, cards, set } = await started(t, {}, { nodes: 2 }, previous);
+  await domain.deploy(program(next, { switchWhen: 'told' }));
+  await set('ann', { a: 1 });
+  const slow = script((ctx, { sleep }) => sleep(2000).then(() => (ctx.state = { a: 1, b: 1 })));
+  const late = [cards().of('bob').act(slow), cards().of('cat').transact(slow)].map((call) => call.catch(String));
+  await domain.advance(100);
+  await domain.until(switchVersion(cards()));
+  for (const error of await domain.until(Promise.all(late))) t.regex(error as string, /NotUnique/);
+  await set('dan', { b: 2 });
+});
+
 test.serial('a query by other code than its coordinator has fails, unless the revisions agree', async (t) => {
   const held = { indexes: { x: byA, pinned: { by: byA, revision: 1 } } };
   const asked: Variant = { indexes: { x: byB, y: byB, pinned: { by: (card) => card.a, revision: 1 } } };
@@ -85,6 +99,22 @@ test.serial('a sample finds a function that has changed behind its text', async 
   t.is(await keys({ limit: 2 }), 'k40 k39');
   t.regex(domain.log.join('\n'), /index 'x' now gives cards.of.* another key/);
 });
+
+for (const finder of ['a patrol', 'a call'])
+  test.serial(`${finder} finds a changed helper that concerns one object`, async (t) => {
+    const props = { shards: 1, durable: true };
+    const calling = (helper: typeof byA): Variant => ({ indexes: { x: (card) => helper(card) } });
+    const { domain, fill, keys, coordinator } = await started(t, props, reloading, calling(byA));
+    await fill(60);
+    await keys();
+    program(
+      calling(({ a }) => (a === 9 ? 0 : a)),
+      props,
+    )(domain.node('a').system, 'a');
+    t.is(await keys({ limit: 1 }), 'k1', 'no query waits for all objects to be compared');
+    await (finder === 'a call' ? coordinator('k9') : domain.advance(1000));
+    t.is(await keys({ limit: 1 }), 'k9');
+  });
 
 test.serial('an old state that a new index cannot take fails its queries until it is mended', async (t) => {
   const { domain, fill, set, keys } = await started(t, {}, reloading);
@@ -144,8 +174,6 @@ test.serial('an edit under the same revision is found, even if it concerns one o
     domain.node('a').system,
     'a',
   );
-  await keys();
-  await domain.expectConverged();
   t.is(await keys({ limit: 2 }), 'k29 k1');
 });
 

@@ -50,6 +50,7 @@ export const byB = ({ b }: Card): RowKey | undefined => b;
 /** What differs between programs. */
 export interface Variant {
   readonly indexes: Record<string, IndexDefinition<Card>>;
+  readonly unique?: Variant['indexes'];
   readonly version?: number;
   readonly upgrade?: (card: Card) => Card;
   readonly previous?: Variant;

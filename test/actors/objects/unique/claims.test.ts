@@ -1,5 +1,9 @@
 /** Unique values as methods of each sort see them. */
+import { context } from '@opentelemetry/api';
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
+import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
 import test from 'ava';
+import { instrument } from '../../../../actors/telemetry/index.js';
 import { callAs, defineObject, NotUnique, spawnObjects } from '../../../../actors/objects/index.js';
 import { problemOfCall } from '../../../../actors/gateway/problem.js';
 import { domainOf, fail, nodes, upTo } from '../scripted.js';
@@ -265,4 +269,33 @@ test.serial('unique indexes have typed names and keys beside the others', async 
   t.is(await domain.until(seats.index('row').count({ from: 0 })), 1);
   // @ts-expect-error its keys are strings
   t.is(await domain.until(seats.index('guest').count({ to: 1 })), 0);
+});
+
+test.serial('a run waits without its value for an inbox that has filled during its claim', async (t) => {
+  const { domain, plain, set, verdicts } = await started(t, { inboxMax: 1 });
+  const blockers = [plain(lockOf('x'), (_, { sleep }) => sleep(300)), plain('slow', (_, { sleep }) => sleep(2000))];
+  await domain.advance(50);
+  const sender = plain('ann', (ctx, { of }) => (ctx.send(of('slow')).get(), (ctx.state.email = 'x')));
+  await domain.advance(50);
+  await domain.until(plain('cat', (ctx, { of }) => ctx.send(of('slow')).get()));
+  await domain.advance(500);
+  t.is(await set('bob', 'x'), 'ok');
+  t.is(await verdicts(sender, ...blockers), 'taken ok ok');
+});
+
+test.serial('queries and claims have spans', async (t) => {
+  const { domain, ways, users, verdicts } = await started(t, {}, { nodes: 1 });
+  const exporter = new InMemorySpanExporter();
+  const tracerProvider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+  instrument(domain.node('a').system, { tracerProvider });
+  const traced = (f: () => Promise<unknown>) =>
+    verdicts(tracerProvider.getTracer('test').startActiveSpan('request', f));
+  for (const [at, way] of ways.entries()) await traced(() => way(`k${at}`, 'x'));
+  await traced(() => users().index('email').count());
+  const spans = exporter.getFinishedSpans().filter(({ name }) => /claim|email/.test(name));
+  t.deepEqual(
+    spans.map(({ name, status }) => `${name} ${status.code}`),
+    ['run users.set.claim 0', 'run users.atomic.claim 2', 'run users.set.claim 2', 'call users.email.count 0'],
+  );
 });

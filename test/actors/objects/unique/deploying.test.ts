@@ -1,7 +1,7 @@
 /** Unique indexes that are added, changed and dropped. */
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import { fail, nodes, upTo } from '../scripted.js';
-import { program, started, usual, type Variant, verdictOf } from './kit.js';
+import { lockOf, program, started, usual, type Variant, verdictOf } from './kit.js';
 
 const none: Variant = {};
 const exact: Variant = { unique: { email: ({ email }) => email } };
@@ -50,16 +50,112 @@ test.serial('a plain index that becomes unique is searched to its end', async (t
   t.regex(explained(), /'z' is in/);
 });
 
-test.serial('a duplicate by a run of the old code is named, although it commits after the build', async (t) => {
-  const { domain, set, plain, verdicts, listed, explained } = await started(t, {}, reloading, none);
+test.serial('a run of the old code is bound by an index that has answered meanwhile', async (t) => {
+  const { domain, set, plain, atomic, verdicts, listed } = await started(t, {}, reloading, none);
   await set('ann', 'x');
-  const late = plain('bob', (ctx, { sleep }) => sleep(8000).then(() => (ctx.state.email = 'x')));
+  const late = [
+    plain('bob', (ctx, { sleep }) => sleep(2000).then(() => (ctx.state.email = 'x'))),
+    atomic('cat', (ctx, { sleep }) => sleep(2000).then(() => (ctx.state.email = 'x'))),
+  ];
   await domain.advance(100);
   program(usual)(domain.node('a').system, 'a');
   t.is(await listed(), 'ann:x');
-  t.is(await verdicts(late), 'ok');
-  await domain.advance(3000);
-  t.regex(explained(), /'x' is in/);
+  t.is(await verdicts(...late), 'taken taken');
+});
+
+/** Holders with a group each, whose code a test changes one by one. */
+async function spread(t: ExecutionContext, variant: Variant) {
+  const props = { replicas: 1, rebalanceAfter: 100 };
+  const kit = await started(t, props, { nodes, groups: { reload: true } }, variant);
+  await kit.split();
+  await kit.domain.advance(2000);
+  const load = (next: Variant, names: string): void => {
+    for (const name of names) program(next, props)(kit.domain.node(name).system, name);
+  };
+  /** Sets an address in a transaction that then sleeps. */
+  const setSlowly = (root: string, key: string, email: string, millis = 2000): Promise<string> =>
+    verdictOf(
+      kit.atomic(root, (_, { of, sleep }) =>
+        of(key)
+          .set(email)
+          .then(() => sleep(millis)),
+      ),
+    );
+  return { ...kit, load, setSlowly, a: await kit.findAt('a'), b: await kit.findAt('b'), c: await kit.findAt('c') };
+}
+
+test.serial('old and new code never give one address to two objects', async (t) => {
+  const { domain, load, set, setSlowly, ways, verdicts, a, b, c, expectRest } = await spread(t, exact);
+  load(usual, 'ac');
+  for (const [first, second] of [
+    [a, b],
+    [b, a],
+  ] as const)
+    for (const [at, way] of ways.entries()) {
+      const [held, raced, open] = [`Held${first}${at}`, `Raced${first}${at}`, `Open${first}${at}`];
+      t.is(await set(first, held), 'ok');
+      t.is(await verdicts(way(second, held)), 'taken');
+      t.regex(await verdicts(way(first, raced), way(second, raced)), /ok taken|taken ok/);
+      if (at > 0) continue;
+      const slow = setSlowly(c, first, open);
+      await domain.advance(300);
+      t.deepEqual([await set(second, open), await domain.until(slow)], ['taken', 'ok']);
+    }
+  await expectRest();
+});
+
+test.serial('an intent of the old code does not outlast the change of its function', async (t) => {
+  const { domain, load, set, setSlowly, a, b, c } = await spread(t, exact);
+  const slow = setSlowly(c, a, 'Ann');
+  await domain.advance(300);
+  load(usual, 'ab');
+  await domain.advance(10);
+  // the root's own code stays, but no longer tells of the old value
+  load(none, 'c');
+  t.deepEqual([await set(b, 'Ann'), await domain.until(slow)].sort(), ['ok', 'taken']);
+});
+
+for (const isQueried of [true, false])
+  test.serial(`a claim that has missed a holder is ${isQueried ? 'refused after a query' : 'named'}`, async (t) => {
+    const { domain, load, set, setSlowly, listed, explained, a, b, c } = await spread(t, none);
+    await set(b, 'x');
+    load(usual, 'acz');
+    const slow = setSlowly(c, a, 'x', 4000);
+    await domain.advance(500);
+    load(usual, 'b');
+    if (isQueried) t.is(await listed(), `${b}:x`);
+    t.is(await domain.until(slow), isQueried ? 'taken' : 'ok');
+    if (!isQueried) await domain.until(() => explained().includes("'x' is in"));
+  });
+
+test.serial('a claim that a reload overtakes begins again', async (t) => {
+  const { domain, of, set, plain, verdicts } = await started(t, {}, reloading, exact);
+  await set('ann', 'x1');
+  const blocker = plain(lockOf('x2'), (_, { sleep }) => sleep(500));
+  await domain.advance(50);
+  const late = of('bob').set('x2');
+  await domain.advance(50);
+  program({ unique: { ...exact.unique, initial: ({ email }) => email?.[0] } })(domain.node('a').system, 'a');
+  t.is(await verdicts(blocker, late), 'ok taken');
+});
+
+test.serial('a long build stops claims only if values may have changed', async (t) => {
+  const props = { shards: 1, durable: true, timeLimit: 5000, timeout: 10_000 };
+  const pinned = (variant: Variant, revision: number): Variant => ({
+    unique: { email: { by: variant.unique?.email as never, revision } },
+  });
+  const { domain, of, set, ways, verdicts } = await started(t, props, reloading, pinned(exact, 1));
+  await verdicts(...upTo(2000).map((n) => of(`k${n}`).set(`e${n}`)));
+  await set('zoe', 'Zoe');
+  domain.disk('a').syncDelay = [400, 400];
+  program(pinned({ unique: { email: (user) => user.email } }, 1), props)(domain.node('a').system, 'a');
+  t.is(await verdicts(of('zed').set('Zoe'), of('zak').set('new')), 'taken ok');
+  program(pinned(usual, 2), props)(domain.node('a').system, 'a');
+  for (const error of await domain.until(
+    Promise.all([ways[0]('bob', 'Zoe'), ways[1]('cat', 'other')].map((call) => call.catch(String))),
+  ))
+    t.regex(error as string, /'email'.*changed function/);
+  t.deepEqual(await domain.until(of('bob').get()), {});
 });
 
 test.serial('calls go on while a deploy adds the index, and each duplicate is named', async (t) => {

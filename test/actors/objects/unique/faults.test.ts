@@ -64,6 +64,40 @@ test.serial('a claim goes by a decision that the other object has not heard yet'
   }
 });
 
+test.serial('a claim waits for no intent of an unrelated object', async (t) => {
+  const { domain, atomic, of, set, split, findAt } = await started(t, { replicas: 1, rebalanceAfter: 100 }, { nodes });
+  await split();
+  await domain.advance(2000);
+  const [far, holder, claimant, email] = [
+    await findAt('a'),
+    await findAt('b'),
+    await findAt('c'),
+    await findAt('c', lockOf),
+  ];
+  const sibling = async (node: string) => `${await findAt(node, (key) => `${key}!`)}!`;
+  const [other, near] = [await sibling('b'), await sibling('c')];
+  await set(holder, email);
+  await set(claimant, 'another');
+  const change = (root: string, key: string) =>
+    atomic(root, (_, here) =>
+      here
+        .of(key)
+        .set()
+        .then(() => here.sleep(500)),
+    );
+  const open = Promise.all([change(far, other), change(near, holder)]);
+  await domain.advance(50);
+  let isCut = true;
+  domain.simulation.network.rules.add(({ from, to }) =>
+    isCut && from.endsWith(':a') && to.endsWith(':b') ? { kind: 'drop' } : undefined,
+  );
+  const verdict = verdictOf(of(claimant).set(email)).then((word) => isCut && word);
+  await domain.advance(60);
+  isCut = false;
+  t.is(await domain.until(verdict), 'taken');
+  await domain.until(open);
+});
+
 test.serial('no value changes hands while a backup holds the node of its holder', async (t) => {
   const props = { durable: true, replicas: 1, rebalanceAfter: 100 };
   const { domain, of, set, split, findAt } = await started(t, props, { nodes });

@@ -1,0 +1,36 @@
+/** The metrics and spans of queries and claims. */
+import type { LayerPort } from '../../sharding/index.js';
+import { NotUnique } from '../unique/not-unique.js';
+
+/** That of one kind of objects in this process. */
+export class Tally {
+  readonly queries = { answered: 0, failed: 0 };
+  readonly claims = { granted: 0, refused: 0, failed: 0 };
+
+  constructor(private readonly site: { readonly port: LayerPort }) {}
+
+  /** Counts a list or a count, and gives it a span if its caller has one. */
+  async query<Result>(title: string, ask: () => Promise<Result>): Promise<Result> {
+    const span = this.site.port.span(title);
+    try {
+      const result = await ask();
+      this.queries.answered += 1;
+      span?.end();
+      return result;
+    } catch (error) {
+      this.queries.failed += 1;
+      span?.end(error);
+      throw error;
+    }
+  }
+
+  /** The same for the claim of a run. Call the result at its end. */
+  claim(method: string, trace: Uint8Array | undefined): (error?: unknown) => void {
+    const span = trace && this.site.port.span(`${method}.claim`, trace);
+    return (error) => {
+      if (error === undefined) this.claims.granted += 1;
+      else this.claims[error instanceof NotUnique ? 'refused' : 'failed'] += 1;
+      span?.end(error);
+    };
+  }
+}
