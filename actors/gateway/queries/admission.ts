@@ -56,7 +56,7 @@ export async function admitQuery(host: QueriesHost, { user, name, key, args }: A
 
   const secret = Secret.of(host.env);
   // equal cursors for two inputs would tell that no hidden key lies between them
-  const owner = JSON.stringify([name, exposure.spawnedAs, { input }, query, user.id]);
+  const owner = JSON.stringify([name, exposure.spawnedAs, { input }, query, user.id], inOneOrder);
   const range = { ...bounds, cursor: cursor && (opened(await secret.read(), owner, cursor) ?? '') };
   try {
     index.watch(range);
@@ -85,6 +85,12 @@ export async function admitQuery(host: QueriesHost, { user, name, key, args }: A
     onHidden,
     jsonOf: (page) => jsonOf(page, warn),
   });
+}
+
+/** A replacer with which equal values have the same JSON. */
+function inOneOrder(_name: string, value: unknown): unknown {
+  if (typeof value !== 'object' || !value || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1)));
 }
 
 function checkedOptions(

@@ -7,6 +7,7 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
 import type { Observable, Subscription } from 'rxjs';
 import type { Codec } from '../../index.js';
+import { CallFailed } from '../../objects/index.js';
 import { inEmptyContext } from '../../common/async-context.js';
 import type { Share } from '../budget.js';
 import { unavailable } from '../problem.js';
@@ -73,7 +74,10 @@ class Shared {
     this.#bytes = bytes;
     for (const follower of this.#followers.keys()) {
       try {
-        follower.share.take('bytes', bytes);
+        const { share } = follower;
+        if (bytes > share.bytes + share.bytesLeftAtBest)
+          throw new CallFailed('too-large', `a window of ${bytes} bytes never fits limits.bytesMax`);
+        share.take('bytes', bytes);
         this.#payer = follower;
         return;
       } catch (error) {

@@ -43,11 +43,12 @@ export class LivePage implements Views, Follower {
     void this.#judge();
   }
 
-  /** An index that is being built, or a failed look-up, holds up only this subscription. */
+  /** An index that is being built, a failed look-up or a lack of bytes holds up only this subscription. */
   error(error: unknown): void {
     if (this.query.shrinksAfter(error)) return this.#follow();
     const problem = this.query.problemOf(error);
-    if (Problem.is(error) || problem?.code === 'too-large') return this.#watcher.fail(problem ?? error);
+    const isFinal = Problem.is(error) ? error.code !== 'too-many' : problem?.code === 'too-large';
+    if (isFinal) return this.#watcher.fail(problem ?? error);
     this.leave();
     this.#tries += 1;
     this.#cancel = this.env.after(pauseAfter(this.#tries), () => this.#follow());

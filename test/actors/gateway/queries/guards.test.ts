@@ -131,7 +131,7 @@ test('the states behind a live page count towards bytesMax, hidden ones too', as
   const page = new Watched(clientOf('ann').orders, 'all');
   await page.until('');
   await orders.of('b').pad(40_000);
-  await page.until('too-many');
+  await page.until('too-large');
   await gives(t, '', clientOf('ann').orders, 'mine');
 });
 
@@ -143,6 +143,15 @@ test('the cursors of two inputs cannot be compared or exchanged', async (t) => {
   t.not((await readQuery(ann, 'since', { input: 2, limit: 1 })).cursor, cursor);
   await gives(t, 'invalid', ann, 'since', { input: 2, cursor });
   await gives(t, 'a6', ann, 'since', { input: 1, cursor });
+});
+
+test('a cursor serves its input in any order of the properties', async (t) => {
+  const [{ orders, clientOf }] = await startShop(t);
+  for (const at of [5, 6]) await orders.of(`a${at}`).place('ann', at);
+  const ann = clientOf('ann').orders;
+  const { cursor } = await readQuery(ann, 'any', { input: { a: 1, b: [null, { c: 2, d: 3 }] }, limit: 1 });
+  await gives(t, 'a6', ann, 'any', { input: { b: [null, { d: 3, c: 2 }], a: 1 }, cursor });
+  await gives(t, 'invalid', ann, 'any', { input: { a: 1, b: [{ c: 2, d: 3 }, null] }, cursor });
 });
 
 test('a list outlasts a watch that throws, and an allow that throws behind the page', async (t) => {

@@ -47,6 +47,7 @@ function spawnShop(system: Ref<never>, hooks: Hooks, limits: GatewayLimits) {
           },
           all: { index: 'byTime', range: () => ({ all: true }) },
           noted: { index: 'byNote', input: z.string().min(1), range: (_user, text) => ({ startsWith: text }) },
+          any: { index: 'byTime', input: z.unknown(), range: () => ({ all: true }) },
           hooked: { index: 'byNote', range: () => hooks.range() as false },
         },
       }),

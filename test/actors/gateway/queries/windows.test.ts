@@ -91,7 +91,14 @@ test('a shared window counts once, for its oldest follower that has room', async
   t.deepEqual([first.page.share.bytes, stage.budget.bytes], [100, 100]);
   full.page.share.take('bytes', 450);
   first.page.leave();
-  t.deepEqual([first.page.share.bytes, full.seen.at(-1), last.page.share.bytes], [0, 'ends: too-many', 100]);
+  t.deepEqual([first.page.share.bytes, full.seen.at(-1), last.page.share.bytes], [0, 'waits: too-many', 100]);
   await stage.answer('c'.repeat(400));
-  t.deepEqual([last.seen.at(-1), stage.budget.bytes, stage.openCount], ['ends: too-many', 450, 0]);
+  t.deepEqual([last.seen.at(-1), stage.budget.bytes, stage.openCount], ['waits: too-many', 450, 0]);
+  full.page.share.release();
+  for (const run of stage.timers) run();
+  for (const key of ['d', 'e']) await stage.answer(key);
+  t.deepEqual([full.seen.at(-1), last.seen.at(-1), stage.budget.bytes], ['e', 'e', 1]);
+  // no wait would make room for this one
+  await stage.answer('f'.repeat(501));
+  t.deepEqual([last.seen.at(-1), stage.budget.bytes, stage.timers.size], ['ends: too-large', 0, 0]);
 });
