@@ -27,9 +27,14 @@ export class Merger {
   /** Takes the next shard. What that owes becomes the group's latest sends. */
   add(shard: Replayed, owed: readonly Owed[]): void {
     const { member, cursor, state, systemState } = this.group;
-    const { actors, shared, term, lastStamp, isWritten } = shard.state;
+    const { actors, shared, term, lastStamp, isWritten, history } = shard.state;
     const timers = this.#takeTimers(shard);
-    const part = this.#others.push({ actors, timers, ...(shared !== undefined && { shared }) });
+    const part = this.#others.push({
+      actors,
+      timers,
+      ...(shared !== undefined && { shared }),
+      ...(history && { firstEpoch: history.origin }),
+    });
     cursor.time = Math.max(cursor.time, shard.cursor.time);
     state.lastStamp = Math.max(state.lastStamp, lastStamp);
     state.isWritten ||= isWritten;

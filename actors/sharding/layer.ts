@@ -48,8 +48,8 @@ export interface Term<State, Shared, Commit> {
   readonly signal: AbortSignal;
   /** Names an unbroken run of the shard. The terms of one epoch have all that the earlier ones have confirmed. */
   readonly epoch: string;
-  /** True if the shard has begun anew in this epoch, as after it was given up. */
-  readonly isFirstEpoch: boolean;
+  /** The epoch in which the shard has begun. It changes only if the shard begins anew, as after it was given up. */
+  readonly firstEpoch: string;
   /** True if the term has begun late, by `ShardLayer.isBlank`. No earlier term has then seen what the shard holds. */
   readonly wasBlank?: boolean;
   /** The version that the shard runs. */
@@ -105,6 +105,8 @@ export interface LayerPort {
   whenNotHeld(then: () => void): void;
   /** Asks `runErrand` in any process that has spawned these other actors, perhaps twice. A text says why no answer has come. */
   sendErrand(name: string, cells: Cells, timeout: number): Promise<Cells | string>;
+  /** True if these other durable actors had this epoch before a restore, and the domain has nothing of them. */
+  isLeftBehind(name: string, epoch: string): boolean;
   /** Calls `then` once this process has no part in the shards any more. */
   whenEnded(then: () => void): void;
   /** Begins the span of a call, or with that span's `context` the span of its run. Undefined if nothing is recorded. */

@@ -1,7 +1,7 @@
 /**
  * One attempt at one object other than its root: its claim, its visits and its intents (rules Y2 to Y5).
  *
- * Invariant: once the lock is in a commit, only the root's word frees it.
+ * Invariant: once the lock is in a commit, only the root's word frees it, or a restore without the root's type.
  */
 import type { Packed } from '../../common/packing.js';
 import { errorAnswer, resultAnswer } from '../answer.js';
@@ -102,9 +102,12 @@ export class Participant implements Claim {
   async #inquire(wounds: boolean): Promise<void> {
     const { id, root, epoch } = this.attempt;
     const inquiry = { kind: 'inquiry', id, epoch, about: this.#place, wounds } as const;
-    const tip = await this.workplace.messenger.insist<string>(root, inquiry, () => !this.#end);
+    const { coordinator, messenger } = this.workplace;
+    const isOrphan =
+      this.isInherited && coordinator.kind.isDurable && coordinator.site.port.isLeftBehind(root.kind, epoch);
+    const tip = await (isOrphan ? Promise.resolve(inDoubt) : messenger.insist<string>(root, inquiry, () => !this.#end));
     if (tip === inDoubt && !this.#end && this.#intents.size > 0)
-      this.workplace.coordinator.site.report.noteDoubt(this.#place.key, this.attempt);
+      coordinator.site.report.noteDoubt(this.#place.key, this.attempt);
     if (tip !== undefined) await this.settle(tip);
   }
 

@@ -20,7 +20,7 @@ export interface Attempt {
   /** The object that decides, and its method. */
   readonly root: Place;
   readonly method: string;
-  /** `Term.epoch` of the root. */
+  /** `Term.firstEpoch` of the root. */
   readonly epoch: string;
 }
 

@@ -57,7 +57,7 @@ export class Report {
   }
 
   #logDoubts(): void {
-    const what = 'transactions are in doubt, since the shard that decides them has begun empty';
+    const what = 'transactions are in doubt, since the shard that decides them was lost or left out of a backup';
     const remedy = 'Other objects may have their part, so check these changes, which are dropped';
     this.notices.warn(`doubt ${this.kind.env.now()}`, `${what}. ${remedy}: ${[...this.#doubts].join(', ')}`);
     this.#doubts.clear();

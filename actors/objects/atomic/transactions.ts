@@ -87,7 +87,7 @@ export class Transactions {
     const { env, kind } = this.#coordinator;
     const root = { kind: kind.name, key: call.activation.key };
     const since = env.now();
-    const { epoch } = this.#coordinator.term;
+    const epoch = this.#coordinator.term.firstEpoch;
     const { reruns } = this.#coordinator.site.report;
     let order: readonly Place[] = [root];
     let patience = firstPatience;
@@ -186,7 +186,7 @@ export class Transactions {
   #decidedTip({ id, epoch, about }: Inquiry): string {
     const { rows, term } = this.#coordinator;
     const tips = rows.decisions.get(id)?.tips;
-    if (!tips && term.isFirstEpoch && epoch !== term.epoch) return inDoubt;
+    if (!tips && epoch !== term.firstEpoch) return inDoubt;
     return tips?.find(({ place }) => isSamePlace(place, about))?.tip ?? noIntent;
   }
 }

@@ -12,7 +12,7 @@ export class Workplace {
   readonly messenger: Messenger;
   /** By key. */
   readonly locks = new Map<string, Lock>();
-  /** It is random, since a restore or a lost shard takes back every counter. */
+  /** It is random, since a restore or a lost shard takes back every counter. Never sort or hash ids: simulations must repeat. */
   #prefix: string | undefined;
   #ids = 0;
 

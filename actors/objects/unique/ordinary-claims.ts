@@ -64,7 +64,7 @@ export async function claimValues(
   });
   for (let isDone = false; !isDone;) {
     const id = workplace.freshId();
-    claim = new Claim(workplace, { ...age, id, epoch: workplace.coordinator.term.epoch }, wishes, countAndEnd);
+    claim = new Claim(workplace, { ...age, id, epoch: workplace.coordinator.term.firstEpoch }, wishes, countAndEnd);
     running.set(id, claim);
     isDone = await claim.ended;
     running.delete(id);

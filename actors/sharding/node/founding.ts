@@ -9,7 +9,7 @@ import { isInEpoch } from '../history.js';
 import type { PlacementState, Slot } from '../placement/state.js';
 import { firstOf, nextOf, parentOf } from '../placement/table.js';
 import { childOf } from '../shard/splitting.js';
-import { emptyPart, emptyShard, type Parting, type ShardState } from '../shard/state.js';
+import { emptyPart, emptyShard, type Parting, partsOf, type ShardState } from '../shard/state.js';
 import { currentPlacement, historyOf, knownPlacement, type LocalShard, type Sharding, until } from './sharding.js';
 import { adoptVersion } from '../../member/versions/switching.js';
 
@@ -41,8 +41,10 @@ async function foundInTable(sharding: Sharding, shard: LocalShard): Promise<Shar
   if (!('version' in source)) return source;
   adoptVersion(member, source.version);
   const child = await childOf(source.parting, () => nextRound(host.runtime.scheduler));
+  if (!source.isGivenUp) return child;
   // a child that is given up may have served, so its run is broken
-  return source.isGivenUp ? { ...child, parentEpoch: undefined } : child;
+  for (const part of partsOf(child)) delete part.firstEpoch;
+  return { ...child, parentEpoch: undefined };
 }
 
 /** `none`: this member cannot begin the group. */

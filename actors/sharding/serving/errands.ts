@@ -3,6 +3,8 @@
  * holders, so it asks a member of the placement.
  */
 import type { NodeId } from '../../../lib/ids.js';
+import { groupsMax } from '../../../lib/limits.js';
+import { ownerOfGroup } from '../../../lib/shard-names.js';
 import { objectionTo } from '../../host/callbacks/authorizing.js';
 import type { Host } from '../../host/host.js';
 import { postToLayer } from '../../messages/remote.js';
@@ -54,15 +56,28 @@ export async function sendErrand(
 ): Promise<Cells | string> {
   const { host } = sharding;
   const until = host.runtime.now() + millis;
+  // an obstacle may be one member's alone, as when `authorize` refuses it
+  const obstacles = new Set<string>();
   for (let turn = 0; host.runtime.now() < until && !sharding.end; turn++) {
     const members = membersOf(host, name);
     const member = members[turn % members.length];
     if (member === undefined) return `no process has spawned '${name}': start one`;
     const outcome = await askMember(host, member, name, cells, until);
-    if (outcome !== undefined) return outcome;
-    await new Promise<void>((resolve) => host.runtime.after(retryMillis, resolve, 'background'));
+    if (typeof outcome === 'object') return outcome;
+    if (outcome !== undefined) obstacles.add(outcome);
+    if (obstacles.size > 0 && turn + 1 >= members.length) break;
+    if (outcome === undefined)
+      await new Promise<void>((resolve) => host.runtime.after(retryMillis, resolve, 'background'));
   }
-  return `no process that has spawned '${name}' has answered within ${millis} ms`;
+  return [...obstacles].join('; ') || `no process that has spawned '${name}' has answered within ${millis} ms`;
+}
+
+/** See `LayerPort.isLeftBehind`. A ledger that is full or was damaged may lack groups that exist. */
+export function isLeftBehind({ incarnation: { core } }: Host, name: string, epoch: string): boolean {
+  if (!core?.domain || core.domain.groups.has(name) || epoch.startsWith(`${core.domain.id}/`)) return false;
+  const { ledger, recovered } = core.membership;
+  if (recovered?.hasLostVotes || ledger.groupRecords.size >= groupsMax) return false;
+  return ![...ledger.groupRecords.keys()].some((group) => ownerOfGroup(group) === name);
 }
 
 function askMember(host: Host, member: NodeId, name: string, cells: Cells, until: number): Promise<Outcome> {

@@ -8,7 +8,7 @@ import { partAt, type ShardState } from '../shard/state.js';
 import { type LocalShard, partOf, shardFor, type Sharding } from '../node/sharding.js';
 import { timeRun } from '../node/slow-keys.js';
 import { type Acceptor, Connections, type Wish } from './connections.js';
-import { sendErrand, serveErrands } from './errands.js';
+import { isLeftBehind, sendErrand, serveErrands } from './errands.js';
 import { canServe, serverOf } from './servers.js';
 import { Terms } from './terms.js';
 import { Watched } from './watched.js';
@@ -90,6 +90,10 @@ export class Services implements LayerPort {
 
   sendErrand(...errand: Parameters<LayerPort['sendErrand']>): ReturnType<LayerPort['sendErrand']> {
     return sendErrand(this.sharding, ...errand);
+  }
+
+  isLeftBehind(name: string, epoch: string): boolean {
+    return isLeftBehind(this.sharding.host, name, epoch);
   }
 
   whenEnded(then: () => void): void {

@@ -43,8 +43,8 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
     return epochOf(this.member, this.state);
   }
 
-  get isFirstEpoch(): boolean {
-    return this.epoch === this.state.history?.origin;
+  get firstEpoch(): string {
+    return this.#part.firstEpoch ?? this.state.history?.origin ?? this.epoch;
   }
 
   get version(): number {

@@ -30,6 +30,7 @@ export function split(member: LocalMember, state: ShardState, { shard, shards }:
   const kept = at - shard - 1;
   if (!Number.isInteger(at) || !others?.[kept] || !history || state.parting) return;
   const parts = others.splice(kept);
+  for (const part of parts) part.firstEpoch ??= history.origin;
   const timers = parts.flatMap((part) => namesInShard(part.timers));
   const bequest = bequeath(member, at - shard, timers, (key) => shardOf(key, shards) >= at);
   const { position } = member.membership.call ?? member.membership;

@@ -10,6 +10,8 @@ export interface Part {
   readonly timers: TimerIndex;
   /** With a layer: what the keys share. */
   shared?: unknown;
+  /** If the shard has begun in another group: the origin of that group's history. */
+  firstEpoch?: string;
 }
 
 /** The shards that a group has split off, as they were then. It never changes. */

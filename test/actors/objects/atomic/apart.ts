@@ -19,7 +19,7 @@ export async function apart(t: ExecutionContext, durable = false, groups: TestDo
   const domain = await domainOf(t, {
     nodes: ['a', 'b', 'c', 'd'],
     groups: { ...groups, ...(durable && { directory: 'data' }) },
-    spawn: (system, node) => spawnServices(system, spawned[node]!),
+    spawn: (system, node) => spawnServices(system, spawned[node] ?? {}),
   });
   await domain.expectConverged();
   const { buyers } = domain.node('a').actors;
@@ -28,7 +28,7 @@ export async function apart(t: ExecutionContext, durable = false, groups: TestDo
     void buyers.of('k').pay(millis).catch(String);
     await domain.advance(1500);
   };
-  return { domain, buyers, carriers, begin, waits: () => explain(carriers).waiting.join('\n') };
+  return { domain, spawned, buyers, carriers, begin, waits: () => explain(carriers).waiting.join('\n') };
 }
 
 /** Loses the root of a running transaction, and gives its shard up. */

@@ -33,6 +33,21 @@ test('the older of two runs once', async (t) => {
   t.deepEqual(runs, ['x', 'y', 'y']);
 });
 
+test('the late abort of an attempt leaves the next one alone', async (t) => {
+  const { domain, atomic, balances } = await started(t, {}, { nodes: ['a', 'z'] });
+  const older = atomic('x1', (_, { of, sleep }) => sleep(50).then(() => of('y1').add(1)));
+  await domain.advance(10);
+  // the root learns of the lock of y2 only when y1 has rolled back
+  const hang = script(async (_, { of }) => [await of('y2').add(1), await never]);
+  let runs = 0;
+  const younger = atomic('x2', async (_, { of, sleep }) => {
+    await (++runs === 1 ? of('y1').plain(hang) : of('y2').add(1));
+    await sleep(200);
+  });
+  await domain.until(Promise.all([older, younger]));
+  t.deepEqual([runs, await balances('y1', 'y2')], [2, [101, 101]]);
+});
+
 test('a reader keeps writers out until the decision', async (t) => {
   const { domain, of, atomic, coordinatorOf } = await started(t);
   const victim = await coordinatorOf('y');
@@ -63,6 +78,48 @@ for (const root of ['x', 'x2']) {
     });
   }
 }
+
+for (const [wait, millis, passingMax] of [
+  ['short', 200, 0],
+  ['long', 900, 20],
+] as const) {
+  test(`a stream of inner calls does not starve a root with a ${wait} wait`, async (t) => {
+    const { domain, atomic, plain, balances } = await started(t, {}, { nodes: ['a', 'z'] });
+    let [passing, hasBegun, isDone] = [0, false, false];
+    const repeat = async (key: string, f: Script): Promise<void> => {
+      for (; !isDone;) await plain(key, f);
+    };
+    const slow = script((ctx, { sleep }) => ((passing += Number(hasBegun && ctx.state === 100)), sleep(300)));
+    const streams = [
+      ...upTo(2).map(() => repeat('y', (_, { sleep }) => sleep(millis))),
+      ...upTo(3).map((n) => repeat(`x${n}`, (_, { of }) => of('x').plain(slow))),
+    ];
+    await domain.advance(50);
+    await domain.until(atomic('x', (ctx, here) => ((hasBegun = true), transfer('y', 1)(ctx, here))));
+    isDone = true;
+    await domain.until(Promise.all(streams));
+    t.true(passing <= passingMax, `${passing} calls have passed it`);
+    t.deepEqual(await balances('x', 'y'), [99, 101]);
+  });
+}
+
+test('a seed repeats its run, although the ids of attempts are random', async (t) => {
+  const play = async (): Promise<string[]> => {
+    const { domain, atomic, coordinatorOf } = await started(t, { durable: true });
+    const victim = await coordinatorOf('x1');
+    const story: string[] = [];
+    const calls = upTo(16).map(async (n) => {
+      const [from, to] = [`${'xy'[n % 2]!}${n % 5}`, `${'yx'[n % 2]!}${n % 3}`];
+      await atomic(from, (ctx, here) => (story.push(`${n} runs at ${domain.now}`), transfer(to, 1)(ctx, here)));
+      story.push(`${n} ends at ${domain.now}`);
+    });
+    await domain.until(Promise.race(calls));
+    domain.losePower(victim);
+    await domain.until(Promise.all(calls));
+    return story;
+  };
+  t.deepEqual(await play(), await play());
+});
 
 test('a timer that is cancelled while it gives way does not run', async (t) => {
   const { domain, atomic, plain, balances, expectRest } = await started(t);

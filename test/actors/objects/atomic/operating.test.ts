@@ -32,6 +32,45 @@ test('a process that authorize keeps from the root says so, and still hears the 
   t.is(await domain.until(carriers.of('k').add(0)), 1);
 });
 
+test('a message takes another process if the root refuses the first that passes it on', async (t) => {
+  const { domain, carriers } = await apart(t, false, {
+    authorize: (request) => request.kind !== 'request' || request.group !== 'buyers' || request.node.name !== 'd',
+  });
+  const { buyers } = domain.start('e').actors;
+  await domain.expectConverged();
+  await domain.leave('a');
+  const call = buyers.of('k').pay(2000);
+  await domain.advance(1000);
+  t.is(await domain.until(read(carriers.of('k'), Number), 500), 0);
+  await domain.until(call);
+});
+
+for (const isLost of [true, false]) {
+  test(`after a split and a full restart, a root that was ${isLost ? 'given up leaves' : 'kept leaves no'} doubt`, async (t) => {
+    const { domain, buyers } = await apart(t, true);
+    // the split moves this key to the new group
+    const key = upTo(9)
+      .map(String)
+      .find((each) => buyers.shardOf(each) === 1)!;
+    const root = isLost ? 'e' : 'a';
+    void buyers.of(key).pay(9000).catch(String);
+    await domain.advance(500);
+    await domain.leave('d');
+    for (const node of ['f', 'g']) await domain.join(node);
+    for (const node of ['c', 'a']) domain.crash(node);
+    const next = domain.start(root).actors.buyers;
+    await domain.until(next.ready(), 90_000);
+    if (isLost) await domain.until(next.giveUp(1));
+    await domain.until(next.split(1));
+    for (const node of [root, 'b', 'f', 'g']) domain.crash(node);
+    for (const node of [root, 'b', 'c', 'f', 'g']) domain.start(node);
+    const { carriers } = domain.node('c').actors;
+    t.is(await domain.until(carriers.of(key).add(0)), 0);
+    await domain.advance(200);
+    t.is(/in doubt.*carriers.of/.test(explain(carriers).waiting.join()), isLost);
+  });
+}
+
 test('giving up a lost root frees its locks, and logs what is in doubt', (t) => giveUpRoot(t, false));
 
 test('a root that comes back with its disk leaves no doubt', async (t) => {
