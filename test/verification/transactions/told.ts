@@ -48,3 +48,8 @@ export interface Evidence {
   /** The processes that run at the end. */
   readonly living: readonly string[];
 }
+
+/** What binds a backup that began at this time. It may hold later runs too, but need not keep what they have answered. */
+export function heldByBackup(told: readonly Told[], began: number): Told[] {
+  return told.filter(({ event, time }) => time < began || event !== 'result');
+}

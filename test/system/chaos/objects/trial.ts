@@ -10,25 +10,25 @@ import { versionOf } from '../../../verification/objects/object.js';
 import type { ErrandCommits, Evidence, Outage, Told } from '../../../verification/objects/told.js';
 import { type Cluster, placementAt } from '../sharding/cluster.js';
 
-const script = fileURLToPath(new URL('./node.js', import.meta.url));
 /** Between two questions to all processes, in milliseconds. */
 const pollMillis = 500;
 
 /** See the head of this file. */
 export class Trial {
-  readonly #outages: Outage[] = [];
+  protected readonly outages: Outage[] = [];
 
   /** A method may wait for a shard whose coordinator stalls, so the time limit is far above the detector's timeout. */
   constructor(
     readonly t: ExecutionContext,
     readonly cluster: Cluster,
     private readonly timeLimit = 40_000,
+    private readonly script = new URL('./node.js', import.meta.url),
   ) {
     this.#install(0);
   }
 
   #install(release: number): void {
-    this.cluster.program = [script, String(release), String(this.timeLimit)];
+    this.cluster.program = [fileURLToPath(this.script), String(release), String(this.timeLimit)];
   }
 
   #processOf(machine: string): EventProcess {
@@ -76,8 +76,8 @@ export class Trial {
   }
 
   /** A coordinator stalls in the middle of a method, and goes on with it when the others have taken over. */
-  async stall(): Promise<void> {
-    const machine = await this.#freeze();
+  async stall(command?: string): Promise<void> {
+    const machine = await this.#freeze(command);
     await this.#exclude(machine, () => this.#processOf(machine).child.kill('SIGCONT'));
   }
 
@@ -92,7 +92,7 @@ export class Trial {
     const { cluster } = this;
     const outage = { processes: [this.#processOf(machine).name], from: monotonic(), until: Infinity };
     const others = [...cluster.running].filter(([each]) => each !== machine);
-    this.#outages.push(outage);
+    this.outages.push(outage);
     await cluster
       .until(
         () => others.every(([, life]) => placementAt(life)?.nodes.includes(machine) === false),
@@ -168,7 +168,7 @@ export class Trial {
       histories,
       errands: errands as unknown as ErrandCommits,
       told: told.sort((one, other) => one.time - other.time),
-      outages: [...this.#outages, ...shutdowns],
+      outages: [...this.outages, ...shutdowns],
       living: [...running.values()].map(({ process }) => process.name),
     };
   }
