@@ -50,6 +50,7 @@ const commands: Record<string, (argument: string) => unknown> = {
   unfinished: async () => ({ faults: await unfinishedAt(system, workload) }),
   indexes: async () => ({ faults: await workload.faultsInIndexes() }),
   'call all': () => workload.callAll(),
+  lag: async () => ({ faults: await workload.watcher.lag() }),
   lists: () => workload.lists(),
 };
 

@@ -7,7 +7,7 @@ import { AtomicTrial, type Backup } from './trial.js';
 async function backUpWith(trial: AtomicTrial, stage: 'intent' | 'decision'): Promise<Backup> {
   for (let left = 100; left > 0; left--) {
     const backup = await trial.backUp();
-    const { code, stdout, stderr } = await runCli('disk', backup.folder, '--objects');
+    const { code, stdout, stderr } = await runCli('disk', backup.folder, '--group', 'x', '--objects');
     trial.t.is(code, 0, stderr);
     if (stdout.includes(`"${stage}"`)) return backup;
   }
@@ -15,13 +15,15 @@ async function backUpWith(trial: AtomicTrial, stage: 'intent' | 'decision'): Pro
 }
 
 for (const isDurable of [false, true]) {
-  test.serial(`${isDurable ? 'on disk' : 'in memory'}: deploys of an index and of a shape leave no anomaly`, async (t) => {
-    const trial = await AtomicTrial.start(t, isDurable);
-    await trial.deploy(1);
-    await trial.split();
-    await trial.deploy(2);
-    await trial.conclude();
-  });
+  test.serial(
+    `${isDurable ? 'on disk' : 'in memory'}: a deploy of an index and a shape leaves no anomaly`,
+    async (t) => {
+      const trial = await AtomicTrial.start(t, isDurable);
+      await trial.split();
+      await trial.deploy(2);
+      await trial.conclude();
+    },
+  );
 }
 
 test.serial('a backup under load has each confirmed transaction, and all or none of any other', async (t) => {

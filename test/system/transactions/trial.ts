@@ -1,9 +1,7 @@
 /** The workload and the checker of `npm run verify -- transactions`, on three real processes. */
 import { rmSync } from 'node:fs';
-import path from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { restore } from '../../../actors/index.js';
-import { stageOf } from '../../harness/stage.js';
 import { monotonic } from '../../harness/waiting.js';
 import { faultsIn, figuresOf } from '../../verification/transactions/checker/check.js';
 import { alarming } from '../../verification/transactions/rest.js';
@@ -19,7 +17,9 @@ export interface Backup {
 }
 
 function toldBy(lives: readonly Life[]): Told[] {
-  return lives.flatMap(({ process }) => process.events as unknown as Told[]).sort((one, other) => one.time - other.time);
+  return lives
+    .flatMap(({ process }) => process.events as unknown as Told[])
+    .sort((one, other) => one.time - other.time);
 }
 
 /** Its stalls and deploys are those of objects. */
@@ -56,7 +56,7 @@ export class AtomicTrial extends Trial {
 
   /** Takes a backup, by another process than the one that splits. */
   async backUp(): Promise<Backup> {
-    const [folder, began] = [path.join(stageOf(this.t).folder, `backup-${++this.#backups}`), monotonic()];
+    const [folder, began] = [this.cluster.directoryOf(`backup-${++this.#backups}`), monotonic()];
     await this.#ask('b1', `backup\t${folder}`, 'backup');
     return { folder, began, lives: [...this.cluster.lives] };
   }
@@ -64,7 +64,11 @@ export class AtomicTrial extends Trial {
   /** Ends the load and the processes. Judges what they have told and their logs, and logs the figures. */
   override async conclude(): Promise<void> {
     const figures = figuresOf(await this.#judge([], this.cluster.lives));
-    this.t.log(Array.from(figures, ([what, count]) => `${what} ${count}`).sort().join('; '));
+    this.t.log(
+      Array.from(figures, ([what, count]) => `${what} ${count}`)
+        .sort()
+        .join('; '),
+    );
     this.t.true(figures.has('commits that change both types'));
   }
 
@@ -79,29 +83,39 @@ export class AtomicTrial extends Trial {
     await this.#judge(heldByBackup(toldBy(lives), began), [...cluster.running.values()]);
   }
 
+  /** No replica shows a send that is between two groups, and it may commit during a check. So a check that fails is repeated. */
   async #judge(past: readonly Told[], lives: readonly Life[]): Promise<Evidence> {
     const { t, cluster } = this;
     const living = [...cluster.running.values()];
     await cluster.askAll('rest');
-    await cluster.until(() => living.every((life) => placementAt(life)?.isSettled), () => 'a settled placement');
+    await cluster.until(
+      () => living.every((life) => placementAt(life)?.isSettled),
+      () => 'a settled placement',
+    );
     await this.#drain('unfinished');
-    t.deepEqual(await this.#faultsBy('indexes'), []);
+    await this.#drain('indexes');
     await cluster.askAll('call all');
     await this.#drain('unfinished');
-    const [lists = {}] = await cluster.askAll('lists');
+    await this.#drain('lag');
+    let evidence!: Evidence;
+    await this.untilNone(async () => faultsIn((evidence = await this.#evidence(past, lives))));
+    const alarms = lives.flatMap(({ process }) => process.log.filter((line) => alarming.test(line)));
+    await cluster.end('SIGKILL', ...cluster.running.keys());
+    t.deepEqual(alarms.slice(0, 20), []);
+    return evidence;
+  }
+
+  async #evidence(past: readonly Told[], lives: readonly Life[]): Promise<Evidence> {
+    const [lists = {}] = await this.cluster.askAll('lists');
     const shutdowns = lives.flatMap(({ process, end, endedAt }) =>
       end === 'with all' ? { processes: [process.name], from: endedAt, until: Infinity } : [],
     );
-    const evidence = {
+    return {
       lists,
       told: [...past, ...toldBy(lives)],
       outages: [...this.outages, ...shutdowns],
-      living: living.map(({ process }) => process.name),
+      living: [...this.cluster.running.values()].map(({ process }) => process.name),
     };
-    const alarms = lives.flatMap(({ process }) => process.log.filter((line) => alarming.test(line)));
-    await cluster.end('SIGKILL', ...cluster.running.keys());
-    t.deepEqual([...faultsIn(evidence), ...alarms].slice(0, 20), []);
-    return evidence;
   }
 
   async #ask(machine: string, command: string, answer: string): Promise<void> {
@@ -110,17 +124,7 @@ export class AtomicTrial extends Trial {
     await process.event(({ event }) => event === answer, command, process.events.length, 180_000);
   }
 
-  async #faultsBy(command: string): Promise<string[]> {
-    return (await this.cluster.askAll(command)).flatMap(({ faults = [] }) => faults);
-  }
-
-  async #drain(command: string): Promise<void> {
-    let left: string[] = [];
-    // a send on its way between two processes may escape one look
-    const isIdle = async () => (left = await this.#faultsBy(command)).length === 0;
-    await this.cluster.until(
-      async () => (await isIdle()) && isIdle(),
-      () => `the end of these:\n${left.join('\n')}`,
-    );
+  #drain(command: string): Promise<void> {
+    return this.untilNone(async () => (await this.cluster.askAll(command)).flatMap(({ faults = [] }) => faults));
   }
 }

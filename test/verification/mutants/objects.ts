@@ -1,4 +1,5 @@
 /** The mutants of objects, terms and watchers: see B1 to B7, Z12 and Z13 in docs/internals/protocol.md. */
+import { atomicHistoryMutants } from './atomic-histories.js';
 import { atomicMutants } from './atomic.js';
 import { atomicReadMutants } from './atomic-reads.js';
 import { eventMutants } from './events.js';
@@ -17,6 +18,7 @@ import { uniqueMutants } from './unique.js';
 /** `npm run verify -- mutants actors/objects/` tries them. */
 export const objectMutants: readonly Mutant[] = [
   ...atomicMutants,
+  ...atomicHistoryMutants,
   ...joinerMutants,
   ...journalMutants,
   ...progressMutants,

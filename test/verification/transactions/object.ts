@@ -5,7 +5,8 @@ import type { ObjectContext, ObjectDefinition, Objects } from '../../../actors/o
 import { marksIn, type State, versionOf } from '../objects/object.js';
 import type { Surroundings } from '../objects/surroundings.js';
 import type { Lists } from './checker/history.js';
-import { type Branch, type Script, type Step, textOf } from './scripts.js';
+import { type Branch, type ListStep, type Script, type Step, textOf, wandering } from './scripts.js';
+import { takenIn, tokenOf } from './tokens.js';
 import type { Deed, How, Word } from './told.js';
 
 /** The argument of a method. */
@@ -30,14 +31,19 @@ export function indexesOf(release: number) {
   };
 }
 
+/** It has no revision, so a deploy of a shape builds it again. */
+export const unique = { byToken: (state: State) => tokenOf(listIn(state)) };
+
 type Indexes = ReturnType<typeof indexesOf>;
 type Context = ObjectContext<State, never, typeof collections>;
 type Methods = Record<Script['method'], (ctx: Context, order: Order) => string | Promise<string>> & {
   lists(ctx: Context): Promise<Lists>;
+  moveOut(ctx: Context): Promise<string[]>;
+  moveIn(ctx: Context, list: string[]): void;
 };
 
 /** The objects of one type. */
-export type Ledgers = Objects<State, Methods, never, typeof collections, Indexes>;
+export type Ledgers = Objects<State, Methods, never, typeof collections, Indexes & typeof unique>;
 
 /** What the methods need of their process. `call` and `read` make units of their own. */
 export interface Home {
@@ -58,7 +64,7 @@ const rowsOf = async (ctx: Context): Promise<string[]> => (await ctx.collections
 export function definitionOf(
   home: Home,
   release: number,
-): ObjectDefinition<State, Methods, never, typeof collections, Indexes> {
+): ObjectDefinition<State, Methods, never, typeof collections, Indexes, typeof unique> {
   const version = versionOf(release);
   function follow(this: Methods, ctx: Context, order: Order): string | Promise<string> {
     return new ScriptRun(home, ctx, this, order, marksIn(ctx.state, release)).from(0);
@@ -70,11 +76,23 @@ export function definitionOf(
     state: () => ({ [`v${version}`]: [] }),
     collections,
     indexes: indexesOf(release),
+    unique,
     atomic: ['atomic'],
     methods: {
       atomic: follow,
       ordinary: follow,
       lists: async (ctx) => ({ [ctx.key]: listIn(ctx.state), [`${ctx.key}.rows`]: await rowsOf(ctx) }),
+      async moveOut(ctx) {
+        const list = [...(await rowsOf(ctx)), ...listIn(ctx.state)];
+        ctx.remove();
+        return list;
+      },
+      moveIn(ctx, list) {
+        // a row takes the first value, unless the unique index needs it
+        if (list.length > 1 && tokenOf(list) === tokenOf(list.slice(1)))
+          ctx.collections.rows.set(list.length, list.shift()!);
+        listIn(ctx.state).push(...list);
+      },
     },
   };
 }
@@ -115,11 +133,27 @@ class ScriptRun {
     if (step.kind === 'wait') return this.home.around.io(step.millis);
     if (step.kind === 'inner') return this.#inParallel(step.branches, id);
     if ('script' in step) return void this.#post(step.kind, step.script);
-    const value = step.appends && this.home.fresh();
+    if (step.kind === 'move') return this.#move(this.#valueFor(wandering.list, step));
+    const value = step.appends && this.#valueFor(this.ctx.key, step);
     if (step.kind === 'rows') return this.#accessRows(value);
     this.#deeds.push({ list: this.ctx.key, seen: [...this.list], ...(value && { value }) });
     if (value) this.list.push(value);
     return undefined;
+  }
+
+  #valueFor(list: string, { token }: ListStep): string {
+    const { home, order } = this;
+    if (token) home.around.tell({ event: 'claim', id: order.id, token, list });
+    return token === undefined ? home.fresh() : `${home.fresh()}#${token}`;
+  }
+
+  async #move(value: string): Promise<void> {
+    const { home } = this;
+    const { list, homes } = wandering;
+    const seen = (await Promise.all(homes.map((key) => home.of(key).moveOut()))).flat();
+    // every third move makes the object anew that it has just removed
+    await home.of(homes[seen.length % 3 === 0 ? 0 : 1]).moveIn([...seen, value]);
+    this.#deeds.push({ list, seen, value });
   }
 
   async #accessRows(value: string | false): Promise<void> {
@@ -156,8 +190,10 @@ class ScriptRun {
     try {
       return await this.home.of(script.key)[script.method]({ id: this.order.id, script, isWithin: true });
     } catch (error) {
+      const token = takenIn(error);
+      if (token) this.home.around.tell({ event: 'refusal', id: this.order.id, token });
       // in a transaction, even a call that has timed out has no effect
-      if (!isCaught || !(markIn(error) ?? error instanceof CallFailed)) throw error;
+      if (!isCaught || !(markIn(error) ?? token ?? error instanceof CallFailed)) throw error;
       return markIn(error) ?? [];
     }
   }

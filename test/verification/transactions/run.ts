@@ -69,6 +69,7 @@ async function judge(world: World): Promise<string | undefined> {
   const faults = await domain.until(actors.faultsInIndexes());
   await domain.until(Promise.allSettled(domain.nodes.map((node) => node.actors.callAll())));
   faults.push(...(await drain(world)));
+  faults.push(...(await domain.until(Promise.all(domain.nodes.map((node) => node.actors.watcher.lag())))).flat());
   const lists = await domain.until(actors.lists());
   const evidence = { told, outages, lists, living: running.map((node) => world.labelOf(node)) };
   for (const [what, count] of figuresOf(evidence)) world.counts.set(what, count);

@@ -6,9 +6,22 @@
 /** An inner call, or a `read` of that key. */
 export type Branch = { readonly script: Script; readonly isCaught: boolean } | string;
 
+/**
+ * A list that lives in one of two objects. The step `move` removes both, and stores what they had in one. So a removal that
+ * is lost doubles values, and one that outlives a rollback loses them.
+ */
+export const wandering = { list: 'x-wandering', homes: ['x-left', 'x-right'] } as const;
+
+/** A read of a list, and perhaps an append. That claims the `token`, or drops the list's token if it is empty. */
+export interface ListStep {
+  readonly kind: 'state' | 'rows' | 'move';
+  readonly appends: boolean;
+  readonly token?: string | undefined;
+}
+
 /** Each object has one list in its state, and one in its rows. The branches of a step run in parallel. */
 export type Step =
-  | { readonly kind: 'state' | 'rows'; readonly appends: boolean }
+  | ListStep
   | { readonly kind: 'wait'; readonly millis: number }
   | { readonly kind: 'inner'; readonly branches: readonly Branch[] }
   | { readonly kind: 'send' | 'timer'; readonly script: Script };
@@ -77,10 +90,19 @@ export class Scripts {
       ];
     // the longest pause outlasts a claim's first patience, and makes participants ask
     if (random() < 0.12) return [{ kind: 'wait', millis: this.pick([1, 1, 3, 3, 10, 120]) }];
-    if (!setting.mayPost || random() > 0.06)
-      return [{ kind: this.pick(['state', 'state', 'rows']), appends: random() < 0.6 }];
+    if (!setting.mayPost || random() > 0.06) return [this.#access(key, setting)];
     const kind = this.pick(['send', 'timer'] as const);
     return [append, { kind, script: this.#posted(kind === 'timer' ? key : this.pick(this.keys)) }];
+  }
+
+  #access(key: string, { isWithin, mayPost }: Setting): ListStep {
+    const { random } = this;
+    const kind = isWithin && random() < 0.03 ? 'move' : this.pick(['state', 'state', 'rows'] as const);
+    const appends = kind === 'move' || random() < 0.6;
+    // a send or timer must not be refused for ever
+    if (!appends || kind === 'rows' || !mayPost || random() > (isWithin ? 0.15 : 0.4)) return { kind, appends };
+    const type = (kind === 'move' ? wandering.list : key).charAt(0);
+    return { kind, appends, token: this.pick([`${type}-red`, `${type}-red`, `${type}-blue`, '', '']) };
   }
 
   #branch(setting: Setting): Branch {
@@ -104,7 +126,8 @@ export function textOf({ key, method, steps, throws }: Script): string {
   const texts = steps.map((step) => {
     if (step.kind === 'wait') return `wait ${step.millis}`;
     if (step.kind === 'inner') return step.branches.map(ofBranch).join(' | ');
-    return 'script' in step ? `${step.kind} ${textOf(step.script)}` : `${step.kind}${step.appends ? '+' : ''}`;
+    if ('script' in step) return `${step.kind} ${textOf(step.script)}`;
+    return `${step.kind}${step.appends ? '+' : ''}${step.token === undefined ? '' : `#${step.token}`}`;
   });
   return `${method} ${key} (${texts.join('; ')}${throws > 0 ? '; throw' : ''})`;
 }

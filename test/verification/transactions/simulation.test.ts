@@ -1,7 +1,7 @@
 /** A short form of `npm run verify -- transactions`. */
 import test from 'ava';
 import { play, type World } from './run.js';
-import { callOf, scriptOf, type Step } from './scripts.js';
+import { callOf, type Script, scriptOf, type Step } from './scripts.js';
 
 const wait = (millis: number): Step => ({ kind: 'wait', millis });
 const reads = (key: string): Step[] => [
@@ -12,6 +12,7 @@ const reads = (key: string): Step[] => [
 /** A slow transaction uses two objects, and a quick one tries to use both in between. No fault strikes. */
 async function crossPairs({ domain }: World): Promise<void> {
   const { actors } = domain.node('a');
+  actors.watcher.follow('x2');
   const [read, write] = [reads('y3')[1]!, callOf('y3')];
   for (const first of [...reads('x2'), callOf('x2')]) {
     for (const [second, other, throws] of [
@@ -29,21 +30,51 @@ async function crossPairs({ domain }: World): Promise<void> {
   }
 }
 
+/** Two objects race for a unique value. Then the wandering list takes it along, and one of its moves is rolled back. */
+async function passToken({ domain }: World): Promise<void> {
+  const { actors } = domain.node('a');
+  const both = (token: string) =>
+    ['x0', 'x2'].map((key) => scriptOf('ordinary', key, { kind: 'state', appends: true, token }));
+  const move = scriptOf('atomic', 'y1', { kind: 'move', appends: true, token: 'x-red' });
+  const call = (script: Script) => actors.call('call', { id: actors.fresh(), script });
+  for (const scripts of [both('x-red'), both(''), [move, move], [{ ...move, throws: 1 }], both('x-red')])
+    await domain.until(Promise.allSettled(scripts.map(call)));
+}
+
 let crossed: ReturnType<typeof play> | undefined;
 
 // a test for each, so that a mutant can name the anomaly that it must cause
-for (const anomaly of ['LOST-UPDATE', 'READ-SKEW', 'WRITE-SKEW', 'ABORTED-READ', 'violation at all']) {
+for (const anomaly of [
+  'LOST-UPDATE',
+  'READ-SKEW',
+  'WRITE-SKEW',
+  'ABORTED-READ',
+  'WATCH',
+  'LAG',
+  'TWO-HOLDERS',
+  'NOT-TAKEN',
+  'DUPLICATE',
+  'violation at all',
+]) {
   test.serial(`crossing pairs show no ${anomaly}`, async (t) => {
-    const { violation = '' } = await (crossed ??= play(1, false, crossPairs));
+    const { violation = '' } = await (crossed ??= play(1, false, (world) =>
+      crossPairs(world).then(() => passToken(world)),
+    ));
     t.notRegex(violation, anomaly === 'violation at all' ? /./ : new RegExp(`^${anomaly}:`, 'm'));
   });
 }
 
 test.serial('npm run verify -- transactions --seed 11', async (t) => {
-  const { world, violation } = await play(11);
-  t.is(violation, undefined);
-  for (const how of ['call', 'keyed', 'nested', 'send', 'timer'])
-    t.true(world.counts.has(`committed: atomic ${how}`), how);
-  t.true(world.counts.has('commits that change both types'));
-  t.true(world.counts.has('runs that another process has repeated'));
+  let missing = [
+    ...['call', 'keyed', 'nested', 'send', 'timer'].map((how) => `committed: atomic ${how}`),
+    'commits that change both types',
+    'runs that another process has repeated',
+  ];
+  // any change of the library may change what a seed meets, so later seeds make up for what it misses
+  for (let seed = 11; seed < 15 && missing.length > 0; seed++) {
+    const { world, violation } = await play(seed);
+    t.is(violation, undefined, `seed ${seed}`);
+    missing = missing.filter((what) => !world.counts.has(what));
+  }
+  t.deepEqual(missing, []);
 });

@@ -25,6 +25,9 @@ export type Word =
   | { readonly event: 'call'; readonly id: string; readonly ticket: string; readonly how: How; readonly what: string }
   | { readonly event: 'run' | 'visit'; readonly id: string; readonly key: string; readonly mark: string }
   | Return
+  | { readonly event: 'claim'; readonly id: string; readonly token: string; readonly list: string }
+  | { readonly event: 'refusal'; readonly id: string; readonly token: string }
+  | { readonly event: 'shown'; readonly watcher: string; readonly list: string; readonly seen: readonly string[] }
   | {
       readonly event: 'result';
       readonly ticket: string;
@@ -51,5 +54,5 @@ export interface Evidence {
 
 /** What binds a backup that began at this time. It may hold later runs too, but need not keep what they have answered. */
 export function heldByBackup(told: readonly Told[], began: number): Told[] {
-  return told.filter(({ event, time }) => time < began || event !== 'result');
+  return told.filter(({ event, time }) => time < began || !['result', 'refusal', 'shown'].includes(event));
 }

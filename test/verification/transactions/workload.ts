@@ -8,9 +8,11 @@ import type { Surroundings } from '../objects/surroundings.js';
 import type { Failure } from '../objects/told.js';
 import type { Program } from '../objects/workload.js';
 import type { Lists } from './checker/history.js';
-import { definitionOf, type Home, indexesOf, type Ledgers, listIn, markIn, type Order } from './object.js';
-import { append, callOf, scriptOf, Scripts, type Step, textOf } from './scripts.js';
+import { definitionOf, type Home, indexesOf, type Ledgers, listIn, markIn, type Order, unique } from './object.js';
+import { append, callOf, scriptOf, Scripts, type Step, textOf, wandering } from './scripts.js';
+import { takenIn } from './tokens.js';
 import type { How, Word } from './told.js';
+import { Watcher } from './watcher.js';
 
 /** Only the call that hangs uses these, so it keeps no other waiting. */
 const lonely = ['x-lonely', 'y-lonely'] as const;
@@ -19,6 +21,7 @@ const lonely = ['x-lonely', 'y-lonely'] as const;
 export class Workload implements Home, Player {
   readonly types: { readonly x: Ledgers; readonly y: Ledgers };
   readonly objects: Ledgers;
+  readonly watcher = new Watcher(this);
   isLeaving = false;
   /** The calls from outside that have not ended. */
   open = 0;
@@ -60,6 +63,7 @@ export class Workload implements Home, Player {
     if (isKeyed && !repeated) this.unrepeated.push(order);
     this.#track(this.call(isKeyed ? 'keyed' : 'call', order).then(() => this.#look()));
     if (random() < 0.5) this.#track(this.#look());
+    if (random() < 0.25) this.watcher.follow(this.#scripts.pick(this.#keys));
   }
 
   hang(): void {
@@ -91,19 +95,24 @@ export class Workload implements Home, Player {
   /** Reads what has committed. It is whole only while nothing is under way. */
   async lists(): Promise<Lists> {
     const all = await Promise.all([...this.#keys, ...lonely].map((key) => this.of(key).lists()));
+    const parts = await Promise.all(wandering.homes.map((key) => this.of(key).lists()));
+    all.push({
+      [wandering.list]: wandering.homes.flatMap((key, i) => [...parts[i]![`${key}.rows`]!, ...parts[i]![key]!]),
+    });
     return Object.fromEntries(all.flatMap((lists) => Object.entries(lists)));
   }
 
   /** Compares each index with a scan of its objects. Call it while nothing is under way. */
   async faultsInIndexes(): Promise<string[]> {
     const faults: string[] = [];
-    const indexes = indexesOf(this.program.release);
+    const indexes = { ...indexesOf(this.program.release), byToken: { by: unique.byToken } };
     for (const [type, objects] of Object.entries(this.types)) {
       const keys: string[] = [];
       for await (const key of objects.keys()) keys.push(key);
+      if (wandering.homes.every((key) => keys.includes(key))) faults.push('LEFT: a removed object is among the keys');
       const itemOf = (key: string) => read(objects.of(key), (state) => ({ key, state }), { linearizable: true });
       const scan = await Promise.all(keys.sort().map(itemOf));
-      for (const name of ['byLength', 'byLast'] as const) {
+      for (const name of ['byLength', 'byLast', 'byToken'] as const) {
         const [index, { by }] = [objects.index(name), indexes[name]];
         const expected = scan
           .filter(({ state }) => by(state) !== undefined)
@@ -158,8 +167,9 @@ export class Workload implements Home, Player {
     try {
       tell({ event: 'result', ticket, marks: await make() });
     } catch (error) {
-      const mark = markIn(error);
-      const { name, code = name, message, mayHaveTakenEffect = true } = error as Error & Partial<Failure>;
+      const [mark, token] = [markIn(error), takenIn(error)];
+      if (token) tell({ event: 'refusal', id, token });
+      const { name, code = name, message, mayHaveTakenEffect = !token } = error as Error & Partial<Failure>;
       const end = mark ? { marks: [mark] } : { marks: [], failure: { code, message, mayHaveTakenEffect } };
       tell({ event: 'result', ticket, ...end });
       throw error;

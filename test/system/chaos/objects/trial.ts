@@ -114,7 +114,7 @@ export class Trial {
     }
     const old = versionOf(release - 1);
     if (old === versionOf(release)) return;
-    await this.#untilNone(async () => {
+    await this.untilNone(async () => {
       const all = await cluster.askAll('versions');
       return all.some(({ unneeded }) => unneeded?.includes(String(old))) ? [] : [`version ${old} is needed`];
     });
@@ -124,7 +124,7 @@ export class Trial {
   /** Ends the load, and waits until the memos and the sessions are gone. That takes minutes. */
   async expectSwept(): Promise<void> {
     await this.cluster.askAll('rest');
-    await this.#untilNone(async () => (await this.cluster.askAll('leftovers')).flatMap(({ all = [] }) => all), 600_000);
+    await this.untilNone(async () => (await this.cluster.askAll('leftovers')).flatMap(({ all = [] }) => all), 600_000);
   }
 
   /** Ends the load and the processes. Judges what they have told and their logs, and logs the figures. */
@@ -132,7 +132,7 @@ export class Trial {
     const { t, cluster } = this;
     await cluster.askAll('rest');
     // calls, sends and timers may be under way; no true violation goes away by waiting
-    await this.#untilNone(async () => faultsIn(await this.#evidence()));
+    await this.untilNone(async () => faultsIn(await this.#evidence()));
     t.log(
       [...figuresOf(await this.#evidence())]
         .map(([what, count]) => `${what} ${count}`)
@@ -147,7 +147,7 @@ export class Trial {
     );
   }
 
-  async #untilNone(find: () => Promise<readonly string[]>, millis = 90_000): Promise<void> {
+  protected async untilNone(find: () => Promise<readonly string[]>, millis = 90_000): Promise<void> {
     let found: readonly string[] = [];
     await eventually(
       async () => (found = await find()).length === 0 || sleep(pollMillis, false),

@@ -1,8 +1,12 @@
 /** Judges a run of the workload: finds out which runs have committed, and checks their history and their callers' answers. */
+import { wandering } from '../scripts.js';
+import { tokenOf } from '../tokens.js';
 import type { Evidence, Told } from '../told.js';
 import { anomaliesIn } from './anomalies.js';
 import { type Transaction, valuesOf } from './history.js';
 import { runsIn, type UnitRun } from './runs.js';
+import { faultsInTokens } from './unique.js';
+import { faultsInWatchers } from './watchers.js';
 
 /** No fault explains these. */
 const misuses = ['conflict', 'cycle', 'unknown', 'too-large', 'TypeError', 'InvalidOption'];
@@ -63,7 +67,7 @@ function* faultsInService({ calls, results, living, outages }: Facts): Iterable<
     if (how === 'send' || how === 'timer' || how === 'nested') continue;
     const result = results.get(ticket);
     if (!result && living.includes(process)) yield `SERVED: the ${how} ${id} has not ended`;
-    if (!result?.failure) continue;
+    if (!result?.failure || result.failure.code === 'NotUnique') continue;
     const { code, message } = result.failure;
     const isStruck = outages.some(
       ({ processes, from, until }) =>
@@ -77,8 +81,14 @@ function* faultsInService({ calls, results, living, outages }: Facts): Iterable<
 /** The violations, each with the name of its property first. What is still under way counts as one. */
 export function faultsIn(evidence: Evidence): string[] {
   const facts = factsOf(evidence);
-  const anomalies = anomaliesIn({ transactions: facts.commits, lists: facts.lists });
-  return [...anomalies, ...faultsInCommits(facts), ...faultsInService(facts)];
+  const history = { transactions: facts.commits, lists: facts.lists };
+  return [
+    ...anomaliesIn(history),
+    ...faultsInTokens(facts.told, history),
+    ...faultsInWatchers(facts.told, history),
+    ...faultsInCommits(facts),
+    ...faultsInService(facts),
+  ];
 }
 
 /** How often each thing has happened that the checks are about. */
@@ -93,8 +103,12 @@ export function figuresOf(evidence: Evidence): Map<string, number> {
     count(`committed: ${what.split(' ')[0]!} ${how}`);
     const written = accesses.flatMap(({ list, value }) => (value ? list.charAt(0) : []));
     if (new Set(written).size > 1) count('commits that change both types');
+    if (tokenOf(valuesOf(accesses))) count(`${what.split(' ')[0]!} commits that set a unique value`);
+    if (accesses.some(({ list, value }) => list === wandering.list && value)) count('commits that remove an object');
   }
   for (const word of told) {
+    if (word.event === 'refusal') count('refusals of a unique value');
+    if (word.event === 'shown') count('states that watchers have shown');
     if (word.event !== 'run') continue;
     const { mark, process } = writers.get(word.id) ?? word;
     if (mark !== word.mark) count(`runs that ${process === word.process ? 'their' : 'another'} process has repeated`);
