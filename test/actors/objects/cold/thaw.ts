@@ -22,7 +22,8 @@ export function copyOfRows(shared: object): Shared {
 /** A copy of stored rows as `Shared`. Any other `ctx.shared` stays as it is. */
 export function thawed(shared: unknown): Shared | undefined {
   if (!shared || !isStored(shared)) return shared as Shared | undefined;
-  const copy = copyOfRows(shared);
+  // opening a tablet may replace entries of its changes, and the replica would take that for a reader's change
+  const copy = copyOfRows({ ...shared, $tablet: { ...shared.$tablet, changes: new Map(shared.$tablet.changes) } });
   const { unused } = shared as Partial<Cold>;
   if (unused?.has('journals')) delete copy.journals;
   if (unused?.has('clients')) delete copy.receipts?.clients;
