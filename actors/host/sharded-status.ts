@@ -27,6 +27,8 @@ export interface ShardedStatus {
   shard(number: number): { status: ShardStatus; waiting: string[]; table: ShownTable } | undefined;
   /** See `LayerMonitor.transactions`. */
   transactions(): (Record<'ends' | 'reruns', Readonly<Record<string, number>>> & { locks: number }) | undefined;
+  /** See `LayerMonitor.indexes`. */
+  indexes(): (Record<'queries' | 'claims', Readonly<Record<string, number>>> & { builds: number }) | undefined;
   /** What is still going to happen by itself, in words. A lost shard is at rest, and so is a calm after a departure. */
   unrest(): string | undefined;
   /** False until the node has compared its settings with those of the others. */

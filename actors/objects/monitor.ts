@@ -88,6 +88,13 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
     return { ends, reruns, locks };
   }
 
+  indexes(): ReturnType<NonNullable<LayerMonitor['indexes']>> {
+    if (!this.site?.kind.versions.some(({ indexes, unique }) => indexes ?? unique)) return undefined;
+    const { queries, claims } = this.site.tally;
+    const building = [...this.#terms.values()].filter((each) => each.coordinator.indexer?.catalog?.from !== undefined);
+    return { queries, claims, builds: building.length };
+  }
+
   fullKey(shard: number): string | undefined {
     return this.#terms.get(shard)?.backpressure.firstFull;
   }

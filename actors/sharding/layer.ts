@@ -180,6 +180,8 @@ export interface LayerMonitor<State = unknown, Shared = unknown> {
   waiting?(shared: Shared): readonly string[];
   /** For the metrics: this process's transactions by outcome, their reruns by cause, and the locks that it coordinates. */
   transactions?(): (Record<'ends' | 'reruns', Readonly<Record<string, number>>> & { locks: number }) | undefined;
+  /** For the metrics: this process's queries of indexes and claims of unique values by outcome, and its running builds. */
+  indexes?(): (Record<'queries' | 'claims', Readonly<Record<string, number>>> & { builds: number }) | undefined;
   /** A key whose inbox is full, if this process coordinates the shard. */
   fullKey(shard: number): string | undefined;
   /** The run that has been going on longest in this process. */

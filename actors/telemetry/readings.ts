@@ -140,6 +140,7 @@ export class Readings {
     for (const [status, shards] of Object.entries(counts))
       this.#put({ ...placement, 'nact_groups.status': status }, { shards });
     this.#readTransactions(sharded, placement);
+    this.#readIndexes(sharded, placement);
     const groups = sharded.groups();
     const held = groups.filter((each) => host.members.has(each.group));
     this.#put(placement, {
@@ -157,6 +158,16 @@ export class Readings {
       this.#put({ ...attributes, 'nact_groups.status': status }, { transactions });
     for (const [reason, reruns] of Object.entries(counted.reruns))
       this.#put({ ...attributes, 'nact_groups.reason': reason }, { reruns });
+  }
+
+  #readIndexes(sharded: NonNullable<LocalMember['sharded']>, attributes: Attributes): void {
+    const counted = sharded.indexes();
+    if (!counted) return;
+    this.#put(attributes, { indexBuilds: counted.builds });
+    for (const [status, indexQueries] of Object.entries(counted.queries))
+      this.#put({ ...attributes, 'nact_groups.status': status }, { indexQueries });
+    for (const [status, claims] of Object.entries(counted.claims))
+      this.#put({ ...attributes, 'nact_groups.status': status }, { claims });
   }
 
   /** Only for a group that has had a timer or a send. A series goes to 0: an exporter may repeat the last value of one that ends. */

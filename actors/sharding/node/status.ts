@@ -50,6 +50,7 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
       };
     },
     transactions: () => sharding.settings.layer?.monitor?.transactions?.(),
+    indexes: () => sharding.settings.layer?.monitor?.indexes?.(),
     unrest: () => unrestOf(sharding),
     isAccepted: () => sharding.isAccepted === true,
     shortages: () => shortagesOf(sharding),

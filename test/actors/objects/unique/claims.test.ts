@@ -3,7 +3,9 @@ import { context } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
 import test from 'ava';
+import { Registry } from 'prom-client';
 import { instrument } from '../../../../actors/telemetry/index.js';
+import { registerMetrics } from '../../../../actors/telemetry/prometheus.js';
 import { callAs, defineObject, NotUnique, spawnObjects } from '../../../../actors/objects/index.js';
 import { problemOfCall } from '../../../../actors/gateway/problem.js';
 import { domainOf, fail, nodes, upTo } from '../scripted.js';
@@ -283,16 +285,23 @@ test.serial('a run waits without its value for an inbox that has filled during i
   t.is(await verdicts(sender, ...blockers), 'taken ok ok');
 });
 
-test.serial('queries and claims have spans', async (t) => {
+test.serial('queries and claims have metrics and spans', async (t) => {
   const { domain, ways, users, verdicts } = await started(t, {}, { nodes: 1 });
-  const exporter = new InMemorySpanExporter();
+  const [registry, exporter] = [new Registry(), new InMemorySpanExporter()];
   const tracerProvider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+  registerMetrics(domain.node('a').system, registry);
   instrument(domain.node('a').system, { tracerProvider });
   const traced = (f: () => Promise<unknown>) =>
     verdicts(tracerProvider.getTracer('test').startActiveSpan('request', f));
   for (const [at, way] of ways.entries()) await traced(() => way(`k${at}`, 'x'));
   await traced(() => users().index('email').count());
+  const figures = (await registry.metrics()).matchAll(/^\w+shards_(queries|claims).*"(\w+)"\} ([1-9]\d*)$/gm);
+  t.deepEqual(Array.from(figures, (found) => found.slice(1).join(' ')).sort(), [
+    'claims granted 1',
+    'claims refused 2',
+    'queries answered 1',
+  ]);
   const spans = exporter.getFinishedSpans().filter(({ name }) => /claim|email/.test(name));
   t.deepEqual(
     spans.map(({ name, status }) => `${name} ${status.code}`),

@@ -1,5 +1,7 @@
 /** Unique indexes that are added, changed and dropped. */
 import test, { type ExecutionContext } from 'ava';
+import { Registry } from 'prom-client';
+import { registerMetrics } from '../../../../actors/telemetry/prometheus.js';
 import { fail, nodes, upTo } from '../scripted.js';
 import { lockOf, program, started, usual, type Variant, verdictOf } from './kit.js';
 
@@ -150,6 +152,9 @@ test.serial('a long build stops claims only if values may have changed', async (
   domain.disk('a').syncDelay = [400, 400];
   program(pinned({ unique: { email: (user) => user.email } }, 1), props)(domain.node('a').system, 'a');
   t.is(await verdicts(of('zed').set('Zoe'), of('zak').set('new')), 'taken ok');
+  const registry = new Registry();
+  registerMetrics(domain.node('a').system, registry);
+  t.regex(await registry.metrics(), /shards_builds.*\} 1$/m);
   program(pinned(usual, 2), props)(domain.node('a').system, 'a');
   for (const error of await domain.until(
     Promise.all([ways[0]('bob', 'Zoe'), ways[1]('cat', 'other')].map((call) => call.catch(String))),
