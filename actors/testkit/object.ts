@@ -27,6 +27,7 @@ import { promiseFor, RunContext } from '../objects/run/context.js';
 import { methodOf, type Outcome, Run, type Runner, type Scope, scopes } from '../objects/run/run.js';
 import type { Caller, ObjectDefinition, ObjectProps, ObjectRef } from '../objects/types.js';
 import { Misused } from './errors.js';
+import { TakenValues } from './object-taken.js';
 import { type Begin, Branch, type Party, transact } from './object-transaction.js';
 import { type Turn, Turns } from './object-turns.js';
 
@@ -51,7 +52,7 @@ export interface TestObject<State, Methods, Event = unknown, Collections = unkno
   readonly state: State;
   /** A copy of the rows of each collection, in their order. */
   readonly collections: { readonly [Name in keyof Collections]: RowOf<Collections[Name]>[] };
-  /** Its key in each index that lists it. An object that is not stored is in none. Only a domain refuses a taken unique key. */
+  /** Its key in each index that lists it. An object that is not stored is in none. */
   readonly indexes: { readonly [Name in keyof Indexes]?: IndexKey<Indexes[Name]> };
   /** All sends so far. None is delivered. */
   readonly sends: readonly { readonly to: unknown; readonly message: unknown }[];
@@ -97,9 +98,11 @@ export function testObject<
     readonly initialRows?: NoInfer<{
       readonly [Name in keyof Collections]?: Iterable<Readonly<RowOf<Collections[Name]>>>;
     }>;
+    /** By unique index: values of other objects. A method that gains one fails with `NotUnique`. */
+    readonly taken?: NoInfer<{ readonly [Name in keyof Unique]?: readonly IndexKey<Unique[Name]>[] }>;
   } & Pick<ObjectProps, 'timeLimit' | 'stateBytesMax'> = {},
 ): TestObject<State, Methods, Event, Collections, Indexes & Unique> {
-  checkOptions('testObject', options, ['key', 'initialState', 'timeLimit', 'stateBytesMax', 'initialRows']);
+  checkOptions('testObject', options, ['key', 'initialState', 'timeLimit', 'stateBytesMax', 'initialRows', 'taken']);
   const { key = 'test' } = options;
   const ref = new TestRef(key);
   const refs: unknown[] = [];
@@ -138,6 +141,7 @@ export function testObject<
     confirmed: () => Promise.resolve(true),
     addressOf: (to, message) => ({ group: String(placeOf(to)), message }),
   };
+  const taken = new TakenValues(kind.schemas.get(runner.version)?.unique ?? [], options.taken);
   const ctx = { key, shared: emptyShared(), stamp: () => ++ids, remove() {}, send() {} };
   let stored = 'initialState' in options ? kind.stored(definition, options.initialState) : undefined;
   const items = new ObjectItems(new MemoryRows(ctx.shared), key);
@@ -170,7 +174,7 @@ export function testObject<
       reader?.take({ run, count: 0 });
       listeners.add(() => reader?.take({ run, count: values.end }, values.at(values.end - 1)));
     };
-    return (earlier, callsOf) => {
+    return async (earlier, callsOf) => {
       const own = new Run(runner, key, origin, callsOf, onStream);
       const rows = items.fork();
       let state = stored;
@@ -181,7 +185,7 @@ export function testObject<
       }
       own.ground = { ...runner, isStored: () => state !== undefined, itemsOf: () => rows };
       own.innerCalls();
-      return own.begin(state, call, new RunContext(own));
+      return taken.judge(own, await own.begin(state, call, new RunContext(own)));
     };
   };
   /** `first` commits with the method. */

@@ -4,7 +4,7 @@ import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { NEVER } from 'rxjs';
 import { environment, read } from '../../../actors/index.js';
-import { defineObject, type Objects, spawnObjects } from '../../../actors/objects/index.js';
+import { defineObject, NotUnique, type Objects, spawnObjects } from '../../../actors/objects/index.js';
 import { testDomain, testObject } from '../../../actors/testkit/index.js';
 
 const hour = 3_600_000;
@@ -151,6 +151,26 @@ test('testObject shows its key in each index, and a bad key fails the call', asy
   t.is(tea.indexes.dear satisfies number | undefined, 10);
   await tea.ref.drop();
   t.deepEqual(tea.indexes, {});
+});
+
+test('testObject refuses a value that is taken, and a calling method can catch that', async (t) => {
+  const user = defineObject({
+    state: () => ({ name: '', visits: 0 }),
+    unique: { name: (s) => s.name.toLowerCase() || undefined },
+    methods: { rename: (ctx, name: string) => ((ctx.state.name = name), ++ctx.state.visits) },
+  });
+  for (const atomic of [[], ['signUp']] as const) {
+    const ann = testObject(user, { taken: { name: ['ann'] } });
+    const refusal = await t.throwsAsync(ann.ref.rename('Ann'), { instanceOf: NotUnique });
+    t.deepEqual([refusal.index, refusal.value, ann.indexes], ['name', 'ann', {}]);
+    const signUp = () => ann.ref.rename('Ann').catch(() => ann.ref.rename('Ann2'));
+    await testObject(defineObject({ state: () => 0, atomic, methods: { signUp } })).ref.signUp();
+    t.deepEqual(ann.state, { name: 'Ann2', visits: 1 });
+  }
+  const holder = testObject(user, { initialState: { name: 'ann', visits: 0 }, taken: { name: ['ann'] } });
+  t.is(await holder.ref.rename('ANN'), 1);
+  for (const taken of [{ nam: [] }, { name: 'ann' }, { name: [null] }, ['ann']])
+    t.throws(() => testObject(user, { taken: taken as never }), { name: 'InvalidOption', message: /taken/ });
 });
 
 test('a double of Objects needs only the members of release 0.4.0', async (t) => {

@@ -1,0 +1,38 @@
+/** The option `taken` of `testObject`: the unique values that other objects are said to have. */
+import { checkOptions, invalid } from '../common/checks.js';
+import { errorAnswer } from '../objects/answer.js';
+import { encodeKey } from '../objects/collections/keys.js';
+import type { IndexCode } from '../objects/indexes/schema.js';
+import type { Outcome, Run } from '../objects/run/run.js';
+import { NotUnique } from '../objects/unique/not-unique.js';
+import { gainedBy, shownAt } from '../objects/unique/values.js';
+
+/** Those of one object under test. */
+export class TakenValues {
+  readonly #positions = new Set<string>();
+
+  /** Throws `InvalidOption`. */
+  constructor(unique: readonly IndexCode[], given: object = {}) {
+    checkOptions(
+      'taken',
+      given,
+      unique.map(({ name }) => name),
+    );
+    const lists = new Map<string, unknown>(Object.entries(given));
+    for (const { name, start } of unique) {
+      const values = lists.get(name) ?? [];
+      if (!Array.isArray(values)) throw invalid(`taken.${name}`, 'an array of values', values);
+      for (const value of values) this.#positions.add(start + encodeKey(value, `a value of taken.${name}`));
+    }
+  }
+
+  /** The outcome of a run, or its refusal if it gains one of them (rule UQ1). */
+  judge(run: Run, outcome: Outcome): Outcome {
+    if (this.#positions.size === 0) return outcome;
+    const gained = outcome.effects.flatMap((each) => (each.kind === 'state' ? gainedBy(run, each.data, '') : []));
+    const value = gained.find(({ position }) => this.#positions.has(position));
+    if (!value) return outcome;
+    const error = new NotUnique(value.index.name, shownAt(value.position));
+    return { answer: errorAnswer(run.runner.kind.env.codec, error), effects: [] };
+  }
+}
