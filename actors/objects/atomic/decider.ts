@@ -45,30 +45,30 @@ export class Decider implements Claim, Branch {
   #isOver = false;
   /** By address: the other objects that it may have locked. */
   readonly #locked = new Map<string, Place>();
-  readonly #run: Run;
+  #begun: Run | undefined;
 
   constructor(
     private readonly workplace: Workplace,
     private readonly call: RootCall,
     readonly terms: Terms,
   ) {
-    const { origin, onStream } = call.job;
     this.attempt = terms.attempt;
     this.messenger = workplace.messenger;
-    this.#run = new Run(
-      workplace.coordinator,
-      call.activation.key,
-      origin,
-      (run) => new AtomicCalls(run, this),
-      onStream,
-    );
-    this.#run.method = terms.attempt.method;
+  }
+
+  /** A run picks its code when it is made. So that waits for the root's lock: until then the state may get a new version. */
+  get #run(): Run {
+    if (this.#begun) return this.#begun;
+    const { activation, job } = this.call;
+    const callsOf = (run: Run): AtomicCalls => new AtomicCalls(run, this);
+    this.#begun = new Run(this.workplace.coordinator, activation.key, job.origin, callsOf, job.onStream);
+    this.#begun.method = this.attempt.method;
+    return this.#begun;
   }
 
   /** Locks these objects in their order, among them the root, and runs the method. */
   async begin(order: readonly Place[]): Promise<void> {
     const { activation, job } = this.call;
-    const run = this.#run;
     for (const place of order) {
       // whoever holds nothing can close no cycle
       const patience = place === order[0] ? Infinity : this.terms.patience;
@@ -76,6 +76,7 @@ export class Decider implements Claim, Branch {
       if (this.#isOver) return;
     }
     if (job.isCancelled?.()) return this.abort();
+    const run = this.#run;
     const refusal = this.call.refusal();
     if (refusal) return this.#decide({ ...run.abort(refusal), verdict: 'none' });
     run.innerCalls();
@@ -116,7 +117,7 @@ export class Decider implements Claim, Branch {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#unlock(this.#locked.values());
-    this.#run.rollBack();
+    this.#begun?.rollBack();
     this.call.lock.release(this);
     this.#resolve(retreat);
   }
