@@ -1,5 +1,5 @@
 /** Turns what a client asks for, `[query, { input, limit, cursor }]`, into a {@link Query}. No part of it is a bound. */
-import type { Environment } from '../../index.js';
+import { type Environment, InvalidOption } from '../../index.js';
 import type { User } from '../../objects/index.js';
 import { stackOf, thrownOf } from '../../common/thrown.js';
 import type { ChangeWarner } from '../changed-values.js';
@@ -48,7 +48,7 @@ export async function admitQuery(host: QueriesHost, { user, name, key, args }: A
     // this checks the keys, and asks nobody
     index.watch(bounds);
   } catch (error) {
-    if (input === undefined) throw error;
+    if (input === undefined) throw new InvalidOption(`the range of ${title} is wrong: ${(error as Error).message}`);
     // the slip may be the rule's, and the bounds are not for the client to see
     host.env.warn(`gateway input of ${title}`, `${title} has refused an input: ${String(error)}`);
     throw new Problem('invalid', `this input makes no key for ${title}: give a shorter or well-formed one`);

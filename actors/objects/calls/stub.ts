@@ -201,7 +201,7 @@ async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
   const inStep = `the step '${step?.name ?? ''}' of ${run.title} may run twice, so it may not call ${target}`;
   const refusal = run.isOpen
     ? run.guard(new InvalidOption(`${inStep}: make the call outside of the step; ${remedy}`))
-    : run.refusal(`. So code that it has set off may not call ${target}: ${remedy}`);
+    : run.refusal(`. So code that it has set off may not call ${target}: await that code; ${remedy}`);
   if (step) step.refusal = refusal;
   // each takeover stops methods in this way; only what outlasts their time is likely to be shared
   const isRoutine = (run.phase === 'aborted' || run.phase === 'held') && run.timeLeft >= 0;

@@ -56,6 +56,12 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
   };
   codeOf(kind, name);
   return {
+    async get(key) {
+      // as a bound, undefined would mean any object
+      if (key === undefined)
+        throw invalid(`the key to get from the index '${name}'`, 'a number, date, string or array', key);
+      return once('list', { from: key, to: key, limit: 1 }, (found, query) => pageOf(found, query).items[0]);
+    },
     list: (range) => once('list', range, (found, query) => pageOf(found, query, range?.cursors)),
     count: (range) => once('count', range, ({ count }) => count),
     watch(range) {

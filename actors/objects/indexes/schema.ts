@@ -139,7 +139,7 @@ export class Schema {
       return found === undefined ? undefined : start + encodeKey(found, 'its key');
     } catch (cause) {
       const what = `the index '${name}' cannot take the state of ${this.kind.title(key)}`;
-      const remedy = 'let its function return a key, or undefined to leave the object out';
+      const remedy = 'let its function return a whole key, or only undefined to leave the object out';
       throw Object.assign(new InvalidOption(`${what} (${summaryOf(cause)}): ${remedy}`), { cause });
     }
   }

@@ -81,6 +81,8 @@ export interface IndexPage<State> {
  * ```
  */
 export interface ObjectIndex<Key, State> {
+  /** The first object with exactly this key: in a unique index, the holder of that value. */
+  get(this: void, key: Key): Promise<{ readonly key: string; readonly state: State } | undefined>;
   /** It fails with `too-large` rather than leave any object out. */
   list(this: void, range?: IndexRange<Key>): Promise<IndexPage<State>>;
   /** Its time grows with its result. */

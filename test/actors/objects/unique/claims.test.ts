@@ -24,6 +24,15 @@ test.serial('the second claimant commits nothing, and learns index and value', a
   await expectRest();
   t.is(await listed(), 'ann:x');
   t.is(await domain.until(users().count()), 1);
+  const holderOf = (email: unknown) =>
+    domain.until(
+      users()
+        .index('email')
+        .get(email as string),
+    );
+  t.like(await holderOf('x'), { key: 'ann', state: { email: 'x' } });
+  t.is(await holderOf(''), undefined);
+  await t.throwsAsync(holderOf(undefined), { message: /the key to get from the index 'email'.*undefined/ });
   const name: Script = (ctx) => (ctx.state.nick = ['b', 1]);
   t.is(await verdicts(plain('ann', name)), 'ok');
   t.like(await t.throwsAsync(domain.until(plain('bob', name))), { index: 'nick', value: '["b",1]' });
