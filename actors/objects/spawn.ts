@@ -47,7 +47,7 @@ export function spawnObjects<
   definition: ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique>,
   name: string,
   props: ObjectProps = {},
-): Objects<State, Methods, Event, Collections, Indexes & Unique & object> {
+): Objects<State, Methods, Event, Collections, Indexes & Unique> {
   const env = environment(environment(parent).system);
   checkOptions('spawnObjects', props, [...shardProps, ...Object.keys(limitsIn({}))]);
   const registry: Registry = registries.get(env) ?? { layers: new Map(), calls: { last: 0 } };
@@ -88,7 +88,7 @@ export function spawnObjects<
     layer.port.whenEnded(env.onLeave(() => layer.finished()));
     layer.port.whenEnded(() => known.get(name) === layer && known.delete(name));
   }
-  return layer.actors as unknown as Objects<State, Methods, Event, Collections, Indexes & Unique & object>;
+  return layer.actors as unknown as Objects<State, Methods, Event, Collections, Indexes & Unique>;
 }
 
 function storeFor(env: Environment, props: ObjectProps & { [rowStore]?: (env: Environment) => RowStore }): RowStore {

@@ -242,21 +242,22 @@ export type ObjectRef<State, Methods, Event = unknown, Collections = unknown> = 
   };
 
 /**
- * The objects of one name. Unless `Indexes` is given, `index` and `split` are optional, so that a test's double may lack them.
+ * The objects of one name.
  *
  * @example
  * ```ts
  * const stateOf = <State>(objects: Objects<State, object>, key: string) => read(objects.of(key), (state) => state);
  * ```
  */
-export type Objects<State, Methods, Event = unknown, Collections = unknown, Indexes = unknown> = GroupRef<never> &
-  Pick<Sharded<never>, 'shardOf' | 'ready' | 'placement' | 'count' | 'keys' | 'giveUp'> &
-  Partial<Pick<Sharded<never>, 'split'>> & {
-    /** The ref to the object with this key, a string of up to 4,096 characters. */
-    of(key: string): ObjectRef<State, Methods, Event, Collections>;
-    /** One of the definition's `indexes`, or a `unique` one. Throws `InvalidOption`. */
-    index?<Name extends keyof Indexes & string>(name: Name): ObjectIndex<IndexKey<Indexes[Name]>, State>;
-  } & (unknown extends Indexes ? unknown : { readonly index: object; readonly split: object });
+export interface Objects<State, Methods, Event = unknown, Collections = unknown, Indexes = unknown>
+  extends
+    GroupRef<never>,
+    Pick<Sharded<never>, 'shardOf' | 'ready' | 'placement' | 'count' | 'keys' | 'giveUp' | 'split'> {
+  /** The ref to the object with this key, a string of up to 4,096 characters. */
+  of(key: string): ObjectRef<State, Methods, Event, Collections>;
+  /** One of the definition's `indexes`, or a `unique` one. Throws `InvalidOption`. */
+  index<Name extends keyof Indexes & string>(name: Name): ObjectIndex<IndexKey<Indexes[Name]>, State>;
+}
 
 /**
  * Props of {@link spawnObjects}: those of sharded actors, and the limits.

@@ -71,8 +71,6 @@ function collect(
   taken: ReadonlySet<ts.Node>,
   checker: ts.TypeChecker,
 ): void {
-  // a handle, whose members are optional only for doubles
-  if (type.aliasSymbol?.name === 'Objects') return;
   const alternatives = type.isUnion() ? type.types : [type];
   for (const each of alternatives.filter((one) => one.getCallSignatures().length === 0)) {
     const properties = each.getProperties().filter(({ name }) => !name.startsWith('__@'));

@@ -76,7 +76,7 @@ test.serial('a type is packed while the target of its sends is in a split', asyn
     await openVaults(domain);
     const paid = startPaying(domain, 10);
     await domain.advance(millis);
-    domain.node('a').actors.vaults().split!(0).catch(String);
+    domain.node('a').actors.vaults().split(0).catch(String);
     await domain.until(() => stateOf(domain, 'vaults+0of4')?.parting !== undefined);
     for (const { system } of domain.nodes) hostOf(system).sendHolds.begin();
     await domain.advance(200);

@@ -2,9 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref } from 'nact';
-import { NEVER } from 'rxjs';
 import { environment, read } from '../../../actors/index.js';
-import { defineObject, NotUnique, type Objects, spawnObjects } from '../../../actors/objects/index.js';
+import { defineObject, NotUnique, spawnObjects } from '../../../actors/objects/index.js';
 import { testDomain, testObject } from '../../../actors/testkit/index.js';
 
 const hour = 3_600_000;
@@ -171,22 +170,4 @@ test('testObject refuses a value that is taken, and a calling method can catch t
   t.is(await holder.ref.rename('ANN'), 1);
   for (const taken of [{ nam: [] }, { name: 'ann' }, { name: [null] }, ['ann']])
     t.throws(() => testObject(user, { taken: taken as never }), { name: 'InvalidOption', message: /taken/ });
-});
-
-test('a double of Objects needs only the members of release 0.4.0', async (t) => {
-  const counter = defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } });
-  interface Counters<State> extends Objects<State, typeof counter.methods> {
-    readonly isDouble: true;
-  }
-  const counters: Counters<number> = {
-    isDouble: true,
-    of: (key) => testObject(counter, { key }).ref,
-    shardOf: () => 0,
-    ready: () => Promise.resolve(),
-    placement: NEVER,
-    count: () => Promise.resolve(0),
-    async *keys() {},
-    giveUp: () => Promise.resolve(),
-  };
-  t.is(await counters.of('a').add(2), 2);
 });

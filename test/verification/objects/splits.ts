@@ -20,7 +20,7 @@ function wideGroupsIn({ random, able }: Arena) {
 /** Gives each shard a group of its own, under calls. */
 export async function splitAll(world: Arena): Promise<void> {
   for (let groups = wideGroupsIn(world); groups.length > 0; groups = wideGroupsIn(world)) {
-    const splits = Promise.all(groups.map(({ actors, first }) => actors.split!(first)));
+    const splits = Promise.all(groups.map(({ actors, first }) => actors.split(first)));
     await world.burst();
     await world.domain.until(splits);
     await world.rest();
@@ -38,7 +38,7 @@ export async function enterSplit(world: Arena): Promise<string | undefined> {
   await world.burst();
   world.openSplits += 1;
   // its process may end, or find the group lost for a while
-  void Promise.allSettled([actors.split!(first)]).then(() => (world.openSplits -= 1));
+  void Promise.allSettled([actors.split(first)]).then(() => (world.openSplits -= 1));
   const end = domain.now + patienceMillis;
   let seer: string | undefined;
   for (const each of allSteps.slice(0, allSteps.indexOf(step) + 1)) {

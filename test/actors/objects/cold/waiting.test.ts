@@ -78,7 +78,7 @@ test('states and timers go through a split while calls wait for them', async (t)
   t.is(new Set(keys.map((key) => lists.shardOf(key))).size, 2);
   await domain.until(Promise.all(keys.map((key) => act(key, (ctx, { self }) => ctx.after(20_000, self).add(3)))));
   const addToAll = (n: number) => Promise.all(keys.map((key) => lists.of(key).add(n)));
-  await domain.until(Promise.all([addToAll(1), lists.split!(0), addToAll(2)]));
+  await domain.until(Promise.all([addToAll(1), lists.split(0), addToAll(2)]));
   await domain.advance(21_000);
   for (const key of keys) t.deepEqual(await list(key), [1, 2, 3]);
 });

@@ -49,7 +49,7 @@ async function stallInSplit(index: number): Promise<void> {
   const { objects } = workload;
   const { first, last } = (await firstValueFrom(objects.placement)).groups.find((each) => each.first < each.last)!;
   const sight = () => sightOf(system, name, first, (first + last + 1) >> 1);
-  void objects.split!(first);
+  void objects.split(first);
   while (!allSteps.slice(index).some((step) => steps[step](sight()))) await nextTurn();
   stall();
 }
