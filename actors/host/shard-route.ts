@@ -56,8 +56,8 @@ export interface ShardRoute {
   backlog(): LayerBacklog | undefined;
   /** The error for a new call, if the shard cannot serve it. */
   refusal(): Error | undefined;
-  /** Throws if the running code may not send this message to a keyed actor. */
-  checkMessage(message: unknown): void;
+  /** See `ShardLayer.checkMessage`. */
+  checkMessage(message: unknown): Error | undefined;
   /** The error for a call that has failed, if the shard is the cause. */
   failure(maybeDone: boolean): Error | undefined;
   /** True if this node's member of the shard has the state that counts. */

@@ -75,9 +75,14 @@ export function payloadFor(target: RequestTarget, message: unknown, context?: Ui
       `'${group}' uses codec '${spoken}', not '${codec.name}': pass its codec to groupRef(system, '${group}', { codec })`,
     );
   }
-  if (key !== undefined) target.route?.checkMessage(message);
+  const refusal = refusalOf(target, message);
+  if (refusal) throw refusal;
   const encoded = codec.encode(key === undefined ? message : [key, message]);
   return finished(host, codec.name === codecName ? encoded : guarded(encoded), context);
+}
+
+function refusalOf({ key, route }: RequestTarget, message: unknown): Error | undefined {
+  return key === undefined ? undefined : route?.checkMessage(message);
 }
 
 /**
@@ -221,6 +226,8 @@ export function multicastFromOutside(outside: OutsideGroup, message: unknown, op
 
 /** `dispatch` for a node that is not a member. It returns nothing to its caller, so a failure goes to the log as an error. */
 export function dispatchFromOutside(outside: OutsideGroup, message: unknown): void {
+  const refusal = refusalOf(outside, message);
+  if (refusal) return lost(outside, refusal.message);
   warnIfRepeated(outside.group);
   inSpan(outside, (span) => {
     const payload = payloadFor(outside, message, span?.context);

@@ -269,8 +269,8 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   runErrand?(cells: Cells): Promise<Cells | string | undefined>;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
-  /** Throws to refuse a `dispatch`, `multicast` or `ask` at its sender. */
-  checkMessage?(message: unknown): void;
+  /** Refuses a `dispatch`, `multicast` or `ask` at its sender, by an error. A `dispatch` only logs one that is returned. */
+  checkMessage?(message: unknown): Error | undefined;
   /** May take over a `read`. It resolves with what one of the functions gives, now or earlier: plain data that it need not know. */
   intercept?(
     key: string,

@@ -40,10 +40,12 @@ export function scopeOfCalls(): Scope | undefined {
   return scope;
 }
 
-/** Throws if a transaction sends a call as a plain message, which would leave at once and again in each run. */
-export function checkMessage(message: unknown): void {
+/** Refuses a call that a transaction sends as a plain message, which no rollback takes back. See `ShardLayer.checkMessage`. */
+export function checkMessage(message: unknown): Error | undefined {
   const run = scopes.getStore()?.run;
-  if (!run?.isAtomic || !run.isOpen || !Array.isArray(message)) return;
+  if (!run?.isAtomic || !Array.isArray(message)) return undefined;
+  // late code has nobody to catch an error
+  if (!run.isOpen) return run.refusal(': use ctx.send, or in a shared connection detached(() => ...)');
   const why = `${run.title} is part of an atomic method, which may run again or roll back`;
   throw new InvalidOption(`${why}: write ctx.send(ref).${String(message[0])}(...), not dispatch, multicast or ask`);
 }

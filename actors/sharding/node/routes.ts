@@ -161,8 +161,8 @@ export class Route implements ShardRoute {
     }
   }
 
-  checkMessage(message: unknown): void {
-    this.sharding.settings.layer?.checkMessage?.(message);
+  checkMessage(message: unknown): Error | undefined {
+    return this.sharding.settings.layer?.checkMessage?.(message);
   }
 
   label(key: string): string {

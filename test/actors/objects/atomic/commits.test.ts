@@ -124,6 +124,7 @@ test('a message that no rollback would take back is refused', async (t) => {
   for (const way of ways) {
     await t.throwsAsync(domain.until(atomic('x', way)), { message: /roll back: write ctx.send\(ref\).add\(/ });
     await domain.until(plain('x', way));
+    await domain.until(atomic('x', (ctx, here) => void here.sleep(20).then(() => way(ctx, here))));
   }
   await domain.advance(100);
   t.deepEqual(await balances('y'), [103]);
