@@ -161,6 +161,8 @@ export function unsuspect(m: Control, incarnation: Incarnation, now: Millis): vo
   if (m.suspects.size === 0 || m.config === null) return;
   const node = nodeByIncarnation(m.config, incarnation);
   if (node === undefined || !m.suspects.delete(node.id)) return;
+  // a quorum may have spared it for long (J8), and the others are about to hear it too: their old reports show no broken link
+  if (m.suspicion.quorate) for (const report of m.suspicion.reports.values()) report.delete(node.id);
   m.beats.news = true;
   m.outputs.push({ kind: 'unsuspect', who: node.id });
   sayWhetherQuorate(m, m.config, now);

@@ -194,3 +194,29 @@ test('joiners wait for a frozen node that alone has the state', (t) => {
     t.true(w.get('a') === a && members[0]?.node === id, `seed ${seed}`);
   }
 });
+
+test('nobody is excluded when a node returns that was spared for its last copy', (t) => {
+  const settings = { kind: 'replicated', order: 'total', codec: 'none' } as const;
+  for (let seed = 0; seed < 20; seed++) {
+    const w = new World(seed);
+    const names = p2pMessages(4 + 2 * (seed % 2));
+    for (const name of names) {
+      w.start(name);
+      w.until(name, () => w.settled(), 3000);
+    }
+    w.joinGroup('c', 'stock', settings);
+    w.run(1000);
+    const ids = () => w.get('a').membership.config?.nodes.map(({ id }) => id);
+    const before = ids();
+    w.partition(
+      ['c'],
+      names.filter((name) => name !== 'c'),
+    );
+    w.get('d').membership.lastCopy.lacking.add('stock');
+    w.joinGroup('d', 'stock', settings);
+    w.run(3000 + w.below(1000));
+    w.heal();
+    w.run(2000);
+    t.deepEqual(ids(), before, `seed ${seed}`);
+  }
+});

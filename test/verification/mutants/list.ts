@@ -1284,6 +1284,15 @@ const detection: readonly Mutant[] = [
     foundBy: 'lib/membership/topologies',
   },
   {
+    name: 'old reports count against a suspect that has returned',
+    rule: 'E7',
+    why: 'A healthy node is excluded when a cut heals.',
+    file: 'membership/suspicion.js',
+    find: 'report.delete(node.id);',
+    replace: 'hit();',
+    foundBy: 'lib/membership/arrivals',
+  },
+  {
     name: 'the report of one is enough',
     rule: 'E7',
     why: 'Who hears nobody would have everybody excluded.',
