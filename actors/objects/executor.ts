@@ -268,7 +268,7 @@ export class Executor implements JobRunner {
   #claim(activation: Activation, job: Job, run: Run, outcome: Outcome, waited: number): Promise<void> | void {
     const { answer, effects } = outcome;
     const state = effects.findLast((effect) => effect.kind === 'state');
-    const values = state ? gainedBy(run, state.data, activation.listing) : [];
+    const values = state ? gainedBy(run, state.data) : [];
     if (values.length === 0) return this.#end(job, run, outcome);
     const grant: Grant = { schema: schemaOf(run), isDropped: false };
     const claimed = this.transactions.claim(run, values, (verdict) =>

@@ -8,7 +8,7 @@ import { type Packed, sizeOf } from '../../common/packing.js';
 import { must } from '../assert.js';
 import type { Activation, Coordinator, Indexing } from '../coordinator.js';
 import { type Catalog, failedTag, listingIn, positionsIn } from './entries.js';
-import { outlast } from './intents.js';
+import { type Held, locksAmong, outlast } from './intents.js';
 import type { IndexCode, Schema } from './schema.js';
 
 /** A step takes so many objects at first and at most, and aims at so many bytes of states. */
@@ -17,6 +17,8 @@ const step = { first: 8, most: 256, bytes: 1024 * 1024 };
 const stepsMax = 4;
 /** A process takes a step of a patrol once in so many milliseconds, for each kind. */
 const patrolMillis = 250;
+/** A shard remembers so many keys that it has compared ahead of its patrol. */
+const comparedMax = 256;
 
 /** Lets the builds of one kind take turns. */
 export class Builds {
@@ -67,11 +69,14 @@ function differsIn(index: IndexCode, { found, wanted }: Misfit): boolean {
 
 /** The build for one schema in one term. */
 export class Build {
-  /** True once a few objects have been compared, and no intent is left that other code has claimed for. */
+  /** True once a few objects have been compared. */
   hasSampled = false;
+  /** Other code may have claimed for these, so they keep the unbuilt indexes waiting. Known before the sample. */
+  earlierIntents: readonly Held[] = [];
   #isStopped = false;
   /** The key from which on the patrol has yet to compare, while it lasts. */
   #patrolFrom: string | undefined;
+  readonly #compared = new Set<string>();
   #endStep: (() => void) | undefined;
   #size = step.first;
   /** For states in memory: the keys that are left. Later objects have their listings from the start. */
@@ -96,7 +101,9 @@ export class Build {
 
   /** Compares an object ahead of the patrol. */
   compare({ key, stored, listing: found = '' }: Activation): void {
-    if (this.#patrolFrom === undefined || key < this.#patrolFrom) return;
+    if (this.#patrolFrom === undefined || key < this.#patrolFrom || this.#compared.has(key)) return;
+    if (this.#compared.size === comparedMax) this.#compared.clear();
+    this.#compared.add(key);
     const wanted = this.schema.listingOf(key, stored);
     if (found !== wanted) this.#report([{ key, found, wanted }]);
   }
@@ -109,15 +116,13 @@ export class Build {
     // what an earlier schema has staged must be in the rows
     if (!(await coordinator.confirmed())) return;
     if (mayHaveIntents && schema.unique.some(({ name }) => unbuilt.includes(name)))
-      await outlast(
-        [indexer],
-        ({ hasIntents }) => hasIntents,
-        () => !this.#isStopped,
-      );
+      this.earlierIntents = locksAmong([indexer]).filter(({ hasIntents }) => hasIntents);
     let hasSeenAll = from === '' || schema.indexes.length === 0;
     await this.#inTurn(async () => {
       if ((await this.#sample()) < step.first) hasSeenAll = true;
     });
+    await outlast(this.earlierIntents, () => !this.#isStopped);
+    this.earlierIntents = [];
     while (!this.#isStopped && indexer.catalog?.from !== undefined) await this.#inTurn(() => this.#advance());
     if (!hasSeenAll) await this.#patrol();
   }
@@ -137,6 +142,7 @@ export class Build {
         this.#patrolFrom = (await this.#compareFrom(from)).next;
       });
     }
+    this.#compared.clear();
   }
 
   /** The loads of a replica that has ended may never settle, and must not keep the turn. */

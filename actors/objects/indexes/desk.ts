@@ -25,7 +25,7 @@ type Result = Finding & { readonly next?: string | undefined };
 const readsPerTurn = 16;
 
 const moving: Finding = { kind: 'later', why: 'has a shard without a coordinator: see explain' };
-const unbuilt: Finding = { kind: 'later', why: 'is still being built: try again later' };
+const unbuilt = { kind: 'later', why: 'is still being built: try again later' } as const;
 const unbound: Finding = {
   kind: 'later',
   why: 'waits for the builds of other groups, or for claims that began before: see explain',
@@ -110,7 +110,8 @@ export class Desk {
     if (question.verb === 'holders') return this.#lookUp(term, indexers, question, () => isWanted() && holds());
     if (!index) return lacking;
     if (index.digest !== question.digest) return differing;
-    if (!indexers.every((indexer) => indexer.isBuilt(name))) return unbuilt;
+    if (!indexers.every((indexer) => indexer.isBuilt(name)))
+      return { ...unbuilt, why: indexers.find(({ obstacle }) => obstacle)?.obstacle ?? unbuilt.why };
     if (schema.unique.includes(index) && !isBound(this.site, indexers, index)) return unbound;
     if (!(await term.confirmed())) return moving;
     const obstacles: string[] = [];

@@ -24,6 +24,8 @@ export interface Catalog {
   readonly shifted?: readonly string[] | undefined;
   /** The key from which on objects have yet to be looked at, if any have. */
   readonly from?: string | undefined;
+  /** The unique indexes for which no lock is left from before their builds (rule UQ7). */
+  readonly bound?: readonly string[] | undefined;
   /** True while a unique index may have duplicates. */
   readonly isInDoubt?: boolean | undefined;
 }

@@ -10,6 +10,7 @@ import type { Audit } from '../unique/audit.js';
 import { isUnchecked } from '../unique/values.js';
 import { Build, type Builds } from './build.js';
 import { type Catalog, catalogIn, failedTag, separator } from './entries.js';
+import { whyHeld } from './intents.js';
 import type { LiveRanges } from './live-ranges.js';
 import { type Schema, uniqueTag } from './schema.js';
 
@@ -26,8 +27,8 @@ export class Indexer {
   sound: Set<string> | undefined = new Set<string>();
   /** When its last build has begun. */
   since = 0;
-  /** By name, since then: see unique/binding.ts. */
-  bindings = new Map<string, 'begun' | 'done'>();
+  /** By name, for the bindings that have begun since then and still last: when a query has last asked. */
+  bindings = new Map<string, number>();
   /** A function that reads a clock must not be built for ever. */
   readonly #suspected = new Map<string, Schema>();
   #build: Build | undefined;
@@ -57,6 +58,11 @@ export class Indexer {
   /** See `Build.hasSampled`. */
   get hasSampled(): boolean {
     return this.#build?.hasSampled === true;
+  }
+
+  /** Why the build cannot go on, if an intent keeps it waiting. */
+  get obstacle(): string | undefined {
+    return this.#build && whyHeld(this.#build.earlierIntents);
   }
 
   /** Call it for an object that is loaded anyway. */
@@ -115,6 +121,9 @@ export class Indexer {
       shifted: unique
         .map(({ name }) => name)
         .filter((name) => shifted.includes(name) || this.catalog?.shifted?.includes(name)),
+      bound: this.catalog?.bound?.filter(
+        (name) => !unbuilt.includes(name) && unique.some((each) => each.name === name),
+      ),
       from: '',
       ...(isInDoubt && { isInDoubt }),
     });
@@ -128,10 +137,10 @@ export class Indexer {
     if (isInDoubt) this.audit.add(this);
   }
 
-  /** Commits a catalog ahead of the open round. A doubt stays unless it says otherwise. */
+  /** Commits a catalog ahead of the open round. `isInDoubt` and `bound` stay unless it says otherwise. */
   record(catalog: Catalog | undefined): void {
     const { term } = this.coordinator;
-    catalog &&= { isInDoubt: this.catalog?.isInDoubt, ...catalog };
+    catalog &&= { isInDoubt: this.catalog?.isInDoubt, bound: this.catalog?.bound, ...catalog };
     this.catalog = catalog;
     term.commit(`\0shard ${term.shard}`, [{ kind: 'catalog', text: catalog && JSON.stringify(catalog) }]);
   }

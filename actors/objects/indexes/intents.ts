@@ -11,7 +11,8 @@ import { CallFailed } from '../errors.js';
 /** The pause between two looks at the locks, in milliseconds. It doubles. Most are gone before their roots are asked. */
 const pause = { first: 1, asking: 8, most: 128 };
 
-interface Held {
+/** A lock, as it was found. */
+export interface Held {
   readonly coordinator: Coordinator;
   readonly key: string;
   readonly attempt: Attempt;
@@ -20,7 +21,8 @@ interface Held {
 
 type Shards = readonly { readonly coordinator: Coordinator }[];
 
-function locksAmong(shards: Shards): Held[] {
+/** Those that they have now. */
+export function locksAmong(shards: Shards): Held[] {
   const held: Held[] = [];
   for (const { coordinator } of shards)
     for (const [key, { attempt, intents }] of coordinator.rows.locks.range())
@@ -32,12 +34,15 @@ function isThere({ coordinator, key, attempt }: Held): boolean {
   return coordinator.rows.locks.get(key)?.attempt.id === attempt.id;
 }
 
-/** Resolves when the chosen ones of the present locks are gone. It wounds those that stay, since they may be waiting for it. */
-export async function outlast(
-  shards: Shards,
-  isChosen: (lock: Held) => boolean,
-  isWanted: () => boolean,
-): Promise<void> {
+/** Names the root of one of these locks, unless all are gone. That follows an index's title. */
+export function whyHeld(locks: readonly Held[]): string | undefined {
+  const attempt = locks.find(isThere)?.attempt;
+  // a key may be shown only by its label, which this process may lack
+  return attempt && `waits for the transaction '${attempt.method}' of '${attempt.root.kind}': see explain`;
+}
+
+/** Resolves when these locks are gone. It wounds those that stay, since they may be waiting for it. */
+export async function outlast(locks: readonly Held[], isWanted: () => boolean): Promise<void> {
   const awaitEnd = async (held: Held): Promise<void> => {
     const {
       coordinator,
@@ -51,7 +56,7 @@ export async function outlast(
       await new Promise<void>((resolve) => coordinator.env.after(Math.min(millis, pause.most), resolve));
     }
   };
-  await Promise.all(locksAmong(shards).filter(isChosen).map(awaitEnd));
+  await Promise.all(locks.map(awaitEnd));
 }
 
 /**

@@ -92,11 +92,12 @@ export class Survey {
     // a hash spreads the objects, so a group seldom has three deviations more than its share
     const share = (query.limit * (end - first)) / groups.kind.shards;
     const limit = part.needsAll ? query.limit : Math.min(query.limit, Math.ceil(share + 3 * Math.sqrt(share)) + 1);
+    const claimant = query.claimant && part.delay ? { ...query.claimant, state: '' } : query.claimant;
     part.cancel?.();
     part.found = undefined;
     part.isStale = false;
     part.cancel = groups.questionsTo(first).ask({
-      question: { ...query, first, end, limit },
+      question: { ...query, first, end, limit, claimant },
       onFinding: (finding) => this.#take(part, finding),
       onStale: () => {
         part.isStale = true;
@@ -111,8 +112,10 @@ export class Survey {
 
   #take(part: Part, finding: Finding): void {
     if (finding.kind === 'found') {
-      part.found = finding;
+      const lackedState = this.query.claimant && part.delay;
       part.delay = undefined;
+      if (lackedState) return this.#ask(part);
+      part.found = finding;
       this.#merge();
     } else if (finding.kind === 'split') {
       const rest = { first: finding.at, end: part.end };

@@ -16,7 +16,7 @@ export interface IndexQuery extends Query {
 /** The object for which a lookup is made. Each coordinator applies its own function to the state. */
 export interface Claimant {
   readonly key: string;
-  /** As stored, then encoded, in Base64. */
+  /** As stored, then encoded, in Base64. Empty if the question is only whether the group still puts it off. */
   readonly state: string;
   readonly version: number;
 }

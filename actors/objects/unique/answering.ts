@@ -20,6 +20,8 @@ export function whyLookupWaits(indexers: readonly Indexer[], { name, digest, cla
     if (claimant && claimant.version > version && !digest.startsWith(index.digest))
       return 'has another function in a group that has yet to switch its version: try again later';
     if (each.isBuilt(name)) continue;
+    const { obstacle } = each;
+    if (obstacle !== undefined) return obstacle;
     if (each.catalog?.shifted?.includes(name)) return 'is being built for a changed function: try again later';
     if (!each.hasSampled || env.elapsed() < each.since + graceMillis) return 'is still being built: try again later';
   }
@@ -62,7 +64,7 @@ export async function holdersAmong(
 /** The position that the code here gives the claimant, if that is another. */
 function aliasesAt({ schema, coordinator: { env, kind } }: Indexer, { name, from, claimant }: Question): string[] {
   const index = schema?.find(name);
-  if (!schema || !index || !claimant) return [];
+  if (!schema || !index || !claimant?.state) return [];
   const { key } = claimant;
   const position = unlessThrown(() =>
     schema.positionOf(index, key, kind.stateIn(storedIn(env.codec, claimant), key, schema.code)),

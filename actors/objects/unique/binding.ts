@@ -5,32 +5,40 @@
 import type { Site } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
 import type { Indexer } from '../indexes/indexer.js';
-import { outlast } from '../indexes/intents.js';
+import { locksAmong, outlast, whyHeld } from '../indexes/intents.js';
 import type { IndexCode } from '../indexes/schema.js';
 import { entriesIn } from './lookup.js';
 import { lockTag } from './values.js';
 
+/** A binding is given up when no query has asked for so many milliseconds. One that waits asks twice a second. */
+const idleMillis = 2000;
+
 /** True if no such claim has a lock in these shards. Otherwise it sees to that, so ask again. */
 export function isBound(site: Site, indexers: readonly Indexer[], index: IndexCode): boolean {
-  const due = indexers.filter(({ bindings }) => !bindings.has(index.name));
-  if (due.length > 0) void bind(site, due, index);
-  return indexers.every(({ bindings }) => bindings.get(index.name) === 'done');
+  const unbound = indexers.filter(({ catalog }) => !catalog?.bound?.includes(index.name));
+  let isBuilt: Promise<boolean> | undefined;
+  for (const each of unbound) {
+    const hasBegun = each.bindings.has(index.name);
+    each.bindings.set(index.name, site.env.elapsed());
+    if (hasBegun) continue;
+    isBuilt ??= isBuiltEverywhere(site, index);
+    void bind(each, index, isBuilt);
+  }
+  return unbound.length === 0;
 }
 
-async function bind(site: Site, indexers: readonly Indexer[], index: IndexCode): Promise<void> {
+async function bind(indexer: Indexer, { name }: IndexCode, isBuilt: Promise<boolean>): Promise<void> {
+  const { bindings, coordinator } = indexer;
   // a new build has another map
-  const maps = indexers.map(({ bindings }) => bindings.set(index.name, 'begun'));
-  if (!(await isBuiltEverywhere(site, index))) return maps.forEach((map) => map.delete(index.name));
-  await Promise.all(
-    indexers.map((each) =>
-      outlast(
-        [each],
-        ({ key }) => key.startsWith(lockTag),
-        () => !each.coordinator.isOver,
-      ),
-    ),
-  );
-  for (const map of maps) map.set(index.name, 'done');
+  const holds = (): boolean => indexer.bindings === bindings && !coordinator.isOver;
+  if ((await isBuilt) && holds()) {
+    const locks = locksAmong([indexer]).filter(({ key }) => key.startsWith(lockTag));
+    await outlast(locks, () => holds() && coordinator.env.elapsed() < (bindings.get(name) ?? -Infinity) + idleMillis);
+    const { catalog } = indexer;
+    if (catalog && holds() && whyHeld(locks) === undefined)
+      indexer.record({ ...catalog, bound: [...(catalog.bound ?? []), name] });
+  }
+  bindings.delete(name);
 }
 
 async function isBuiltEverywhere(site: Site, index: IndexCode): Promise<boolean> {

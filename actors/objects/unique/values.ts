@@ -63,11 +63,11 @@ export function listingBefore(run: Run): string {
   return run.ground.isStored(run.key) ? schemaOf(run).listingOf(run.key, run.before) : '';
 }
 
-/** The values that a run gains by storing `data`. The object's `listing` mostly saves decoding its old state. */
-export function gainedBy(run: Run, data: Packed, listing: string | undefined): Value[] {
+/** The values that a run gains by storing `data`. The stored listing cannot tell, since other code may have made it. */
+export function gainedBy(run: Run, data: Packed): Value[] {
   const schema = schemaOf(run);
   const after = schema.listingOf(run.key, data);
-  return valuesIn(schema, after, listing).length > 0 ? valuesIn(schema, after, listingBefore(run)) : [];
+  return after === '' ? [] : valuesIn(schema, after, listingBefore(run));
 }
 
 /** True if a listing gains a value that these effects have not claimed in a complete index. */

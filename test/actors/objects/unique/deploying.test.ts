@@ -1,8 +1,9 @@
 /** Unique indexes that are added, changed and dropped. */
 import test, { type ExecutionContext } from 'ava';
 import { Registry } from 'prom-client';
+import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { registerMetrics } from '../../../../actors/telemetry/prometheus.js';
-import { fail, nodes, upTo } from '../scripted.js';
+import { fail, never, nodes, upTo } from '../scripted.js';
 import { lockOf, program, started, usual, type Variant, verdictOf } from './kit.js';
 
 const none: Variant = {};
@@ -193,4 +194,74 @@ test.serial('a caller keeps its value although a second index fails for its stat
   const phone = (_: unknown, { key }: { key: string }) => (key === 'ann' ? fail() : undefined);
   program({ unique: { ...usual.unique, phone } })(domain.node('a').system, 'a');
   t.is(await verdicts(atomic('ann', (_, { of }) => of('bob').set('x'))), 'taken');
+});
+
+test.serial('a value is claimed although the old function has listed the object there', async (t) => {
+  const { domain, plain, verdicts } = await started(t, {}, reloading, exact);
+  const store = (key: string, email: string, nick: string) =>
+    verdicts(plain(key, (ctx) => (ctx.state = { email, nick })));
+  await store('ann', 'x', 'a');
+  await store('bob', 'y', 'x');
+  program({ unique: { email: ({ nick }) => nick } })(domain.node('a').system, 'a');
+  t.is(await store('ann', 'y', 'x'), 'taken');
+});
+
+test.serial('a claim that was put off still meets the other function', async (t) => {
+  const { load, set, a, b } = await spread(t, exact);
+  await set(a, 'Ann');
+  load(usual, 'a');
+  t.is(await set(b, 'Ann'), 'taken');
+});
+
+test.serial('a query of an index that binds disturbs no transaction in a later term', async (t) => {
+  const props = { durable: true };
+  const { domain, atomic, listed } = await started(t, props, { nodes: 2 });
+  await listed();
+  await domain.deploy(program(usual, props));
+  let runs = 0;
+  const slow = atomic('root', async (_, { of, sleep }) => {
+    await of('ann').set('x');
+    runs += 1;
+    await sleep(2000);
+  });
+  await domain.until(() => runs > 0);
+  t.is(await listed(), '');
+  await domain.until(slow);
+  t.is(runs, 1);
+});
+
+/** Leaves an intent and the lock of a value, whose root nobody runs. */
+async function orphaned(t: ExecutionContext) {
+  const props = { shards: 1, durable: true };
+  const kit = await started(t, props, { nodes: ['a', 'b', 'z'], groups: { reload: true } }, exact);
+  const hang = (): Promise<never> =>
+    kit
+      .of('locked')
+      .set('held')
+      .then(() => never);
+  const root = defineObject({ state: () => 0, atomic: ['hang'], methods: { hang } });
+  await kit.set('ann', 'x');
+  spawnObjects(kit.domain.node('z').system, root, 'roots', props).of('lost').hang().catch(String);
+  await kit.domain.advance(3000);
+  kit.domain.crash('z');
+  return { ...kit, props };
+}
+
+test.serial('a lost root stops only the claims of an index that is being built, and is named', async (t) => {
+  const { domain, props, set, plain } = await orphaned(t);
+  for (const { system, name } of domain.nodes)
+    program({ unique: { ...usual.unique, ...exact.unique } }, props)(system, name);
+  t.deepEqual([await set('bob', 'x'), await set('bob', 'y')], ['taken', 'ok']);
+  await t.throwsAsync(domain.until(plain('cat', (ctx) => (ctx.state.nick = 'c'))), {
+    code: 'unavailable',
+    message: /'nick'.*'hang' of 'roots'/,
+  });
+});
+
+test.serial('a query that a lost root has stopped does not count as having bound the index', async (t) => {
+  const { domain, listed } = await orphaned(t);
+  for (const _ of upTo(2)) {
+    await t.throwsAsync(listed(), { code: 'unavailable', message: /claims that began before/ });
+    await domain.advance(3000);
+  }
 });
