@@ -20,7 +20,8 @@ const variants: readonly Variant[] = [
   { indexes: { x: byA } },
   { indexes: { x: byA, y: byB } },
   { indexes: { x: byA, y: ({ b }, { key }) => (key.endsWith('7') ? key : b) } },
-  { indexes: { x: byA, w: byB } },
+  // most writes claim a value, and none is refused
+  { indexes: { x: byA, w: byB }, unique: { u: ({ b }, { key }) => [key, typeof b] } },
 ];
 const holders = ['a', 'b', 'c', 'd'];
 
