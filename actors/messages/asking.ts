@@ -16,7 +16,15 @@ import { checkKeys } from '../host/options/options.js';
 import { holdMessage, mustWait, whyHeld } from './backpressure.js';
 import { memberMaker, outsideOf } from './references.js';
 import { readReply } from './replies.js';
-import { checkOptions, checkRoom, noGroup, payloadFor, sendRequest, type OutsideGroup } from './requesting.js';
+import {
+  checkOptions,
+  checkRoom,
+  noGroup,
+  payloadFor,
+  refusalOf,
+  sendRequest,
+  type OutsideGroup,
+} from './requesting.js';
 import { deferred } from '../queues/deferred.js';
 import { endRequest, openRequest, type Passage, type RequestEnd, type PendingRequest } from '../queues/requests.js';
 import { delayMax, type Timer } from '../host/runtime/runtime.js';
@@ -132,6 +140,8 @@ class RunningAsk implements PendingRequest {
     const renewal = options.timeout === undefined ? timeout : undefined;
     if (!isMember(target)) {
       checkOptions(options);
+      const refusal = refusalOf(target, message);
+      if (refusal) throw refusal;
       const payload = payloadFor(target, message, this.span?.context);
       this.bytes = payload.length;
       return this.noteSent(sendRequest(target, this, payload, replies, { timeout, renewal }));

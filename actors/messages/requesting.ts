@@ -75,14 +75,15 @@ export function payloadFor(target: RequestTarget, message: unknown, context?: Ui
       `'${group}' uses codec '${spoken}', not '${codec.name}': pass its codec to groupRef(system, '${group}', { codec })`,
     );
   }
-  const refusal = refusalOf(target, message);
-  if (refusal) throw refusal;
   const encoded = codec.encode(key === undefined ? message : [key, message]);
   return finished(host, codec.name === codecName ? encoded : guarded(encoded), context);
 }
 
-function refusalOf({ key, route }: RequestTarget, message: unknown): Error | undefined {
-  return key === undefined ? undefined : route?.checkMessage(message);
+/** Asks the layer of a keyed actor. It logs the result, since the sender may look at no receipt. */
+export function refusalOf({ host, group, key, route }: RequestTarget, message: unknown): Error | undefined {
+  const refusal = key === undefined ? undefined : route?.checkMessage(message);
+  if (refusal) host.notes.note('error', `refused ${group}`, `a message is not sent: ${refusal.message}`, { group });
+  return refusal;
 }
 
 /**
@@ -218,7 +219,9 @@ export function multicastFromOutside(outside: OutsideGroup, message: unknown, op
     checkOptions(options);
     const payload = payloadFor(outside, message, span?.context);
     const receipt = new RequestReceipt(outside, payload.length);
-    receipt.number = sendRequest(outside, receipt, payload, 0);
+    const refusal = refusalOf(outside, message);
+    if (refusal) receipt.fail({ errorOf: () => refusal });
+    else receipt.number = sendRequest(outside, receipt, payload, 0);
     span?.sent(receipt.id);
     return receipt;
   });
@@ -226,8 +229,7 @@ export function multicastFromOutside(outside: OutsideGroup, message: unknown, op
 
 /** `dispatch` for a node that is not a member. It returns nothing to its caller, so a failure goes to the log as an error. */
 export function dispatchFromOutside(outside: OutsideGroup, message: unknown): void {
-  const refusal = refusalOf(outside, message);
-  if (refusal) return lost(outside, refusal.message);
+  if (refusalOf(outside, message)) return;
   warnIfRepeated(outside.group);
   inSpan(outside, (span) => {
     const payload = payloadFor(outside, message, span?.context);

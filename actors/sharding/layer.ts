@@ -269,7 +269,7 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   runErrand?(cells: Cells): Promise<Cells | string | undefined>;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
-  /** Refuses a `dispatch`, `multicast` or `ask` at its sender, by an error. A `dispatch` only logs one that is returned. */
+  /** Refuses a `dispatch`, `multicast` or `ask` at its sender, by an error. One that is returned is logged, and only rejects promises. */
   checkMessage?(message: unknown): Error | undefined;
   /** May take over a `read`. It resolves with what one of the functions gives, now or earlier: plain data that it need not know. */
   intercept?(

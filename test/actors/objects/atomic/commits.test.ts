@@ -124,10 +124,13 @@ test('a message that no rollback would take back is refused', async (t) => {
   for (const way of ways) {
     await t.throwsAsync(domain.until(atomic('x', way)), { message: /roll back: write ctx.send\(ref\).add\(/ });
     await domain.until(plain('x', way));
-    await domain.until(atomic('x', (ctx, here) => void here.sleep(20).then(() => way(ctx, here))));
+    await domain.until(
+      atomic('x', (ctx, here) => void here.sleep(20).then(() => t.notThrows(() => void way(ctx, here)))),
+    );
   }
   await domain.advance(100);
   t.deepEqual(await balances('y'), [103]);
+  t.regex(domain.log.join(), /a message is not sent: .*use ctx.send/);
 });
 
 test('a transaction does not give way to a slow read from the disk', async (t) => {
