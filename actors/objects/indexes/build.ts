@@ -113,8 +113,12 @@ export class Build {
     const { coordinator } = indexer;
     const { unbuilt, from } = this.#catalog;
     const mayHaveIntents = coordinator.rows.locks.size + coordinator.activations.size > 0;
+    const [anyKey] = coordinator.term.keys();
+    const isEmpty = !mayHaveIntents && anyKey === undefined && !coordinator.rows.states?.size;
     // what an earlier schema has staged must be in the rows
-    if (!(await coordinator.confirmed())) return;
+    if (!(await coordinator.confirmed()) || this.#isStopped) return;
+    // later objects have their listings from the start, and a walk might never catch up with them
+    if (isEmpty) return this.#complete();
     if (mayHaveIntents && schema.unique.some(({ name }) => unbuilt.includes(name)))
       this.earlierIntents = locksAmong([indexer]).filter(({ hasIntents }) => hasIntents);
     let hasSeenAll = from === '' || schema.indexes.length === 0;
@@ -125,6 +129,12 @@ export class Build {
     this.earlierIntents = [];
     while (!this.#isStopped && indexer.catalog?.from !== undefined) await this.#inTurn(() => this.#advance());
     if (!hasSeenAll) await this.#patrol();
+  }
+
+  #complete(): void {
+    const { stamps, from } = this.#catalog;
+    this.hasSampled = true;
+    if (from !== undefined) this.indexer.record(stamps.length > 0 ? { stamps, unbuilt: [] } : undefined);
   }
 
   /** Compares all listings, since no stamp shows a change in the code that a function calls (rule IX9). */
@@ -205,13 +215,13 @@ export class Build {
 
   async #advance(): Promise<void> {
     const { indexer } = this;
-    const { stamps, from = '' } = this.#catalog;
+    const { from = '' } = this.#catalog;
     const { keys, misfits, next } = await this.#compareFrom(from);
     if (this.#isStopped) return;
     await Promise.all(misfits.map(({ key }) => this.#mend(key)));
     if (keys.length > 0 && !(await indexer.coordinator.confirmed())) return;
     if (this.#isStopped) return;
-    if (next === undefined) indexer.record(stamps.length > 0 ? { stamps, unbuilt: [] } : undefined);
+    if (next === undefined) this.#complete();
     else indexer.record({ ...this.#catalog, from: next });
   }
 

@@ -31,6 +31,15 @@ for (const durable of [false, true]) {
     t.is(await keys({ limit: 2 }), 'k2 k3');
   });
 
+  test.serial(`an index of a new type needs no build, also if a flood comes first, ${where}`, async (t) => {
+    let looks = 0;
+    const variant: Variant = { indexes: { x: ({ a }) => (looks++, a) } };
+    const { domain, cards, fill } = await started(t, { durable }, { nodes: 1 }, variant);
+    await fill(200);
+    t.is(await domain.until(cards().index('x').count()), 200);
+    t.is(looks, 200);
+  });
+
   test.serial(`a build goes on where its coordinator has crashed, and its queries wait, ${where}`, async (t) => {
     const props = { durable, shards: 1 };
     const { domain, cards, fill, coordinator } = await started(t, props, { nodes, groups: { reload: true } }, none);
