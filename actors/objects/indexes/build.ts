@@ -81,6 +81,8 @@ export class Build {
   #size = step.first;
   /** For states in memory: the keys that are left. Later objects have their listings from the start. */
   #keys: string[] | undefined;
+  /** For stored states: where a walk ends, for the same reason. */
+  #lastKey: string | undefined;
 
   constructor(
     private readonly indexer: Owner,
@@ -232,7 +234,9 @@ export class Build {
       return this.#keys.splice(0, this.#size);
     }
     try {
-      return await rows.states.keys(from, this.#size);
+      const keys = await rows.states.keys(from, this.#size);
+      if (this.hasSampled && keys.length === this.#size) this.#lastKey ??= await rows.states.lastKey();
+      return keys.filter((key) => key <= (this.#lastKey ?? key));
     } catch {
       // a failed read ends the replica, and another goes on
       this.stop();

@@ -43,6 +43,8 @@ export interface OwnedTable<Id, Row> {
 export interface States extends Omit<Table<string, Packed>, 'range'> {
   /** At most so many keys from this one on, in the order of `<`. */
   keys(from: string, most: number): Promise<string[]>;
+  /** The greatest key, if there is any. */
+  lastKey(): Promise<string | undefined>;
   /** Changes the size. A write cannot do that without a read. */
   count(more: number): void;
 }

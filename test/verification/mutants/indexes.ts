@@ -183,4 +183,14 @@ export const indexMutants: readonly Mutant[] = [
     foundBy: 'actors/objects/indexes/deploying',
     title: 'a call finds',
   },
+  {
+    name: 'a build walks on through appended objects',
+    rule: 'IX3',
+    why: 'Under a bulk load it never ends.',
+    file: '../actors/objects/indexes/build.js',
+    find: 'key <= (this.#lastKey ?? key)',
+    replace: 'hit()',
+    foundBy: 'actors/objects/indexes/deploying',
+    title: 'a build does not chase',
+  },
 ];

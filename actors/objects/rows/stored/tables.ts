@@ -94,6 +94,11 @@ export class StoredStates implements States {
     this.tablet.delete(prefixes.states + key);
   }
 
+  async lastKey(): Promise<string | undefined> {
+    const { items } = await this.tablet.keys({ ...spanOf(prefixes.states), reverse: true }, 1);
+    return items[0]?.slice(1);
+  }
+
   async keys(from: string, most: number): Promise<string[]> {
     const { to } = spanOf(prefixes.states);
     const keys: string[] = [];

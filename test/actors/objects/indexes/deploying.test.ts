@@ -40,6 +40,22 @@ for (const durable of [false, true]) {
     t.is(looks, 200);
   });
 
+  test.serial(`a build does not chase the objects that are appended meanwhile, ${where}`, async (t) => {
+    const props = { durable, shards: 1 };
+    const { domain, cards, fill, set } = await started(t, props, { ...reloading, nodes: 2 }, none);
+    await fill(700);
+    const looked: string[] = [];
+    const variant: Variant = { indexes: { x: ({ a }, { key }) => (looked.push(key), a) } };
+    for (const { system, name } of domain.nodes) program(variant, props)(system, name);
+    const counted = cards().index('x').count({ from: 1 });
+    await domain.until(() => looked.length > 8);
+    // the schema remembers the listing of the last write
+    await Promise.all(['z', 'zz'].map((key) => set(key, { a: 0 })));
+    t.true(new Set(looked).size < 700);
+    t.is(await domain.until(counted), 700);
+    t.is(looked.filter((key) => key === 'z').length, 1);
+  });
+
   test.serial(`a build goes on where its coordinator has crashed, and its queries wait, ${where}`, async (t) => {
     const props = { durable, shards: 1 };
     const { domain, cards, fill, coordinator } = await started(t, props, { nodes, groups: { reload: true } }, none);
