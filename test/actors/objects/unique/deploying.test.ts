@@ -31,7 +31,9 @@ test.serial('old duplicates are named until they are mended, also by the next co
 test.serial('a claim waits for a short build, and a dropped index refuses nothing', async (t) => {
   const { domain, of, set, verdicts } = await started(t, { shards: 1, durable: true }, reloading, none);
   const load = (variant: Variant) => program(variant, { shards: 1, durable: true })(domain.node('a').system, 'a');
-  await verdicts(...upTo(200).map((n) => of(`k${n}`).set(`e${n}`)));
+  await verdicts(...upTo(900).map((n) => of(`k${n}`).set(`e${n}`)));
+  // the build must outlast its sample by several tries of the lookup
+  domain.disk('a').syncDelay = [40, 40];
   load(usual);
   t.is(await set('ann', 'e99'), 'taken');
   load(none);
