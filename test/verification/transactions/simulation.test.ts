@@ -65,16 +65,14 @@ for (const anomaly of [
 }
 
 test.serial('npm run verify -- transactions --seed 11', async (t) => {
-  let missing = [
-    ...['call', 'keyed', 'nested', 'send', 'timer'].map((how) => `committed: atomic ${how}`),
-    'commits that change both types',
-    'runs that another process has repeated',
-  ];
-  // any change of the library may change what a seed meets, so later seeds make up for what it misses
-  for (let seed = 11; seed < 15 && missing.length > 0; seed++) {
-    const { world, violation } = await play(seed);
-    t.is(violation, undefined, `seed ${seed}`);
-    missing = missing.filter((what) => !world.counts.has(what));
-  }
-  t.deepEqual(missing, []);
+  t.is((await play(11)).violation, undefined);
+});
+
+test.serial('npm run verify -- transactions --seed 12', async (t) => {
+  const { world, violation } = await play(12);
+  t.is(violation, undefined);
+  for (const how of ['call', 'keyed', 'nested', 'send', 'timer'])
+    t.true(world.counts.has(`committed: atomic ${how}`), how);
+  t.true(world.counts.has('commits that change both types'));
+  t.true(world.counts.has('runs that another process has repeated'));
 });
