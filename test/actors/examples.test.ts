@@ -1,7 +1,15 @@
 /** The README's examples. examples.long.ts runs the others. */
 import { readFileSync } from 'node:fs';
-import test from 'ava';
-import { run, shows } from '../harness/examples.js';
+import path from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { transformSync } from 'esbuild';
+import { run, type Running, shows } from '../harness/examples.js';
+import { freePort } from '../harness/ports.js';
+import { readmeSamples } from '../harness/readme.js';
+import { root, stageOf } from '../harness/stage.js';
+import { freshDomain } from '../harness/waiting.js';
+
+const samples = readmeSamples();
 
 test.serial('twenty lines: several processes share one replicated stock', async (t) => {
   const one = run(t, 'twenty-lines', '');
@@ -22,18 +30,50 @@ test.serial('twenty lines: several processes share one replicated stock', async 
   t.pass();
 });
 
-test('the README shows its first program as it is', (t) => {
-  const root = new URL('../../../', import.meta.url);
-  const readme = readFileSync(new URL('README.md', root), 'utf8');
-  const blocks = [...readme.matchAll(/```ts\n(import \{ start[\s\S]*?)```/g)].map(([, code = '']) => code);
-  const examples = ['first-tools'].map((name) => readFileSync(new URL(`examples/${name}.ts`, root), 'utf8'));
+/** Returns a function that starts a sample as it stands, but with a domain and a port of the test's own. */
+async function samplesFor(t: ExecutionContext): Promise<(name: keyof typeof samples) => Running> {
+  const stage = stageOf(t);
+  const domain = freshDomain();
+  const port = String(await freePort());
+  return (name) => {
+    const text = samples[name].replace(/domain: '\w+'/, `domain: '${domain}'`).replace('8080', port);
+    const { code } = transformSync(text, { loader: 'ts' });
+    const child = stage.start(name, process.execPath, ['--input-type=module', '--eval', code]);
+    return {
+      child,
+      get output() {
+        return stage.logOf(child);
+      },
+    };
+  };
+}
+
+test.serial("the README's replicated actor shows its views, and outlives a process", async (t) => {
+  const start = await samplesFor(t);
+  const one = start('actor');
+  await shows(one, 'stock 5');
+  const two = start('actor');
+  await shows(two, 'stock 10');
+  one.child.kill('SIGKILL');
+  await t.notThrowsAsync(shows(two, /2 members[^]*1 members/));
+});
+
+test.serial("the README's tools, server and client run", async (t) => {
+  const start = await samplesFor(t);
+  await shows(start('tools'), /start 1[^]*I lead/);
+  start('server');
+  await t.notThrowsAsync(shows(start('client'), '1 likes'));
+});
+
+test('the README shows the example of tools as it is', (t) => {
+  const example = readFileSync(path.join(root, 'examples/first-tools.ts'), 'utf8');
   const bare = (text: string) =>
     text
       .replace(/\/\*[\s\S]*?\*\//g, '')
       .replace(/^\/\/ prettier-ignore$/gm, '')
       .replace(/\s+/g, ' ')
       .trim();
-  t.deepEqual(examples.map(bare), blocks.map(bare));
+  t.is(bare(samples.tools), bare(example));
 });
 
 test.serial('a deploy: the rule and the state of auctions change under crashes', async (t) => {

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import ts from 'typescript';
+import { readmeSamples } from '../harness/readme.js';
 import { compilerOptions } from './package-source.js';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
@@ -171,10 +172,7 @@ test('the code of the guides compiles', (t) => {
   t.deepEqual(faultsOf(new Map([...pieces, [path.join(root, 'stock.ts'), stockModule]])), []);
 });
 
-test('the code of the README compiles', (t) => {
-  const readme = readFileSync(path.join(root, 'README.md'), 'utf8');
-  const [whole = '', ...parts] = [...readme.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, code = '']) => code);
-  t.true(parts.length > 1);
-  const pieces = [whole, ...parts.map((code) => moduleOf(code, aroundGuide('README.md')))];
-  t.deepEqual(faultsOf(new Map(pieces.map((code, i) => [path.join(root, `readme-${i}.ts`), code]))), []);
+test('the code of the README compiles as it stands', (t) => {
+  const files = Object.entries(readmeSamples()).map(([name, code]) => [path.join(root, `${name}.ts`), code] as const);
+  t.deepEqual(faultsOf(new Map(files)), []);
 });

@@ -6,14 +6,13 @@ import { readFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import { createSecureServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import path from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { ExecutionContext } from 'ava';
 import { start } from 'nact';
 import { expose, gateway } from '../../../actors/gateway/index.js';
 import { groups, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
-import { root } from '../../harness/stage.js';
+import { readmeSamples } from '../../harness/readme.js';
 import { rememberingLogger } from '../../harness/systems.js';
 import { eventually, freshDomain, patience } from '../../harness/waiting.js';
 import { inAll, type OpenTab, startChromium, type Tab } from './chromium.js';
@@ -31,8 +30,9 @@ export type Way = keyof typeof ways;
 /** Longer than any wait of a client, so a tab that keeps asking cannot be quiet for so long. */
 const quietMillis = 3500;
 
-const readme = readFileSync(path.join(root, 'README.md'), 'utf8');
-const [, serverCode = '', pageCode = ''] = /\/\/ in every server\n(.*?)\/\/ in the page\n(.*?)```/s.exec(readme) ?? [];
+const samples = readmeSamples();
+const serverCode = samples.server.replace(/^(import |const system ).*$|^export /gm, '');
+const pageCode = samples.client.replace(/^import .*$|http:\/\/localhost:8080/gm, '');
 const client = readFileSync(new URL('../../../actors/client/index.js', import.meta.url));
 
 /** Each load likes once. `restored` counts its returns from the back/forward cache. */
