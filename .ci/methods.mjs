@@ -93,6 +93,13 @@ const longFiles = () => testFiles('long').filter((file) => file !== bankFile);
 
 const mutantParts = Array.from({ length: 40 }, (_, i) => `--part ${i + 1}/40`);
 
+/** All that `chaos` can play. */
+async function chaosLists() {
+  const { courses } = await import('../dist/test/system/chaos/black-box/courses.js');
+  const { scenarios } = await import('../dist/test/system/chaos/scenarios.js');
+  return { courses, scenarios };
+}
+
 /** A night begins its steps in this order, so the long ones come first. */
 export const methods = {
   sim: {
@@ -256,18 +263,20 @@ export const methods = {
   mutants: {
     what: 'takes one rule out of the code at a time; a simulator or a test must notice',
     program: 'dist/test/verification/mutants/main.js',
-    steps: () => [alone()],
+    steps: () => mutantParts.map(alone),
     sample: { minutes: 2, steps: (night) => shuffled(night, mutantParts).map(alone) },
   },
   chaos: {
     what: 'breaks real processes, links and hosts',
     program: 'dist/test/system/chaos/main.js',
-    steps: (night) => [alone(`--short ${smallSeed(night)}`)],
+    async steps(night) {
+      const { courses, scenarios } = await chaosLists();
+      return [...scenarios, ...courses].map(({ name }) => alone(`--short --only ${name} ${smallSeed(night)}`));
+    },
     sample: {
       minutes: 4,
       async steps(night) {
-        const { courses } = await import('../dist/test/system/chaos/black-box/courses.js');
-        const { scenarios } = await import('../dist/test/system/chaos/scenarios.js');
+        const { courses, scenarios } = await chaosLists();
         // the black-box courses are few, and every second step is one of them
         const blackBox = oneByOne(night, courses).map((words) => `${words} --times 1 ${smallSeed(night)}`);
         const mixed = oneByOne(night, scenarios).flatMap((words, i) => [...blackBox.slice(i, i + 1), words]);
@@ -278,7 +287,10 @@ export const methods = {
   trials: {
     what: 'measures recovery, state transfer, idle traffic and floods against their limits',
     program: 'dist/test/system/trials/main.js',
-    steps: ({ share }) => [alone(share < 1 ? '--short' : '--long')],
+    async steps({ share }) {
+      const { trials } = await import('../dist/test/system/trials/list.js');
+      return trials.map(({ name }) => alone(`${share < 1 ? '--short' : '--long'} --only ${name}`));
+    },
     sample: {
       minutes: 1,
       async steps(night) {

@@ -29,6 +29,7 @@ ${methodsHelp}
   --share X  scales seeds and the fuzzer's time, default ${share}; below 1, growth and trials run their short forms
   --seed S   the first seed, which also draws the samples; default: one that no run has had
   --jobs N   steps that compute side by side, default ${availableParallelism()}
+  --pause M  begins no step after so many minutes; the same command continues
   --out DIR  the folder for results.json and logs/, default dist/${name}
   --fresh    begins anew instead of continuing an interrupted run
   --list     only prints the steps
@@ -49,18 +50,21 @@ function wholeNumber(name, text) {
 function readOptions(tier) {
   const flag = { type: 'boolean', default: false };
   const text = { type: 'string' };
-  const known = { share: text, seed: text, jobs: text, out: text, fresh: flag, list: flag, help: flag };
+  const known = { share: text, seed: text, jobs: text, pause: text, out: text, fresh: flag, list: flag, help: flag };
   try {
     const { values, positionals } = parseArgs({ options: known, allowPositionals: true });
     const share = Number(values.share ?? tier.share);
     const jobs = wholeNumber('jobs', values.jobs) ?? availableParallelism();
     const seed = wholeNumber('seed', values.seed);
+    const pause = Number(values.pause ?? Infinity);
     const unknown = positionals.find((name) => !Object.hasOwn(methods, name));
     if (unknown !== undefined) throw new Error(`${unknown} is no method`);
     if (!(share > 0 && share <= 1)) throw new Error(`--share: ${values.share} is not above 0 and at most 1`);
+    if (!(pause > 0)) throw new Error(`--pause: ${values.pause} is not a number of minutes above 0`);
     const names = Object.keys(methods).filter((name) => positionals.length === 0 || positionals.includes(name));
     const folder = values.out ?? `dist/${tier.name}`;
-    return { ...tier, ...values, share, jobs, seed, names, file: `${folder}/results.json`, logs: `${folder}/logs` };
+    const places = { file: `${folder}/results.json`, logs: `${folder}/logs` };
+    return { ...tier, ...values, share, jobs, seed, pause, names, ...places };
   } catch (error) {
     return refuse(`${error.message}\n${usageOf(tier)}`);
   }
@@ -116,6 +120,8 @@ const secondsOf = (run, name) => resultsOf(run, name).reduce((sum, { seconds }) 
 const running = new Set();
 /** Set if the run ends early: its exit status, and why. */
 let stop;
+/** Whether a step has ended after the minutes of `--pause`. */
+let isPauseDue = false;
 
 /** Runs a step, and returns whether it has passed. */
 async function passes({ name, args, log }, { stepMinutesMax }) {
@@ -147,7 +153,7 @@ async function runSteps(options, run, steps, jobs) {
   const origin = performance.now() - 1000 * run.seconds;
   const since = (time) => Math.round((performance.now() - time) / 1000);
   const work = async () => {
-    while (queue.length > 0 && !stop) {
+    while (queue.length > 0 && !stop && !isPauseDue) {
       const step = queue.shift();
       if (secondsOf(run, step.name) >= 60 * step.minutes) continue;
       const from = performance.now();
@@ -160,9 +166,11 @@ async function runSteps(options, run, steps, jobs) {
       run.seconds = since(origin);
       save(options, run);
       console.log(`${ok ? '✔' : '✘'} ${clock(seconds)}  ${step.title}`);
+      isPauseDue = performance.now() > 60_000 * options.pause;
     }
   };
   await Promise.all(Array.from({ length: jobs }, work));
+  if (queue.length > 0) stop ??= { status: 3, why: 'paused: the same command continues this run' };
 }
 
 function printFailure({ title, log }) {

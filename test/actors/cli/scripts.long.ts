@@ -43,7 +43,7 @@ function runsOf(t: ExecutionContext, tier: string) {
   return {
     tree,
     commit,
-    run: () => spawnSync(process.execPath, args, { cwd: root, env, encoding: 'utf8' }),
+    run: (...more: string[]) => spawnSync(process.execPath, [...args, ...more], { cwd: root, env, encoding: 'utf8' }),
     /** Acts when the first step has passed, by default with SIGINT. Returns the exit status. */
     async disturb(act?: () => unknown): Promise<unknown> {
       const child = spawn(process.execPath, args, { cwd: root, env, stdio: ['ignore', 'pipe', 'inherit'] });
@@ -67,6 +67,16 @@ test.serial('an interrupted night goes on where it has stopped, and reports a st
   t.regex(stdout, /\n✘ npm run verify -- programs --seed \d+ --seeds 1\n/);
   t.regex(stdout, /\n1 passed, 1 failed\n$/);
   t.is(status, 1);
+});
+
+test.serial('a night that pauses loses no step, and does not pass before its last', (t) => {
+  const runs = runsOf(t, 'nightly');
+  const first = runs.run('--pause', '0.001');
+  t.regex(first.stdout, /\n✔ .*\npaused: /);
+  t.is(first.status, 3);
+  const second = runs.run('--pause', '0.001');
+  t.regex(second.stdout, /^2 steps, of which 1 have run.*\n2 passed, 0 failed\n$/s);
+  t.is(second.status, 0);
 });
 
 test.serial('a run stops when the commit changes, and the next one begins anew', async (t) => {

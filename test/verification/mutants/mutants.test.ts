@@ -2,70 +2,21 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { locate } from './build.js';
-import { backupMutants } from './backups.js';
-import { storedBackupMutants } from './stored-backups.js';
-import { packingMutants } from './packing.js';
+import { mutants as all } from './all.js';
 import { burstMutants } from './bursts.js';
-import { durableMutants } from './durable.js';
-import { mutants as ofCore } from './list.js';
+import { phaseMutants } from './phases.js';
+import { queryMutants } from './queries.js';
 import { toolMutants } from './toolkit.js';
-import { partitionMutants } from './partitions.js';
-import { aggregationMutants } from './ack-aggregation.js';
-import { historyMutants } from './history.js';
-import { audienceMutants } from './audiences.js';
-import { chainMutants } from './chains.js';
-import { composingMutants } from './composing.js';
-import { shardSendMutants } from './shard-sends.js';
-import { deployMutants } from './deploying.js';
-import { switchMutants } from './switching.js';
-import { checkpointMutants } from './checkpoints.js';
-import { growingMutants } from './growing.js';
-import { laneMutants } from './lanes.js';
-import { leaseMutants } from './leases.js';
-import { relayingMutants } from './relaying.js';
-import { tabMutants } from './tabs.js';
-import { mountMutants } from './mounts.js';
-import { gatewayMutants } from './gateway.js';
-import { streamMutants } from './streams.js';
-import { peersMutants } from './peers.js';
-import { objectMutants } from './objects.js';
-import { operatingShardMutants } from './operating-shards.js';
-import { shardMutants } from './shards.js';
-import { batchMutants } from './batches.js';
 
-const mutants = [
-  ...ofCore,
-  ...durableMutants,
-  ...backupMutants,
-  ...packingMutants,
-  ...storedBackupMutants,
-  ...partitionMutants,
-  ...batchMutants,
-  ...relayingMutants,
-  ...aggregationMutants,
-  ...historyMutants,
-  ...checkpointMutants,
-  ...growingMutants,
-  ...laneMutants,
-  ...leaseMutants,
-  ...audienceMutants,
-  ...chainMutants,
-  ...composingMutants,
-  ...shardSendMutants,
-  ...deployMutants,
-  ...switchMutants,
-  ...operatingShardMutants,
-  ...shardMutants,
-  ...objectMutants,
-  ...mountMutants,
-  ...tabMutants,
-  ...gatewayMutants,
-  ...streamMutants,
-  ...peersMutants,
-];
+const withoutNumberedRule = new Set([...toolMutants, ...burstMutants, ...phaseMutants, ...queryMutants]);
+const mutants = all.filter((mutant) => !withoutNumberedRule.has(mutant));
+
+test('at least 95 % of the mutants must be found, however well the others are explained', (t) => {
+  t.true(all.filter(({ survives }) => survives === undefined).length >= 0.95 * all.length);
+});
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
-for (const mutant of [...mutants, ...toolMutants, ...burstMutants]) {
+for (const mutant of all) {
   test(`it has one place, and its new text can run there and counts its hits: ${mutant.name}`, (t) => {
     t.notThrows(() => locate(mutant));
   });
