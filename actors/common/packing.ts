@@ -30,6 +30,12 @@ export function unpack(codec: Codec, data: Packed): unknown {
   return codec.decode(new Uint8Array(scratch.buffer, 1, scratch.write(data, 'latin1') - 1));
 }
 
+/** The encoding of a packed value. Do not change it. */
+export function bytesOf(codec: Codec, data: Packed): Uint8Array {
+  if (typeof data === 'object') return data;
+  return typeof data === 'string' && data.startsWith('\0') ? Buffer.from(data.slice(1), 'latin1') : codec.encode(data);
+}
+
 /** What a value counts towards a `maxBytes`. A character of text counts as one byte. */
 export function sizeOf(data: Packed): number {
   return typeof data === 'number' ? 8 : data.length;

@@ -7,6 +7,7 @@ import type { ShardClient } from './calls/shard-client.js';
 import { storedRowsIn } from './collections/views.js';
 import type { Coordinator, Site } from './coordinator.js';
 import type { Backpressure } from './mailboxes/backpressure.js';
+import { objectPage, type ShardData } from './porting/paging.js';
 import type { Control, Letter, Shared, Slot } from './replica/records.js';
 import { isBlank } from './rows/blank.js';
 import { MemoryRows } from './rows/memory.js';
@@ -62,6 +63,10 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
 
   rows(shared: object, key: string, name: string, range: object): Promise<readonly object[]> {
     return storedRowsIn(must(this.site, 'only a running node lists rows').kind, this.#rowsOf(shared), key, name, range);
+  }
+
+  page(shared: object, states: ShardData['states'], query: object): Promise<object> {
+    return objectPage({ codec: this.codec, rows: this.#rowsOf(shared), states }, query);
   }
 
   settling(id: number, step: 'retry' | 'remove'): Control {

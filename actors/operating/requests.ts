@@ -5,6 +5,7 @@
  * milliseconds since 1970.
  */
 import type { NodeId } from '../../lib/ids.js';
+import type { ObjectPage, PageQuery } from '../common/object-records.js';
 import type { GroupOfShards } from '../types/domain.js';
 import type { Versions } from '../types/versions.js';
 import type { ShardCounts, ShardStatus } from '../host/sharded-status.js';
@@ -241,6 +242,11 @@ export interface AdminActions {
     args: { readonly key: string; readonly collection: string; readonly range: EncodedValue };
     answer: AdminRead & { readonly rows: readonly EncodedValue[] };
   };
+  /** It goes to the group of the shard. With `mustBeCurrent`, a holder that is cut off leaves it to the others. */
+  'objects.page': {
+    args: PageQuery & { readonly shard: number; readonly mustBeCurrent?: boolean };
+    answer: AdminRead & ObjectPage;
+  };
   /** With a `timeout` it waits so many milliseconds for a reply, and answers with that. */
   'actor.send': {
     args: { readonly key: string; readonly message: EncodedValue; readonly timeout: number | null };
@@ -275,6 +281,7 @@ export const reads: ReadonlySet<string> = new Set<Action>([
   'actor.keys',
   'actor.get',
   'actor.rows',
+  'objects.page',
   'group.confirm',
 ]);
 

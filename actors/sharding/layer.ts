@@ -170,6 +170,8 @@ export interface LayerMonitor<State = unknown, Shared = unknown> {
   stored(state: State): { readonly version: number; readonly state: unknown };
   /** The first rows in a range of a key's collection. Each has its `key`. */
   rows?(shared: Shared, key: string, name: string, range: object): Promise<readonly object[]>;
+  /** Some keys of a shard with all their data, for an export. `states` is empty if the layer has a store. */
+  page?(shared: Shared, states: ReadonlyMap<string, State>, query: object): Promise<object>;
   /** The message that retries or removes a failed one. Its key replies true if that was there. */
   settling(id: number, step: 'retry' | 'remove'): unknown;
   /** The same for a retry that forgets what earlier attempts have done. */

@@ -37,6 +37,8 @@ export interface OwnedTable<Id, Row> {
   range(owner: string): Iterable<readonly [Id, Row]>;
   /** Each owner that has rows. It may name others too. */
   owners(): Iterable<string>;
+  /** Where that is costly: at least the lowest so many from one on, in no order. */
+  ownersFrom?(first: string, most: number): Iterable<string>;
 }
 
 /** The objects' states, by key. Only `get` needs a load. */

@@ -14,7 +14,7 @@ import type { LayerMonitor } from '../layer.js';
 import { countsOf, namesOf, placementOf } from '../placement/describing.js';
 import { emptyPlacement } from '../placement/state.js';
 import { type Part, partAt, type ShardState } from '../shard/state.js';
-import { failedIn, pageIn, statesIn, storeOf } from '../shard/store.js';
+import { failedIn, mayLag, pageIn, statesIn, storeOf } from '../shard/store.js';
 import { nameInShard, timersOf } from '../shard/timers.js';
 import type { Sharded } from '../types.js';
 import { currentPlacement, knownPlacement, type LocalShard, shardFor, type Sharding } from './sharding.js';
@@ -63,6 +63,7 @@ function listOf(sharding: Sharding): AdminActions['shards.list']['answer'] {
 
 type Page = AdminActions['actor.keys']['args'];
 type Asked = AdminActions['actor.rows']['args'];
+type Paged = AdminActions['objects.page']['args'];
 type Sent = AdminActions['actor.send']['args'];
 
 /** As {@link offerShards}, for the actions on keyed actors. Only a holder knows the timers, so reads go to a shard. */
@@ -90,6 +91,7 @@ export function offerActors(sharding: Sharding): () => void {
         run: (asked: Asked) =>
           readShard(head, shardFor(sharding, asked.key).number, (part) => rowsIn(sharding, part, asked)),
       },
+      'objects.page': { run: (query: Paged) => readObjects(sharding, head, query) },
       'actor.get': {
         run: ({ key }) => readShard(head, shardFor(sharding, key).number, (part, member) => find(member, part, key)),
       },
@@ -118,6 +120,23 @@ async function readShard(
   };
   const read = readMember(member, readPart, undefined, isCurrent).then((found) => ({ isCurrent, ...found }));
   return read.catch((error: Error) => Promise.reject(error instanceof NotAMember ? missing : error));
+}
+
+/** As a program's read, it sees each transaction that was confirmed before it began. */
+async function readObjects({ host, settings }: Sharding, head: LocalShard, query: Paged): Promise<object> {
+  const { layer, name } = settings;
+  const page = layer?.monitor?.page?.bind(layer.monitor);
+  if (!layer || !page) throw new RequestFailed('failed', `'${name}' are no objects: use nact-groups actor`);
+  const isCutOff = host.incarnation.core?.quorate === false;
+  if (isCutOff && query.mustBeCurrent)
+    throw new RequestFailed('missing', `${host.incarnation.id} is cut off from the others, and may be out of date`);
+  const read = ({ shared = layer.shared(), actors }: Part) => page(shared, actors, query);
+  const found = await readShard(head, query.shard, (part) =>
+    !isCutOff && mayLag(settings, part) ? { lags: true } : read(part),
+  );
+  if (!('lags' in found)) return found;
+  await layer.catchUp?.(query.shard);
+  return readShard(head, query.shard, read);
 }
 
 async function keysIn(

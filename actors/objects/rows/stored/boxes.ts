@@ -161,6 +161,14 @@ export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
     for (const [owner] of this.#heads.range()) yield owner;
   }
 
+  *ownersFrom(first: string, most: number): Iterable<string> {
+    let left = most + [...this.#heads.front()].length;
+    for (const [owner] of this.#heads.range('', first)) {
+      yield owner;
+      if (--left === 0) return;
+    }
+  }
+
   #append(owner: string, head: Head<Id, Row>, id: Id, row: Row): void {
     const { ids, rows, outside, places } = head;
     if (outside === 0 && ids.length < this.plan.headRowsMax && weightOf(row) <= weightMax) {

@@ -1,0 +1,50 @@
+/** Objects as operators read and write them without their code. Users' values are in the library's codec. */
+
+/** The encoding of `[version, value]`. */
+export type Versioned = Uint8Array;
+
+/** One row of a collection. */
+export type RowRecord = readonly [collection: string, key: unknown, value: Versioned];
+
+/** A timer, which is due at so many milliseconds since 1970. `call` encodes `[method, ...args]`. */
+export interface TimerRecord {
+  readonly name?: string | undefined;
+  readonly at: number;
+  readonly every?: number | undefined;
+  readonly call: Uint8Array;
+}
+
+/** An object. If it `hasMore`, records follow that have only further rows. */
+export interface ObjectRecord {
+  readonly key: string;
+  /** An object that has only timers or sends lacks it. */
+  readonly state?: Versioned | undefined;
+  readonly rows: readonly RowRecord[];
+  readonly timers: readonly TimerRecord[];
+  /** The calls that wait in its inbox. */
+  readonly sends: readonly Uint8Array[];
+  readonly hasMore: boolean;
+}
+
+/** Where a page begins: at this key or the next, or within that object's rows. */
+interface PageStart {
+  readonly from?: string;
+  readonly fromRow?: string;
+}
+
+/** Asks for some objects of one shard. */
+export interface PageQuery extends PageStart {
+  readonly prefix?: string;
+  readonly limit?: number;
+  /** Leaves out rows, timers and sends. */
+  readonly only?: 'states';
+}
+
+/** Objects in the order of their keys. Each record is of one moment. A page may be short, or even empty, before the end. */
+export interface ObjectPage {
+  /** `revision` changes with each commit that writes the object's rows. */
+  readonly objects: readonly (ObjectRecord & { readonly revision: string })[];
+  readonly next: PageStart | null;
+  /** The number of the shard's failed sends and timers. */
+  readonly failed: number;
+}
