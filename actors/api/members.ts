@@ -20,7 +20,7 @@ import { beginFlush } from '../member/flushes.js';
 import { requestLeave } from '../member/lifecycle.js';
 import { answerReads, traceLeasedRead, isWedged } from '../member/reads.js';
 import { hold, holdMulticast, isBehindHeld, mustWait, ownCaller, whyHeld } from '../messages/backpressure.js';
-import { keyedBehind, type KeyedRef, outsideOf } from '../messages/references.js';
+import { keyedBehind, type KeyedRef, outsideOf, readItself } from '../messages/references.js';
 import { multicastFromOutside, type OutsideGroup } from '../messages/requesting.js';
 import { send, sendMarker } from '../messages/sending.js';
 import { unwatched } from '../queues/deferred.js';
@@ -117,7 +117,8 @@ export function read<State, Result>(
 ): Promise<Awaited<Result>> {
   const keyed = keyedBehind(ref);
   if (keyed) return readKeyed(keyed, f as (state: unknown) => unknown, options) as Promise<Awaited<Result>>;
-  return readMember(memberOf(ref), f, options);
+  const own = (ref as { [readItself]?: (f: unknown) => Promise<Awaited<Result>> } | undefined)?.[readItself];
+  return own ? own(f) : readMember(memberOf(ref), f, options);
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   type ObjectIndex,
   type Objects,
   type RowOf,
+  type SpawnedObjects,
   type User,
   watchRange,
 } from '../objects/index.js';
@@ -48,7 +49,7 @@ type Rules = WatchRules<unknown, unknown> & {
   readonly collections?: Record<string, CollectionRules<never, unknown>> | undefined;
   readonly queries?: Record<string, NamedQuery> | undefined;
 };
-type AnyObjects = Objects<
+type AnyObjects = SpawnedObjects<
   unknown,
   Record<string, (ctx: never, ...args: unknown[]) => unknown>,
   unknown,
@@ -144,7 +145,7 @@ export function expose<
   Indexes = unknown,
   Schemas = unknown,
 >(
-  objects: Objects<State, Methods, Event, Collections, Indexes>,
+  objects: Objects<State, Methods, Event, Collections> & { readonly '~indexes'?: Indexes },
   rules: WatchRules<State, View> & {
     readonly methods?: (Listed & Listing<Methods>) | undefined;
     /** Picks what a user gets of an event: `true` for all of it, `false` or nothing for none. It must not await anything. */

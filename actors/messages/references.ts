@@ -77,6 +77,9 @@ export function keyedRef(host: Host, group: string, key: string): KeyedRef {
   return new ((host.routes.get(group)?.refClass ?? KeyedRef) as typeof KeyedRef)(host, group, key);
 }
 
+/** The method by which a ref without a system answers `read`. */
+export const readItself = Symbol('readItself');
+
 /** The ref itself if it is a keyed one. */
 export function keyedBehind(ref: object): KeyedRef | undefined {
   return ref instanceof KeyedRef ? ref : undefined;

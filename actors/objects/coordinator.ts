@@ -47,6 +47,7 @@ export interface Site {
   readonly nodes: Observable<readonly string[]>;
   /** The size of the transcripts that are kept after their runs. */
   transcriptBytes: number;
+  readonly directory: Runner['directory'];
   refOf(key: string): unknown;
   /** The client for an object of any kind. Undefined unless this system has spawned that kind. */
   clientAt(place: Place): ShardClient | undefined;
@@ -148,6 +149,10 @@ export class Coordinator implements Runner {
 
   addressOf(target: unknown, message: unknown): ReturnType<ObjectTerm['addressOf']> {
     return this.term.addressOf(target, message);
+  }
+
+  get directory(): Runner['directory'] {
+    return this.site.directory;
   }
 
   refOf(key: string): unknown {

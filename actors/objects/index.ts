@@ -11,6 +11,7 @@ export { defineObject } from './definition.js';
 export { CallFailed } from './errors.js';
 export type { Listener, Listening } from './events/types.js';
 export type * from './indexes/types.js';
+export { provide, service } from './naming/services.js';
 export { detached } from './run/detached.js';
 export { emitted, listen, spawnObjects, watchRange } from './spawn.js';
 export type * from './types.js';

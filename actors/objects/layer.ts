@@ -35,6 +35,7 @@ import { Delivery } from './mailboxes/delivery.js';
 import { Scheduler } from './mailboxes/scheduler.js';
 import { Slots } from './mailboxes/slots.js';
 import { Monitor } from './monitor.js';
+import { type Directory, directoryOf } from './naming/directory.js';
 import { Notices } from './notices.js';
 import { Quota } from './quota.js';
 import { Receipts } from './receipts/receipts.js';
@@ -76,6 +77,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   readonly notices: Notices;
   readonly report: Report;
   readonly turns: Turns;
+  readonly directory: Directory;
   readonly nodes: Site['nodes'];
   readonly desk: Desk = new Desk(this);
   readonly tally: Tally = new Tally(this);
@@ -93,6 +95,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     private readonly registry: Registry,
     readonly store: RowStore,
   ) {
+    this.directory = directoryOf(env);
     this.turns = new Turns(env);
     this.nodes = domain(env.system).views.pipe(
       map(({ nodes }) => nodes.map(({ id }) => id)),

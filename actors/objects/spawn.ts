@@ -13,9 +13,10 @@ import { type Code, Kind, limitsIn } from './definition.js';
 import type { Listener, Listening } from './events/types.js';
 import { indexOf } from './indexes/handle.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
+import { directoryOf } from './naming/directory.js';
 import { type RowStore, rowStore } from './rows/rows.js';
 import { TabletStore } from './rows/stored/store.js';
-import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, Objects } from './types.js';
+import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, SpawnedObjects } from './types.js';
 
 const shardProps =
   'shards replicas replica spreadBy durable snapshotEvery waitForHolders moves rebalanceAfter label switchWhen'.split(
@@ -47,7 +48,7 @@ export function spawnObjects<
   definition: ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique>,
   name: string,
   props: ObjectProps = {},
-): Objects<State, Methods, Event, Collections, Indexes & Unique> {
+): SpawnedObjects<State, Methods, Event, Collections, Indexes & Unique> {
   const env = environment(environment(parent).system);
   checkOptions('spawnObjects', props, [...shardProps, ...Object.keys(limitsIn({}))]);
   const registry: Registry = registries.get(env) ?? { layers: new Map(), calls: { last: 0 } };
@@ -88,7 +89,8 @@ export function spawnObjects<
     layer.port.whenEnded(env.onLeave(() => layer.finished()));
     layer.port.whenEnded(() => known.get(name) === layer && known.delete(name));
   }
-  return layer.actors as unknown as Objects<State, Methods, Event, Collections, Indexes & Unique>;
+  directoryOf(env).add(name, layer.kind.versions, layer.actors, () => known.get(name) === layer);
+  return layer.actors as unknown as SpawnedObjects<State, Methods, Event, Collections, Indexes & Unique>;
 }
 
 function storeFor(env: Environment, props: ObjectProps & { [rowStore]?: (env: Environment) => RowStore }): RowStore {

@@ -132,6 +132,20 @@ export interface Caller {
 }
 
 /**
+ * Stands for a value that each system or test provides: see {@link service}.
+ *
+ * @example
+ * ```ts
+ * const taxRate: Service<number> = service('tax rate');
+ * ```
+ */
+export interface Service<Value> {
+  readonly serviceName: string;
+  /** Only carries the type. */
+  readonly '~value'?: [Value];
+}
+
+/**
  * The first argument of each method. State, rows, sends, timers and events take effect together when the method returns.
  *
  * @example
@@ -153,6 +167,12 @@ export interface ObjectContext<State, Event = never, Collections = unknown> {
   readonly user: User | undefined;
   /** Aborts when this run can no longer commit: at its time limit, or when another process takes over. */
   readonly signal: AbortSignal;
+  /** The objects that this system has spawned from a definition, or from one that has it as `previous`. */
+  readonly objects: <Other, Methods, Emits, Rows = unknown, Indexes = unknown, Unique = unknown>(
+    definition: ObjectDefinition<Other, Methods, Emits, Rows, Indexes, Unique>,
+  ) => Pick<SpawnedObjects<Other, Methods, Emits, Rows, Indexes & Unique>, 'of' | 'index' | 'count' | 'keys'>;
+  /** The value that `provide` has given a service in this system. */
+  readonly use: <Value>(service: Service<Value>) => Value;
   /** Runs a method of another object later, once. `this` stands for this object. Other targets take a message. */
   readonly send: {
     <Methods>(to: MethodsOf<Methods>): Posts<Methods>;
@@ -249,12 +269,25 @@ export type ObjectRef<State, Methods, Event = unknown, Collections = unknown> = 
  * const stateOf = <State>(objects: Objects<State, object>, key: string) => read(objects.of(key), (state) => state);
  * ```
  */
-export interface Objects<State, Methods, Event = unknown, Collections = unknown, Indexes = unknown>
-  extends
-    GroupRef<never>,
-    Pick<Sharded<never>, 'shardOf' | 'ready' | 'placement' | 'count' | 'keys' | 'giveUp' | 'split'> {
+export interface Objects<State, Methods, Event = unknown, Collections = unknown>
+  extends GroupRef<never>, Pick<Sharded<never>, 'shardOf' | 'ready' | 'placement' | 'count' | 'keys' | 'giveUp'> {
   /** The ref to the object with this key, a string of up to 4,096 characters. */
   of(key: string): ObjectRef<State, Methods, Event, Collections>;
+}
+
+/**
+ * What {@link spawnObjects} returns.
+ *
+ * @example
+ * ```ts
+ * type Products = SpawnedObjects<number, object, never, unknown, { byPrice: (price: number) => number }>;
+ * const cheapest = (products: Products) => products.index('byPrice').list({ limit: 10 });
+ * ```
+ */
+export interface SpawnedObjects<State, Methods, Event = unknown, Collections = unknown, Indexes = unknown>
+  extends Objects<State, Methods, Event, Collections>, Pick<Sharded<never>, 'split'> {
+  /** Only carries the types of the indexes. */
+  readonly '~indexes'?: Indexes;
   /** One of the definition's `indexes`, or a `unique` one. Throws `InvalidOption`. */
   index<Name extends keyof Indexes & string>(name: Name): ObjectIndex<IndexKey<Indexes[Name]>, State>;
 }

@@ -13,7 +13,7 @@ export type { TestDomain, TestDomainOptions } from './domain.js';
 export { GuaranteeViolated, MembersStopped, Misused, NotDeterministic, NotInTime, ReplicasDiffer } from './errors.js';
 export type { TestNode } from './node.js';
 export { testObject } from './object.js';
-export type { TestObject } from './object.js';
+export type * from './object-types.js';
 export { forEachSeed } from './seeds.js';
 export type { NetworkConditions } from './simulation.js';
 export type { Report } from '../../lib/trace/check.js';

@@ -15,22 +15,32 @@ import type { Turn, Turns } from './object-turns.js';
 export interface Party {
   readonly turns: Turns;
   commit(effects: readonly Effect[]): void;
+  /** The failure, if these would give it another object's unique value. */
+  refusalOf(intents: Intents): Outcome | undefined;
 }
 
 /** Runs a method on top of these uncommitted effects. */
 export type Begin = (earlier: readonly Effect[], callsOf: (run: Run) => InnerCalls) => Outcome | Promise<Outcome>;
 
 /** The effects of the calls that have returned, in their order. */
-type Intents = readonly { readonly party: Party; readonly effects: readonly Effect[] }[];
+export type Intents = readonly { readonly party: Party; readonly effects: readonly Effect[] }[];
+
+/** The effects of these intents on one object. */
+export function effectsOn(party: Party, intents: Intents): Effect[] {
+  return intents.flatMap((intent) => (intent.party === party ? intent.effects : []));
+}
 
 /** Runs an atomic method whose turn it is. If it returns, this commits all, with `first` before its own effects. */
 export async function transact(root: Party, turn: Turn, begin: Begin, first: readonly Effect[]): Promise<Outcome> {
   for (;;) {
     const attempt = new Attempt(root, turn);
     const { outcome, intents } = await attempt.run(root, begin, [{ party: root, effects: first }]);
-    if (!isError(outcome.answer)) for (const { party, effects } of intents) party.commit(effects);
+    const hasReturned = !isError(outcome.answer);
+    // another call has taken one of its unique values meanwhile
+    const isOvertaken = hasReturned && intents.some(({ party }) => party.refusalOf(intents));
+    if (hasReturned && !isOvertaken) for (const { party, effects } of intents) party.commit(effects);
     attempt.end();
-    if (!attempt.nextTurn) return outcome;
+    if (!attempt.nextTurn && !isOvertaken) return outcome;
     await attempt.nextTurn;
   }
 }
@@ -48,13 +58,13 @@ class Attempt {
   ) {}
 
   async run(party: Party, begin: Begin, before: Intents): Promise<{ outcome: Outcome; intents: Intents }> {
-    const earlier = before.flatMap((intent) => (intent.party === party ? intent.effects : []));
     let branch!: Branch;
-    const outcome = await begin(earlier, (run) => {
+    const outcome = await begin(effectsOn(party, before), (run) => {
       this.#runs.push(run);
       return (branch = new Branch(run, this, before));
     });
-    return { outcome, intents: [...branch.intents, { party, effects: outcome.effects }] };
+    const intents = [...branch.intents, { party, effects: outcome.effects }];
+    return { outcome: (outcome.effects.length > 0 && party.refusalOf(intents)) || outcome, intents };
   }
 
   /** Takes an object's lock, or else ends. */
@@ -106,6 +116,16 @@ export class Branch implements InnerCalls {
       return ended.outcome;
     };
     return (this.#last = this.#last.then(visit, visit));
+  }
+
+  /** Locks another object under test for a `read`. Gives what the transaction has done to it. */
+  look(party: Party): Promise<Effect[]> {
+    const look = (): Effect[] => {
+      if (this.run.isOpen) this.attempt.lock(party);
+      if (!this.run.isOpen) throw this.run.refusal();
+      return effectsOn(party, this.intents);
+    };
+    return (this.#last = this.#last.then(look, look));
   }
 
   call({ client, key }: InnerCall): never {

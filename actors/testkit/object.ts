@@ -1,8 +1,7 @@
 /** `testObject`: one object without a domain. Its methods run and commit by the code that real objects use. */
-import { defaultCodec } from '../codec/codec.js';
 import { checkMillis, checkOptions } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
-import { anyRefs } from '../messages/references.js';
+import { readItself } from '../messages/references.js';
 import { errorIn, isError, unwrap } from '../objects/answer.js';
 import { callFor } from '../objects/call-as.js';
 import { plainUser } from '../objects/calls/plain-user.js';
@@ -11,11 +10,10 @@ import { encodeKey } from '../objects/collections/keys.js';
 import { under } from '../objects/collections/layout.js';
 import { ObjectItems } from '../objects/collections/object-items.js';
 import { RowCodec } from '../objects/collections/row-codec.js';
-import type { RowOf } from '../objects/collections/types.js';
-import { Kind } from '../objects/definition.js';
+import { type Code, Kind } from '../objects/definition.js';
 import { CallFailed } from '../objects/errors.js';
 import { NumberedCalls } from '../objects/former/numbered-calls.js';
-import type { IndexKey } from '../objects/indexes/types.js';
+import { nameOf } from '../objects/naming/services.js';
 import type { Origin } from '../objects/origin.js';
 import { ProgressReader } from '../objects/progress/reader.js';
 import type { Transcript } from '../objects/progress/transcript.js';
@@ -25,47 +23,22 @@ import { type Control, type Effect, emptyShared } from '../objects/replica/recor
 import { MemoryRows } from '../objects/rows/memory.js';
 import { promiseFor, RunContext } from '../objects/run/context.js';
 import { methodOf, type Outcome, Run, type Runner, type Scope, scopes } from '../objects/run/run.js';
-import type { Caller, ObjectDefinition, ObjectProps, ObjectRef } from '../objects/types.js';
+import type { Caller, ObjectDefinition, ObjectRef } from '../objects/types.js';
 import { Misused } from './errors.js';
+import type { Peer, Peers } from './object-peers.js';
 import { TakenValues } from './object-taken.js';
 import { type Begin, Branch, type Party, transact } from './object-transaction.js';
 import { type Turn, Turns } from './object-turns.js';
+import type { ObjectUnderTest, TestObjectOptions } from './object-types.js';
+import { TestRef, World } from './object-world.js';
+
+const optionNames = ['initialState', 'timeLimit', 'stateBytesMax', 'initialRows', 'taken'];
 
 /** So many timers at one instant count as an endless loop. */
 const firingsMax = 20_000;
 
 /** Numbers the objects, since several may have one key. */
 let objects = 0;
-
-/**
- * An object under test, and what it has committed. A `message` for an object is `[method, ...args]`.
- *
- * @example
- * ```ts
- * const isIdle = ({ timers, sends }: TestObject<unknown, object>) => timers.length + sends.length === 0;
- * ```
- */
-export interface TestObject<State, Methods, Event = unknown, Collections = unknown, Indexes = unknown> {
-  /** Has the methods. Other objects under test can call it, also in an atomic method, and send to it. */
-  readonly ref: ObjectRef<State, Methods, Event, Collections>;
-  /** A copy of the state. */
-  readonly state: State;
-  /** A copy of the rows of each collection, in their order. */
-  readonly collections: { readonly [Name in keyof Collections]: RowOf<Collections[Name]>[] };
-  /** Its key in each index that lists it. An object that is not stored is in none. */
-  readonly indexes: { readonly [Name in keyof Indexes]?: IndexKey<Indexes[Name]> };
-  /** All sends so far. None is delivered. */
-  readonly sends: readonly { readonly to: unknown; readonly message: unknown }[];
-  readonly events: readonly Event[];
-  /** The pending timers, the next first. `dueIn` is in milliseconds. */
-  readonly timers: readonly { readonly name: string | null; readonly dueIn: number; readonly message: unknown }[];
-  /** Runs the timers of so many milliseconds. If one throws, it stays, and this rejects. */
-  advance(millis: number): Promise<void>;
-}
-
-class TestRef {
-  constructor(readonly key: string) {}
-}
 
 /** As in a domain, the action of a step may only read, and so may code that outlasts a transaction. */
 function modeIn(scope: Scope | undefined): Origin['mode'] {
@@ -92,28 +65,20 @@ export function testObject<
   Unique = unknown,
 >(
   definition: ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique>,
-  options: {
-    readonly key?: string;
-    readonly initialState?: NoInfer<State>;
-    readonly initialRows?: NoInfer<{
-      readonly [Name in keyof Collections]?: Iterable<Readonly<RowOf<Collections[Name]>>>;
-    }>;
-    /** By unique index: values of other objects. A method that gains one fails with `NotUnique`. */
-    readonly taken?: NoInfer<{ readonly [Name in keyof Unique]?: readonly IndexKey<Unique[Name]>[] }>;
-  } & Pick<ObjectProps, 'timeLimit' | 'stateBytesMax'> = {},
-): TestObject<State, Methods, Event, Collections, Indexes & Unique> {
-  checkOptions('testObject', options, ['key', 'initialState', 'timeLimit', 'stateBytesMax', 'initialRows', 'taken']);
-  const { key = 'test' } = options;
+  options: NoInfer<TestObjectOptions<State, Collections, Unique>> & { readonly key?: string } = {},
+): ObjectUnderTest<State, Methods, Event, Collections, Indexes & Unique> {
+  checkOptions('testObject', options, ['key', ...optionNames]);
+  return new World(makeObject).peerAt(definition, options.key ?? 'test', options).shown as never;
+}
+
+function makeObject(world: World, peers: Peers, key: string, options: TestObjectOptions<unknown>): Peer {
+  const { codec, refs } = world;
+  const definition = peers.code;
   const ref = new TestRef(key);
-  const refs: unknown[] = [];
   const sends: { to: unknown; message: unknown }[] = [];
-  const events: Event[] = [];
+  const events: unknown[] = [];
   const [address, turns] = [String(++objects), new Turns()];
-  let [now, ids] = [0, 0];
-  // a ref or a target is stored as its place in `refs`
-  const placeOf = (each: unknown): number => (refs.includes(each) ? refs.indexOf(each) : refs.push(each) - 1);
-  const isRef = (value: object): boolean => value instanceof TestRef || anyRefs.isRef(value);
-  const codec = defaultCodec({ isRef, pack: placeOf, unpack: (place) => refs[place as number] });
+  let [now, ids, letters] = [0, 0, 0];
   // the time limit goes by the real clock
   const after = (millis: number, run: () => void) =>
     clearTimeout.bind(undefined, setTimeout(run, Math.min(millis, 2 ** 31 - 1)));
@@ -132,6 +97,7 @@ export function testObject<
     kind,
     version: definition.version ?? 0,
     runs: new Set(),
+    directory: world,
     refOf: () => ref,
     hasSwitched: () => true,
     isStored: () => stored !== undefined,
@@ -139,7 +105,7 @@ export function testObject<
     load: (_trial, then) => then(),
     warn,
     confirmed: () => Promise.resolve(true),
-    addressOf: (to, message) => ({ group: String(placeOf(to)), message }),
+    addressOf: (to, message) => ({ group: String(world.placeOf(to)), message }),
   };
   const taken = new TakenValues(kind.schemas.get(runner.version)?.unique ?? [], options.taken);
   const ctx = { key, shared: emptyShared(), stamp: () => ++ids, remove() {}, send() {} };
@@ -157,15 +123,22 @@ export function testObject<
   const rowsOf = (name: string): unknown[] =>
     new RowCodec(kind, key, name).rowsIn({ items: [...items.range(under(encodeKey(name)))], isCut: false });
 
+  const storedAfter = (effects: readonly Effect[] = []): Packed | undefined => {
+    const last = effects.findLast((effect) => effect.kind === 'state' || effect.kind === 'remove');
+    return last ? (last.kind === 'state' ? last.data : undefined) : stored;
+  };
   const party: Party = {
     turns,
+    refusalOf: (intents) => peers.refusalOf(key, intents),
     commit(effects) {
       stored = commit(codec, stored, effects, ctx as never);
       for (const effect of effects) {
-        if (effect.kind === 'emit') events.push(unpack(codec, effect.event) as Event);
+        if (effect.kind === 'emit') events.push(unpack(codec, effect.event));
         if (effect.kind !== 'send') continue;
         const sent = unpack(codec, effect.message) as Control | undefined;
-        sends.push({ to: refs[Number(effect.group)], message: sent?.$object === 'send' ? sent.call : sent });
+        const send = { to: refs[Number(effect.group)], message: sent?.$object === 'send' ? sent.call : sent };
+        sends.push(send);
+        world.post(send.to, send.message);
       }
     },
   };
@@ -177,12 +150,8 @@ export function testObject<
     return async (earlier, callsOf) => {
       const own = new Run(runner, key, origin, callsOf, onStream);
       const rows = items.fork();
-      let state = stored;
-      for (const effect of earlier) {
-        if (effect.kind === 'state') state = effect.data;
-        if (effect.kind === 'remove') state = undefined;
-        if (effect.kind === 'items' || effect.kind === 'remove') rows.stage(effect);
-      }
+      const state = storedAfter(earlier);
+      for (const effect of earlier) if (effect.kind === 'items' || effect.kind === 'remove') rows.stage(effect);
       own.ground = { ...runner, isStored: () => state !== undefined, itemsOf: () => rows };
       own.innerCalls();
       return taken.judge(own, await own.begin(state, call, new RunContext(own)));
@@ -193,6 +162,8 @@ export function testObject<
     if (definition.atomic?.includes(method)) return transact(party, turn, begin, first);
     // nothing interrupts or retries an ordinary method here, so it needs no journal
     const outcome = await begin([], (each) => new NumberedCalls(each));
+    const refusal = party.refusalOf([{ party, effects: outcome.effects }]);
+    if (refusal) return refusal;
     if (!isError(outcome.answer)) party.commit([...first, ...outcome.effects]);
     return outcome;
   };
@@ -202,7 +173,8 @@ export function testObject<
     const callers = from?.isOpen ? (from.origin.chain ?? []) : [];
     const chain = [...callers, [address, `${kind.title(key)}.${method}`] as const];
     const cycle = chain.slice(chain.findIndex(([each]) => each === address)).map(([, title]) => title);
-    if (cycle.length === 1 || !from?.isAtomic) return chain;
+    // a test that wires its objects by hand may call back without awaiting that
+    if (cycle.length === 1 || !(from?.isAtomic || world.hasNamed)) return chain;
     throw new CallFailed('cycle', `these would wait for each other: ${cycle.join(' > ')}; make one a ctx.send`);
   };
   const timers = () => [...(ctx.shared.timers.get(key) ?? [])].sort(([, a], [, b]) => a.at - b.at || a.id - b.id);
@@ -243,15 +215,34 @@ export function testObject<
     };
     return reader.attachTo(from?.isAtomic ? promiseFor(from, start()) : start());
   };
+  const letterOf = (message: unknown) => {
+    const packed = pack(codec, message);
+    const method = methodOf(codec, packed);
+    const begin = beginOf(packed, { id: `${key}:send ${++letters}`, keep: 0, chain: chainTo(method) });
+    return async () => resultOf(await turns.take(undefined, (turn) => run(turn, method, begin)));
+  };
+  const read = async (f: (state: unknown) => unknown): Promise<unknown> => {
+    const from = scopeOfCalls()?.run;
+    const effects = from?.isOpen && from.inner instanceof Branch ? await promiseFor(from, from.inner.look(party)) : [];
+    return f(kind.stateIn(storedAfter(effects), key));
+  };
+  Reflect.set(ref, readItself, read);
   Reflect.set(ref, callFor, call);
   for (const name of Object.keys(definition.methods)) Reflect.set(ref, name, (...args: unknown[]) => call(name, args));
-  return {
-    ref: ref as ObjectRef<State, Methods, Event, Collections>,
+  const shown: ObjectUnderTest<unknown, object> = {
+    ref: ref as ObjectRef<unknown, object>,
     sends,
     events,
     advance: (millis) => turns.take(undefined, (turn) => advance(turn, millis)),
+    other(named, at, given) {
+      if (given !== undefined) checkOptions('other', given, optionNames);
+      return world.peerAt(named as Code, at, given).shown as never;
+    },
+    provide: (service, double) => void world.services.set(nameOf('the first argument of provide', service), double),
+    replace: (named, methods) => world.replace(named as Code, methods),
+    deliver: () => world.deliver(),
     get state() {
-      return kind.stateIn(stored, key) as State;
+      return kind.stateIn(stored, key);
     },
     get collections() {
       return Object.fromEntries(Object.keys(definition.collections ?? {}).map((name) => [name, rowsOf(name)])) as never;
@@ -267,4 +258,5 @@ export function testObject<
       });
     },
   };
+  return { key, kind, party, shown, stored: storedAfter, letterOf };
 }

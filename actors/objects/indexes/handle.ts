@@ -43,34 +43,36 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
     };
     return scope ? promiseFor(scope.run, ask()) : ask();
   };
-  const pageOf = ({ hits, hasMore }: Found, query: IndexQuery, cursors = false): IndexPage<unknown> => {
-    const last = hasMore ? hits.at(-1) : undefined;
-    return {
-      items: hits.map(([entry, key, state]) => ({
-        key,
-        state: kind.stateIn(state, key),
-        ...(cursors && { cursor: cursorAt(query, entry) }),
-      })),
-      cursor: last && cursorAt(query, last[0]),
-    };
-  };
   codeOf(kind, name);
   return {
     async get(key) {
       // as a bound, undefined would mean any object
       if (key === undefined)
         throw invalid(`the key to get from the index '${name}'`, 'a number, date, string or array', key);
-      return once('list', { from: key, to: key, limit: 1 }, (found, query) => pageOf(found, query).items[0]);
+      return once('list', { from: key, to: key, limit: 1 }, (found, query) => pageOf(kind, found, query).items[0]);
     },
-    list: (range) => once('list', range, (found, query) => pageOf(found, query, range?.cursors)),
+    list: (range) => once('list', range, (found, query) => pageOf(kind, found, query, range?.cursors)),
     count: (range) => once('count', range, ({ count }) => count),
     watch(range) {
       const query = indexQueryOf(kind, name, 'watch', range);
       return survey(query).pipe(
         distinctUntilChanged(isSamePage),
-        map((found) => pageOf(found, query, range?.cursors)),
+        map((found) => pageOf(kind, found, query, range?.cursors)),
       );
     },
+  };
+}
+
+/** What a caller gets of these hits. */
+export function pageOf(kind: Kind, { hits, hasMore }: Found, query: IndexQuery, cursors = false): IndexPage<unknown> {
+  const last = hasMore ? hits.at(-1) : undefined;
+  return {
+    items: hits.map(([entry, key, state]) => ({
+      key,
+      state: kind.stateIn(state, key),
+      ...(cursors && { cursor: cursorAt(query, entry) }),
+    })),
+    cursor: last && cursorAt(query, last[0]),
   };
 }
 
@@ -85,7 +87,13 @@ function codeOf(kind: Kind, name: string): IndexCode {
   throw invalid('an index', `one that '${kind.name}' has (${names || 'none'})`, name);
 }
 
-function indexQueryOf(kind: Kind, name: string, verb: IndexQuery['verb'], range: IndexRange<unknown> = {}): IndexQuery {
+/** Throws `InvalidOption`. */
+export function indexQueryOf(
+  kind: Kind,
+  name: string,
+  verb: IndexQuery['verb'],
+  range: IndexRange<unknown> = {},
+): IndexQuery {
   checkOptions(
     `a ${verb} of the index '${name}'`,
     range,

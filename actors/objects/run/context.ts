@@ -2,12 +2,15 @@
  * What a method sees of its run.
  *
  * Invariant: once the run has ended, nothing here has an effect or throws. A callback that comes late has nobody to
- * catch its error.
+ * catch its error. Only `objects` and `use` still throw for what the system lacks.
  */
 import { InvalidOption } from '../../api/index.js';
 import { checkName, checkOptions, invalid } from '../../common/checks.js';
 import { pack, type Packed } from '../../common/packing.js';
 import { assert } from '../assert.js';
+import { CallFailed } from '../errors.js';
+import { checkDefinition } from '../naming/directory.js';
+import { nameOf } from '../naming/services.js';
 import type { Control, Effect } from '../replica/records.js';
 import type { ObjectContext } from '../types.js';
 import { RunCollections } from './collections.js';
@@ -95,6 +98,20 @@ export class RunContext implements Context {
     return this.#run.signal;
   }
 
+  get objects(): Context['objects'] {
+    return (definition) => {
+      checkDefinition('the argument of ctx.objects', definition);
+      return this.#lookUp(() => this.#run.runner.directory.objectsOf(definition));
+    };
+  }
+
+  get use(): Context['use'] {
+    return (service) => {
+      const name = nameOf('the argument of ctx.use', service);
+      return this.#lookUp(() => this.#run.runner.directory.serviceOf(name));
+    };
+  }
+
   get send(): Context['send'] {
     const { runner, key, code } = this.#run;
     return (given: unknown, ...messages: unknown[]) => {
@@ -171,6 +188,18 @@ export class RunContext implements Context {
       if (this.#run.isOpen) this.#run.afresh = { error };
       return error;
     };
+  }
+
+  /** What this process lacks ends the run. A method that caught the error would commit what no other process would. */
+  #lookUp(find: () => unknown): never {
+    const run = this.#run;
+    try {
+      return find() as never;
+    } catch (cause) {
+      const error = new CallFailed('unavailable', `${run.title} cannot go on, since ${(cause as Error).message}`);
+      if (run.isOpen) run.abort(error);
+      throw run.guard(error);
+    }
   }
 
   /** What leads to an outside action rejects in a probe, and after the end. */

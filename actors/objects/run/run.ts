@@ -18,6 +18,7 @@ import type { ObjectItems } from '../collections/object-items.js';
 import type { Code, Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import type { Footprint } from '../journal/records.js';
+import type { Directory } from '../naming/directory.js';
 import type { Origin } from '../origin.js';
 import { isStream, pump } from '../progress/pump.js';
 import { Transcript } from '../progress/transcript.js';
@@ -92,6 +93,7 @@ export interface Runner extends Spender, Pick<Term<never, never, never>, 'addres
   readonly kind: Kind;
   /** The runs that await something. */
   readonly runs: Set<Run>;
+  readonly directory: Directory;
   refOf(key: string): unknown;
   hasSwitched(): boolean;
   /** Whether an object with a run exists, and its rows. Their `revision` is loaded if its code has collections. */

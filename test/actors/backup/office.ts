@@ -11,7 +11,7 @@ import {
   type RestoreOptions,
   spawnReplicated,
 } from '../../../actors/index.js';
-import { defineObject, type Objects, spawnObjects } from '../../../actors/objects/index.js';
+import { defineObject, type SpawnedObjects, spawnObjects } from '../../../actors/objects/index.js';
 import type { SimulatedDisk } from '../../../actors/testkit/disk.js';
 import { type TestDomain, testDomain } from '../../../actors/testkit/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
@@ -41,7 +41,7 @@ export function spawnOffice(system: Ref<never>, library = thisLibrary) {
     'book',
     { initialState: 0, durable: true },
   );
-  let spawned: Objects<number[], typeof vault.methods> | undefined;
+  let spawned: SpawnedObjects<number[], typeof vault.methods> | undefined;
   /** They begin at the first call, which may be after the switch. */
   const vaults = () => (spawned ??= library.spawnObjects(system, library.defineObject(vault), 'vaults', props));
   const till = library.defineObject({

@@ -2,7 +2,7 @@
 import { setImmediate as tick } from 'node:timers/promises';
 import test from 'ava';
 import { collection, defineObject, type ObjectContext } from '../../../actors/objects/index.js';
-import { type TestObject, testObject } from '../../../actors/testkit/index.js';
+import { type ObjectUnderTest, testObject } from '../../../actors/testkit/index.js';
 import { started } from './atomic/bank.js';
 import { fail, never, outcomes, upTo } from './scripted.js';
 
@@ -19,7 +19,7 @@ const methods = {
   atomic: act,
 };
 const account = defineObject({ state: () => 100, emits: '', collections, atomic: ['atomic'], methods });
-type Account = TestObject<number, typeof methods, string, typeof collections>;
+type Account = ObjectUnderTest<number, typeof methods, string, typeof collections>;
 
 /** All have the same key. */
 const accounts = (): [Account, Account, Account] => [testObject(account), testObject(account), testObject(account)];

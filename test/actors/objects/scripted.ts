@@ -9,7 +9,7 @@ import {
   defineObject,
   type ObjectContext,
   type ObjectProps,
-  type Objects,
+  type SpawnedObjects,
   spawnObjects,
 } from '../../../actors/objects/index.js';
 import type { Shared } from '../../../actors/objects/replica/records.js';
@@ -26,7 +26,7 @@ type Methods = {
 };
 
 /** Objects that each keep a list. `add` also emits its item. */
-export type Lists = Objects<unknown[], Methods>;
+export type Lists = SpawnedObjects<unknown[], Methods>;
 
 /** What a script has of the process that runs it. `self` is the method's `this`. */
 interface Here {

@@ -2,7 +2,7 @@
 import type { Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
 import { environment, type GroupRef, leaveDomain, readiness } from '../../../actors/index.js';
-import type { Objects } from '../../../actors/objects/index.js';
+import type { SpawnedObjects } from '../../../actors/objects/index.js';
 import { TestDomain } from '../../../actors/testkit/domain.js';
 import { between, fork, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
 import { placementOf } from '../../actors/sharding/kit.js';
@@ -15,7 +15,7 @@ import type { Program } from './workload.js';
 export interface Player {
   readonly program: { readonly label: string };
   /** All its objects by their names, and those whose version a deploy raises. */
-  readonly types: Readonly<Record<string, Pick<Objects<unknown, object>, 'placement' | 'split'>>>;
+  readonly types: Readonly<Record<string, Pick<SpawnedObjects<unknown, object>, 'placement' | 'split'>>>;
   readonly objects: GroupRef<never> & Player['types'][string];
   isLeaving: boolean;
   /** Makes a few calls without waiting. */

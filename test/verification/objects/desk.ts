@@ -1,6 +1,6 @@
 /** The objects that errands call. Their `timeout` is short, so a slow method makes the calls behind it time out. */
 import { createHash } from 'node:crypto';
-import type { ObjectContext, ObjectDefinition, Objects } from '../../../actors/objects/index.js';
+import type { ObjectContext, ObjectDefinition, SpawnedObjects } from '../../../actors/objects/index.js';
 import { book } from './booking.js';
 import type { Place } from './surroundings.js';
 import type { Entry } from './told.js';
@@ -23,7 +23,7 @@ export interface DeskMethods {
 }
 
 /** The spawned desks. */
-export type Desks = Objects<Entry[], DeskMethods, never>;
+export type Desks = SpawnedObjects<Entry[], DeskMethods, never>;
 
 /** The code of the desks. */
 export function deskOf(place: Place, desks: () => Desks): ObjectDefinition<Entry[], DeskMethods, never> {

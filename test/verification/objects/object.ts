@@ -1,5 +1,5 @@
 /** The objects of the workload. No two runs of a method do the same: chance picks their pauses, errors and effects. */
-import type { ObjectContext, ObjectDefinition, Objects } from '../../../actors/objects/index.js';
+import type { ObjectContext, ObjectDefinition, SpawnedObjects } from '../../../actors/objects/index.js';
 import { type Errand, type Errands, rootKeys } from './errand.js';
 import { book } from './booking.js';
 import type { Place } from './surroundings.js';
@@ -42,7 +42,7 @@ export interface Methods {
 /** What the methods need of their process. */
 export interface Home extends Place {
   readonly errands: Errands;
-  readonly objects: Objects<State, Methods, string>;
+  readonly objects: SpawnedObjects<State, Methods, string>;
   readonly keys: readonly string[];
   readonly timeLimit: number;
   order(id: string, key: string, hops: number): Order;

@@ -1,7 +1,7 @@
 /** The objects of the workload. Their methods follow a script, tell what they have done, and return or throw their mark. */
 import { read } from '../../../actors/index.js';
 import { CallFailed, collection } from '../../../actors/objects/index.js';
-import type { ObjectContext, ObjectDefinition, Objects } from '../../../actors/objects/index.js';
+import type { ObjectContext, ObjectDefinition, SpawnedObjects } from '../../../actors/objects/index.js';
 import { marksIn, type State, versionOf } from '../objects/object.js';
 import type { Surroundings } from '../objects/surroundings.js';
 import type { Lists } from './checker/history.js';
@@ -43,7 +43,7 @@ type Methods = Record<Script['method'], (ctx: Context, order: Order) => string |
 };
 
 /** The objects of one type. */
-export type Ledgers = Objects<State, Methods, never, typeof collections, Indexes & typeof unique>;
+export type Ledgers = SpawnedObjects<State, Methods, never, typeof collections, Indexes & typeof unique>;
 
 /** What the methods need of their process. `call` and `read` make units of their own. */
 export interface Home {

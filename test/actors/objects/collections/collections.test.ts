@@ -7,7 +7,7 @@ import {
   collection,
   defineObject,
   type ObjectContext,
-  type Objects,
+  type SpawnedObjects,
   spawnObjects,
   watch,
   watchRange,
@@ -213,7 +213,7 @@ test('rows are upgraded as they are read, and a watcher follows through the depl
   await domain.until(hall('a').say('old'));
   await domain.deploy(program(louder as never));
   const pages = seen(watchRange(hall('b'), 'lines'));
-  const untyped: Objects<unknown, object> = domain.node('a').actors;
+  const untyped: SpawnedObjects<unknown, object> = domain.node('a').actors;
   await domain.until(untyped.split(0));
   await domain.advance(1000);
   await domain.until(hall('a').say('new'));

@@ -6,7 +6,7 @@ import type {
   IndexPage,
   IndexRange,
   ObjectIndex,
-  Objects,
+  SpawnedObjects,
   RowKey,
 } from '../../../../actors/objects/index.js';
 import { listed } from '../collections/model.js';
@@ -42,11 +42,11 @@ export async function allPages<State>(index: ObjectIndex<RowKey, State>, range: 
 
 /** Rejects unless each index of a definition lists and counts what a scan of these objects finds. They must be at rest. */
 export async function expectIndexesEqualScan(
-  given: Pick<Objects<unknown, object>, 'keys'>,
+  given: Pick<SpawnedObjects<unknown, object>, 'keys'>,
   { indexes }: { readonly indexes?: unknown },
 ): Promise<void> {
   type Indexes = Record<string, (state: unknown) => RowKey>;
-  const objects = given as Objects<unknown, object, unknown, unknown, Indexes>;
+  const objects = given as SpawnedObjects<unknown, object, unknown, unknown, Indexes>;
   const keys: string[] = [];
   for await (const key of objects.keys()) keys.push(key);
   const all = await Promise.all(keys.map((key) => read(objects.of(key), (state) => ({ key, state }), { lease: true })));

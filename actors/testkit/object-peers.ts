@@ -1,0 +1,93 @@
+/** The objects under test that share a definition: their keys, indexes and unique values. */
+import { invalid } from '../common/checks.js';
+import type { Packed } from '../common/packing.js';
+import { errorAnswer } from '../objects/answer.js';
+import type { Code, Kind } from '../objects/definition.js';
+import { entryAt, positionsIn } from '../objects/indexes/entries.js';
+import { indexQueryOf, pageOf } from '../objects/indexes/handle.js';
+import type { Schema } from '../objects/indexes/schema.js';
+import type { IndexRange, ObjectIndex } from '../objects/indexes/types.js';
+import type { Hit, IndexQuery } from '../objects/indexes/wire.js';
+import type { Effect } from '../objects/replica/records.js';
+import type { Outcome } from '../objects/run/run.js';
+import { NotUnique } from '../objects/unique/not-unique.js';
+import { shownAt } from '../objects/unique/values.js';
+import { Misused } from './errors.js';
+import { effectsOn, type Intents, type Party } from './object-transaction.js';
+
+/** One of them. */
+export interface Peer {
+  readonly key: string;
+  readonly kind: Kind;
+  readonly party: Party;
+  /** What the test gets. */
+  readonly shown: { readonly ref: unknown };
+  /** Its stored state, after these uncommitted effects. */
+  stored(effects?: readonly Effect[]): Packed | undefined;
+  /** Gives a function that runs a send, each time with the same id. */
+  letterOf(message: unknown): () => Promise<unknown>;
+}
+
+/** One type. */
+export class Peers {
+  readonly byKey = new Map<string, Peer>();
+
+  /** `code` has the doubles of methods. */
+  constructor(public code: Code) {}
+
+  /** Those of the stored objects. */
+  keys(): string[] {
+    return [...this.byKey.values()].filter((peer) => peer.stored() !== undefined).map(({ key }) => key);
+  }
+
+  /** As in a domain, it shows only what has committed. */
+  index(kind: Kind, name: string): ObjectIndex<unknown, unknown> {
+    const list = async (range?: IndexRange<unknown>) => {
+      const query = indexQueryOf(kind, name, 'list', range);
+      const hits = this.#hits(query);
+      const found = { hits: hits.slice(0, query.limit), hasMore: hits.length > query.limit, count: hits.length };
+      return pageOf(kind, found, query, range?.cursors);
+    };
+    return {
+      list,
+      async get(key) {
+        if (key === undefined) throw invalid(`the key to get from the index '${name}'`, 'defined', key);
+        return (await list({ from: key, to: key, limit: 1 })).items[0];
+      },
+      count: async (range) => this.#hits(indexQueryOf(kind, name, 'count', range)).length,
+      watch() {
+        throw new Misused(`testObject cannot watch the index '${name}': use a testDomain`);
+      },
+    };
+  }
+
+  /** The refusal, if these intents give an object a unique value in common with another. */
+  refusalOf(key: string, intents: Intents): Outcome | undefined {
+    const own = this.byKey.get(key);
+    if (!own || !this.code.unique) return undefined;
+    const others = [...this.byKey.values()].filter((peer) => peer !== own);
+    for (const position of this.#positions(own, intents)) {
+      const index = this.#schema(own).unique.find(({ start }) => position.startsWith(start));
+      const has = (peer: Peer, after: Intents = []): boolean => this.#positions(peer, after).includes(position);
+      if (index && others.some((peer) => has(peer, intents) && !(has(peer) && has(own))))
+        return { answer: errorAnswer(own.kind.env.codec, new NotUnique(index.name, shownAt(position))), effects: [] };
+    }
+    return undefined;
+  }
+
+  #hits({ from, to, reverse }: IndexQuery): Hit[] {
+    const hits = [...this.byKey].flatMap(([key, peer]) =>
+      this.#positions(peer, []).map((position): Hit => [entryAt(position, key), key, peer.stored() as Packed]),
+    );
+    const sorted = hits.filter(([entry]) => entry >= from && entry < to).sort(([a], [b]) => (a < b ? -1 : 1));
+    return reverse ? sorted.reverse() : sorted;
+  }
+
+  #positions(peer: Peer, intents: Intents): string[] {
+    return positionsIn(this.#schema(peer).listingOf(peer.key, peer.stored(effectsOn(peer.party, intents))));
+  }
+
+  #schema({ kind }: Peer): Schema {
+    return kind.schemas.get(this.code.version ?? 0) as Schema;
+  }
+}

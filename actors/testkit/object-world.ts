@@ -1,0 +1,105 @@
+/** One `testObject` and the objects that it names, directly or not. Each comes into being when it is first named. */
+import { InvalidOption } from '../api/index.js';
+import { defaultCodec } from '../codec/codec.js';
+import { checkOptions, invalid } from '../common/checks.js';
+import { anyRefs } from '../messages/references.js';
+import type { Code } from '../objects/definition.js';
+import { checkDefinition, type Directory } from '../objects/naming/directory.js';
+import { Misused } from './errors.js';
+import { type Peer, Peers } from './object-peers.js';
+
+/** So many sends in one delivery count as an endless loop. */
+const sendsMax = 20_000;
+
+/** The ref to an object under test. Its methods are its own properties. */
+export class TestRef {
+  constructor(readonly key: string) {}
+}
+
+/** What these objects share. */
+export class World implements Directory {
+  /** A ref or a target is stored as its place here. */
+  readonly refs: unknown[] = [];
+  readonly codec = defaultCodec({
+    isRef: (value) => value instanceof TestRef || anyRefs.isRef(value),
+    pack: (ref) => this.placeOf(ref),
+    unpack: (place) => this.refs[place as number],
+  });
+  readonly services = new Map<string, unknown>();
+  /** True once a method has used `ctx.objects`. */
+  hasNamed = false;
+  readonly #types = new Map<Code, Peers>();
+  readonly #byRef = new Map<unknown, Peer>();
+  readonly #letters: (() => Promise<unknown>)[] = [];
+
+  constructor(private readonly make: (world: World, peers: Peers, key: string, options: object) => Peer) {}
+
+  placeOf(each: unknown): number {
+    return this.refs.includes(each) ? this.refs.indexOf(each) : this.refs.push(each) - 1;
+  }
+
+  /** The object with this key. Only one that nothing has named yet takes options. */
+  peerAt(definition: Code, key: string, options?: object): Peer {
+    if (typeof key !== 'string') throw invalid('a key', 'a string', key);
+    const peers = this.#peersOf(definition);
+    const known = peers.byKey.get(key);
+    if (known && options) throw new Misused(`the object '${key}' is in use already: give its options before any call`);
+    const peer = known ?? this.make(this, peers, key, options ?? {});
+    peers.byKey.set(key, peer);
+    this.#byRef.set(peer.shown.ref, peer);
+    return peer;
+  }
+
+  objectsOf(definition: Code): unknown {
+    this.hasNamed = true;
+    const peers = this.#peersOf(definition);
+    return {
+      of: (key: string) => this.peerAt(definition, key).shown.ref,
+      // any object's kind has the indexes, and this one joins no list
+      index: (name: string) => peers.index(this.make(this, peers, '', {}).kind, name),
+      count: async () => peers.keys().length,
+      async *keys(prefix = '') {
+        yield* peers.keys().filter((key) => key.startsWith(prefix));
+      },
+    };
+  }
+
+  serviceOf(name: string): unknown {
+    if (this.services.has(name)) return this.services.get(name);
+    throw new InvalidOption(`this test lacks the service '${name}': call provide(service, double) of the testObject`);
+  }
+
+  /** See `ObjectUnderTest.replace`. */
+  replace(definition: Code, methods: object): void {
+    const peers = this.#peersOf(definition);
+    checkOptions('replace', methods, Object.keys(definition.methods));
+    peers.code = { ...peers.code, methods: { ...peers.code.methods, ...methods } };
+    for (const { kind } of peers.byKey.values()) kind.load(peers.code, kind.limits);
+  }
+
+  /** Keeps a committed send for {@link deliver}, if its target is here. */
+  post(to: unknown, message: unknown): void {
+    const target = this.#byRef.get(to);
+    if (target) this.#letters.push(target.letterOf(message));
+  }
+
+  /** See `ObjectUnderTest.deliver`. */
+  async deliver(): Promise<void> {
+    for (let count = 0; count < sendsMax; count++) {
+      const letter = this.#letters.shift();
+      if (!letter) return;
+      await letter().catch((error: unknown) => {
+        this.#letters.unshift(letter);
+        throw error;
+      });
+    }
+    throw new Misused(`sends keep causing sends, ${sendsMax} so far`);
+  }
+
+  #peersOf(definition: Code): Peers {
+    checkDefinition('the definition', definition);
+    const peers = this.#types.get(definition) ?? new Peers(definition);
+    this.#types.set(definition, peers);
+    return peers;
+  }
+}
