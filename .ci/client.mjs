@@ -5,8 +5,8 @@ import { parseAst } from 'rolldown/parseAst';
 
 /** Properties that only the client's own code uses. None may be on the wire, in the API or of a built-in object. */
 const internal = `
-  allow announce argument ask author avoid begin broughtBy channel choose credentialsNow current cursor deltaBase
-  dueAt end endIn expect finish firstStream forgetUser gateways greet hasHiddenCookie hear identify identity inquire
+  allow announce argument ask author avoid begin broughtBy call channel choose credentialsNow current cursor deltaBase
+  dueAt end endIn expect fetch finish firstStream forgetUser gateways greet hasHiddenCookie hear identify identity inquire
   isAsleep isAwaited isClosed isOver isUsed last learn leaseMillis leave live nameFor number observe onLoss onProgress
   onSleep onUse onUser open options others own path post problem prolong put query receive release request retryAfter
   revived rider riding send setPresence storeOf suspect tag take urls via yield`;
@@ -21,6 +21,23 @@ function withFunctionsLast(code) {
   return `${sorted.map(({ start, end }) => code.slice(start, end)).join('')}\n`;
 }
 
+/**
+ * A public field without a value needs no declaration, since no code lists an instance's keys. Methods compress better
+ * behind the fields, the shortest first.
+ */
+function withLeanClasses(code) {
+  const isBare = ({ type, key, value }) => type === 'PropertyDefinition' && key.type === 'Identifier' && !value;
+  const rankOf = ({ kind, start, end }) => (kind && kind !== 'constructor' ? end - start : 0);
+  const bodies = parseAst(code)
+    .body.flatMap(({ declarations = [] }) => declarations)
+    .flatMap(({ init }) => (init?.type === 'ClassExpression' ? init.body : []));
+  return bodies.reduceRight((text, { start, end, body }) => {
+    const members = body.filter((each) => !isBare(each)).sort((one, other) => rankOf(one) - rankOf(other));
+    const inside = members.map((each) => code.slice(each.start, each.end)).join(';');
+    return `${text.slice(0, start)}{${inside}}${text.slice(end)}`;
+  }, code);
+}
+
 /** The text of the client whose compiled entry is this file. */
 export async function clientFrom(entry) {
   // rolldown inlines more constants, and only esbuild shortens properties
@@ -32,15 +49,18 @@ export async function clientFrom(entry) {
     optimization: { inlineConst: { mode: 'all', pass: 3 } },
     output: { minify: { compress: { target: 'es2022' }, mangle: false } },
   });
-  const { code } = await transform(output[0].code, {
+  const options = {
     format: 'esm',
     target: 'es2022',
     minifyIdentifiers: true,
     minifyWhitespace: true,
     // Node.js prints the line of an uncaught error
     lineLimit: 2000,
-    mangleProps: new RegExp(`^(${internal.trim().split(/\s+/).join('|')})$`),
-  });
+  };
+  const mangleProps = new RegExp(`^(${internal.trim().split(/\s+/).join('|')})$`);
+  const first = await transform(output[0].code, { ...options, mangleProps });
+  // short names are made of the most frequent letters, which the first pass changes
+  const { code } = await transform(withLeanClasses(first.code), options);
   // the loader for Jest needs the exports on a line of their own
   return withFunctionsLast(code).replace(
     /export\s*\{([^}]*)\};\s*$/,

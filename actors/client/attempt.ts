@@ -78,6 +78,8 @@ export function pause(millis: number, signals: readonly (AbortSignal | undefined
 
 /** Resolves when the signal has aborted. */
 export function untilAbort(signal: AbortSignal): Promise<undefined> {
-  if (signal.aborted) return Promise.resolve(undefined);
-  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(undefined)));
+  return new Promise((resolve) => {
+    if (signal.aborted) resolve(undefined);
+    else signal.addEventListener('abort', () => resolve(undefined));
+  });
 }

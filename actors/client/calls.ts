@@ -1,7 +1,7 @@
 /** Repeats a call with its idempotency key, or a read, until some gateway answers. */
 import { Attempt, backoff, beatsMax, patienceMillis, pause, untilAbort } from './attempt.js';
 import { Author } from './author.js';
-import { GatewayError, isOfHeaders, isPassing, type Problem, problemIn } from './errors.js';
+import { GatewayError, isOfHeaders, isPassing, type Problem, problemIn, withClass } from './errors.js';
 import { type Chunk, hasType, readEvents, type ServerEvent } from './events.js';
 import type { Gateways, Question } from './gateways.js';
 import { type Credentials, identityIn } from './identity.js';
@@ -129,7 +129,7 @@ export class Calls {
         if (problem) cause = new GatewayError({ ...problem, mayHaveTakenEffect });
         // a token may have expired on the way
         if (problem?.status === 401 && !expiry && typeof gateways.options.headers === 'function') expiry = problem;
-        else if (problem && !isPassing(problem)) throw cause;
+        else if (problem && !isPassing(problem)) throw withClass(cause as Error, problem, gateways.options.errors);
         if (mayHaveTakenEffect) call.headers['idempotency-repeated'] = 'true';
         await pause(Math.min(left() + 1, gateways.avoid(used, problem) + backoff(silences ? 0 : failures)), [
           signal,

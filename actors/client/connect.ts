@@ -91,11 +91,12 @@ function checkedUrls(given: string | readonly string[]): string[] {
 }
 
 function checkedOptions(options: ClientOptions): ClientOptions {
-  const known = ['headers', 'credentials', 'timeout'];
+  const known = ['headers', 'credentials', 'timeout', 'errors'];
   const { timeout = 60_000 } = options;
   for (const name of Object.keys(options))
     if (!known.includes(name)) throw new TypeError(`connect has no option '${name}'; it has ${known.join(', ')}`);
   if (typeof timeout !== 'number' || !(timeout > 0))
     throw new TypeError(`timeout must be a number of milliseconds above 0, not ${String(timeout)}`);
+  if (Array.isArray(options.errors)) throw new TypeError(`errors must be an object, not a list`);
   return options;
 }

@@ -11,6 +11,8 @@ export interface Problem {
   readonly code?: string;
   readonly detail?: string;
   readonly name?: string;
+  readonly classes?: readonly string[];
+  readonly fields?: Readonly<Record<string, unknown>>;
   readonly subscriptionsMax?: number;
   /** What `Retry-After` asks for, in milliseconds. */
   readonly retryAfter?: number;
@@ -36,11 +38,11 @@ export class GatewayError extends Error {
   readonly mayHaveTakenEffect: boolean;
   /** What the schemas say of the arguments. Each path begins with the argument's index. */
   readonly issues: NonNullable<Problem['issues']>;
+  /** The fields of a method's error, if the gateway lists its class. */
+  readonly fields?: Problem['fields'];
 
-  static {
-    // the build shortens names
-    Object.defineProperty(this, 'name', { value: 'GatewayError' });
-  }
+  /** The same in a minified page. */
+  static override readonly name: string = 'GatewayError';
 
   constructor(problem: Problem, options?: ErrorOptions) {
     super(problem.detail, options);
@@ -49,7 +51,19 @@ export class GatewayError extends Error {
     this.status = problem.status ?? 0;
     this.mayHaveTakenEffect = problem.mayHaveTakenEffect ?? false;
     this.issues = problem.issues ?? [];
+    this.fields = problem.fields;
   }
+}
+
+/** Gives a method's error its fields and the nearest class that the page has, if it has one. */
+export function withClass(
+  error: Error,
+  { classes, fields }: Problem,
+  errors?: Readonly<Record<string, { readonly prototype: Error }>>,
+): Error {
+  for (const name of classes ?? [])
+    if (errors?.[name]) return Object.setPrototypeOf(Object.assign(error, fields), errors[name].prototype) as Error;
+  return error;
 }
 
 /** The problem in an answer. One that no gateway has written says nothing about the call. */

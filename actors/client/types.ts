@@ -285,4 +285,6 @@ export interface ClientOptions {
   readonly credentials?: 'omit' | 'same-origin' | 'include' | undefined;
   /** A call is repeated for so many milliseconds after its start or its last progress. Keep it below the objects' `rememberFor`. Default 60,000. */
   readonly timeout?: number | undefined;
+  /** The classes for methods' errors, under the names that the definitions give them: `{ OutOfStock }`. */
+  readonly errors?: Readonly<Record<string, { readonly prototype: Error }>> | undefined;
 }

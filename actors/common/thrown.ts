@@ -1,8 +1,25 @@
 /** What a user's function threw, as plain data of bounded size that every process can read. */
 import { inspect, types } from 'node:util';
 
+/** What objects add to an error. Release 0.4.0 takes these for ordinary fields. */
+export interface Extras {
+  /** The names of its class and of those that it extends, the nearest first. Default: its `name`. */
+  readonly $classes?: readonly string[];
+  /** Packed values, which replace the short ones. */
+  readonly $fields?: readonly (readonly [key: string, data: unknown])[];
+}
+
+type ExtrasOf = (error: Error, short: ErrorData) => Extras;
+
+/** Reads the {@link Extras}. */
+export interface Reviver {
+  /** An error of the right class. */
+  blankOf(data: ErrorData): Error;
+  fieldsOf?(data: ErrorData): [string, unknown][];
+}
+
 /** An error, with those of its own fields that are numbers, truth values or texts. */
-interface ErrorData {
+export interface ErrorData extends Extras {
   readonly [field: string]: unknown;
   readonly name: string;
   readonly message: string;
@@ -18,32 +35,49 @@ export type Thrown = ErrorData | string;
 /** The most errors that are kept of one failure, and the most characters of each one's texts. */
 const errorsMax = 8;
 const stackMax = 4000;
-const textMax = 1000;
 const fieldsMax = 12;
+/** The characters of a name or a message. */
+export const textMax = 1000;
 /** Room for about ten frames. */
 const simulatedFrameBytes = 1000;
 
 /** Never throws. `outer` are the errors that contain this one. */
-export function thrownOf(error: unknown, room = { errors: errorsMax }, outer: readonly unknown[] = []): Thrown {
+export function thrownOf(
+  error: unknown,
+  extrasOf?: ExtrasOf,
+  room = { errors: errorsMax },
+  outer: readonly unknown[] = [],
+): Thrown {
   room.errors -= 1;
   if (outer.includes(error)) return '[Circular]';
   try {
     const isError = error instanceof Error || error instanceof DOMException || types.isNativeError(error);
     if (!isError) return short(typeof error === 'string' ? error : inspect(error));
     const { name, message, stack = '', cause, code, errors } = error as Error & Record<string, unknown>;
-    const fields = Object.entries<unknown>({ ...error, code, errors: undefined })
+    const fields = Object.entries<unknown>({
+      ...error,
+      code,
+      errors: undefined,
+      $classes: undefined,
+      $fields: undefined,
+    })
       .filter(([, value]) => ['number', 'boolean', 'string'].includes(typeof value))
       // a text in place of `toString` would make the revived error throw
       .filter(([key]) => !(key in Object.prototype))
       .slice(0, fieldsMax)
       .map(([key, value]) => [short(key, 50), typeof value === 'string' ? short(value, 200) : value] as const);
     const path = [...outer, error];
-    const inner = (all: unknown[]) => all.flatMap((each) => (room.errors > 0 ? [thrownOf(each, room, path)] : []));
-    return {
+    const inner = (all: unknown[]) =>
+      all.flatMap((each) => (room.errors > 0 ? [thrownOf(each, extrasOf, room, path)] : []));
+    const own = {
       ...Object.fromEntries(fields),
       name: short(name),
       message: short(message),
       stack: short(stack, stackMax),
+    };
+    return {
+      ...own,
+      ...extrasOf?.(error, own),
       ...(cause !== undefined && { cause: inner([cause])[0] ?? '...' }),
       // `slice` and `flatMap` would keep the class of an array, which no codec knows
       ...(Array.isArray(errors) && {
@@ -62,8 +96,9 @@ export const simulatedCodecs = new WeakSet<object>();
  * {@link thrownOf} for a message. Stacks name files, and the sizes of packets steer a simulation. So each stack gets
  * a fixed size there, and a seed gives the same run in any folder.
  */
-export function thrownFor(codec: object, error: unknown): Thrown {
-  return simulatedCodecs.has(codec) ? withEvenStacks(thrownOf(error)) : thrownOf(error);
+export function thrownFor(codec: object, error: unknown, extrasOf?: ExtrasOf): Thrown {
+  const thrown = thrownOf(error, extrasOf);
+  return simulatedCodecs.has(codec) ? withEvenStacks(thrown) : thrown;
 }
 
 function withEvenStacks(thrown: Thrown): Thrown {
@@ -95,13 +130,24 @@ export function stackOf(thrown: Thrown): string {
   return [typeof code === 'string' && !own.includes(code) ? `[${code}] ${own}` : own, ...causes].join('\n');
 }
 
-/** Makes an error like the one that was thrown. It has the fields, but not the class. */
-export function revive(thrown: Thrown): unknown {
+/** Makes an error like the one that was thrown. It calls no constructor or setter of a user's class. */
+export function revive(thrown: Thrown, reviver?: Reviver): unknown {
   if (typeof thrown === 'string') return thrown;
-  const { name, message, stack, cause, errors, ...fields } = thrown;
-  const error = new Error(message, cause === undefined ? {} : { cause: revive(cause) });
-  Object.defineProperty(error, 'name', { value: name, writable: true, configurable: true });
-  return Object.assign(error, fields, { stack: stack.trimEnd() }, errors && { errors: errors.map(revive) });
+  const { name, message, stack, cause, errors, $classes: _classes, $fields: _fields, ...fields } = thrown;
+  const error = reviver?.blankOf(thrown) ?? new Error(message);
+  const put = (key: string, value: unknown, enumerable = false): unknown =>
+    Object.defineProperty(error, key, { value, enumerable, writable: true, configurable: true });
+  put('name', name);
+  put('stack', stack.trimEnd());
+  if (cause !== undefined) put('cause', revive(cause, reviver));
+  if (errors)
+    put(
+      'errors',
+      errors.map((each) => revive(each, reviver)),
+    );
+  for (const [key, value] of [...Object.entries(fields), ...(reviver?.fieldsOf?.(thrown) ?? [])])
+    put(key, value, key !== 'message' && key !== 'cause');
+  return error;
 }
 
 /** A text that a message can hold. */

@@ -12,6 +12,7 @@ import { jsonOf } from './json.js';
 import type { LookUps } from './look-ups.js';
 import { otherUser, Problem, problemOfCall, quoted, unavailable } from './problem.js';
 import { admitQuery } from './queries/admission.js';
+import { refusalOf } from './refusals.js';
 import { Reply } from './reply.js';
 import { everybody } from './user-tag.js';
 
@@ -65,7 +66,7 @@ export class Calls {
       const cancel = env.after(readMillis, () => resolve(unavailable()));
       const view = (state: unknown): Outcome => {
         try {
-          return jsonOf(exposure.rules.watch?.(state, visit.user, key), onChangedIn(name));
+          return jsonOf(exposure.viewOf(state, visit.user, key), onChangedIn(name));
         } catch (error) {
           return problemOf(error);
         }
@@ -100,10 +101,9 @@ export class Calls {
     const result = await exposure
       .call(key, method, args, Object.assign(caller, progress, { fingerprint }))
       .catch((error: unknown) => {
-        throw (
-          problemOfCall(error, rules.errors) ??
-          problemOf(error, where, error instanceof CallFailed && error.mayHaveTakenEffect)
-        );
+        if (error instanceof CallFailed)
+          throw problemOfCall(error) ?? problemOf(error, where, error.mayHaveTakenEffect);
+        throw refusalOf(exposure.objectAt(key), error, rules.errors) ?? problemOf(error, where);
       });
     try {
       return result === undefined ? undefined : jsonOf(result, onChangedIn(where));

@@ -14,11 +14,12 @@ import {
   type User,
   watchRange,
 } from '../objects/index.js';
-import { type Sharded, watch } from '../sharding/index.js';
+import { type Sharded, watchEntry } from '../sharding/index.js';
 import type { ShardedMap, SharedMap } from '../toolkit/index.js';
 import { checkFunction, checkOptions, invalid } from '../common/checks.js';
 import { Problem, quoted } from './problem.js';
 import type { QueryRules, QuerySignatures } from './queries/types.js';
+import { checkListedErrors } from './refusals.js';
 import type {
   CollectionRules,
   Exposed,
@@ -35,6 +36,8 @@ export interface Source {
   readonly hasKeys: boolean;
   /** True if `changes` gives the states. Otherwise it only says when to read. */
   readonly pushes: boolean;
+  /** True if each state comes as `watchEntry` gives it. */
+  readonly givesEntries?: boolean;
   changes(key: string): Observable<unknown>;
   /** Gives `f` the present state. Resolves with its result when no crash can take that state back. */
   read<Result>(key: string, f: (state: unknown) => Result): Promise<Result>;
@@ -91,6 +94,14 @@ export class Exposure {
       if (allow && (await allow(user, key ?? '')) !== true)
         throw new Problem('forbidden', `you may not do this with ${quoted(key ?? '')}`);
     return key ?? '';
+  }
+
+  /** What a user may see of what the source has given. */
+  viewOf(given: unknown, user: User, key: string): unknown {
+    const { source, rules } = this;
+    if (!source.givesEntries) return rules.watch?.(given, user, key, !source.hasKeys || given !== undefined);
+    const { state, exists } = given as { state: unknown; exists: boolean };
+    return rules.watch?.(state, user, key, exists);
   }
 
   /** The name under which objects were spawned. */
@@ -261,19 +272,18 @@ function checkMethod(target: unknown, name: string, method: Method): void {
     throw new InvalidOption(`expose lists '${name}', which is no method of spawned objects`);
   if (name === 'read') throw new InvalidOption("clients need the name 'read' themselves: give the method another");
   checkOptions(`the method '${name}'`, method, ['input', 'allow', 'errors']);
-  const { input, allow, errors = [] } = method;
+  const { input, allow, errors } = method;
   if (!Array.isArray(input) || !input.every(isSchema))
     throw invalid(`input of '${name}'`, 'an array with a Standard Schema for each argument', input);
   if (allow !== undefined) checkFunction(`allow of '${name}'`, allow);
-  if (!Array.isArray(errors) || errors.some((each) => typeof each !== 'string'))
-    throw invalid(`errors of '${name}'`, 'an array of names', errors);
+  checkListedErrors(ref, name, errors);
 }
 
 function sourceOf(target: unknown): Source {
   if (typeof target !== 'object' || target === null)
     throw invalid('the target of expose', 'objects, keyed actors, a map or a replicated actor', target);
   const some = target as Partial<Sharded<never> & SharedMap<unknown> & Pick<ShardedMap<unknown>, 'watch'>>;
-  if (some.of) return pushed((key) => watch((target as Sharded<never>).of(key)));
+  if (some.of) return { ...pushed((key) => watchEntry((target as Sharded<never>).of(key))), givesEntries: true };
   if (some.watch) return pushed((key) => (target as ShardedMap<unknown>).watch(key));
   if (some.changes) return ofMap(target as SharedMap<unknown>);
   if (some.fetch)

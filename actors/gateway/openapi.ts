@@ -21,6 +21,8 @@ const problem = {
     detail: text,
     mayHaveTakenEffect: { type: 'boolean' },
     name: text,
+    classes: { type: 'array', items: text },
+    fields: { type: 'object', additionalProperties: true },
     issues: { type: 'array', items: issue },
   },
 };

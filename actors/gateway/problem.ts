@@ -1,6 +1,6 @@
 /** What a client is told of a failure (RFC 9457). It has no stack, and no message that the program has not listed. */
 import { STATUS_CODES } from 'node:http';
-import { CallFailed } from '../objects/index.js';
+import type { CallFailed } from '../objects/index.js';
 
 const statuses = {
   'bad-request': 400,
@@ -59,28 +59,23 @@ export function otherUser(mayHaveTakenEffect = false): Problem {
   });
 }
 
-/** What a client may know of the error of a call. Undefined if that is nothing. */
-export function problemOfCall(error: unknown, listed: readonly string[] = []): Problem | undefined {
-  if (error instanceof CallFailed) {
-    const { code, mayHaveTakenEffect, cause } = error;
-    if (cause === 'other-user') return otherUser(mayHaveTakenEffect);
-    if (cause === 'closed')
-      return new Problem('conflict', 'this is a late duplicate of a call that its client has closed', {
-        mayHaveTakenEffect,
-      });
-    if (cause === 'removed')
-      return new Problem('conflict', 'this call has run already, and its outcome has gone with a removed object', {
-        mayHaveTakenEffect,
-      });
-    // the other conflict is that of a method's own call: a new key would repeat what that has done
-    if (code === 'conflict' && !mayHaveTakenEffect)
-      return new Problem(code, 'this Idempotency-Key belongs to another call: use a new one');
-    if (code === 'too-large')
-      return new Problem(code, 'the arguments, the state or the result would be too large', { mayHaveTakenEffect });
-    return ['busy', 'timeout', 'unavailable', 'ended'].includes(code) ? unavailable(mayHaveTakenEffect) : undefined;
-  }
-  if (!(error instanceof Error) || !listed.includes(error.name)) return undefined;
-  return new Problem('refused', error.message, { name: error.name });
+/** What a client may know of a call that the library has ended. Undefined if that is nothing. */
+export function problemOfCall({ code, mayHaveTakenEffect, cause }: CallFailed): Problem | undefined {
+  if (cause === 'other-user') return otherUser(mayHaveTakenEffect);
+  if (cause === 'closed')
+    return new Problem('conflict', 'this is a late duplicate of a call that its client has closed', {
+      mayHaveTakenEffect,
+    });
+  if (cause === 'removed')
+    return new Problem('conflict', 'this call has run already, and its outcome has gone with a removed object', {
+      mayHaveTakenEffect,
+    });
+  // the other conflict is that of a method's own call: a new key would repeat what that has done
+  if (code === 'conflict' && !mayHaveTakenEffect)
+    return new Problem(code, 'this Idempotency-Key belongs to another call: use a new one');
+  if (code === 'too-large')
+    return new Problem(code, 'the arguments, the state or the result would be too large', { mayHaveTakenEffect });
+  return ['busy', 'timeout', 'unavailable', 'ended'].includes(code) ? unavailable(mayHaveTakenEffect) : undefined;
 }
 
 /** A client's text, as a message quotes it. */

@@ -13,8 +13,11 @@ import type { ArgsOf, ProgressOf, Results, RowOf, User } from '../objects/index.
 export interface WatchRules<State, View> {
   /** Says whether a user may use a key at all. Default: each user that `authenticate` has let in. */
   readonly allow?: ((user: User, key: string) => boolean | Promise<boolean>) | undefined;
-  /** Picks what a user may read and watch. It must neither change the state nor await anything. Default: nothing. */
-  readonly watch?: ((state: State, user: User, key: string) => View) | undefined;
+  /**
+   * Picks what a user may read and watch. It must neither change the state nor await anything. Default: nothing.
+   * `exists` is false for a key that is not stored, or no longer.
+   */
+  readonly watch?: ((state: State, user: User, key: string, exists: boolean) => View) | undefined;
 }
 
 /**
@@ -83,8 +86,8 @@ export interface MethodRules<Args extends readonly unknown[]> {
   readonly input: Readonly<{ [Index in keyof Args]: StandardSchemaV1<unknown, Args[Index]> }>;
   /** Says whether a user may call it. The `allow` of the objects must agree too. */
   readonly allow?: ((user: User, key: string) => boolean | Promise<boolean>) | undefined;
-  /** The names of the errors whose messages clients may see. Any other goes to the log alone. */
-  readonly errors?: readonly string[] | undefined;
+  /** The errors that clients may see: a name releases the message, and a class also the fields. Any other goes to the log alone. */
+  readonly errors?: readonly (string | { readonly prototype: Error; readonly name: string })[] | undefined;
 }
 
 /**

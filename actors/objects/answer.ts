@@ -2,6 +2,7 @@
 import type { Codec } from '../api/index.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { summaryOf, type Thrown, thrownFor } from '../common/thrown.js';
+import type { ErrorCodec } from './error-codec.js';
 import { CallFailed, errorOf } from './errors.js';
 
 /** Snapshots hold this pair. Only this file and the codecs look inside. */
@@ -21,9 +22,9 @@ export function resultAnswer(codec: Codec, result: unknown): Answer {
   return ['result', pack(codec, result)];
 }
 
-/** Never throws. */
-export function errorAnswer(codec: Codec, error: unknown): Answer {
-  const thrown = thrownFor(codec, error);
+/** Never throws. Whatever a user's code may have thrown needs the `errors` of its kind. */
+export function errorAnswer(codec: Codec, error: unknown, errors?: ErrorCodec): Answer {
+  const thrown = errors?.thrownOf(error) ?? thrownFor(codec, error);
   const isOwn = typeof thrown === 'object' && thrown.name === 'CallFailed' && error instanceof CallFailed;
   const titles: unknown = isOwn ? Object.getOwnPropertyDescriptor(error, 'tookEffect')?.value : undefined;
   if (!isOwn || !Array.isArray(titles)) return ['error', pack(codec, thrown)];
@@ -41,17 +42,17 @@ export function dataIn([, data]: Answer): Packed {
   return data;
 }
 
-/** A new copy of the error. Undefined for a result. */
-export function errorIn(codec: Codec, answer: Answer): Error | undefined {
+/** A new copy of the error. Undefined for a result. Without `errors` it is short, and has no user's class. */
+export function errorIn(codec: Codec, answer: Answer, errors?: ErrorCodec): Error | undefined {
   if (!isError(answer)) return undefined;
-  if (dataIn(answer) !== dataIn(erasedAnswer)) return errorOf(unpack(codec, dataIn(answer)) as Thrown);
+  if (dataIn(answer) !== dataIn(erasedAnswer)) return errorOf(unpack(codec, dataIn(answer)) as Thrown, errors);
   const why = 'this call has run already, and its outcome has gone with its object, which was removed since';
   return new CallFailed('conflict', why, true, { cause: 'removed' });
 }
 
 /** Returns a new copy of the result, or throws one of the error. */
-export function unwrap(codec: Codec, answer: Answer): unknown {
-  const error = errorIn(codec, answer);
+export function unwrap(codec: Codec, answer: Answer, errors?: ErrorCodec): unknown {
+  const error = errorIn(codec, answer, errors);
   if (error) throw error;
   return unpack(codec, dataIn(answer));
 }

@@ -4,6 +4,7 @@ import { type Environment, InvalidOption, NotEncodable } from '../api/index.js';
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { checkCollections } from './collections/defining.js';
+import { checkErrors, ErrorCodec } from './error-codec.js';
 import { CallFailed } from './errors.js';
 import { checkIndexes, Schema } from './indexes/schema.js';
 import type { IndexDefinition } from './indexes/types.js';
@@ -65,6 +66,7 @@ function checkCode(code: Code): void {
     'state',
     'methods',
     'emits',
+    'errors',
     'version',
     'upgrade',
     'previous',
@@ -84,6 +86,7 @@ function checkCode(code: Code): void {
   }
   checkAtomic(code);
   checkCollections(code.collections);
+  checkErrors(code.errors);
   checkIndexes(code);
   checkCount('version', version, 0);
   if (upgrade !== undefined || previous !== undefined) checkFunction('upgrade', upgrade);
@@ -126,6 +129,7 @@ export class Kind {
   shards = 1;
   isDurable = false;
   hasCollections = false;
+  errors: ErrorCodec;
   /** The most that one call may take or commit. A few of that size fit into a message, and each into a send. */
   readonly bytesMax: number;
   #label: (key: string) => string = String;
@@ -135,6 +139,7 @@ export class Kind {
     readonly name: string,
   ) {
     this.bytesMax = Math.min(Math.floor(env.messageBytesMax / 4), 4_000_000);
+    this.errors = new ErrorCodec(env, name);
   }
 
   /** Takes on code and props. Throws `InvalidOption`. */
@@ -152,6 +157,11 @@ export class Kind {
         types.isGeneratorFunction(Reflect.get(methods, name) ?? Reflect.get(code.methods, name)),
       );
     this.generators = new Set(Object.keys(code.methods).filter(isGenerator));
+    this.errors = new ErrorCodec(
+      this.env,
+      this.name,
+      this.versions.flatMap(({ errors }) => (errors ? [errors] : [])).reverse(),
+    );
     this.#label = props.label ?? String;
     return this;
   }

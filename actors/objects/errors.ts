@@ -1,5 +1,6 @@
 /** How a call of an object fails. */
-import { revive, type Thrown } from '../common/thrown.js';
+import { ErrorClasses } from '../common/error-classes.js';
+import { revive, type Reviver, type Thrown } from '../common/thrown.js';
 import { NotUnique } from './unique/not-unique.js';
 
 /**
@@ -48,12 +49,15 @@ export function failedAfter(code: CallFailed['code'], why: string, tookEffect: r
   return Object.assign(new CallFailed(code, why + effects, true), { tookEffect: tookEffect.slice(0, 100) });
 }
 
-const classes = { CallFailed, NotUnique, RangeError, ReferenceError, SyntaxError, TypeError, URIError };
+/** The classes that only objects throw. */
+export const ownErrors = { CallFailed, NotUnique };
 
-/** The error for a caller. It has its class if that is one of JavaScript's, {@link CallFailed} or {@link NotUnique}. */
-export function errorOf(thrown: Thrown): Error {
-  const error = typeof thrown === 'string' ? new Error(thrown) : (revive(thrown) as Error);
-  if (Object.hasOwn(classes, error.name)) Object.setPrototypeOf(error, classes[error.name as 'TypeError'].prototype);
+/** The classes that no definition has to list. */
+export const ownClasses = new ErrorClasses(ownErrors);
+
+/** The error for a caller. */
+export function errorOf(thrown: Thrown, reviver: Reviver = ownClasses): Error {
+  const error = typeof thrown === 'string' ? new Error(thrown) : (revive(thrown, reviver) as Error);
   // any error may call itself so
   if (error instanceof CallFailed && !Array.isArray(error.tookEffect)) Reflect.deleteProperty(error, 'tookEffect');
   return error;

@@ -3,6 +3,7 @@ import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
 import { domain, type Environment } from '../api/index.js';
 import type { Cells, Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { invalid } from '../common/checks.js';
+import { errorClassesOf } from '../common/error-classes.js';
 import type { Packed } from '../common/packing.js';
 import { AtomicCalls } from './atomic/atomic-calls.js';
 import { runErrand } from './atomic/messenger.js';
@@ -23,6 +24,7 @@ import type { Kind } from './definition.js';
 import { Eraser } from './erasing/eraser.js';
 import { Feed } from './events/feed.js';
 import { Executor } from './executor.js';
+import { existence } from './exists.js';
 import { Desk } from './indexes/desk.js';
 import { catalogIn } from './indexes/entries.js';
 import type { Questions } from './indexes/questions.js';
@@ -125,6 +127,13 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
       [callFor](this: { key: string }, method: string, args: unknown[], caller: Caller) {
         return callMethod(clientFor(this.key), this.key, method, args, caller);
       },
+      [errorClassesOf]: () => kind.errors.classes,
+      [existence](this: { key: string }) {
+        const client = clientFor(this.key);
+        // a method may itself be what those calls wait for
+        const earlier = scopeOfCalls() ? undefined : client.endOfCallsTo(this.key);
+        return earlier?.then(() => client.port.has(this.key)) ?? client.port.has(this.key);
+      },
       [whyFull](this: { key: string }) {
         return clientFor(this.key).isFull(this.key) ? `the inbox of ${kind.title(this.key)} is full` : undefined;
       },
@@ -215,14 +224,14 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   intercept(
     key: string,
     read: () => Promise<unknown>,
-    readingOf: (state: Stored) => unknown,
+    readingOf: (state: Stored, exists: boolean) => unknown,
   ): Promise<unknown> | undefined {
     const scope = scopeOfCalls();
     if (!scope?.run.isOpen || scope.step) return undefined;
     const inner = scope.run.innerCalls();
     const reading =
       inner instanceof AtomicCalls
-        ? inner.stateOf(this.#clientFor(key), key).then(readingOf)
+        ? inner.stateOf(this.#clientFor(key), key).then((seen) => readingOf(...seen))
         : inner.read(this.kind, key, read);
     return promiseFor(scope.run, reading);
   }

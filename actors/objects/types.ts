@@ -161,6 +161,8 @@ export interface ObjectContext<State, Event = never, Collections = unknown> {
     readonly [Name in keyof Collections]: Collection<RowOf<Collections[Name]>[0], RowOf<Collections[Name]>[1]>;
   };
   readonly key: string;
+  /** Whether the object was stored when this call began. It is from its first change until `remove`. */
+  readonly exists: boolean;
   /** Names this call, send or timer. It is the same if the method runs again, so it suits as an idempotency key. */
   readonly id: string;
   /** Who calls, by a gateway or `callAs`. Undefined for any other call, and for sends and timers. */
@@ -234,6 +236,8 @@ export interface ObjectDefinition<
   readonly indexes?: Indexes;
   /** Indexes that refuse a second object with one key by `NotUnique`: `{ email: (state) => state.email }`. */
   readonly unique?: Unique;
+  /** The classes that errors keep when they leave a method or a step, also those of inner calls: `{ OutOfStock }`. */
+  readonly errors?: Readonly<Record<string, { readonly prototype: Error; readonly name: string }>> | undefined;
   /** Only gives the events a type: `emits: {} as Bid`. */
   readonly emits?: Event;
   /** Raise it when the state or a row gets another shape. Default 0. */

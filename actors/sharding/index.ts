@@ -5,5 +5,5 @@
  */
 export { spawnSharded } from './spawn.js';
 export type { KeyedContext, KeyedFunc, Placement, Sharded, ShardedProps, ShardPlacement } from './types.js';
-export { watch } from './watch.js';
+export { watch, watchEntry } from './watch.js';
 export type * from './layer.js';

@@ -97,6 +97,8 @@ export interface LayerPort {
   appliesSafely(shard: number): boolean;
   /** `ctx.shared` of this process's replica of the shard, if it has one. Do not change it. */
   sharedOf(shard: number): unknown;
+  /** A linearizable `read` of whether a key has a state. It does not `present` that. */
+  has(key: string): Promise<boolean>;
   /** As `watch`, for what `ShardLayer.viewOf` gives. A holder that has no such view gives undefined. */
   watch(key: string, view: string): Observable<unknown>;
   /** Calls `then` once this process's watchers of a key have all that is confirmed now. */
@@ -277,7 +279,7 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   intercept?(
     key: string,
     read: () => Promise<unknown>,
-    readingOf: (state: State | undefined) => unknown,
+    readingOf: (state: State | undefined, exists: boolean) => unknown,
   ): Promise<unknown> | undefined;
   readonly monitor?: LayerMonitor<State, Shared>;
   /** The keyed refs of this process have these methods, also those that come in messages. */

@@ -63,6 +63,8 @@ export interface ObjectUnderTest<
   readonly collections: { readonly [Name in keyof Collections]: RowOf<Collections[Name]>[] };
   /** Its key in each index that lists it. An object that is not stored is in none. */
   readonly indexes: { readonly [Name in keyof Indexes]?: IndexKey<Indexes[Name]> };
+  /** Whether it is stored. */
+  readonly exists: boolean;
   /** The object that `ctx.objects(definition).of(key)` reaches. Give options before anything else names it. */
   other<Other, Its, Emits, Rows = unknown, Orders = unknown, Unique = unknown>(
     this: void,

@@ -12,6 +12,7 @@ import { ObjectItems } from '../objects/collections/object-items.js';
 import { RowCodec } from '../objects/collections/row-codec.js';
 import { type Code, Kind } from '../objects/definition.js';
 import { CallFailed } from '../objects/errors.js';
+import { existence } from '../objects/exists.js';
 import { NumberedCalls } from '../objects/former/numbered-calls.js';
 import { nameOf } from '../objects/naming/services.js';
 import type { Origin } from '../objects/origin.js';
@@ -142,6 +143,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
       }
     },
   };
+  let latest: Run | undefined;
   const beginOf = (call: Packed, origin: Origin, reader?: ProgressReader): Begin => {
     const onStream = ({ run, values, listeners }: Transcript): void => {
       reader?.take({ run, count: 0 });
@@ -153,6 +155,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
       const state = storedAfter(earlier);
       for (const effect of earlier) if (effect.kind === 'items' || effect.kind === 'remove') rows.stage(effect);
       own.ground = { ...runner, isStored: () => state !== undefined, itemsOf: () => rows };
+      latest = own;
       own.innerCalls();
       return taken.judge(own, await own.begin(state, call, new RunContext(own)));
     };
@@ -167,7 +170,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     if (!isError(outcome.answer)) party.commit([...first, ...outcome.effects]);
     return outcome;
   };
-  const resultOf = ({ answer }: Outcome): unknown => unwrap(codec, answer);
+  const resultOf = ({ answer }: Outcome): unknown => unwrap(codec, answer, kind.errors);
   /** The calls that wait for this one, and itself. */
   const chainTo = (method: string, from?: Run): NonNullable<Origin['chain']> => {
     const callers = from?.isOpen ? (from.origin.chain ?? []) : [];
@@ -226,6 +229,14 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     const effects = from?.isOpen && from.inner instanceof Branch ? await promiseFor(from, from.inner.look(party)) : [];
     return f(kind.stateIn(storedAfter(effects), key));
   };
+  const exists = async (): Promise<boolean> => {
+    const from = scopeOfCalls()?.run;
+    if (!from) return turns.take(undefined, () => Promise.resolve(stored !== undefined));
+    if (!from.isOpen || !(from.inner instanceof Branch)) return stored !== undefined;
+    const effects = await promiseFor(from, from.inner.look(party));
+    return latest?.isOpen ? latest.leavesObject : storedAfter(effects) !== undefined;
+  };
+  Reflect.set(ref, existence, exists);
   Reflect.set(ref, readItself, read);
   Reflect.set(ref, callFor, call);
   for (const name of Object.keys(definition.methods)) Reflect.set(ref, name, (...args: unknown[]) => call(name, args));
@@ -241,6 +252,9 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     provide: (service, double) => void world.services.set(nameOf('the first argument of provide', service), double),
     replace: (named, methods) => world.replace(named as Code, methods),
     deliver: () => world.deliver(),
+    get exists() {
+      return stored !== undefined;
+    },
     get state() {
       return kind.stateIn(stored, key);
     },

@@ -122,7 +122,7 @@ export class Query {
   #valueOf(key: string, state: unknown): unknown {
     const { exposure, user, onHidden } = this.admitted;
     try {
-      return exposure.rules.watch?.(state, user, key) ?? false;
+      return exposure.rules.watch?.(state, user, key, true) ?? false;
     } catch (error) {
       onHidden(error);
       return false;

@@ -48,7 +48,7 @@ export class Target implements Path, Topic {
   }
 
   viewOf(state: unknown, user: User): string {
-    return this.jsonOf(this.exposure.rules.watch?.(state, user, this.key));
+    return this.jsonOf(this.exposure.viewOf(state, user, this.key));
   }
 
   /** Warns once of a value that JSON changes. */

@@ -3,7 +3,6 @@
  * The run adopts the new tips of a call that has returned. So a call that has thrown leaves only its locks.
  */
 import { InvalidOption } from '../../api/index.js';
-import type { Packed } from '../../common/packing.js';
 import { type Answer, errorAnswer, isError, resultAnswer, unwrap } from '../answer.js';
 import { isDeparture, type ShardClient } from '../calls/shard-client.js';
 import type { Kind } from '../definition.js';
@@ -14,7 +13,16 @@ import { AtomicClaims } from '../unique/atomic-claims.js';
 import type { ClaimEffect } from '../unique/records.js';
 import { LooseEnds } from './loose-ends.js';
 import type { Messenger } from './messenger.js';
-import { noIntent, type Place, type Retreat, type Terms, type Touch, type Visit, type Visited } from './records.js';
+import {
+  noIntent,
+  type Place,
+  type Retreat,
+  type Seen,
+  type Terms,
+  type Touch,
+  type Visit,
+  type Visited,
+} from './records.js';
 
 /** A transaction may lock so many objects, and its intents may have so many bytes. */
 const most = { objects: 500, bytes: 16 * 1024 * 1024 };
@@ -74,11 +82,11 @@ export class AtomicCalls implements InnerCalls {
   }
 
   /** Locks an object, and gives its stored state with the transaction's changes. */
-  stateOf(client: ShardClient, key: string): Promise<Packed | undefined> {
+  stateOf(client: ShardClient, key: string): Promise<Seen> {
     const { runner, key: own, origin } = this.run;
     const waiting = [addressOf(runner.kind.name, own), ...(origin.chain ?? []).map(([address]) => address)];
     const work = waiting.includes(addressOf(client.kind.name, key)) ? 'read-back' : 'read';
-    if (this.canLock(client.kind, key)) return this.#inTurn(client, key, work) as Promise<Packed | undefined>;
+    if (this.canLock(client.kind, key)) return this.#inTurn(client, key, work) as Promise<Seen>;
     const why = `${this.run.title} cannot lock ${client.kind.title(key)}, whose method waits for it`;
     return Promise.reject(new CallFailed('cycle', `${why}: pass the values as arguments, or make that method atomic`));
   }
@@ -108,7 +116,7 @@ export class AtomicCalls implements InnerCalls {
     const visit = (): Promise<Answer> => this.#visit(client.kind, place, work);
     const answer = this.#lanes.get(lane)?.then(visit) ?? visit();
     this.#lanes.set(lane, answer.catch(ignore));
-    return unwrap(client.env.codec, await answer);
+    return unwrap(client.env.codec, await answer, client.kind.errors);
   }
 
   async #visit(kind: Kind, place: Place, work: Visit['work']): Promise<Answer> {
@@ -172,10 +180,12 @@ export class AtomicCalls implements InnerCalls {
 }
 
 /** What a read of a run's object gives while that run waits for it: the state with its changes so far. */
-export function readBack({ runner: { kind }, code, state, isRemoved }: Run): Visited {
+export function readBack(run: Run): Visited {
+  const { kind } = run.runner;
   const { codec } = kind.env;
   try {
-    return { answer: resultAnswer(codec, isRemoved ? undefined : kind.stored(code, state)), touched: [] };
+    const seen: Seen = [run.isRemoved ? undefined : kind.stored(run.code, run.state), run.leavesObject];
+    return { answer: resultAnswer(codec, seen), touched: [] };
   } catch (error) {
     return { answer: errorAnswer(codec, error), touched: [] };
   }

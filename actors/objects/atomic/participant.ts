@@ -14,7 +14,7 @@ import type { ClaimEffect } from '../unique/records.js';
 import { AtomicCalls, readBack } from './atomic-calls.js';
 import type { Claim, Lock } from './lock.js';
 import { inDoubt, isSamePlace, noIntent } from './records.js';
-import type { Attempt, Place, Retreat, Visit, Visited } from './records.js';
+import type { Attempt, Place, Retreat, Seen, Visit, Visited } from './records.js';
 import type { Workplace } from './workplace.js';
 
 /** After so many milliseconds without a word, it asks the root. */
@@ -77,7 +77,7 @@ export class Participant implements Claim {
       return 'call' in work ? this.#call(activation, visit, work, base) : this.#claim(activation, work, base);
     if (work === 'read-back') return this.#readBack();
     const state = work === 'read' ? stateAfter(activation.stored, this.#effectsUpTo(base)) : undefined;
-    const answer = resultAnswer(this.workplace.coordinator.env.codec, state);
+    const answer = resultAnswer(this.workplace.coordinator.env.codec, [state, state !== undefined] satisfies Seen);
     return this.#stage(activation, base, { answer, effects: [] });
   }
 

@@ -113,3 +113,6 @@ export type Message = Visit | Settle | Inquiry | Peek | CatchUp;
 export function isSamePlace(one: Place, other: Place): boolean {
   return one.key === other.key && one.kind === other.kind;
 }
+
+/** The answer to a read. An object whose method waits has a state before it exists. */
+export type Seen = readonly [state: Packed | undefined, exists: boolean];

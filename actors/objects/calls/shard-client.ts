@@ -40,6 +40,8 @@ interface OpenCall {
   timesSent: number;
   /** Set while it only waits for this process's watchers. */
   reply: Reply | undefined;
+  /** Who waits for its end, beside its caller. */
+  followers?: (() => void)[];
 }
 
 /** The number of a system's last call. With the node's id it makes `ctx.id`. */
@@ -135,6 +137,12 @@ export class ShardClient {
     return new Promise((resolve) => {
       this.#idle = { last: this.counter.last, resolve };
     });
+  }
+
+  /** Resolves when the last call so far of one key has ended. Undefined if it has. */
+  endOfCallsTo(key: string): Promise<void> | undefined {
+    const last = [...this.#open.values()].findLast(({ request }) => request.key === key && !request.isOfTransaction);
+    return last && new Promise((resolve) => (last.followers ??= []).push(resolve));
   }
 
   #send(connection: Connection, number: number, open: OpenCall): void {
@@ -254,10 +262,11 @@ export class ShardClient {
   }
 
   /** Without a reply or a cause, the call has timed out. */
-  #end(number: number, { request, reply, sentBy, resolve, reject }: OpenCall, cause?: Error): void {
+  #end(number: number, { request, reply, sentBy, resolve, reject, followers }: OpenCall, cause?: Error): void {
     if (!this.#open.delete(number)) return;
     if (number === this.#lowest) this.#lowest = this.#open.keys().next().value ?? Infinity;
     if (this.#idle && this.#lowest > this.#idle.last) this.#idle.resolve();
+    followers?.forEach((each) => each());
     if (reply) return resolve(reply);
     const late = this.#connection ? 'its coordinator has not answered' : 'its shard has had no coordinator';
     const remedy = request.reader?.after ? 'the whole stream counts, so raise timeout, or see explain' : 'see explain';

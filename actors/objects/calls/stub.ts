@@ -117,7 +117,7 @@ function callPlainly(made: Call, reader?: ProgressReader): Promise<unknown> {
   const origin = caller && packOrigin(made, originFor(caller, client.kind, key));
   return new Promise((resolve, reject) => {
     const settle = ({ answer, progressEnd }: Reply): void => {
-      const error = errorIn(client.env.codec, answer);
+      const error = errorIn(client.env.codec, answer, client.kind.errors);
       if (error) return reject(error);
       reader?.complete(progressEnd);
       resolve(unwrap(client.env.codec, answer));
@@ -195,7 +195,8 @@ async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
   if (client.env.hasSwitched() && run.origin.mode !== 'stray') {
     const origin = packOrigin(made, { user: caller?.user, mode: 'stray' });
     const reply = await client.request({ key, call, origin, trace });
-    if (!(reply instanceof CallFailed) && reply.verdict !== 'held') return unwrap(client.env.codec, reply.answer);
+    if (!(reply instanceof CallFailed) && reply.verdict !== 'held')
+      return unwrap(client.env.codec, reply.answer, client.kind.errors);
   }
   const remedy =
     "if a shared connection makes that call, wrap it in detached(() => ...) from 'nact-groups/objects'; if a shared queue makes it for another method, queue AsyncResource.bind(task)";

@@ -50,7 +50,7 @@ export class NumberedCalls implements InnerCalls {
     if (reply.verdict === 'none') this.effective -= 1;
     // after an earlier run the memo must expire instead: that run may still be calling
     if (origin.isFirst) this.releases.add(() => client.release(id));
-    return unwrap(client.env.codec, reply.answer);
+    return unwrap(client.env.codec, reply.answer, client.kind.errors);
   }
 
   read(_kind: Kind, _key: string, read: () => Promise<unknown>): Promise<unknown> {
@@ -63,7 +63,7 @@ export class NumberedCalls implements InnerCalls {
     this.hasSteps = true;
     await this.run.confirmed();
     const { answer } = await act(id);
-    return unwrap(this.run.runner.kind.env.codec, answer);
+    return unwrap(this.run.runner.kind.env.codec, answer, this.run.runner.kind.errors);
   }
 
   checkComplete(): void {

@@ -103,11 +103,12 @@ function leavesTraces({ journal, run }: JournaledCalls, entries: readonly Entry[
 function failureOf(calls: JournaledCalls, answer: Answer): Failure {
   const { journal, run, gate } = calls;
   const { codec } = journal.coordinator.env;
-  const error = errorIn(codec, answer);
+  const { errors } = journal.coordinator.kind;
+  const error = errorIn(codec, answer, errors);
   if (gate.debts.size > 0) {
     const isSaid = run.phase === 'aborted' && error instanceof CallFailed && error.code === 'conflict';
     const conflict = isSaid ? error : Object.assign(calls.conflict(), { cause: error });
-    return { answer: errorAnswer(codec, conflict), next: 'resume' };
+    return { answer: errorAnswer(codec, conflict, errors), next: 'resume' };
   }
   if (run.isAfresh) return { answer, next: 'afresh' };
   const { tookEffect } = journal;
@@ -116,7 +117,7 @@ function failureOf(calls: JournaledCalls, answer: Answer): Failure {
   const named = error.tookEffect
     ? Object.assign(error, { tookEffect: [...new Set([...tookEffect, ...error.tookEffect])].slice(0, 100) })
     : Object.assign(failedAfter(error.code, error.message, tookEffect), { cause: error.cause });
-  return { answer: errorAnswer(codec, named), next: 'retry' };
+  return { answer: errorAnswer(codec, named, errors), next: 'retry' };
 }
 
 function verdictOf(calls: JournaledCalls, entries: readonly Entry[], { next }: Failure): Verdict {

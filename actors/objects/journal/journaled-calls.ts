@@ -6,7 +6,6 @@
  * has made them. After `seal` the journal does not change.
  */
 import { once } from 'node:events';
-import type { Codec } from '../../api/index.js';
 import { pack } from '../../common/packing.js';
 import { type Answer, errorAnswer, errorIn, resultAnswer, unwrap } from '../answer.js';
 import { assert } from '../assert.js';
@@ -80,7 +79,7 @@ export class JournaledCalls implements InnerCalls {
     const title = `${client.kind.title(key)}.${method}`;
     const subject: Subject = { type: 'call', title, address, method, digest, place };
     const entry = this.#claim(subject, origin.user?.id);
-    return this.#answer(entry, client.env.codec, () => this.#call(entry, call));
+    return this.#answer(entry, client.kind, () => this.#call(entry, call));
   }
 
   read(kind: Kind, key: string, read: () => Promise<unknown>): Promise<unknown> {
@@ -90,7 +89,7 @@ export class JournaledCalls implements InnerCalls {
     const title = `a read of ${kind.title(key)}`;
     const address = addressOf(kind.name, key);
     const entry = this.#claim({ type: 'read', title, address, method: '', digest: '' });
-    return this.#answer(entry, codec, () => {
+    return this.#answer(entry, kind, () => {
       const delivery = read().then(
         (state) => this.#record(entry, { answer: resultAnswer(codec, state) }),
         (error: Error) => this.#recordLocal(entry, error),
@@ -111,7 +110,7 @@ export class JournaledCalls implements InnerCalls {
       run.abort(failedAfter('conflict', `${run.title} ${objection}`, journal.tookEffect));
       throw run.refusal();
     }
-    return this.#answer(entry, journal.coordinator.env.codec, () => this.#steps.add('', this.#step(entry, step)));
+    return this.#answer(entry, journal.coordinator.kind, () => this.#steps.add('', this.#step(entry, step)));
   }
 
   checkComplete(): void {
@@ -198,9 +197,9 @@ export class JournaledCalls implements InnerCalls {
   }
 
   /** Gives the method the recorded answer, or else the one that `perform` gets. */
-  #answer(entry: Entry, codec: Codec, perform: () => Promise<Delivery>): Promise<unknown> {
+  #answer(entry: Entry, { env: { codec }, errors }: Kind, perform: () => Promise<Delivery>): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      const deliver = ({ answer, error = errorIn(codec, answer) }: Delivery): void => {
+      const deliver = ({ answer, error = errorIn(codec, answer, errors) }: Delivery): void => {
         this.#unanswered -= 1;
         const isCause = entry.answeredAt !== undefined && this.journal.retriesStrictly;
         if (error && (isCause || entry.isFinal)) this.lastingErrors.add(error);
@@ -226,7 +225,8 @@ export class JournaledCalls implements InnerCalls {
   }
 
   #recordLocal(entry: Entry, error: Error, verdict = entry.verdict): Delivery {
-    const answer = errorAnswer(this.journal.coordinator.env.codec, error);
+    const { env, kind } = this.journal.coordinator;
+    const answer = errorAnswer(env.codec, error, kind.errors);
     return { ...this.#record(entry, { answer, verdict, isLocal: true }), error };
   }
 

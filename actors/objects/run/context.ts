@@ -43,12 +43,14 @@ export async function promiseFor<Result>(run: Run, promise: Promise<Result>): Pr
 
 /** The context of one run. Its functions are getters, so that a method may take them apart. */
 export class RunContext implements Context {
+  readonly exists: boolean;
   readonly #run: Run;
   #steps: Steps | undefined;
   #collections: RunCollections | undefined;
 
   constructor(run: Run) {
     this.#run = run;
+    this.exists = run.ground.isStored(run.key);
   }
 
   get state(): unknown {

@@ -142,8 +142,8 @@ const sampler = new AwaitSampler(() => {
 });
 
 /** The outcome of a call that has failed. */
-export function failure({ env }: Kind, error: unknown): Outcome {
-  return { answer: errorAnswer(env.codec, error), effects: [] };
+export function failure({ env, errors }: Kind, error: unknown): Outcome {
+  return { answer: errorAnswer(env.codec, error, errors), effects: [] };
 }
 
 /** The name of the method in a call; '' if it has none. */
@@ -222,6 +222,14 @@ export class Run implements Guarded {
   /** Stands for the rows with which it began. */
   get revision(): string {
     return this.code.collections && this.isOpen ? this.ground.itemsOf(this.key).revision : '';
+  }
+
+  /** Whether its object would exist if it returned now. Throws `NotEncodable`. */
+  get leavesObject(): boolean {
+    if (this.isRemoved || this.ground.isStored(this.key)) return !this.isRemoved;
+    const writes = [...(this.writes?.range({ from: '', to: '\uffff' }) ?? [])];
+    if (writes.some(([, [, value]]) => value !== null)) return true;
+    return this.before !== undefined && !isSame(this.runner.kind.stored(this.code, this.state), this.before);
   }
 
   /** True until the method ends, or the library ends it. */

@@ -121,7 +121,7 @@ export class Steps {
       else
         this.#refuse(`has run the step '${name}', but cannot keep its result: return plain data. ${summaryOf(error)}`);
       if (step.refusal && run.isOpen) run.abort(step.refusal);
-      answer = errorAnswer(run.runner.kind.env.codec, error);
+      answer = errorAnswer(run.runner.kind.env.codec, error, run.runner.kind.errors);
     }
     if (watch.hasChangedCopy()) this.refuseChange();
     if (run.isOpen && watch.hasChangedOriginal()) {

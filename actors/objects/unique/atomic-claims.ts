@@ -2,15 +2,15 @@
  * Claims the values of a run in a transaction, when its method has returned (rule UQ4). The index shows none of the
  * transaction's changes. So a value's lock keeps the earlier claimants as intents, and each rival is read through the transaction.
  */
-import { type Packed, sizeOf } from '../../common/packing.js';
+import { sizeOf } from '../../common/packing.js';
 import { must } from '../assert.js';
-import type { Touch } from '../atomic/records.js';
+import type { Seen, Touch } from '../atomic/records.js';
 import { isDeparture, type ShardClient } from '../calls/shard-client.js';
 import type { Site } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
 import { failedTag, positionsIn } from '../indexes/entries.js';
 import { addressOf } from '../origin.js';
-import { isSame, type Run } from '../run/run.js';
+import type { Run } from '../run/run.js';
 import { claimantOf, holdersOf, type Plea } from './lookup.js';
 import { NotUnique } from './not-unique.js';
 import type { ClaimEffect } from './records.js';
@@ -20,7 +20,7 @@ import { listingBefore, lockKeyOf, schemaOf, shownAt, unlessThrown, type Value, 
 interface Calls {
   readonly touched: ReadonlyMap<string, Touch>;
   canLock(kind: Site['kind'], key: string): boolean;
-  stateOf(client: ShardClient, key: string): Promise<Packed | undefined>;
+  stateOf(client: ShardClient, key: string): Promise<Seen>;
   claimantsBefore(client: ShardClient, key: string, claim: ClaimEffect): Promise<string[]>;
 }
 
@@ -71,18 +71,11 @@ export class AtomicClaims {
     const { run } = this;
     const schema = schemaOf(run);
     // the executor repeats a run of other code
-    if (!run.isOpen || schema.code !== run.code || !unlessThrown(() => this.#willBeStored())) return [];
+    if (!run.isOpen || schema.code !== run.code || !unlessThrown(() => this.run.leavesObject)) return [];
     return schema.unique.flatMap((index) => {
       const position = unlessThrown(() => schema.positionOf(index, run.key, run.state));
       return position === undefined ? [] : { index, position };
     });
-  }
-
-  #willBeStored(): boolean {
-    const { key, code, state, before = '', writes, ground, isRemoved } = this.run;
-    if (isRemoved || ground.isStored(key)) return !isRemoved;
-    for (const [, [, row]] of writes?.range({ from: '', to: '\uffff' }) ?? []) if (row !== null) return true;
-    return !isSame(this.site.kind.stored(code, state), before);
   }
 
   async #claim(value: Value, plea: Plea, positions = new Set([value.position])): Promise<void> {
@@ -109,7 +102,8 @@ export class AtomicClaims {
     if (!calls.canLock(site.kind, rival)) return true;
     // a caller within the transaction may yet drop the value, and is checked when it returns
     if (run.origin.chain?.some(([caller]) => caller === addressOf(site.kind.name, rival))) return false;
-    const listing = schemaOf(run).listingOf(rival, await calls.stateOf(this.#clientOf(rival), rival));
+    const [state] = await calls.stateOf(this.#clientOf(rival), rival);
+    const listing = schemaOf(run).listingOf(rival, state);
     return positionsIn(listing).some((each) => each === position || each === failedTag + index.start);
   }
 

@@ -40,9 +40,9 @@ type Finder = (found: Found, at: ReadContext) => unknown;
 type Reading = Omit<ReadContext, 'view'> & { readonly found: Found };
 
 /** The reading of a state that a layer has found itself. It has no position. */
-function readingOf(state: unknown): Reading {
+function readingOf(state: unknown, hasBegun: boolean): Reading {
   return {
-    found: { hasBegun: state !== undefined, state, version: undefined },
+    found: { hasBegun, state, version: undefined },
     wedged: false,
     status: 'active',
     position: 0,
@@ -189,6 +189,14 @@ export class Route implements ShardRoute {
 
   read(key: string, f: Reader, options?: ReadOptions): Promise<unknown> {
     const show: Finder = ({ hasBegun, state, version }, at) => f(this.#shown(key, hasBegun, state, version), at);
+    return this.#find(key, show, options);
+  }
+
+  has(key: string): Promise<boolean> {
+    return this.#find(key, ({ hasBegun }) => hasBegun, { linearizable: true }) as Promise<boolean>;
+  }
+
+  #find(key: string, show: Finder, options?: ReadOptions): Promise<unknown> {
     let view: ReadContext['view'] = null;
     const asData: Finder = (found, at): Reading => {
       view = at.view;
@@ -257,13 +265,15 @@ export class Route implements ShardRoute {
     return firstValueFrom(merge(caughtUp, wedged));
   }
 
-  /** `watch` for a keyed actor. */
-  watch(key: string): Observable<unknown> {
+  /** `watch` or `watchEntry` for a keyed actor. */
+  watch(key: string, asEntries = false): Observable<unknown> {
     const { sharding } = this;
     return new Observable<Uint8Array>((each) => this.services().watchingOf(key).subscribe(key, each)).pipe(
       map((bytes) => {
         const found = decodeValue(bytes, sharding.host.refs) as [state?: unknown, version?: number];
-        return this.#shown(key, found.length > 0, found[0], found[1]);
+        const exists = found.length > 0;
+        const state = this.#shown(key, exists, found[0], found[1]);
+        return asEntries ? { exists, state } : state;
       }),
     );
   }
@@ -271,7 +281,8 @@ export class Route implements ShardRoute {
   /** A reader gets the state in the program's newest version, also before the switch. */
   #shown(key: string, hasBegun: boolean, state: unknown, version = 0): unknown {
     const { settings } = this.sharding;
-    if (settings.layer?.present) return settings.layer.present(hasBegun ? state : initialOf(settings, key), key);
+    if (settings.layer?.present)
+      return settings.layer.present(hasBegun ? state : (state ?? initialOf(settings, key)), key);
     const own = settings.versions.map((each) => each.version);
     if (hasBegun && !own.includes(version)) throw new GroupRefused(settings.name, lackOf(version, own));
     return hasBegun ? upgraded(settings.versions, state, key, version) : initialOf(settings, key);

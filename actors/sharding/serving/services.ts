@@ -2,6 +2,7 @@
 import { map, Observable } from 'rxjs';
 import { entryOf } from '../../../lib/lists.js';
 import { decodeValue } from '../../codec/values.js';
+import { NotAMember } from '../../types/errors.js';
 import type { LayerPort } from '../layer.js';
 import { isToConvert } from '../shard/converting.js';
 import { partAt, type ShardState } from '../shard/state.js';
@@ -69,6 +70,12 @@ export class Services implements LayerPort {
   sharedOf(number: number): unknown {
     const shard = this.sharding.shards[number];
     return shard && partOf(shard)?.shared;
+  }
+
+  has(key: string): Promise<boolean> {
+    const { host, settings } = this.sharding;
+    const route = host.routes.get(shardFor(this.sharding, key).group);
+    return route?.has(key) ?? Promise.reject(new NotAMember(settings.name, 'spawn these actors in this process again'));
   }
 
   watch(key: string, view: string): Observable<unknown> {

@@ -4,6 +4,7 @@ import { JobFailed } from '../base/errors.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
 import type { Settler } from '../base/waiting.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
+import { ErrorClasses } from '../../common/error-classes.js';
 import { revive, stackOf, type Thrown } from '../../common/thrown.js';
 import { onePer } from '../base/one-per.js';
 import type { Codec } from '../../api/index.js';
@@ -94,7 +95,7 @@ export class Results implements ToolListener {
       if (this.#early.has(settler)) continue;
       const thrown = unpackDetails(codec, details);
       if (how !== 'done') {
-        const options = thrown === undefined ? {} : { cause: revive(thrown) };
+        const options = thrown === undefined ? {} : { cause: revive(thrown, new ErrorClasses()) };
         settler.reject(new JobFailed(id, outcome === cancelled ? 'cancelled' : how, String(outcome), options));
       } else if (thrown === undefined) settler.resolve(unpack(codec, outcome));
       else settler.reject(new JobFailed(id, 'unsendable', stackOf(thrown)));

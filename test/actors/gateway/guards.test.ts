@@ -306,7 +306,7 @@ test('bad arguments of expose are refused with their value and a remedy', async 
     [lists, { methods: { add: {} } }, /a Standard Schema for each argument, not undefined/],
     [lists, { methods: { add: { input: [5] } } }, /a Standard Schema for each argument, not \[ 5 ]/],
     [lists, { methods: { add: { input: [], allow: true } } }, /allow of 'add' must be a function, not true/],
-    [lists, { methods: { add: { input: [], errors: [RangeError] } } }, /an array of names, not .*RangeError/],
+    [lists, { methods: { add: { input: [], errors: [Date] } } }, /an array of names, or of classes.*, not .*Date/],
     [total, { methods: { add: { input: [] } } }, /'add', which is no method of spawned objects/],
     ...[...inherited, 'missing'].map((name): [unknown, unknown, RegExp] => [
       lists,

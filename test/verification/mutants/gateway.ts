@@ -47,7 +47,7 @@ export const gatewayMutants: readonly Mutant[] = [
     name: 'a gateway shows the messages of unlisted errors',
     rule: 'B7',
     why: 'Secrets leave in messages.',
-    file: '../actors/gateway/problem.js',
+    file: '../actors/gateway/refusals.js',
     find: '!listed.includes(error.name)',
     replace: '!hit()',
     foundBy: 'actors/gateway/guards',

@@ -13,6 +13,7 @@ import { volumeMutants } from './volumes.js';
 import { collectionMutants } from './collections.js';
 import { indexMutants } from './indexes.js';
 import { rowMutants } from './rows.js';
+import { errorMutants } from './errors.js';
 import { uniqueMutants } from './unique.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */
@@ -31,6 +32,7 @@ export const objectMutants: readonly Mutant[] = [
   ...collectionMutants,
   ...indexMutants,
   ...uniqueMutants,
+  ...errorMutants,
   {
     name: "an object's result leaves before its commit is confirmed",
     rule: 'B1',

@@ -7,7 +7,7 @@ import { Registry } from 'prom-client';
 import { instrument } from '../../../../actors/telemetry/index.js';
 import { registerMetrics } from '../../../../actors/telemetry/prometheus.js';
 import { callAs, defineObject, NotUnique, spawnObjects } from '../../../../actors/objects/index.js';
-import { problemOfCall } from '../../../../actors/gateway/problem.js';
+import { refusalOf } from '../../../../actors/gateway/refusals.js';
 import { domainOf, fail, nodes, upTo } from '../scripted.js';
 import { lockOf, type Script, script, started } from './kit.js';
 
@@ -20,7 +20,7 @@ test.serial('the second claimant commits nothing, and learns index and value', a
   });
   const error = await t.throwsAsync(domain.until(call), { instanceOf: NotUnique });
   t.like(error, { index: 'email', value: 'x', message: "the value 'x' of the unique index 'email' is taken" });
-  t.like(problemOfCall(error, ['NotUnique']), { code: 'refused' });
+  t.like(refusalOf(users().of('bob'), error, ['NotUnique']), { code: 'refused' });
   await expectRest();
   t.is(await listed(), 'ann:x');
   t.is(await domain.until(users().count()), 1);
