@@ -5,7 +5,7 @@ import type { EntryRow } from '../operating/requests.js';
 import { encodeShown, decodeShown } from '../operating/values.js';
 import { NotEncodable } from '../types/errors.js';
 
-const form = 'each line has to be one object, such as {"key":"tea","value":5}';
+const entryForm = 'each line has to be one object, such as {"key":"tea","value":5}';
 /** `map get --json` also prints the version, which an import cannot keep. */
 const fields = ['key', 'value', 'expiresAt', 'version'];
 /** As milliseconds this is in 1973, and as seconds in 5138. */
@@ -20,7 +20,7 @@ export function lineOf([key, value, expiresAt]: EntryRow): string {
 
 /** The entry in a line that is not empty. Throws {@link NoValue}. */
 export function entryIn(line: string): EntryRow {
-  const json = objectIn(line.trim());
+  const json = objectIn(line.trim(), entryForm);
   const { key, value, expiresAt = null } = json;
   const unknown = Object.keys(json).find((name) => !fields.includes(name));
   if (unknown !== undefined || !('key' in json) || !('value' in json)) {
@@ -42,7 +42,8 @@ export function encodedValue(value: unknown): Uint8Array {
   }
 }
 
-function objectIn(line: string): Record<string, unknown> {
+/** Parses a trimmed line. Throws {@link NoValue}, in which `form` says what is wanted. */
+export function objectIn(line: string, form: string): Record<string, unknown> {
   if (line.startsWith('['))
     throw new NoValue(`it is a JSON array, but ${form}; jq -c '.[]' makes lines of an array's items`);
   if (line === '{') throw new NoValue(`an object goes over several lines, but ${form}; jq -c . joins them`);
@@ -69,7 +70,8 @@ function endIn(expiresAt: unknown): number | null {
   throw new NoValue(`its expiresAt is ${excerpt(expiresAt)}: ${forms}; leave it out for never`);
 }
 
-function excerpt(json: unknown): string {
+/** A value as an error shows it. */
+export function excerpt(json: unknown): string {
   if (typeof json === 'object' && json !== null) return Array.isArray(json) ? 'an array' : 'an object';
   return jsonOf(typeof json === 'string' ? json.slice(0, 60) : json);
 }

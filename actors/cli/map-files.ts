@@ -1,6 +1,5 @@
 /** `nact-groups map export` and `map import`. Neither holds the whole map in memory. */
-import { createReadStream, lstatSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
 import { NoValue } from '../operating/json-reading.js';
 import { type EntryRow, RequestFailed, type AdminActions } from '../operating/requests.js';
 import { decodeShown, encodeShown } from '../operating/values.js';
@@ -9,6 +8,7 @@ import { type CommandContext, openGroup } from './operating.js';
 import { counted, errorText, print } from './output.js';
 import { Spool } from './spool.js';
 import { LineFault, linesOf } from './text-lines.js';
+import { writeWhole } from './whole-file.js';
 
 /** The most that one request of an import holds, unless a single entry is larger. */
 const batchMax = { rows: 5000, bytes: 1024 * 1024 };
@@ -33,24 +33,6 @@ export async function exportMap(context: CommandContext, map: string, file = '-'
     await writeWhole(file, pages());
     const event = { event: 'exported', map, file, entries: count };
     await context.say(`Exported ${entries(count)} of map '${map}' to ${file}.`, event);
-  }
-}
-
-/** An export that fails must leave neither half a file nor an earlier export damaged. A link or a device is written in place. */
-async function writeWhole(file: string, texts: AsyncIterable<string>): Promise<void> {
-  const isPlain = lstatSync(file, { throwIfNoEntry: false })?.isFile() ?? true;
-  const target = isPlain ? `${file}.${process.pid}.draft` : file;
-  const handle = await open(target, isPlain ? 'wx' : 'w', 0o600).catch((error: unknown) => {
-    throw Object.assign(error as Error, { path: file });
-  });
-  try {
-    for await (const text of texts) await handle.writeFile(text);
-    if (isPlain) await handle.sync();
-    await handle.close();
-    if (isPlain) await rename(target, file);
-  } finally {
-    await handle.close();
-    if (isPlain) await rm(target, { force: true });
   }
 }
 

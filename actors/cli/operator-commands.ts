@@ -12,6 +12,8 @@ import { listLocks, releaseLock } from './lock-commands.js';
 import { clearMap, deleteKeys, getKey, listKeys, setKey, valueToSet } from './map-commands.js';
 import { exportMap, importMap } from './map-files.js';
 import { addNodeFlags } from './node-flags.js';
+import { runExport, withExportFlags, withImportFlags } from './object-commands.js';
+import { importObjects } from './object-import.js';
 import { type CommandContext, type OperatorFlags, withContext } from './operating.js';
 import { errorText } from './output.js';
 import { printable } from './terminal.js';
@@ -70,13 +72,15 @@ export function addOperatorCommands(cli: Command): void {
     .addArgument(group)
     .option('--keep <NODE>', 'keep the states of this node (default: those of most replicas, or else of the oldest)');
   addBackups(cli);
+  addObjectFiles(cli);
   addLock(family('lock', 'list locks and leaders, or release one'));
   addGroup(family('group', 'list groups, or delete one with its files'));
   addActor(family('actor', 'list keyed actors or objects, show one, or send it a message', actors));
   addShards(family('shards', 'list the shards of sharded actors, split their groups, or give up a lost one'));
   for (const each of unfinished.splice(0)) {
+    const needsDomain = !each.options.some(({ long }) => long === '--backup');
     each
-      .option('--domain <NAME>', 'domain to ask (required)')
+      .option('--domain <NAME>', `domain to ask${needsDomain ? ' (required)' : ''}`)
       .option('--json', 'print one JSON object a line')
       .option('--wait <SECONDS>', 'how long to wait for a node, and for each answer', wholeNumber(1, 3600), 20)
       .addOption(metadataOption())
@@ -99,12 +103,14 @@ function askingIn(parent: Command, first?: Argument): Asking {
     unfinished.push(command);
     return command.action(async () => {
       const args = (await argumentsOf(command)) as never[];
-      await withContext(command.opts(), (context) => work(context, ...args)).catch((error: unknown) => {
-        process.stderr.write(`error: ${printable(errorText(error))}\n`);
-        process.exitCode = error instanceof RequestFailed && error.code === 'uncertain' ? 3 : 1;
-      });
+      await withContext(command.opts(), (context) => work(context, ...args)).catch(fail);
     });
   };
+}
+
+function fail(error: unknown): void {
+  process.stderr.write(`error: ${printable(errorText(error))}\n`);
+  process.exitCode = error instanceof RequestFailed && error.code === 'uncertain' ? 3 : 1;
 }
 
 /** The arguments with the third, or the standard input, as an encoded value. */
@@ -128,6 +134,16 @@ function addBackups(cli: Command): void {
     .option('--no-pack', 'keep the groups of the backup')
     .option('--json', 'print the result as one JSON object')
     .action(async (from: string, to: string, flags: OperatorFlags) => (await backups()).runRestore(from, to, flags));
+}
+
+function addObjectFiles(cli: Command): void {
+  const exporting = cli.command('export').description("write a type's objects as JSON Lines or CSV");
+  unfinished.push(exporting);
+  withExportFlags(exporting)
+    .addHelpText('after', valueHelp)
+    .action(() => runExport(exporting).catch(fail));
+  const importing = askingIn(cli)('import', 'check a file of JSON Lines, and then write its objects', importObjects);
+  withImportFlags(importing).addHelpText('after', valueHelp);
 }
 
 function addMap(command: Asking): void {

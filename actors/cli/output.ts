@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { printable } from './terminal.js';
 
 /** Prints, and waits if the reader is behind. */
 export async function print(text: string): Promise<void> {
@@ -11,6 +12,11 @@ export async function print(text: string): Promise<void> {
 /** Prints one line: the event as JSON if `json` is set, otherwise the text. */
 export function printEvent(json: boolean | undefined, text: string, event: object): void {
   process.stdout.write(`${json ? JSON.stringify(event) : text}\n`);
+}
+
+/** Prints a warning beside the output. */
+export function warn(text: string): void {
+  process.stderr.write(`warning: ${printable(text)}\n`);
 }
 
 /** A number with its noun. */

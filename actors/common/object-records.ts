@@ -48,3 +48,27 @@ export interface ObjectPage {
   /** The number of the shard's failed sends and timers. */
   readonly failed: number;
 }
+
+/**
+ * What one commit of an import writes. The parts of an object count from 0, and all but the last have only rows. A version
+ * is null where the file has none.
+ */
+export interface ImportPart extends ObjectRecord {
+  readonly number: number;
+}
+
+/** Some parts of one run of the command, which `id` names. */
+export interface ImportBatch {
+  readonly id: string;
+  readonly overwrites: boolean;
+  readonly parts: readonly ImportPart[];
+}
+
+/** What has become of a part. One that `isPassing` has failed for no fault of its own, and may yet commit. */
+export type PartOutcome = 'created' | 'replaced' | 'kept' | 'drafted' | { why: string; isPassing: boolean };
+
+/** The first part that the type cannot take, and the most that one commit may have. */
+export interface ImportCheck {
+  readonly fault: { readonly at: number; readonly why: string } | null;
+  readonly bytesMax: number;
+}

@@ -25,6 +25,7 @@ import type { JournalRecord } from './journal/records.js';
 import { recover } from './journal/recovery.js';
 import type { Backpressure } from './mailboxes/backpressure.js';
 import { isOfEarlierUse, type Origin } from './origin.js';
+import { runImport } from './porting/importing.js';
 import { RecentTranscripts } from './progress/transcript.js';
 import { journalIn } from './replica/journals.js';
 import { type Memo, ticksFor } from './replica/records.js';
@@ -100,9 +101,16 @@ export class Executor implements JobRunner {
       (own) => this.#innerCalls(activation, job, own),
       job.onStream,
     );
+    if (job.origin.isImport) return this.#import(activation, job, run);
     const method = run.code.atomic && methodOf(this.coordinator.env.codec, job.call);
     if (method && run.code.atomic?.includes(method)) return this.transactions.run(activation, job, method);
     return this.execute(activation, job, run, activation.stored);
+  }
+
+  /** It keeps its key until the replica has its commit, since only that shows the rows of a draft. */
+  async #import(activation: Activation, job: Job, run: Run): Promise<void> {
+    await this.#admit(activation, job, run, await runImport(this.coordinator, activation, run, job.call));
+    if (run.effects.length > 0) await this.coordinator.confirmed();
   }
 
   #innerCalls(activation: Activation, job: Job, run: Run): InnerCalls {

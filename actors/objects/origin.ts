@@ -70,8 +70,14 @@ interface FromMethod {
   readonly follows?: number | undefined;
 }
 
+/** Of a call that an operator makes. */
+interface FromOperator {
+  /** It runs no method: see porting/importing.ts. */
+  readonly isImport?: boolean | undefined;
+}
+
 /** Where a call comes from. */
-export type Origin = Identity & FromLetter & FromKey & FromMethod;
+export type Origin = Identity & FromLetter & FromKey & FromMethod & FromOperator;
 
 /** A short name for some data. */
 export function digestOf(

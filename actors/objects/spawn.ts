@@ -14,6 +14,7 @@ import type { Listener, Listening } from './events/types.js';
 import { indexOf } from './indexes/handle.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
 import { directoryOf } from './naming/directory.js';
+import { offerImport } from './porting/actions.js';
 import { type RowStore, rowStore } from './rows/rows.js';
 import { TabletStore } from './rows/stored/store.js';
 import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, SpawnedObjects } from './types.js';
@@ -86,6 +87,7 @@ export function spawnObjects<
   if (known.get(name) !== layer) {
     known.set(name, layer);
     Object.defineProperty(layer.actors, 'index', { value: (index: string) => indexOf(layer, index) });
+    layer.port.whenEnded(offerImport(layer));
     layer.port.whenEnded(env.onLeave(() => layer.finished()));
     layer.port.whenEnded(() => known.get(name) === layer && known.delete(name));
   }

@@ -5,7 +5,7 @@
  * milliseconds since 1970.
  */
 import type { NodeId } from '../../lib/ids.js';
-import type { ObjectPage, PageQuery } from '../common/object-records.js';
+import type { ImportBatch, ImportCheck, ObjectPage, PageQuery, PartOutcome } from '../common/object-records.js';
 import type { GroupOfShards } from '../types/domain.js';
 import type { Versions } from '../types/versions.js';
 import type { ShardCounts, ShardStatus } from '../host/sharded-status.js';
@@ -247,6 +247,9 @@ export interface AdminActions {
     args: PageQuery & { readonly shard: number; readonly mustBeCurrent?: boolean };
     answer: AdminRead & ObjectPage;
   };
+  /** These two go to any node that has spawned the type. */
+  'objects.check': { args: Pick<ImportBatch, 'parts'>; answer: ImportCheck };
+  'objects.import': { args: ImportBatch; answer: readonly PartOutcome[] };
   /** With a `timeout` it waits so many milliseconds for a reply, and answers with that. */
   'actor.send': {
     args: { readonly key: string; readonly message: EncodedValue; readonly timeout: number | null };
@@ -282,6 +285,7 @@ export const reads: ReadonlySet<string> = new Set<Action>([
   'actor.get',
   'actor.rows',
   'objects.page',
+  'objects.check',
   'group.confirm',
 ]);
 

@@ -2,7 +2,7 @@
 import { must } from '../../lib/assert.js';
 import { type LogRecord, readRecord } from '../../lib/durable/records.js';
 import { type Entry, type Manifest, recordsOf } from '../operating/backup/manifest.js';
-import { volumesInFiles } from '../operating/backup/row-file.js';
+import { type RecentPages, volumesInFiles } from '../operating/backup/row-file.js';
 import { Meter } from '../operating/backup/writing.js';
 import { Tablets } from '../store/tablets/tablets.js';
 
@@ -24,7 +24,10 @@ export class BackupLogs {
   ) {
     this.#entries = new Map(logs.map((entry) => [entry.group, { ...entry, domain }]));
     this.#silent = new Meter('checking', [], { signal });
-    const volumes = new Map([...this.#entries.values()].flatMap((entry) => [...volumesInFiles(directory, entry)]));
+    const recent: RecentPages = new Map();
+    const volumes = new Map(
+      [...this.#entries.values()].flatMap((entry) => [...volumesInFiles(directory, entry, recent)]),
+    );
     this.tablets = new Tablets({ bytesMax: cacheBytes, volumeOf: ({ volume }) => volumes.get(volume) });
   }
 

@@ -16,6 +16,7 @@ import type { Claim, Lock } from './lock.js';
 import { inDoubt, isSamePlace, noIntent } from './records.js';
 import type { Attempt, Place, Retreat, Seen, Visit, Visited } from './records.js';
 import type { Workplace } from './workplace.js';
+import { effectsUpTo } from './replica.js';
 
 /** After so many milliseconds without a word, it asks the root. */
 const inquiryMillis = 100;
@@ -185,9 +186,7 @@ export class Participant implements Claim {
 
   /** A tip that is unknown here was settled before a late visit came. */
   #effectsUpTo(tip: string): Effect[] {
-    const path: Intent[] = [];
-    for (let intent = this.#intents.get(tip); intent; intent = this.#intents.get(intent.base)) path.push(intent);
-    return path.reverse().flatMap(({ effects }) => effects);
+    return effectsUpTo(this.#intents, tip);
   }
 }
 

@@ -1,7 +1,7 @@
 /** A replica's part in transactions. It only keeps intents: their coordinator commits the effects when they count. */
 import { assertNever } from '../assert.js';
 import type { Rows } from '../rows/rows.js';
-import type { AtomicEffect } from '../replica/records.js';
+import type { AtomicEffect, Effect, Intent } from '../replica/records.js';
 
 /** Applies one part of a commit. */
 export function applyAtomic({ locks, decisions }: Rows, effect: AtomicEffect, key: string): void {
@@ -20,4 +20,11 @@ export function applyAtomic({ locks, decisions }: Rows, effect: AtomicEffect, ke
     default:
       return assertNever(effect);
   }
+}
+
+/** The effects of the intents on which a tip builds, and its own. None if it is unknown. */
+export function effectsUpTo(intents: ReadonlyMap<string, Intent>, tip: string): Effect[] {
+  const path: Intent[] = [];
+  for (let intent = intents.get(tip); intent; intent = intents.get(intent.base)) path.push(intent);
+  return path.reverse().flatMap(({ effects }) => effects);
 }

@@ -124,7 +124,15 @@ export class Session {
     const id = `${client}:${number}`;
     return this.services.executor.run(activation, {
       call,
-      origin: { id, keep: 2 * timeout, isFirst: timesSent === 1, trace, user: given?.user, mode: given?.mode },
+      origin: {
+        id,
+        keep: 2 * timeout,
+        isFirst: timesSent === 1,
+        trace,
+        user: given?.user,
+        mode: given?.mode,
+        isImport: given?.isImport,
+      },
       source: { kind: 'session', client, number },
       beforeJournal: this.#stageUnwritten,
       hasCaller: () => this.#isWaiting(number, until),

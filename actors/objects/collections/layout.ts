@@ -16,6 +16,7 @@ export const areas = {
   lead: 'l',
   homes: 'n',
   noOldLetters: 'o',
+  draft: 'p',
   question: 'q',
   withheld: 'w',
   entry: 'x',
@@ -43,9 +44,9 @@ export function homeIn(text: string): string {
   return text.slice(0, text.indexOf('.') + 1);
 }
 
-/** Undefined if the object has written no row since its last removal. */
-export function headOf(items: OrderedTable, key: string): Head | undefined {
-  const text = items.get(areas.head + key) as string | undefined;
+/** Undefined if the object has written no row since its last removal. The draft of an import has a head of its own. */
+export function headOf(items: OrderedTable, key: string, area = areas.head): Head | undefined {
+  const text = items.get(area + key) as string | undefined;
   if (text === undefined) return undefined;
   const home = homeIn(text);
   return { home, revision: text.slice(home.length) };

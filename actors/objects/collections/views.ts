@@ -21,7 +21,7 @@ export function pageIn(kind: Kind, rows: Rows, key: string, query: Query): Later
 export function viewsChangedBy(effects: readonly Effect[]): string[] {
   const names = new Set<string>();
   for (const effect of effects) {
-    if (effect.kind === 'remove') return [''];
+    if (effect.kind === 'remove' || effect.kind === 'end-draft') return [''];
     if (effect.kind === 'items') for (const [key] of effect.writes) names.add(key.slice(0, key.indexOf('\0') + 1));
   }
   return Array.from(names, (from) => JSON.stringify({ from }).slice(0, -'"}'.length));

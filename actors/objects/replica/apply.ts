@@ -12,7 +12,7 @@ import { addReceipt, expireReceipts, putReceipt } from '../receipts/table.js';
 import { MemoryRows } from '../rows/memory.js';
 import type { Rows } from '../rows/rows.js';
 import { keepEvent } from './events.js';
-import { applyErasing, removeItems, writeItems } from './items.js';
+import { applyErasing, endDraft, removeItems, writeItems } from './items.js';
 import { applyToJournals, dropFailedJournal, expireJournals, hasJournal } from './journals.js';
 import { discardFailed, endLetter, failLetter, hasLetter, removeTimers, retryFailed, setTimer } from './mailboxes.js';
 import { applyAll } from './outliving.js';
@@ -101,7 +101,10 @@ function apply(codec: Codec, rows: Rows, effect: Effect, ctx: KeyedContext): voi
       removeItems(codec, rows, ctx.key);
       return removeTimers(rows, ctx.key);
     case 'items':
+    case 'draft-items':
       return writeItems(rows, ctx.key, effect);
+    case 'end-draft':
+      return endDraft(codec, rows, ctx.key, effect);
     case 'listing':
     case 'catalog':
       return applyIndexing(rows, effect, ctx.key);

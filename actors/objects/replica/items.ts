@@ -17,15 +17,17 @@ const step = { rows: 500, bytes: 1024 * 1024 };
 /** What a row counts that a trial has missed, so that it fetches only a few large ones too many. */
 const missedBytes = 32 * 1024;
 
-/** Applies `items`. */
-export function writeItems({ items }: Rows, key: string, { revision, writes }: EffectOf<'items'>): void {
-  let home = headOf(items, key)?.home;
+/** Applies `items` and `draft-items`. */
+export function writeItems({ items }: Rows, key: string, effect: EffectOf<'items' | 'draft-items'>): void {
+  const { kind, revision, writes } = effect;
+  const area = kind === 'items' ? areas.head : areas.draft;
+  let home = headOf(items, key, area)?.home;
   if (home === undefined) {
     const homes = Number(items.get(areas.homes) ?? 0);
     items.put(areas.homes, homes + 1);
     home = homeAt(homes);
   }
-  items.put(areas.head + key, home + revision);
+  items.put(area + key, home + revision);
   for (const [name, value] of writes) {
     if (value === null) items.delete(home + name);
     else items.put(home + name, value);
@@ -38,6 +40,16 @@ export function removeItems(codec: Codec, rows: Rows, key: string): void {
   if (!head) return;
   rows.items.delete(areas.head + key);
   kill(codec, rows, head.home);
+}
+
+/** Drops the rows of an import's draft, or gives them to an object that has none. */
+export function endDraft(codec: Codec, rows: Rows, key: string, { isAdopted }: EffectOf<'end-draft'>): void {
+  const draft = headOf(rows.items, key, areas.draft);
+  if (!draft) return;
+  rows.items.delete(areas.draft + key);
+  if (isAdopted) return rows.items.put(areas.head + key, draft.home + draft.revision);
+  kill(codec, rows, draft.home);
+  rows.derived.onErased?.();
 }
 
 /** Applies one part of a commit. */

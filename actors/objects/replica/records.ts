@@ -195,6 +195,9 @@ export type Effect =
   | StoredEffect
   | { readonly kind: 'tick'; readonly absent: readonly string[] }
   | { readonly kind: 'items'; readonly revision: string; readonly writes: readonly Write[] }
+  /** These two belong to imports: see porting/importing.ts. */
+  | { readonly kind: 'draft-items'; readonly revision: string; readonly writes: readonly Write[] }
+  | { readonly kind: 'end-draft'; readonly isAdopted: boolean }
   | { readonly kind: 'listing'; readonly before: string; readonly after: string }
   | { readonly kind: 'catalog'; readonly text: string | undefined }
   | ClaimEffect

@@ -1,5 +1,6 @@
 /** A volume in a backup: a file with the frames of a log, whose records are pages of rows in their order. It needs no engine. */
 import { ProtocolBug } from '../../../lib/assert.js';
+import { setRecent } from '../../../lib/lists.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
 import { damage, guarded } from '../../disk/failures.js';
 import { bytesAt, withFile } from '../../disk/file-system.js';
@@ -15,6 +16,10 @@ import { Meter } from './writing.js';
 /** Where a page is, with its frame. */
 interface Place extends Readonly<Record<'offset' | 'bytes', number>>, Readonly<Record<'first' | 'last', string>> {}
 
+/** The last pages that were read of some files. An export looks up neighbouring keys in several tables. */
+export type RecentPages = Map<Place, readonly Row[]>;
+const recentMax = 8;
+
 /** The rows of a file's record. Throws `DiskFailed`. */
 export function rowsIn({ path }: ListedFile, record: Uint8Array): Row[] {
   try {
@@ -25,9 +30,13 @@ export function rowsIn({ path }: ListedFile, record: Uint8Array): Row[] {
 }
 
 /** The volumes of a log, by their ids. They have only what a tablet needs to read. */
-export function volumesInFiles(directory: string, log: Entry & { readonly domain: string }): Map<string, Volume> {
+export function volumesInFiles(
+  directory: string,
+  log: Entry & { readonly domain: string },
+  recent: RecentPages = new Map(),
+): Map<string, Volume> {
   const { volumes = [] } = log;
-  return new Map(volumes.map((each) => [each.volume, new RowFile(rowFileOf(directory, log, each), each)]));
+  return new Map(volumes.map((each) => [each.volume, new RowFile(rowFileOf(directory, log, each), each, recent)]));
 }
 
 function refuse(): never {
@@ -49,6 +58,7 @@ class RowFile implements Volume {
   constructor(
     private readonly file: ListedFile,
     { store, volume, version }: VolumeEntry,
+    private readonly recent: RecentPages,
   ) {
     this.name = { store, volume };
     this.version = version;
@@ -71,8 +81,12 @@ class RowFile implements Volume {
     const start = bisect(places.length, (at) => (places[at] as Place).last < from);
     const end = bisect(places.length, (at) => isBelowEnd((places[at] as Place).first));
     if (start >= end) return { items: [], isLast: true };
-    const rows = this.#read(places[reverse ? end - 1 : start] as Place).filter(
-      ([key]) => key >= from && isBelowEnd(key),
+    const place = places[reverse ? end - 1 : start] as Place;
+    const page = this.recent.get(place) ?? this.#read(place);
+    setRecent(this.recent, place, page, recentMax);
+    const rows = page.slice(
+      bisect(page.length, (at) => (page[at] as Row)[0] < from),
+      bisect(page.length, (at) => isBelowEnd((page[at] as Row)[0])),
     );
     if (reverse) rows.reverse();
     return { items: rows.slice(0, most), isLast: end - start === 1 && rows.length <= most };

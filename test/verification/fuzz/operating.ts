@@ -4,6 +4,8 @@ import { AdminServer } from '../../../actors/operating/admin-server.js';
 import { NoValue } from '../../../actors/operating/json-reading.js';
 import { PartialMessage } from '../../../actors/operating/encryption.js';
 import { entryIn, lineOf } from '../../../actors/cli/entry-lines.js';
+import { PartMaker } from '../../../actors/cli/import-parts.js';
+import { lineOfObject, recordIn } from '../../../actors/cli/object-lines.js';
 import { LineFault, LineReader } from '../../../actors/cli/text-lines.js';
 import { adminRpc, isOfOperator, type Said } from '../../../lib/inspection/admin-rpc.js';
 import { drawShare } from '../../../transport/encryption/key-agreement.js';
@@ -88,6 +90,30 @@ const imports: Target = {
   },
 };
 
+const objectLines = [
+  '{"key":"a","version":1,"state":{"$Set":[1]},"collections":{"$$c":[{"key":[1,"b"],"value":2}]},"more":true}',
+  '{"key":"a","collections":{"d":[{"key":{"$Date":"2030-01-31T12:00:00Z"},"version":0,"value":null}]}}',
+  '{"key":"b","timers":[{"name":"n","at":"2030-01-31T12:00:00Z","every":5,"call":["f",1]}],"sends":[["g"]]}',
+].join('\n');
+
+const objectImports: Target = {
+  ...imports,
+  name: 'object-imports',
+  shows: 'files for import: a line is refused with a cause, or the export of its parts reads as the same',
+  seeds: () => [Buffer.from(objectLines)],
+  run(input) {
+    const [reader, maker] = [new LineReader('file'), new PartMaker('file', 800, { sends: 'deliver' })];
+    try {
+      for (const [number, text] of [...reader.take(input), ...reader.end()])
+        for (const line of maker.take(number, text).map(({ part }) => lineOfObject(part)))
+          deepStrictEqual(lineOfObject(recordIn(line)), line);
+      maker.end();
+    } catch (error) {
+      if (!(error instanceof LineFault)) throw error;
+    }
+  },
+};
+
 const rowPages: Target = {
   name: 'row-pages',
   shows: "a backup's rows: a page is refused, or its rows are written and read as the same",
@@ -109,5 +135,5 @@ const rowPages: Target = {
   },
 };
 
-/** All three. */
-export const operatingTargets: readonly Target[] = [adminRpcs, imports, rowPages];
+/** All four. */
+export const operatingTargets: readonly Target[] = [adminRpcs, imports, objectImports, rowPages];

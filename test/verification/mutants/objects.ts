@@ -11,6 +11,7 @@ import { storedWaitMutants } from './stored-waits.js';
 import { tabletMutants } from './tablets.js';
 import { volumeMutants } from './volumes.js';
 import { collectionMutants } from './collections.js';
+import { portingMutants } from './porting.js';
 import { indexMutants } from './indexes.js';
 import { rowMutants } from './rows.js';
 import { errorMutants } from './errors.js';
@@ -30,6 +31,7 @@ export const objectMutants: readonly Mutant[] = [
   ...volumeMutants,
   ...rowMutants,
   ...collectionMutants,
+  ...portingMutants,
   ...indexMutants,
   ...uniqueMutants,
   ...errorMutants,

@@ -1,0 +1,91 @@
+/** Writes values as a table for spreadsheets, in the CSV of RFC 4180. No text becomes a formula, a number or a date there. */
+import { jsonOf } from '../operating/json.js';
+import { isPlain } from './object-lines.js';
+import { Spool } from './spool.js';
+
+/** Spreadsheets take no more. */
+const columnsMax = 16_384;
+const spoolBytesMax = 8 * 1024 * 1024;
+/** Spreadsheets keep 15 digits. */
+const exactMax = 10n ** 15n;
+
+const months =
+  'j[aä]n|ene|gen|f[eé][bv]|m[aä]r|mr[tz]|a[bpv]r|m[ae][giy]|ju[iln]|giu|lug|a[gou][goû]|se[pt]|o[cktu]t|nov|d[eéi][cz]';
+/** What spreadsheets convert although it begins with a letter: truth values, dates such as MAR1, and amounts. */
+const converted = [
+  /^(?:true|false|wahr|falsch|vrai|faux|verdadei?ro|vero|falso|(?:on)?waar)\s*$/i,
+  new RegExp(
+    `^(?:(?:mon|tue|wed|thu|fri|sat|sun)\\p{L}{0,6}[ ,]+)?(?:${months})\\p{L}{0,7}[ .,/-]*\\d[\\d\\s.,/:apm-]*$`,
+    'iu',
+  ),
+  /^(?:[A-Z]{3}|[A-Z]{1,2}\$|R|kr\.?|Fr\.?) ?-?\d[\d\s.,']*$/,
+];
+
+/** A comma goes with a decimal point, and a semicolon with a decimal comma. */
+export type Separator = ',' | ';';
+
+function quoted(text: string): string {
+  return `"${text.replaceAll('"', '""')}"`;
+}
+
+/** Quotes alone keep nothing from being converted. A program gets the text back by dropping one leading apostrophe. */
+function textCell(text: string): string {
+  const isSafe = /^(?:\p{L}|$)/u.test(text) && !converted.some((form) => form.test(text));
+  return quoted(isSafe ? text : `'${text}`);
+}
+
+function cellOf(value: unknown, separator: Separator): string {
+  if (value === undefined || value === null) return '';
+  if (typeof value === 'string') return textCell(value);
+  if (typeof value === 'boolean') return String(value);
+  if (typeof value === 'bigint') return -exactMax < value && value < exactMax ? String(value) : textCell(String(value));
+  if (typeof value !== 'number') return quoted((value instanceof Date && value.toJSON()) || jsonOf(value));
+  if (!Number.isFinite(value)) return textCell(String(value));
+  return separator === ';' ? String(value).replace('.', ',') : String(value);
+}
+
+/** One row: the cells of the fixed columns, and a value whose fields get the others. */
+export type TableRow = readonly [fixed: readonly unknown[], value: unknown];
+
+/** The names of the fixed columns, and that of a value without fields. */
+export interface Heads {
+  readonly fixed: readonly string[];
+  readonly value: string;
+}
+
+/** The cells of a value by their heads. A field never takes the head of another column. */
+function cellsIn(value: unknown, heads: Heads): [string, unknown][] {
+  if (!isPlain(value)) return [[heads.value, value]];
+  const isTaken = (name: string): boolean => heads.fixed.includes(name) || `${name}.`.startsWith(`${heads.value}.`);
+  return Object.entries(value).map(([name, cell]) => [isTaken(name) ? `${heads.value}.${name}` : name, cell]);
+}
+
+/** The text of a table. The last row may add a column, so all wait in a spool. */
+export async function* csvOf(
+  pages: AsyncIterable<readonly TableRow[]>,
+  heads: Heads,
+  separator: Separator,
+): AsyncIterable<string> {
+  const columns = new Map(heads.fixed.map((head, at) => [head, at]));
+  const lineOf = ([fixed, value]: TableRow): [text: string, width: number] => {
+    const cells = fixed.map((cell) => cellOf(cell, separator));
+    for (const [head, cell] of cellsIn(value, heads)) {
+      if (!columns.has(head) && columns.set(head, columns.size).size > columnsMax)
+        throw new Error(`the fields need more than ${columnsMax} columns, which no spreadsheet has: export JSON Lines`);
+      cells[columns.get(head) as number] = cellOf(cell, separator);
+    }
+    return [cells.join(separator), cells.length];
+  };
+  const spool = new Spool(spoolBytesMax);
+  try {
+    for await (const rows of pages) await spool.add(Buffer.from(JSON.stringify(rows.map(lineOf))));
+    // without the byte order mark, Excel does not take the file for UTF-8
+    yield `\ufeff${Array.from(columns.keys(), textCell).join(separator)}\r\n`;
+    for await (const block of spool) {
+      const lines = JSON.parse(new TextDecoder().decode(block)) as ReturnType<typeof lineOf>[];
+      yield lines.map(([text, width]) => `${text}${separator.repeat(columns.size - width)}\r\n`).join('');
+    }
+  } finally {
+    await spool.close();
+  }
+}

@@ -1,0 +1,61 @@
+/** The arguments and the help of `nact-groups export` and `import`. */
+import { type Command, Option } from 'commander';
+import { type ExportFlags, exportObjects } from './object-export.js';
+import { inBackup, inDomain } from './object-sources.js';
+import { type OperatorFlags, withContext } from './operating.js';
+
+const exportHelp = `
+Each line is one object: {"key":"ann","version":0,"state":{}}. It may have "collections", "timers" and waiting "sends".
+Beyond 1 MB of rows it has "more":true, and its rows go on in the next line. States are as stored, without upgrade and
+defaults. Failed messages, events, unfinished calls and sends that are still under way are left out.
+
+In a running domain each line is of its own moment. For one moment, export a backup.
+
+CSV has the states, or the rows of one collection, with a column for each field. Text that a spreadsheet might take for a
+formula, a number or a date begins with an apostrophe.`;
+
+const importHelp = `
+Each line is one object, as export writes it: {"key":"ann","version":0,"state":{}}. Older versions are upgraded.
+A wrong line stops the command before it writes anything. An object whose unique value is taken is named and left out.
+
+Each object appears whole, but the import is not atomic. You can repeat it. Timers whose time is up run at once.`;
+
+/** Adds the arguments and flags of `export` to a command. */
+export function withExportFlags(command: Command): Command {
+  const separator = 'with CSV: what your spreadsheet expects; a semicolon comes with decimal commas (default: a comma)';
+  return command
+    .argument('<type>', 'name of the objects')
+    .argument('[file]', 'where to write them (default: the standard output)')
+    .addOption(new Option('--backup <DIR>', 'read this backup, and ask no domain').conflicts('domain'))
+    .addOption(
+      new Option('--format <FORMAT>', 'csv for a file *.csv, and otherwise jsonl by default').choices(['jsonl', 'csv']),
+    )
+    .option('--prefix <TEXT>', 'only keys that begin with this')
+    .option('--collection <NAME>', "with CSV: this collection's rows in place of the states")
+    .addOption(new Option('--separator <NAME>', separator).choices(['comma', 'semicolon']))
+    .addHelpText('after', exportHelp);
+}
+
+/** The same for `import`. */
+export function withImportFlags(command: Command): Command {
+  return command
+    .argument('<type>', 'name of the objects')
+    .argument('<file>', 'the file, or - for the standard input')
+    .option('--overwrite', 'replace existing objects, with all their rows and timers (default: keep them)')
+    .option('--no-timers', "leave out the file's timers")
+    .addOption(new Option('--sends <ACTION>', "what to do with the file's waiting sends").choices(['deliver', 'drop']))
+    .option('--dry-run', 'only check the file')
+    .addHelpText('after', importHelp);
+}
+
+/** Checks the flags of `export` at once, and then does its work. */
+export function runExport(command: Command): Promise<void> {
+  const [type = '', file = '-'] = command.args;
+  const given = command.opts<OperatorFlags & ExportFlags & { backup?: string }>();
+  const flags = { ...given, format: given.format ?? (/\.csv$/i.test(file) ? 'csv' : 'jsonl') };
+  for (const flag of ['collection', 'separator'])
+    if (flag in flags && flags.format !== 'csv') command.error(`error: --${flag} works only with --format csv`);
+  if (flags.backup !== undefined) return exportObjects(inBackup(flags.backup, type), type, file, flags);
+  if (!Object.hasOwn(flags, 'domain')) command.error('error: give either --domain or --backup');
+  return withContext(flags, (context) => exportObjects(inDomain(context, type), type, file, flags));
+}

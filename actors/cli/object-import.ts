@@ -1,0 +1,140 @@
+/** `nact-groups import`: lets a node check a whole file of objects, and then write them. */
+import { randomUUID } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import type { PartOutcome } from '../common/object-records.js';
+import { RequestFailed } from '../operating/requests.js';
+import { decodeShown, encodeShown } from '../operating/values.js';
+import { type LinePart, PartMaker, type PendingFlags } from './import-parts.js';
+import { isNotOffered } from './object-sources.js';
+import type { CommandContext, OperatorFlags } from './operating.js';
+import { counted, errorText } from './output.js';
+import { shardsOf } from './shard-commands.js';
+import { Spool } from './spool.js';
+import { printable } from './terminal.js';
+import { LineFault, linesOf } from './text-lines.js';
+
+/** So many calls of an import are under way at a time. */
+const partsMax = 500;
+
+/** The options of the command. */
+export interface ImportFlags extends OperatorFlags, PendingFlags {
+  readonly overwrite?: boolean;
+}
+
+/** One run of the command. `name` is that of the file in errors. */
+interface Job {
+  readonly context: CommandContext & { readonly flags: ImportFlags };
+  readonly type: string;
+  readonly file: string;
+  readonly name: string;
+  readonly spool: Spool;
+}
+
+type Tally = Record<'created' | 'replaced' | 'kept' | 'refused' | 'timers' | 'sends', number>;
+
+/** Throws unless each object of the file is written or kept. */
+export async function importObjects(context: CommandContext, type: string, file: string): Promise<void> {
+  await shardsOf(context, type);
+  const job = { context, type, file, name: file === '-' ? 'standard input' : file, spool: new Spool() };
+  try {
+    const objects = await check(job).catch((error: Error) => {
+      // a read that fails does not name its file
+      const why = isNotOffered(error)
+        ? `'${type}' are no objects, or their nodes run release 0.4.0`
+        : errorText(Object.assign(error, { path: file }));
+      throw new Error(`${why}; nothing was imported`);
+    });
+    if (context.flags.dryRun)
+      return await context.say(`The file is in order, and has ${counted(objects, 'object')}.`, {
+        event: 'checked',
+        type,
+        objects,
+      });
+    const tally = await write(job, objects);
+    await context.say(reportOf(type, tally), { event: 'imported', type, ...tally });
+    if (tally.refused > 0)
+      throw new Error(
+        `'${type}' has refused ${counted(tally.refused, 'object')}: mend the cause, and repeat the import`,
+      );
+  } finally {
+    await job.spool.close();
+  }
+}
+
+function reportOf(type: string, { created, replaced, kept, timers, sends }: Tally): string {
+  const sentences = [
+    `Imported ${counted(created + replaced, 'object')} into '${type}'.`,
+    replaced > 0 && `Replaced ${replaced}.`,
+    timers > 0 && `Set ${counted(timers, 'timer')}.`,
+    sends > 0 && `Made ${counted(sends, 'send')}.`,
+    kept > 0 && `Kept ${counted(kept, 'existing object')}, which --overwrite would replace.`,
+  ];
+  return sentences.filter(Boolean).join(' ');
+}
+
+async function* batchesIn({ context, file, name }: Job, bytesMax: number): AsyncIterable<LinePart[]> {
+  const maker = new PartMaker(name, bytesMax, context.flags);
+  const batch: LinePart[] = [];
+  let bytes = 0;
+  for await (const [line, text] of linesOf(file === '-' ? process.stdin : createReadStream(file), name)) {
+    for (const each of maker.take(line, text)) {
+      bytes += each.bytes;
+      if (batch.push(each) < partsMax && bytes < bytesMax / 8) continue;
+      yield batch.splice(0);
+      bytes = 0;
+    }
+  }
+  maker.end();
+  if (batch.length > 0) yield batch;
+}
+
+/** Fills the spool. Returns the number of objects. */
+async function check(job: Job): Promise<number> {
+  const { context, type, name, spool } = job;
+  const { bytesMax } = await context.ask(type, 'objects.check', { parts: [] });
+  let objects = 0;
+  for await (const batch of batchesIn(job, bytesMax)) {
+    const parts = batch.map(({ part }) => part);
+    const { fault } = await context.ask(type, 'objects.check', { parts });
+    if (fault) throw new LineFault(name, (batch[fault.at] as LinePart).line, fault.why);
+    objects += parts.filter(({ hasMore }) => !hasMore).length;
+    await spool.add(encodeShown(batch));
+  }
+  return objects;
+}
+
+async function write({ context, type, name, spool }: Job, objects: number): Promise<Tally> {
+  const tally = { created: 0, replaced: 0, kept: 0, refused: 0, timers: 0, sends: 0 };
+  const terms = { id: randomUUID(), overwrites: context.flags.overwrite === true };
+  /** The last object with an outcome. Its further parts do not count. */
+  let ended: string | undefined;
+  function note({ line, part }: LinePart, outcome: PartOutcome): void {
+    if (outcome === 'drafted' || part.key === ended) return;
+    ended = part.key;
+    if (typeof outcome === 'object') {
+      const { message } = new LineFault(name, line, outcome.why);
+      if (outcome.isPassing) throw new RequestFailed('uncertain', message);
+      process.stderr.write(`error: ${printable(message)}\n`);
+    } else if (outcome !== 'kept') {
+      tally.timers += part.timers.length;
+      tally.sends += part.sends.length;
+    }
+    tally[typeof outcome === 'object' ? 'refused' : outcome] += 1;
+  }
+  try {
+    for await (const block of spool) {
+      const batch = (decodeShown(block) as LinePart[]).filter(({ part }) => part.key !== ended);
+      if (batch.length === 0) continue;
+      const outcomes = await context.ask(type, 'objects.import', { ...terms, parts: batch.map(({ part }) => part) });
+      for (const [at, outcome] of outcomes.entries()) note(batch[at] as LinePart, outcome);
+    }
+  } catch (error) {
+    if (!(error instanceof RequestFailed)) throw error;
+    const done = `${tally.created + tally.replaced + tally.kept} of ${counted(objects, 'object')}`;
+    throw new RequestFailed(
+      error.code,
+      `the import has stopped after ${done}, and you can repeat it: ${error.message}`,
+    );
+  }
+  return tally;
+}

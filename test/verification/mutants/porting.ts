@@ -1,0 +1,66 @@
+/** The mutants of export and import. */
+import type { Mutant } from './list.js';
+
+/** They are among those of objects. */
+export const portingMutants: readonly Mutant[] = [
+  {
+    name: 'an import overwrites unasked',
+    rule: 'B10',
+    why: 'A repetition takes back later calls.',
+    file: '../actors/objects/porting/importing.js',
+    find: 'exists && !overwrites',
+    replace: 'exists && !overwrites && !hit()',
+    foundBy: 'actors/objects/porting/requests',
+    title: 'an object of many parts',
+  },
+  {
+    name: 'an import goes on in an abandoned draft',
+    rule: 'B10',
+    why: 'The object has rows that its file lacks.',
+    file: '../actors/objects/porting/importing.js',
+    find: 'part?.number === 0',
+    replace: '(part?.number === 0 && !hit())',
+    foundBy: 'actors/objects/porting/requests',
+    title: 'an object of many parts',
+  },
+  {
+    name: 'an import writes to the draft of another',
+    rule: 'B10',
+    why: 'The object has the rows of two files.',
+    file: '../actors/objects/porting/importing.js',
+    find: 'part.number > 0 && draft',
+    replace: 'part.number > 0 && !hit() && draft',
+    foundBy: 'actors/objects/porting/requests',
+    title: 'two imports',
+  },
+  {
+    name: 'an import frees its key before its commit',
+    rule: 'B10',
+    why: 'The next call misses rows.',
+    file: '../actors/objects/executor.js',
+    find: 'run.effects.length > 0',
+    replace: '!hit()',
+    foundBy: 'actors/objects/porting/requests',
+    title: 'an import waits',
+  },
+  {
+    name: 'an export does not catch up',
+    rule: 'Y8',
+    why: 'It lacks a committed transaction.',
+    file: '../actors/sharding/node/operating.js',
+    find: '!isCutOff && mayLag(settings, part)',
+    replace: '!hit()',
+    foundBy: 'actors/objects/porting/requests',
+    title: 'a page shows',
+  },
+  {
+    name: 'an export ignores the decisions in a backup',
+    rule: 'Y9',
+    why: 'It has half of a transaction.',
+    file: '../actors/packing/backup-objects.js',
+    find: 'intents.length === 0',
+    replace: 'hit()',
+    foundBy: 'actors/objects/porting/commands',
+    title: "a backup's export",
+  },
+];
