@@ -7,6 +7,7 @@ import {
   type Caller,
   type CollectionDefinition,
   emitted,
+  type MethodsOf,
   type ObjectIndex,
   type Objects,
   type RowOf,
@@ -17,6 +18,8 @@ import {
 import { type Sharded, watchEntry } from '../sharding/index.js';
 import type { ShardedMap, SharedMap } from '../toolkit/index.js';
 import { checkFunction, checkOptions, invalid } from '../common/checks.js';
+import type { Any, Inferred } from '../common/inferring.js';
+import type { Mistaken, OnlyKnown, Picked } from './mistakes.js';
 import { Problem, quoted } from './problem.js';
 import type { QueryRules, QuerySignatures } from './queries/types.js';
 import { checkListedErrors } from './refusals.js';
@@ -141,6 +144,19 @@ export const readMillis = 10_000;
  * expose(spawnObjects(system, counter, 'counters'), { watch: ({ n }) => n, methods: { up: { input: [] } } });
  * ```
  */
+export function expose<Methods>(
+  // no call fits, but a mistaken one gets the first signature's result: so its clients get no errors of their own
+  objects: Objects<unknown, Methods>,
+  mistaken: never,
+): Mistaken<Methods>;
+/** The value of each key can be read and watched. */
+export function expose<Value, View>(
+  map: SharedMap<Value> | ShardedMap<Value>,
+  rules: WatchRules<Value | undefined, View>,
+): Exposed<true, View>;
+/** The state of each key can be read and watched. */
+export function expose<State, View>(actors: Sharded<never, State>, rules: WatchRules<State, View>): Exposed<true, View>;
+/** Objects can also be called, and have events, a presence, collections and queries. */
 export function expose<
   State,
   Methods,
@@ -155,16 +171,26 @@ export function expose<
   Ranges extends RangeListing<Collections> = Record<never, never>,
   Indexes = unknown,
   Schemas = unknown,
+  MethodNames extends string = string,
+  RangeNames extends string = string,
 >(
-  objects: Objects<State, Methods, Event, Collections> & { readonly '~indexes'?: Indexes },
-  rules: WatchRules<State, View> & {
-    readonly methods?: (Listed & Listing<Methods>) | undefined;
+  objects: Objects<State, Methods, Event, Collections, Indexes>,
+  rules: WatchRules<State, Picked<View>> & {
+    readonly methods?:
+      | (Inferred<Listed> &
+          Listing<Methods> &
+          OnlyKnown<MethodNames, NoInfer<object extends Methods ? Any : Methods>, 'method', MethodRules<Any[]>>)
+      | undefined;
     /** Picks what a user gets of an event: `true` for all of it, `false` or nothing for none. It must not await anything. */
-    readonly events?: ((event: Event, user: User, key: string) => Shown) | undefined;
+    readonly events?: ((event: Event, user: User, key: string) => Picked<Shown>) | undefined;
     /** Lets the pages at a key see each other. */
-    readonly presence?: PresenceRules<Input, Value, Who> | undefined;
+    readonly presence?: PresenceRules<Input, Value, Picked<Who>> | undefined;
     /** The collections whose ranges clients may watch. */
-    readonly collections?: (Ranges & NoInfer<RangeListing<Collections>>) | undefined;
+    readonly collections?:
+      | (Inferred<Ranges> &
+          NoInfer<RangeListing<Collections>> &
+          OnlyKnown<RangeNames, Collections, 'collection', CollectionRules<Any, Any>>)
+      | undefined;
     /** The lists that clients may read and watch. They leave out each object for which `watch` gives `false` or nothing. */
     readonly queries?: { readonly [Name in keyof Schemas]: QueryRules<NoInfer<Indexes>, Schemas[Name]> } | undefined;
   },
@@ -178,22 +204,17 @@ export function expose<
   ShownRows<Collections, Ranges>,
   QuerySignatures<Schemas, View>
 >;
-/** The value of each key can be read and watched. */
-export function expose<Value, View>(
-  map: SharedMap<Value> | ShardedMap<Value>,
-  rules: WatchRules<Value | undefined, View>,
-): Exposed<true, View>;
-/** The state of each key can be read and watched. */
-export function expose<State, View>(actors: Sharded<never, State>, rules: WatchRules<State, View>): Exposed<true, View>;
 /** The state can be read and watched. This process needs a replica. */
-export function expose<State, View>(
-  actor: GroupRef<never, State>,
+export function expose<State, View, Of = unknown>(
+  actor: GroupRef<never, State> | (GroupRef<never, State> & { readonly of: Of }),
   // or objects would fit here too, and lose the type of their state
   rules: WatchRules<State, View> & {
     readonly methods?: undefined;
     readonly collections?: undefined;
     readonly queries?: undefined;
   },
+  // the compiler reports the last signature of the right length, which for objects must be their own
+  ...none: [Of] extends [(key: string) => MethodsOf<unknown>] ? [never] : []
 ): Exposed<false, View>;
 export function expose(target: unknown, given: object): unknown {
   checkOptions('expose', given, ['allow', 'watch', 'methods', 'events', 'presence', 'collections', 'queries']);

@@ -12,7 +12,7 @@ import { openApiOf } from './openapi.js';
 import { checkOrigins } from './origins.js';
 import { Server, type Settings } from './serving.js';
 import type { Exposed } from './rules.js';
-import type { Gateway, GatewayOptions } from './types.js';
+import type { PortableGateway, GatewayOptions } from './types.js';
 
 /** What the wire and the client need for themselves. */
 const reserved = ['watch', 'status', 'close', 'then'];
@@ -30,7 +30,7 @@ const reserved = ['watch', 'status', 'close', 'then'];
 export function gateway<Api extends Record<string, Exposed>, Request = IncomingMessage>(
   system: Ref<never>,
   options: GatewayOptions<Api, Request>,
-): Gateway<Api> {
+): PortableGateway<Api> {
   const [env, settings] = [environment(system), settingsOf(options as GatewayOptions<object, unknown>)];
   const { base = '/api' } = options;
   if (typeof base !== 'string' || !/^(\/[\w.~-]+)*$/.test(base))

@@ -58,7 +58,7 @@ export interface GatewayOptions<Api, Request = IncomingMessage> {
 }
 
 /**
- * A request handler for `node:http`, `node:http2` and Express. It passes requests for other paths to `next`.
+ * A request handler for `node:http` and Express. It passes requests for other paths to `next`.
  *
  * @example
  * ```ts
@@ -68,10 +68,7 @@ export interface GatewayOptions<Api, Request = IncomingMessage> {
  * ```
  */
 export interface Gateway<Api> {
-  (request: Http2ServerRequest, response: Http2ServerResponse, next?: () => void): void;
   (request: IncomingMessage, response: ServerResponse, next?: () => void): void;
-  /** The same for Hono, Next.js, `Bun.serve` and `Deno.serve`. `context` is Hono's, or what the server passes. */
-  readonly fetch: (request: Request, context?: unknown) => Promise<Response>;
   /** The same as a plugin: `app.register(api.fastify)`. */
   readonly fastify: (app: unknown) => Promise<void>;
   /** Describes the methods and the reads as an OpenAPI 3.1 document. */
@@ -80,4 +77,18 @@ export interface Gateway<Api> {
   readonly close: () => void;
   /** Only carries the types for clients. */
   readonly '~api'?: Api;
+}
+
+/**
+ * What {@link gateway} returns. It also serves `node:http2`, and servers that take a `Request`.
+ *
+ * @example
+ * ```ts
+ * const stockOf = (api: PortableGateway<unknown>) => api.fetch(new Request('http://localhost/api/stock'));
+ * ```
+ */
+export interface PortableGateway<Api> extends Gateway<Api> {
+  (request: Http2ServerRequest, response: Http2ServerResponse, next?: () => void): void;
+  /** The same for Hono, Next.js, `Bun.serve` and `Deno.serve`. `context` is Hono's, or what the server passes. */
+  readonly fetch: (request: Request, context?: unknown) => Promise<Response>;
 }

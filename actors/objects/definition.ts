@@ -2,24 +2,18 @@
 import { types } from 'node:util';
 import { type Environment, InvalidOption, NotEncodable } from '../api/index.js';
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
+import type { Inferred } from '../common/inferring.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { checkCollections } from './collections/defining.js';
 import { checkErrors, ErrorCodec } from './error-codec.js';
 import { CallFailed } from './errors.js';
 import { checkIndexes, Schema } from './indexes/schema.js';
 import type { IndexDefinition } from './indexes/types.js';
+import type { EarlyThis, LateThis, Method } from './inference.js';
 import type { ObjectContext, ObjectDefinition, ObjectProps } from './types.js';
 
 /** A definition without its user's types. */
 export type Code = ObjectDefinition<unknown, object, unknown>;
-
-/**
- * `any` keeps the compiler from the results, so that two kinds of objects may name each other.
- *
- * @inline
- */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any
-type Method<State, Event, Collections> = (ctx: ObjectContext<State, Event, Collections>, ...args: any[]) => any;
 
 /**
  * Admits a copy of a definition whose type does not tell its indexes. Unlike `unknown`, it leaves functions their context.
@@ -47,15 +41,24 @@ export function defineObject<
   Collections = unknown,
   Indexes = unknown,
   Unique = unknown,
+  Names extends PropertyKey = never,
+  const Atomic extends string = string,
 >(
   definition: ObjectDefinition<
     State,
-    Methods & ThisType<Methods> & Record<string, Method<State, Event, NoInfer<Collections>>>,
+    Methods &
+      LateThis<Methods> &
+      Inferred<Record<Names, unknown>> &
+      Record<string, Method<ObjectContext<State, Event, NoInfer<Collections>>>>,
     Event,
     Collections,
     (Indexes & Record<string, IndexDefinition<NoInfer<State>>>) | Unknown<Indexes>,
     (Unique & Record<string, IndexDefinition<NoInfer<State>>>) | Unknown<Unique>
-  >,
+  > &
+    EarlyThis<Names> & {
+      // a copy of a definition has lost its names
+      readonly atomic?: readonly (string extends Atomic ? Atomic : NoInfer<Names>)[] | undefined;
+    },
 ): ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique> {
   checkCode(definition);
   return definition as ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique>;

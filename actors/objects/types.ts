@@ -1,7 +1,7 @@
 /** Objects as their users see them. */
 import type { Ref } from 'nact';
 import type { GroupRef, SendTarget, TimerOptions } from '../api/index.js';
-import type { Sharded, ShardedProps } from '../sharding/index.js';
+import type { Sharded, ShardedProps, SpawnedSharded } from '../sharding/index.js';
 import type { Collection, RowOf } from './collections/types.js';
 import type { IndexKey, ObjectIndex } from './indexes/types.js';
 
@@ -142,7 +142,7 @@ export interface Caller {
 export interface Service<Value> {
   readonly serviceName: string;
   /** Only carries the type. */
-  readonly '~value'?: [Value];
+  readonly [typesOf]?: [Value];
 }
 
 /**
@@ -273,8 +273,9 @@ export type ObjectRef<State, Methods, Event = unknown, Collections = unknown> = 
  * const stateOf = <State>(objects: Objects<State, object>, key: string) => read(objects.of(key), (state) => state);
  * ```
  */
-export interface Objects<State, Methods, Event = unknown, Collections = unknown>
+export interface Objects<State, Methods, Event = unknown, Collections = unknown, Indexes = unknown>
   extends GroupRef<never>, Pick<Sharded<never>, 'shardOf' | 'ready' | 'placement' | 'count' | 'keys' | 'giveUp'> {
+  readonly [typesOf]?: { readonly indexes: Indexes };
   /** The ref to the object with this key, a string of up to 4,096 characters. */
   of(key: string): ObjectRef<State, Methods, Event, Collections>;
 }
@@ -289,9 +290,9 @@ export interface Objects<State, Methods, Event = unknown, Collections = unknown>
  * ```
  */
 export interface SpawnedObjects<State, Methods, Event = unknown, Collections = unknown, Indexes = unknown>
-  extends Objects<State, Methods, Event, Collections>, Pick<Sharded<never>, 'split'> {
-  /** Only carries the types of the indexes. */
-  readonly '~indexes'?: Indexes;
+  extends Objects<State, Methods, Event, Collections, Indexes>, Pick<SpawnedSharded<never>, 'split'> {
+  /** The current placement, once this process knows it, and later ones. */
+  readonly placement: SpawnedSharded<never>['placement'];
   /** One of the definition's `indexes`, or a `unique` one. Throws `InvalidOption`. */
   index<Name extends keyof Indexes & string>(name: Name): ObjectIndex<IndexKey<Indexes[Name]>, State>;
 }

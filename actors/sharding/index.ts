@@ -4,6 +4,15 @@
  * @module nact-groups/sharding
  */
 export { spawnSharded } from './spawn.js';
-export type { KeyedContext, KeyedFunc, Placement, Sharded, ShardedProps, ShardPlacement } from './types.js';
+export type {
+  GroupedPlacement,
+  KeyedContext,
+  KeyedFunc,
+  Placement,
+  Sharded,
+  ShardedProps,
+  ShardPlacement,
+  SpawnedSharded,
+} from './types.js';
 export { watch, watchEntry } from './watch.js';
 export type * from './layer.js';

@@ -40,7 +40,7 @@ import type { KeysReply } from '../host/replica/key-listings.js';
 import { shardFunction, type Watch } from './shard/shard.js';
 import type { ShardCommand } from './shard/state.js';
 import { traced } from './tracing.js';
-import type { KeyedFunc, Sharded, ShardedProps } from './types.js';
+import type { KeyedFunc, SpawnedSharded, ShardedProps } from './types.js';
 import { Rollout, rollouts } from '../member/versions/rollout.js';
 import { type ShardVersion, shardVersions, upgradeShard } from './shard/versions.js';
 import { noteKey } from '../member/comparing/recording.js';
@@ -74,12 +74,12 @@ export function spawnSharded<State, Msg, Answer = unknown>(
   f: KeyedFunc<State, Msg, Answer>,
   name: string,
   props: ShardedProps<NoInfer<State>> = {},
-): Sharded<Msg, State, Answer> {
+): SpawnedSharded<Msg, State, Answer> {
   const host = hostOf(parent);
   if (typeof f !== 'function') throw new InvalidOption(`the actors of '${name}' need a function, not ${typeof f}`);
   const settings = settingsOf(host, name, f as KeyedFunc<unknown, unknown>, props);
   const reloaded = reloads.reload(host, parent, name, props, settings);
-  if (reloaded) return outside(reloaded.ref) as Sharded<Msg, State, Answer>;
+  if (reloaded) return outside(reloaded.ref) as SpawnedSharded<Msg, State, Answer>;
   for (const group of addressesOf(name, settings.shards)) {
     if (host.members.has(group) && !host.routes.has(group)) throw new InvalidOption(nameClash(group));
   }
@@ -97,7 +97,7 @@ export function spawnSharded<State, Msg, Answer = unknown>(
   const placement = memberOf(ref);
   const sharding = createSharding(placement, settings, props);
   const properties = Object.entries(handleOf(sharding)).map(([key, value]) => [key, { value }] as const);
-  return Object.defineProperties<object>(ref, Object.fromEntries(properties)) as Sharded<Msg, State, Answer>;
+  return Object.defineProperties<object>(ref, Object.fromEntries(properties)) as SpawnedSharded<Msg, State, Answer>;
 }
 
 function createSharding(placement: LocalMember, settings: Settings, given: ShardedProps<unknown>): Sharding {
@@ -207,7 +207,7 @@ function momentOf({ membership: { viewInfo: view, position } }: LocalMember): st
   return `${String(view?.domain)} ${String(view?.id)} ${position}`;
 }
 
-function handleOf(sharding: Sharding): Omit<Sharded<unknown>, keyof GroupRef<never>> {
+function handleOf(sharding: Sharding): Omit<SpawnedSharded<unknown>, keyof GroupRef<never>> {
   const { host, shards } = sharding;
   const clear = ({ group, number }: LocalShard): Promise<number> =>
     multicast(outside<ShardCommand>(refToGroup(host, group)), [null, 'clear', number]).delivered;

@@ -158,10 +158,21 @@ export interface Placement {
   readonly nodes: readonly string[];
   readonly replicas: number;
   readonly shards: readonly ShardPlacement[];
-  /** The shards of each group. Those have the same status and the same holders. */
-  readonly groups: readonly { readonly first: number; readonly last: number }[];
   /** True if every shard works, and nothing moves or is going to. */
   readonly isSettled: boolean;
+}
+
+/**
+ * A placement as the library gives it.
+ *
+ * @example
+ * ```ts
+ * const hasSplit = ({ groups }: GroupedPlacement) => groups.length > 1;
+ * ```
+ */
+export interface GroupedPlacement extends Placement {
+  /** The shards of each group. Those have the same status and the same holders. */
+  readonly groups: readonly { readonly first: number; readonly last: number }[];
 }
 
 /**
@@ -202,6 +213,19 @@ export interface Sharded<Msg, State = unknown, Answer = unknown> extends GroupRe
    * process has one. Resolves when it works again. Rejects with `InvalidOption` if the shard is not lost.
    */
   giveUp(shard: number): Promise<void>;
+}
+
+/**
+ * What {@link spawnSharded} returns.
+ *
+ * @example
+ * ```ts
+ * const relieve = (actors: SpawnedSharded<never>, key: string) => actors.split(actors.shardOf(key));
+ * ```
+ */
+export interface SpawnedSharded<Msg, State = unknown, Answer = unknown> extends Sharded<Msg, State, Answer> {
+  /** The current placement, once this process knows it, and later ones. */
+  readonly placement: Observable<GroupedPlacement>;
   /**
    * Splits the group that holds this shard into halves, and resolves when both work. Groups also split by themselves.
    * Rejects with `InvalidOption` if the group has only this shard, and with `ShardLost`.

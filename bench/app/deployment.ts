@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { Placement } from '../../actors/sharding/index.js';
+import type { GroupedPlacement } from '../../actors/sharding/index.js';
 import { MeasurementFailed } from '../crew.js';
 import { privateNetwork } from '../processes.js';
 import { ownPrograms } from '../release/build.js';
@@ -86,7 +86,7 @@ export class Deployment {
   }
 
   /** Where the objects are; empty for PostgreSQL. */
-  async layout(): Promise<Partial<Placement>> {
+  async layout(): Promise<Partial<GroupedPlacement>> {
     return (await this.#running[0]?.call('layout', null)) ?? {};
   }
 

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Ref, start } from 'nact';
 import { firstValueFrom } from 'rxjs';
 import { groups, readiness, tcp } from '../../actors/index.js';
-import type { Sharded } from '../../actors/sharding/index.js';
+import type { SpawnedSharded } from '../../actors/sharding/index.js';
 import type { Place } from './work.js';
 
 /** The pause between two looks at what has no event. */
@@ -23,7 +23,7 @@ export function joinDomain({ domain, index, seeds, directory }: Place, durable =
 export async function untilWhole(
   system: Ref<never>,
   { seeds }: Place,
-  types: readonly Pick<Sharded<never>, 'placement'>[],
+  types: readonly Pick<SpawnedSharded<never>, 'placement'>[],
 ): Promise<void> {
   for (; ; await sleep(pollMillis)) {
     const placements = await Promise.all(types.map(({ placement }) => firstValueFrom(placement)));

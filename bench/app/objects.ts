@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { firstValueFrom } from 'rxjs';
 import { expose, gateway } from '../../actors/gateway/index.js';
 import { defineObject, spawnObjects } from '../../actors/objects/index.js';
-import type { Placement } from '../../actors/sharding/index.js';
+import type { GroupedPlacement } from '../../actors/sharding/index.js';
 import { joinDomain, pollMillis, untilWhole } from './domain.js';
 import { compute, type ObjectsSetup, type Place, sweptKeys } from './work.js';
 
@@ -19,7 +19,7 @@ export interface App {
   /** Resolves when all servers hold their copies, and nothing moves. */
   settled(): Promise<void>;
   /** Where the first type is. Release 0.4.0 names no `groups`, since each shard is one. */
-  layout(): Promise<Partial<Placement>>;
+  layout(): Promise<Partial<GroupedPlacement>>;
 }
 
 const validate = (value: unknown) => (typeof value === 'number' ? { value } : { issues: [{ message: 'no number' }] });

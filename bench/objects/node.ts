@@ -4,7 +4,7 @@ import { start } from 'nact';
 import { BehaviorSubject, filter, firstValueFrom } from 'rxjs';
 import { environment, groups, udpMulticast } from '../../actors/index.js';
 import { defineObject, spawnObjects } from '../../actors/objects/index.js';
-import type { Placement } from '../../actors/sharding/index.js';
+import type { GroupedPlacement } from '../../actors/sharding/index.js';
 import { assignmentOf } from '../processes.js';
 import { serve } from '../remote.js';
 import { audit, Caller, type Turn } from '../shards/counters/load.js';
@@ -61,8 +61,8 @@ const served = {
   ready: (_: null): Promise<void> => counters.ready(),
 
   /** Resolves when so many hosts hold the shards, each has all its replicas, and nothing moves. */
-  settled(hosts: number): Promise<Placement> {
-    const isPlaced = (now: Placement): boolean =>
+  settled(hosts: number): Promise<GroupedPlacement> {
+    const isPlaced = (now: GroupedPlacement): boolean =>
       now.isSettled && now.nodes.length === hosts && now.shards.every(({ status }) => status === 'ok');
     return firstValueFrom(counters.placement.pipe(filter(isPlaced)));
   },

@@ -111,7 +111,7 @@ function stepOf(
   return child.holders.length >= needed ? [null, 'parted', end] : undefined;
 }
 
-/** See `Sharded.split`. */
+/** See `SpawnedSharded.split`. */
 export async function splitGroup(sharding: Sharding, number: number): Promise<void> {
   const { host, settings, shards } = sharding;
   const shard = checkedShard(sharding, number);

@@ -1,7 +1,7 @@
 /** The placement as users and operators see it. */
 import { type NodeId, nameOf } from '../../../lib/ids.js';
 import type { SummaryTable } from '../../types/summary.js';
-import type { Placement } from '../types.js';
+import type { GroupedPlacement } from '../types.js';
 import { busyKeysOf } from './busy-keys.js';
 import { activeHosts, incomingOf, isLost, type PlacementState, type Slot } from './state.js';
 import { firstOf, groupsIn, nextOf, slotsByShard } from './table.js';
@@ -14,7 +14,7 @@ export function namesOf(nodes: Iterable<string>): string[] {
 }
 
 /** The placement for users. */
-export function placementOf(state: PlacementState): Placement {
+export function placementOf(state: PlacementState): GroupedPlacement {
   const replicas = state.terms?.replicas ?? 0;
   const shards = slotsByShard(state.slots).map((slot, shard) => ({
     shard,

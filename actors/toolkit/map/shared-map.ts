@@ -10,7 +10,7 @@ import { timeOf } from '../link/machine.js';
 import type { StoredEntry } from './entry.js';
 import { MapClient, Remote } from './writer.js';
 import { InShards, isSharded, refusals, shardNames } from './sharded/map.js';
-import type { MapChange, MapEntry, RemoteMap, ShardedMap, ShardOptions, SharedMap, SharedMapOptions } from './types.js';
+import type { MapChange, MapEntry, RemoteMap, SpawnedMap, ShardOptions, SharedMap, SharedMapOptions } from './types.js';
 import type { KeyChange, MapState } from './state.js';
 
 const optionNames = [...toolNames, 'ttl', 'durable', ...Object.keys(refusals), ...shardNames];
@@ -40,7 +40,7 @@ export function sharedMap<Value = unknown>(
   parent: Ref<never>,
   name: string,
   options: SharedMapOptions<Value> & ShardOptions & ({ readonly shards: number } | { readonly replicas: number }),
-): ShardedMap<Value>;
+): SpawnedMap<Value>;
 /** Opens a map that other processes hold. */
 export function sharedMap<Value = unknown>(
   parent: Ref<never>,

@@ -211,6 +211,18 @@ export interface ShardedMap<Value> extends RemoteMap<Value> {
   watch(key: string): Observable<Value | undefined>;
   /** Gives up a lost shard with its entries, for good. Rejects with `InvalidOption` if the shard is not lost. */
   giveUp(shard: number): Promise<void>;
+}
+
+/**
+ * What {@link sharedMap} returns with `shards`.
+ *
+ * @example
+ * ```ts
+ * const carts: SpawnedMap<string[]> = sharedMap<string[]>(system, 'carts', { shards: 64 });
+ * await carts.split(0);
+ * ```
+ */
+export interface SpawnedMap<Value> extends ShardedMap<Value> {
   /**
    * Splits the group that holds this shard into halves, and resolves when both work. Groups also split by themselves.
    * Rejects with `InvalidOption` if the group has only this shard, and with `ShardLost`.

@@ -2,7 +2,12 @@
 import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { multicast, read } from '../../../actors/index.js';
-import { type KeyedContext, type Sharded, type ShardedProps, spawnSharded } from '../../../actors/sharding/index.js';
+import {
+  type KeyedContext,
+  type SpawnedSharded,
+  type ShardedProps,
+  spawnSharded,
+} from '../../../actors/sharding/index.js';
 import { testDomain, type TestDomain } from '../../../actors/testkit/index.js';
 import { keysUpTo, placementOf } from '../sharding/kit.js';
 
@@ -17,7 +22,7 @@ interface State {
 }
 
 /** The types at one node. */
-export type Types = Record<Type, Sharded<Message, State>>;
+export type Types = Record<Type, SpawnedSharded<Message, State>>;
 /** The props that a test may choose. */
 export type Props = ShardedProps<State>;
 

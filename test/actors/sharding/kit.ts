@@ -5,15 +5,15 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { multicast, read } from '../../../actors/index.js';
 import {
   type KeyedContext,
-  type Placement,
-  type Sharded,
+  type GroupedPlacement,
+  type SpawnedSharded,
   type ShardedProps,
   spawnSharded,
 } from '../../../actors/sharding/index.js';
 import { testDomain, type TestDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
 
 /** Actors that each keep their messages, and reply with the number of these. */
-export type Lists = Sharded<unknown, unknown[], number>;
+export type Lists = SpawnedSharded<unknown, unknown[], number>;
 
 /** Spawns {@link Lists}, which also call `act` with each message. */
 export function lists(
@@ -38,21 +38,21 @@ export async function started(t: ExecutionContext, options: TestDomainOptions<Li
 }
 
 /** The placement as a node knows it now. */
-export function placementOf({ placement }: Pick<Lists, 'placement'>): Placement | undefined {
-  let last: Placement | undefined;
+export function placementOf({ placement }: Pick<Lists, 'placement'>): GroupedPlacement | undefined {
+  let last: GroupedPlacement | undefined;
   placement.subscribe((each) => (last = each)).unsubscribe();
   return last;
 }
 
 /** Waits until all nodes know the same settled placement, without a node that has gone. */
-export async function settled(domain: TestDomain<Lists>, hosts = domain.nodes.length): Promise<Placement> {
+export async function settled(domain: TestDomain<Lists>, hosts = domain.nodes.length): Promise<GroupedPlacement> {
   const names = domain.nodes.map(({ name }) => name);
-  const isSettled = (placement: Placement | undefined): boolean =>
+  const isSettled = (placement: GroupedPlacement | undefined): boolean =>
     placement?.isSettled === true &&
     placement.nodes.length === hosts &&
     placement.nodes.every((name) => names.includes(name));
   await domain.until(() => domain.nodes.every(({ actors }) => isSettled(placementOf(actors))));
-  return placementOf(first(domain)) as Placement;
+  return placementOf(first(domain)) as GroupedPlacement;
 }
 
 /** The actors of the oldest running node. */
@@ -76,7 +76,7 @@ export function readAll(domain: TestDomain<Lists>, keys: readonly string[], at =
 }
 
 /** How many shards each node holds. */
-export function loadsOf({ nodes, shards }: Placement): number[] {
+export function loadsOf({ nodes, shards }: GroupedPlacement): number[] {
   return nodes.map((node) => shards.filter(({ holders }) => holders.includes(node)).length);
 }
 

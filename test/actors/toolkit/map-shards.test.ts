@@ -5,28 +5,28 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { domain, environment, ShardLost } from '../../../actors/index.js';
 import { decodeShown, encodeShown } from '../../../actors/operating/values.js';
 import type { TestDomainOptions } from '../../../actors/testkit/index.js';
-import { type ShardedMap, sharedMap, type ShardOptions, type SharedMapOptions } from '../../../actors/toolkit/index.js';
+import { type SpawnedMap, sharedMap, type ShardOptions, type SharedMapOptions } from '../../../actors/toolkit/index.js';
 import { askingAt } from '../operating/asking.js';
 import { times, trio } from './trio.js';
 
 type Options<Value> = SharedMapOptions<Value> & ShardOptions;
 
 /** Node c holds nothing. */
-function open<Value>(system: Ref<unknown>, name: string, options: Options<Value> = {}): ShardedMap<Value> {
+function open<Value>(system: Ref<unknown>, name: string, options: Options<Value> = {}): SpawnedMap<Value> {
   return sharedMap<Value>(system, 'stock', { replicas: 2, replica: name !== 'c', ...options, shards: 4 });
 }
 
 async function opened<Value = number>(
   t: ExecutionContext,
   options?: Options<Value>,
-  more?: Partial<TestDomainOptions<ShardedMap<Value>>>,
+  more?: Partial<TestDomainOptions<SpawnedMap<Value>>>,
 ) {
   const all = await trio(t, (system, name) => open(system, name, options), more);
   await all.now(Promise.all(all.shop.nodes.map(({ actors }) => actors.ready())));
   return all;
 }
 
-async function keysOf<Value>(map: ShardedMap<Value>, prefix?: string): Promise<string[]> {
+async function keysOf<Value>(map: SpawnedMap<Value>, prefix?: string): Promise<string[]> {
   const keys: string[] = [];
   for await (const key of map.keys(prefix)) keys.push(key);
   return keys.sort();

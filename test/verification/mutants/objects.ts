@@ -13,6 +13,7 @@ import { volumeMutants } from './volumes.js';
 import { collectionMutants } from './collections.js';
 import { portingMutants } from './porting.js';
 import { indexMutants } from './indexes.js';
+import { namingMutants } from './naming.js';
 import { rowMutants } from './rows.js';
 import { errorMutants } from './errors.js';
 import { uniqueMutants } from './unique.js';
@@ -33,6 +34,7 @@ export const objectMutants: readonly Mutant[] = [
   ...collectionMutants,
   ...portingMutants,
   ...indexMutants,
+  ...namingMutants,
   ...uniqueMutants,
   ...errorMutants,
   {

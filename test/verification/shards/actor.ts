@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { Ref } from 'nact';
 import { type GroupRef, groupRef, type ReplicatedContext, spawnReplicated } from '../../../actors/index.js';
-import { type KeyedContext, type Sharded, spawnSharded } from '../../../actors/sharding/index.js';
+import { type KeyedContext, type SpawnedSharded, spawnSharded } from '../../../actors/sharding/index.js';
 import { chance, createRandom, integer, pick } from '../../../transport/simulation/random.js';
 import type { Plan } from './plan.js';
 
@@ -35,7 +35,7 @@ export interface Books {
 }
 
 /** The keyed actors. They reply with {@link Books.got}. */
-export type Keyed = Sharded<Message, Books, readonly string[]>;
+export type Keyed = SpawnedSharded<Message, Books, readonly string[]>;
 
 /** The keys that are never removed. */
 export function lastingKeys({ keys }: Plan): string[] {

@@ -5,7 +5,7 @@ import { escapeName } from '../../../actors/disk/names.js';
 import { hostOf } from '../../../actors/host/registry.js';
 import { readiness } from '../../../actors/index.js';
 import { shardGroup } from '../../../lib/shard-names.js';
-import type { Placement } from '../../../actors/sharding/index.js';
+import type { GroupedPlacement } from '../../../actors/sharding/index.js';
 import { pick } from '../../../transport/simulation/random.js';
 import { loadsOf } from '../../actors/sharding/kit.js';
 import { name } from './actor.js';
@@ -74,7 +74,7 @@ function unrestOf(world: World): string | undefined {
 }
 
 /** What is wrong with a settled placement, or with the members and logs that the nodes really have. */
-function flawOf({ plan, hosts, domain }: World, placement: Placement): string | undefined {
+function flawOf({ plan, hosts, domain }: World, placement: GroupedPlacement): string | undefined {
   const zonesOf = (nodes: readonly string[]): Set<string> => new Set(nodes.map((node) => zoneOf(plan, node)));
   for (const { shard, holders } of placement.shards) {
     const where = `shard ${shard} is on ${holders.join(' ')}`;

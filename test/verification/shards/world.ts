@@ -5,7 +5,7 @@ import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import type { Excused } from '../excusing/tally.js';
 import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';
 import { type GroupRef, leave, leaveDomain } from '../../../actors/index.js';
-import type { Placement } from '../../../actors/sharding/index.js';
+import type { GroupedPlacement } from '../../../actors/sharding/index.js';
 import { TestDomain, type TestDomainOptions } from '../../../actors/testkit/domain.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { between, fork, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
@@ -85,7 +85,7 @@ export class World {
   }
 
   /** The placement as each node knows it. */
-  get placements(): (Placement | undefined)[] {
+  get placements(): (GroupedPlacement | undefined)[] {
     return this.domain.nodes.map(({ actors: { keyed } }) => keyed && placementOf(keyed));
   }
 

@@ -15,7 +15,7 @@ import {
   type Replies,
   type View,
 } from '../../../api/index.js';
-import type { Placement, Sharded, ShardedProps } from '../../../sharding/index.js';
+import type { Placement, SpawnedSharded, ShardedProps } from '../../../sharding/index.js';
 import { invalid } from '../../../common/checks.js';
 import { nextNumber, onePer } from '../../base/one-per.js';
 import { ignore } from '../../base/waiting.js';
@@ -31,7 +31,7 @@ import { applyToEntry, type EntryOp, type FoundEntry, noTimer, type ShardEntry }
 export type EntryProps = ShardedProps<ShardEntry | undefined> & { readonly shards: number };
 
 /** The keyed actors of a map. */
-type Entries = Sharded<EntryOp, ShardEntry | undefined>;
+type Entries = SpawnedSharded<EntryOp, ShardEntry | undefined>;
 
 const underLease = { lease: true };
 const keyLengthMax = 4096;

@@ -5,7 +5,7 @@ import { defer, distinctUntilChanged, map, type Observable, switchMap } from 'rx
 import type { WaitOptions } from '../../base/types.js';
 import { checkWait, none } from '../../base/waiting.js';
 import { type LeasedRow, Remote } from '../writer.js';
-import type { ShardedMap, ShardOptions, SharedMapOptions } from '../types.js';
+import type { SpawnedMap, ShardOptions, SharedMapOptions } from '../types.js';
 import { checkChoice, checkFunction, checkKey, checkName, invalid } from '../../../common/checks.js';
 import { unpack } from '../../../common/packing.js';
 import { type Environment, InvalidOption } from '../../../api/index.js';
@@ -73,7 +73,7 @@ function checkRange(option: string, value: number, most: number): void {
 }
 
 /** A map with `shards` or `replicas`. */
-export class InShards<Value> extends Remote<Value> implements ShardedMap<Value> {
+export class InShards<Value> extends Remote<Value> implements SpawnedMap<Value> {
   declare readonly link: ShardedLink;
 
   constructor(parent: Ref<never>, name: string, options: SharedMapOptions<Value> & ShardOptions) {

@@ -195,6 +195,7 @@ test('durable objects and those in memory do not mix, and nothing is atomic befo
 });
 
 test('atomic names only methods', (t) => {
+  // @ts-expect-error no such method
   t.throws(() => defineObject({ state: () => 0, atomic: ['pya'], methods: { pay() {} } }), { message: /pay.*pya/ });
 });
 

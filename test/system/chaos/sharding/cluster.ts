@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import type { Placement } from '../../../../actors/sharding/index.js';
+import type { GroupedPlacement } from '../../../../actors/sharding/index.js';
 import { runCli } from '../../../harness/commands.js';
 import { type EventProcess, startEventProcess } from '../../../harness/event-process.js';
 import { type Stage, stageOf } from '../../../harness/stage.js';
@@ -101,7 +101,7 @@ export class Cluster {
   }
 
   /** The placement as the oldest process has told it last. */
-  get placement(): Placement | undefined {
+  get placement(): GroupedPlacement | undefined {
     const [oldest] = this.#running.values();
     return oldest && placementAt(oldest);
   }
@@ -204,8 +204,8 @@ export class Cluster {
   }
 
   /** Waits until all know a settled placement on the processes that run, and each has had new calls confirmed. */
-  async settle(): Promise<Placement> {
-    const fits = (placement: Placement | undefined): boolean =>
+  async settle(): Promise<GroupedPlacement> {
+    const fits = (placement: GroupedPlacement | undefined): boolean =>
       placement?.isSettled === true && isDeepStrictEqual(placement.nodes.toSorted(), this.holders.toSorted());
     const unsettled = () => [...this.#running].filter(([, life]) => !fits(placementAt(life)));
     await this.until(
@@ -214,7 +214,7 @@ export class Cluster {
     );
     this.#note('settled', this.holders);
     await this.expectCalls();
-    return this.placement as Placement;
+    return this.placement as GroupedPlacement;
   }
 
   /** Waits until each process has had some more results. */
@@ -280,8 +280,8 @@ function told<Fields>({ process }: Life, kind: string): Fields[] {
 }
 
 /** The placement that a process has told last. */
-export function placementAt({ process }: Life): Placement | undefined {
-  return process.events.findLast(({ event }) => event === 'placement')?.['placement'] as Placement | undefined;
+export function placementAt({ process }: Life): GroupedPlacement | undefined {
+  return process.events.findLast(({ event }) => event === 'placement')?.['placement'] as GroupedPlacement | undefined;
 }
 
 function figuresOf(callers: readonly Caller[], millis: number): string {

@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { dispatch, start } from 'nact';
 import { ask, domain, groups, leaveDomain, multicast, read } from 'nact-groups';
-import { type KeyedContext, type Sharded, spawnSharded } from 'nact-groups/sharding';
+import { type KeyedContext, type SpawnedSharded, spawnSharded } from 'nact-groups/sharding';
 import { filter, firstValueFrom } from 'rxjs';
 import { monotonic } from '../../../harness/waiting.js';
 import { type Call, due, reads, type Result, sent, type Setup, writes } from './told.js';
@@ -29,7 +29,10 @@ const askMillis = 30_000;
 const { label, options, network, props, keys, rate } = JSON.parse(process.argv[2] ?? '') as Setup;
 const tell = (event: string, fields: object = {}): void => console.log(JSON.stringify({ event, ...fields }));
 const system = start(groups({ ...options, transport: await transportOf(network) }));
-const actors: Sharded<Message, string[], Seen> = spawnSharded(system, keep, 'lists', { ...props, initialState: [] });
+const actors: SpawnedSharded<Message, string[], Seen> = spawnSharded(system, keep, 'lists', {
+  ...props,
+  initialState: [],
+});
 const seenIn = (entries: readonly string[]): Seen => [entries.length, entries.at(-1) ?? null];
 const anyKey = (): string => `k${randomInt(keys)}`;
 const kinds = [...writes, ...reads];
