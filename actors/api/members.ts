@@ -34,6 +34,7 @@ import { coreOf } from '../../lib/state/node.js';
 import { rollouts } from '../member/versions/rollout.js';
 import { stateForReaders } from '../member/versions/switching.js';
 import { groupHolding } from '../host/shard-route.js';
+import { holdText, isHeld } from '../member/composing/hold.js';
 
 /**
  * Sends a message to the whole group, including the member on this node. If the ref comes from {@link groupRef}, the
@@ -325,6 +326,7 @@ function explainMember(member: LocalMember): Explanation {
   const rollout = rollouts.get(member);
   const versions = rollout?.newest() ? rollout.describe() : undefined;
   if (versions?.waiting) waiting.push(versions.waiting);
+  if (isHeld(member)) waiting.push(holdText);
   const pending = pendingOf(member);
   const held = [...(member.gate?.lanes.values() ?? [])].reduce((sum, { length }) => sum + length, 0);
   if (held > 0) waiting.push(`${held} calls are held back: ${whyHeld(member) ?? 'earlier ones come first'}`);

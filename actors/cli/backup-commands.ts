@@ -1,7 +1,7 @@
 /** `nact-groups backup` and `nact-groups restore`. */
 import { restoreBackup } from '../operating/backup/restoring.js';
 import { takeBackup } from '../operating/backup/taking.js';
-import type { Backup, BackupOptions, Restored } from '../types/backups.js';
+import type { Backup, BackupOptions, Restored, RestoreOptions } from '../types/backups.js';
 import type { CommandContext } from './operating.js';
 import { counted, printEvent } from './output.js';
 import { openProgress } from './progress.js';
@@ -24,12 +24,14 @@ export async function runBackup({ operator, flags, say }: CommandContext, to: st
 export async function runRestore(
   from: string,
   to: string,
-  { json, pack }: Partial<Record<'json' | 'pack', boolean | undefined>>,
+  { json, pack, domain }: Pick<RestoreOptions, 'pack' | 'domain'> & { readonly json?: boolean | undefined },
 ): Promise<void> {
-  const made = await watched((options) => restoreBackup(from, to, { ...options, pack }));
-  const text =
-    `'${to}' holds ${contentsOf(made)}. If other machines still have their directories, start those first: they ` +
-    'have newer writes. Otherwise restore it on each machine, and then start the nodes.';
+  const made = await watched((options) => restoreBackup(from, to, { ...options, pack, domain }));
+  const advice =
+    domain === undefined
+      ? 'If other machines still have their directories, start those first: they have newer writes. Otherwise restore it on each machine, and then start the nodes.'
+      : `It is a copy for domain '${domain}'. Its timers, sends, unfinished calls and jobs are held until nact-groups hold release. New calls and their work do run.`;
+  const text = `'${to}' holds ${contentsOf(made)}. ${advice}`;
   printEvent(json, [text, ...made.sharded.map(packingLine)].map(printable).join('\n'), { event: 'restored', ...made });
 }
 

@@ -17,6 +17,7 @@ import { importObjects } from './object-import.js';
 import { type CommandContext, type OperatorFlags, withContext } from './operating.js';
 import { errorText } from './output.js';
 import { printable } from './terminal.js';
+import { releaseHolds, showHolds } from './hold-commands.js';
 
 /** Does a command's work. `args` are its arguments, of which commander has checked the number. */
 type CommandWork = (context: CommandContext, ...args: never[]) => Promise<void>;
@@ -73,6 +74,7 @@ export function addOperatorCommands(cli: Command): void {
     .option('--keep <NODE>', 'keep the states of this node (default: those of most replicas, or else of the oldest)');
   addBackups(cli);
   addObjectFiles(cli);
+  addHold(family('hold', 'show or release the held work of a copy that restore --domain has made'));
   addLock(family('lock', 'list locks and leaders, or release one'));
   addGroup(family('group', 'list groups, or delete one with its files'));
   addActor(family('actor', 'list keyed actors or objects, show one, or send it a message', actors));
@@ -130,6 +132,7 @@ function addBackups(cli: Command): void {
     .description("fill a machine's directory from a backup; run it on each machine before its nodes start")
     .argument('<backup>', 'the directory of the backup')
     .argument('<directory>', "the nodes' directory, new or empty")
+    .option('--domain <NAME>', 'make a copy for this other domain, whose timers, sends and jobs are held')
     .option('--pack', 'put objects and sharded maps into few groups; the default for a backup from after the switch')
     .option('--no-pack', 'keep the groups of the backup')
     .option('--json', 'print the result as one JSON object')
@@ -144,6 +147,13 @@ function addObjectFiles(cli: Command): void {
     .action(() => runExport(exporting).catch(fail));
   const importing = askingIn(cli)('import', 'check a file of JSON Lines, and then write its objects', importObjects);
   withImportFlags(importing).addHelpText('after', valueHelp);
+}
+
+function addHold(command: Asking): void {
+  command('show', 'list what holds the work from its backup', showHolds);
+  command('release', 'let the timers, sends, calls and jobs from the backup begin; asks first', releaseHolds)
+    .argument('[name]', 'a name that hold show lists (default: all)')
+    .option('--yes', 'do not ask');
 }
 
 function addMap(command: Asking): void {

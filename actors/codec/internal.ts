@@ -39,6 +39,8 @@ export const kindVersions = 14;
 export const kindSwitch = 15;
 /** Makes all members compare their whole states. Its body names the node whose state counts, if one does. */
 export const kindRepair = 16;
+/** Begins the hold of a restored copy with the body 1, and ends it with 0: see member/composing/hold.ts. */
+export const kindHold = 17;
 
 /** A payload for members. */
 export function internal(kind: number, body: Uint8Array): Uint8Array {

@@ -4,13 +4,14 @@ import type { Delivery, ViewInfo } from '../../lib/events.js';
 import { call, isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { decodePayload, isInternal, takeInternal } from '../messages/payload.js';
-import { kindOf } from '../codec/internal.js';
+import { kindHold, kindOf } from '../codec/internal.js';
 import { endCall, enterView } from './composing/effects.js';
 import { keepIfStopped, noteRetried } from './composing/failed.js';
 import { isIndirect, noMessage, takeBookkeeping, takeIndirect } from './composing/receiving.js';
 import { contextOf } from './context.js';
 import { stateWithout } from './returned.js';
 import { applySwitch, isSwitch } from './versions/switching.js';
+import { takeHold } from './composing/hold.js';
 
 /** Calls `onView` for the member's current view. Throws or rejects as that does. */
 export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
@@ -51,6 +52,7 @@ export function messageIn(member: LocalMember, item: Delivery): unknown {
 
 /** Applies an internal multicast that brings no message. Throws {@link NotDecodable}. */
 export function applyInternal(member: LocalMember, item: Delivery): void {
+  if (kindOf(item.payload) === kindHold) return takeHold(member, item);
   takeInternal(member, item);
   takeBookkeeping(member, kindOf(item.payload), item);
 }

@@ -30,6 +30,7 @@ import { durableMark, partitionableMark, shardedMark } from '../../lib/wire/capa
 import { mergingFor } from './merging/settings.js';
 import { upgraded, type Version, versionsIn } from '../host/callbacks/versioning.js';
 import { rolloutOf } from './versions/rollout.js';
+import { onHold } from '../common/held.js';
 
 const groupOrders: readonly GroupOrder[] = ['fifo', 'causal', 'total'];
 
@@ -290,6 +291,7 @@ function behaviorOf(kind: GroupSettings['kind'], f: Behavior['f'], props: AnyPro
     summary: props.summary,
     digest: props.digest,
     deadline: props.deadline,
+    onHold: Reflect.get(props, onHold) as Behavior['onHold'],
     isEmpty: props.isEmpty,
     setAside: props.setAside,
     accept: props.accept,

@@ -19,6 +19,7 @@ import { viewOf } from './views.js';
 import { offerInTurn } from './merging/offering.js';
 import { rollouts } from './versions/rollout.js';
 import { beginRounds } from './comparing/rounds.js';
+import { holdText, isHeld } from './composing/hold.js';
 
 /** Makes the view the current one and calls `onView`. Returns a promise if `onView` does. */
 export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
@@ -50,6 +51,7 @@ export function viewTaken(member: LocalMember): void {
   const { view } = member.membership;
   if (!view) return;
   traceState(member);
+  if (view.previous === null && isHeld(member)) member.host.notes.note('warn', 'hold', holdText, {});
   rollouts.get(member)?.poll();
   emitView(member.stream, view);
   if (member.merging) offerInTurn(member, member.merging);

@@ -36,9 +36,21 @@ export function readForTakeover(coordinator: Coordinator): void {
 export function takeOver(services: Services, delivery: Delivery): void {
   const { coordinator } = services;
   const { rows } = coordinator;
-  for (const journal of openJournalsIn(coordinator)) resume(services, delivery, journal);
+  const { copy } = coordinator.term;
+  const isOfBackup = ({ copyMark }: { copyMark?: string }): boolean => copy !== undefined && copyMark !== copy.mark;
+  const journals = openJournalsIn(coordinator);
+  for (const journal of journals.filter(({ head }) => !isOfBackup(head))) {
+    assert(journal.isErased || !coordinator.activations.has(journal.key), 'a key has one open journal at most');
+    resume(services, delivery, journal);
+  }
   if (rows.locks.size + rows.decisions.size > 0) services.executor.transactions.takeOver();
-  for (const [, straggler] of rows.stragglers.range()) resendStraggler(coordinator, straggler.key, straggler);
+  for (const [, straggler] of rows.stragglers.range())
+    if (!copy?.isHeld || !isOfBackup(straggler)) resendStraggler(coordinator, straggler.key, straggler);
+  if (copy?.isHeld) return;
+  // other calls have overtaken these. The scheduler runs the letters, since one of those calls may yet cancel them
+  for (const journal of journals)
+    if (isOfBackup(journal.head) && (journal.isErased || journal.head.source.kind !== 'letter'))
+      resume(services, delivery, journal);
 }
 
 function resume(services: Services, delivery: Delivery, { key, head, isErased }: JournalRow): void {
@@ -46,7 +58,6 @@ function resume(services: Services, delivery: Delivery, { key, head, isErased }:
   const { call, source } = head;
   const origin = { ...(unpack(coordinator.env.codec, head.origin) as Origin), isFirst: false };
   if (isErased) return giveUp(coordinator, origin, source);
-  assert(!coordinator.activations.has(key), 'a key has one open journal at most');
   switch (source.kind) {
     case 'session':
     case 'key':

@@ -18,6 +18,7 @@ import { listFailed, settleFailed } from './failed-messages.js';
 import { describeVersions, switchNow } from './versions.js';
 import { describeSwitch, orderSwitch } from './switching.js';
 import { repairGroup } from './repairing.js';
+import { releaseHold, showHold } from './holds.js';
 
 /** A request may hold a value as large as a message, and this much around it. */
 const envelopeBytes = 2 * 1024 * 1024;
@@ -87,6 +88,11 @@ function createServer(host: Host): AdminServer {
     'failed.retry': settling(group, 'retry'),
     'failed.afresh': settling(group, 'afresh'),
     'failed.remove': settling(group, 'remove'),
+    'hold.show': { run: () => showHold(memberIn(host, group)) },
+    'hold.release': {
+      changes: () => 'releases the work from the backup',
+      run: () => releaseHold(memberIn(host, group)),
+    },
     'release.show': { run: () => describeSwitch(host) },
     'release.switch': {
       changes: () => 'switches the domain to this release',

@@ -125,6 +125,10 @@ export interface AdminActions {
    */
   'backup.end': { args: { id: string; prepares?: true }; answer: number };
 
+  /** Both answer whether the group had the hold of a restored copy. */
+  'hold.show': { args: null; answer: boolean };
+  'hold.release': { args: null; answer: boolean };
+
   'map.describe': {
     args: null;
     answer: AdminRead & {
@@ -278,6 +282,7 @@ export const reads: ReadonlySet<string> = new Set<Action>([
   'failed.list',
   'versions.show',
   'release.show',
+  'hold.show',
   'locks.list',
   'shards.names',
   'shards.list',

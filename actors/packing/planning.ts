@@ -42,6 +42,8 @@ export async function planOf(
     const shard = await replay(log.group, kind, logs.read(log.group, meter));
     const { others, parting, parentEpoch } = shard.state;
     if (others?.length || parting || parentEpoch) throw new Unpackable('it was packed already, and has split since');
+    if (shard.systemState.held || shard.state.copied)
+      throw new Unpackable('it is from a copy under another domain name');
     await targets.owedBy(shard);
     let bytes = 0;
     for await (const { chunk } of chunksOf(shard.member)) bytes += chunk.length;

@@ -19,6 +19,7 @@ import type { ShardState } from '../sharding/shard/state.js';
 import { DiskFailed } from '../types/disk-failed.js';
 import type { Kind } from './kinds.js';
 import { foreign, Unpackable } from './refusal.js';
+import { holdShards } from '../sharding/shard/holding.js';
 
 /** A group at the end of its log. */
 export interface Replayed {
@@ -60,7 +61,7 @@ class Playback {
       acceptAnyTarget(ctx);
       return apply.call(ctx, state, message, ctx);
     };
-    const behavior = { f, onView: shardProps(settings).onView };
+    const behavior = { f, onView: shardProps(settings).onView, onHold: holdShards };
     this.#member = Object.assign(memberWithoutNode(group, codecName), { behavior, returned: Infinity });
     this.#stepsOf = replayOf(group);
   }

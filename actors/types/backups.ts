@@ -57,6 +57,11 @@ export interface RestoreOptions extends Pick<BackupOptions, 'onProgress' | 'sign
    * directory then. Give all machines the same value. Default: true if the backup was taken after the switch.
    */
   readonly pack?: boolean | undefined;
+  /**
+   * Makes a copy for a domain of this other name, as for staging. The timers, sends, unfinished calls, jobs and schedules
+   * of the backup are held there until `nact-groups hold release`. Release 0.4.0 cannot open the copy.
+   */
+  readonly domain?: string | undefined;
 }
 
 /**

@@ -200,7 +200,8 @@ function loggerOption(value: GroupsOptions['logger']): Logger {
   );
 }
 
-function nameOption(option: string, value: unknown): string {
+/** Returns the name of a domain or a node. Throws {@link InvalidOption}. */
+export function nameOption(option: string, value: unknown): string {
   if (typeof value !== 'string' || value === '')
     throw new InvalidOption(`${option} must be a name, not ${value === '' ? 'an empty string' : String(value)}`);
 

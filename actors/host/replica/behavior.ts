@@ -20,6 +20,8 @@ export interface Behavior extends Required<
   readonly onView: ((state: unknown, view: View, ctx: unknown) => unknown) | undefined;
   readonly onDirect: ((state: unknown, msg: unknown, ctx: unknown) => unknown) | undefined;
   readonly restore: ((snapshot: unknown, earlier: Earlier<unknown, unknown>) => unknown) | undefined;
+  /** Only shards and tools have it: see common/held.ts. */
+  readonly onHold?: ((state: unknown, isHeld: boolean, mark: string) => void) | undefined;
   /** True if the user has given an `onCrash`. */
   readonly isSupervised: boolean;
   /** False if the function has no parameter for the context: see messages/unanswered.ts. */

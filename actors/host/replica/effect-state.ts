@@ -22,6 +22,8 @@ export type StagedEffect =
 
 /** The effects of the open call, and what they add to the amounts that have limits. */
 export interface Staged {
+  /** So many of the first sends are work from a backup, and a hold takes them. */
+  sendsOfBackup?: number;
   readonly effects: StagedEffect[];
   /** Its sends to single actors: see member/composing/telling.ts. */
   tellings?: (() => void)[];

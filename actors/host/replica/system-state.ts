@@ -26,6 +26,8 @@ export class SystemState {
   readonly numbers = new Map<string, number>();
   /** The unconfirmed sends by target, the oldest epoch first. No log is empty. */
   readonly outboxes = new Map<string, SendLog[]>();
+  /** Set during the hold of a restored copy: the sends from the backup, which count towards no limit. */
+  held: Map<string, SendLog[]> | undefined;
   /** The number of all unconfirmed sends, and the sum of their logs' weights. */
   unconfirmed = 0;
   unconfirmedWeight = 0;
@@ -48,6 +50,9 @@ export class SystemState {
     this.epoch = epochAt(this.view);
   }
 }
+
+/** The epoch of held sends that get their numbers only at their release. */
+export const unnumbered = '';
 
 /** The name of a system state in the trace, and the number of its records. It keeps both in a new incarnation. */
 export interface TracedCopy {
@@ -183,7 +188,7 @@ export function followView(systemState: SystemState, { domain, groupId, id, memb
   if (isSameGroup && (id === last.id || joined.length < members.length)) return;
   systemState.epoch = epochAt(systemState.view);
   systemState.numbers.clear();
-  for (const log of [...systemState.outboxes.values()].flat())
+  for (const log of [...systemState.outboxes.values(), ...(systemState.held?.values() ?? [])].flat())
     log.end ??= { view: last.id, successor: systemState.epoch };
 }
 

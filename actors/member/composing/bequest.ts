@@ -22,6 +22,7 @@ import {
 import { PendingTimer } from '../../queues/timers.js';
 import { cancelTimer, systemStateOf } from './effects.js';
 import { traceTimer } from './tracing.js';
+import { timeUnder } from '../../common/held.js';
 
 /** It is plain data, and never changes. */
 export interface Bequest {
@@ -31,6 +32,13 @@ export interface Bequest {
   readonly counters: readonly Counter[];
   readonly precedents: readonly Precedent[];
   readonly failed: readonly FailedMessage[];
+  /** True during the hold of a restored copy. */
+  readonly isHeld?: boolean;
+}
+
+/** A bequest from before a hold, as it is during that. */
+export function heldBequest(bequest: Bequest): Bequest {
+  return { ...bequest, isHeld: true, timers: bequest.timers.map(([at, ...rest]) => [timeUnder(true, at), ...rest]) };
 }
 
 /** Keeps the first `width` shards, and takes what belongs to the others out of the system state. The outbox stays. */
@@ -53,6 +61,7 @@ export function bequeath(
     counters: narrow(systemState, width),
     precedents: [...systemState.precedents.values(), unconfirmed].flat(),
     failed: takeFailed(member, isLeaving),
+    ...(systemState.held && { isHeld: true }),
   };
 }
 
@@ -90,6 +99,7 @@ function takeFailed(
 export function inherit(member: LocalMember, bequest: Bequest): void {
   const systemState = systemStateOf(member);
   const { timers } = systemState;
+  if (bequest.isHeld) systemState.held = new Map();
   for (const [at, name, message, every] of bequest.timers) {
     const timer = new PendingTimer(at, ++timers.made, name, message, every);
     timers.add(timer);

@@ -4,6 +4,9 @@ import { type PendingReport, targetsMax } from '../../host/reports/pending-repor
 import type { Explanation, PendingSends, PendingTimers } from '../../types/domain.js';
 import { groupTimeOf } from './group-time.js';
 import { obstacleBefore } from './obstacles.js';
+import { timeUnder } from '../../common/held.js';
+import { holdText } from './hold.js';
+import type { SystemState } from '../../host/replica/system-state.js';
 
 /** A target counts as slow if it has confirmed nothing for this long, in milliseconds. */
 const slowMillis = 1000;
@@ -30,6 +33,7 @@ export function reportOf(member: LocalMember): PendingReport | undefined {
   const sends = [...(inbox ? [{ target: '(inbox)', ...inbox }] : []), ...unconfirmed];
   const why = 'see nact-groups failed list';
   if (failed?.count) sends.unshift({ target: '(failed)', count: failed.count, bytes: failed.bytes, why });
+  if (systemState.held) sends.unshift(heldIn(systemState.held));
   return {
     ...(timers && { timers: { count: timers.count, bytes: timers.bytes, nextIn: timers.nextIn } }),
     sends: sends.slice(0, targetsMax),
@@ -38,10 +42,17 @@ export function reportOf(member: LocalMember): PendingReport | undefined {
   };
 }
 
+function heldIn(held: SystemState['outboxes']): PendingSends {
+  const logs = [...held.values()].flat();
+  const count = logs.reduce((sum, log) => sum + log.count, 0);
+  return { target: '(held)', count, bytes: logs.reduce((sum, log) => sum + log.weight, 0), why: holdText };
+}
+
 function timersOf(member: LocalMember): PendingTimers | undefined {
   const timers = member.membership.systemState?.timers;
   if (!timers?.first) return undefined;
-  const { at, name } = timers.first;
+  const { name } = timers.first;
+  const at = timeUnder(false, timers.first.at);
   const nextIn = Math.round(at < 0 ? -1 - at : at - groupTimeOf(member));
   return { count: timers.size, bytes: timers.weight, nextIn, ...(name !== undefined && { nextName: name }) };
 }

@@ -5,7 +5,7 @@
  * Invariant: whether a call throws depends only on the replicated state and the call's arguments.
  */
 import { inspect } from 'node:util';
-import { none } from '../../../lib/lists.js';
+import { entryOf, none } from '../../../lib/lists.js';
 import { must } from '../../../lib/assert.js';
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import {
@@ -20,7 +20,7 @@ import { contextIfFits } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
 import { isWellFormed } from '../../codec/wire-format.js';
 import type { Staged, StagedEffect } from '../../host/replica/effect-state.js';
-import { followView, outboxSharesOf, SystemState } from '../../host/replica/system-state.js';
+import { followView, outboxSharesOf, SystemState, unnumbered } from '../../host/replica/system-state.js';
 import type { Host, LocalMember } from '../../host/host.js';
 import { systemStateFormat, versionedFormat } from '../../host/journal/log-format.js';
 import { checkKeys } from '../../host/options/options.js';
@@ -271,13 +271,26 @@ export function abortCall({ membership }: LocalMember): void {
   membership.call = membership.staged = undefined;
 }
 
-function commitAll(member: LocalMember, { effects, isOfView, tellings }: Staged): void {
+function commitAll(member: LocalMember, { effects, isOfView, tellings, sendsOfBackup = 0 }: Staged): void {
   const { comparing, call } = member.membership;
   // a view comes after its position
   const position = (call?.position ?? 0) + (isOfView ? 1 : 0);
   if (!isOfView && isRecorded(comparing)) noteEffects(comparing, position, effects);
-  for (const effect of effects) commit(member, effect, position);
+  const held = member.membership.systemState?.held;
+  for (const effect of effects) {
+    if (held && effect.kind === 'send' && sendsOfBackup-- > 0)
+      holdSend(
+        entryOf(held, effect.target, () => []),
+        effect.message,
+      );
+    else commit(member, effect, position);
+  }
   for (const tell of tellings ?? none) tell();
+}
+
+function holdSend(logs: SendLog[], message: Uint8Array): void {
+  if (logs.at(-1)?.epoch !== unnumbered) logs.push(new SendLog(unnumbered, 0));
+  logs.at(-1)?.append(message);
 }
 
 function commit(member: LocalMember, effect: StagedEffect, position: number): void {

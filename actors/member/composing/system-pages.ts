@@ -38,6 +38,8 @@ const Page = {
   failed: 6,
   dropped: 7,
   precedents: 8,
+  hold: 9,
+  heldSends: 10,
 } as const;
 /** A page is full at about this size. One row may be larger, and then takes several chunks. */
 const pageBytes = 128 * 1024;
@@ -58,9 +60,6 @@ function tablesOf(systemState: SystemState): Table[] {
   const { view, epoch, timers, width, keptShares } = systemState;
   const range = keptShares > 0 ? [width - 1, keptShares] : unlessZero(width - 1);
   const counters = [...systemState.counters.values()].flat();
-  const logs = [...systemState.outboxes].flatMap(([target, all]) =>
-    all.map((log) => [target, log.epoch, log.confirmed, log.entries, log.end, log.tagsAfter(log.confirmed)] as const),
-  );
   const spansOf = ({ spans }: { spans: Span[] }) => spans.map(([origin, first, sums]) => [origin, first, [...sums]]);
   return [
     [Page.start, [[view.domain, view.groupId, view.id, epoch, timers.made, ...range]]],
@@ -78,10 +77,18 @@ function tablesOf(systemState: SystemState): Table[] {
       ]),
     ],
     [Page.cursors, [...systemState.cursors].flatMap(([id, first]) => rowsOfBatch(id, first))],
-    [Page.sends, rowsOfSends(logs)],
+    [Page.sends, rowsOfSends(logsIn(systemState.outboxes))],
     [Page.timers, rowsOfTimers(timers.all())],
     [Page.precedents, [...systemState.precedents.values()].flat()],
+    [Page.hold, systemState.held ? [[]] : []],
+    [Page.heldSends, rowsOfSends(logsIn(systemState.held))],
   ];
+}
+
+function logsIn(outboxes: SystemState['held']) {
+  return [...(outboxes ?? [])].flatMap(([target, all]) =>
+    all.map((log) => [target, log.epoch, log.confirmed, log.entries, log.end, log.tagsAfter(log.confirmed)] as const),
+  );
 }
 
 function rowsOfBatch(id: string, first: BatchCursor): Row[] {
@@ -183,17 +190,21 @@ const optional =
     cell === undefined || test(cell);
 const { isInteger, isFinite } = Number;
 
+const sendsTests = [isText, isText, isCount, isBytes, optional(isFinite), optional(isText), optional(areCounts)];
+
 /** What the cells of a row must be, by the kind of page. */
 const cellTests: readonly (readonly CellTest[])[] = [
   [isText, isFinite, isFinite, isText, isCount, optional(isCount), optional(isCount)],
   [isText, isCount],
   [isText, isText, isFlag, isInteger, isFinite, optional(areSpans), optional(isCount)],
   [isText, isText, isText, isInteger, isInteger, optional((cell) => isCount(cell) || isText(cell)), optional(isCount)],
-  [isText, isText, isCount, isBytes, optional(isFinite), optional(isText), optional(areCounts)],
+  sendsTests,
   [isFinite, isCount, optional((cell) => isText(cell) || fits(cell, [isText, isPeriod])), isText],
   [isText, isFinite, isText, isFlag, isBytes],
   [isCount],
   [isText, isText, isText, isCount],
+  [],
+  sendsTests,
 ];
 
 function fits(row: unknown, tests: readonly CellTest[]): boolean {
@@ -213,6 +224,20 @@ function startOf([domain, groupId, id, epoch, made, others = 0, keptShares = 0]:
 
 type CounterRow = [string, string, boolean, number, number, Span[]?, number?];
 type SendsRow = [string, string, number, Uint8Array, number?, string?, number[]?];
+
+/** Returns the messages that it has added. */
+function loadSends(
+  outboxes: SystemState['outboxes'],
+  [target, epoch, confirmed, entries, view = 0, successor, tags]: SendsRow,
+): Uint8Array[] {
+  const logs = outboxes.get(target) ?? [];
+  if (logs.at(-1)?.epoch !== epoch) logs.push(new SendLog(epoch, confirmed));
+  if (successor !== undefined) (logs.at(-1) as SendLog).end = { view, successor };
+  outboxes.set(target, logs);
+  const messages = blocksOf(entries).map((payload) => payload.subarray(prefixBytes));
+  for (const [i, message] of messages.entries()) logs.at(-1)?.append(message, tags?.[i]);
+  return messages;
+}
 
 const loaders = {
   [Page.precedents]: addPrecedent,
@@ -244,20 +269,18 @@ const loaders = {
     if (before) before.next = cursor;
     else cursors.set(id, cursor);
   },
-  [Page.sends](
-    systemState: SystemState,
-    [target, epoch, confirmed, entries, view = 0, successor, tags]: SendsRow,
-  ): void {
-    const logs = systemState.outboxes.get(target) ?? [];
-    if (logs.at(-1)?.epoch !== epoch) logs.push(new SendLog(epoch, confirmed));
-    if (successor !== undefined) (logs.at(-1) as SendLog).end = { view, successor };
-    systemState.outboxes.set(target, logs);
-    for (const [i, payload] of blocksOf(entries).entries()) {
-      const message = payload.subarray(prefixBytes);
-      logs.at(-1)?.append(message, tags?.[i]);
+  [Page.sends](systemState: SystemState, row: SendsRow): void {
+    for (const message of loadSends(systemState.outboxes, row)) {
       systemState.unconfirmed += 1;
       systemState.unconfirmedWeight += weightOf(message);
     }
+  },
+  [Page.hold](systemState: SystemState): void {
+    systemState.held = new Map();
+  },
+  [Page.heldSends]({ held }: SystemState, row: SendsRow): void {
+    if (!held) throw malformed();
+    loadSends(held, row);
   },
   [Page.timers](
     { timers }: SystemState,

@@ -22,6 +22,8 @@ export interface Attempt {
   readonly method: string;
   /** `Term.firstEpoch` of the root. */
   readonly epoch: string;
+  /** See replica/copies.ts. */
+  readonly copyMark?: string;
 }
 
 /** As a base or a tip, it stands for an object as it is committed. */

@@ -100,6 +100,8 @@ export interface Head {
   readonly resumptions: number;
   /** True if all retries are strict, whatever the options say. */
   readonly isStrict: boolean;
+  /** See replica/copies.ts. */
+  readonly copyMark?: string;
 }
 
 /** How the last run has failed. */
@@ -141,6 +143,8 @@ export interface Straggler {
   readonly place: Place;
   readonly call: Packed;
   readonly origin: Packed;
+  /** See replica/copies.ts. */
+  readonly copyMark?: string;
 }
 
 /** The parts of a commit that concern journals. `id` is the `ctx.id` of the method, or that of the straggler. */

@@ -143,13 +143,14 @@ export class Scheduler {
   /** A send that pauses holds back its source. */
   #scan(key: string, box: BoxName, now: number, bytesMax: number): Scan {
     if (!this.#ripe[box].has(key)) return { due: [], next: Infinity };
-    const { rows } = this.coordinator;
+    const { rows, term } = this.coordinator;
     const letters = (box === 'timers' && rows.timers.upTo?.(key, now)) || rows[box].range(key);
     const due: Found[] = [];
     const held = new Set<string | null>();
     let next = Infinity;
     let bytes = 0;
     for (const [slot, letter] of letters) {
+      if (term.copy?.holds(letter.id)) continue;
       if (letter.source !== null && held.has(letter.source)) continue;
       if (letter.at <= now) {
         due.push({ box, slot, letter });

@@ -17,6 +17,7 @@ import { applyToJournals, dropFailedJournal, expireJournals, hasJournal } from '
 import { discardFailed, endLetter, failLetter, hasLetter, removeTimers, retryFailed, setTimer } from './mailboxes.js';
 import { applyAll } from './outliving.js';
 import type { Control, Effect, EffectOf, Shared } from './records.js';
+import { inCopy } from './copies.js';
 
 /** The rows for a caller without a running system. */
 function rowsIn({ shared }: KeyedContext): Rows {
@@ -74,7 +75,7 @@ export function commit(
     if (effect.kind === 'state' && !rows.states) state = effect.data;
     else if (effect.kind === 'remove') state = undefined;
   }
-  applyAll(codec, rows, effects, ctx, apply);
+  applyAll(codec, rows, inCopy(effects, ctx, rows), ctx, apply);
   if (state === undefined) ctx.remove();
   return state;
 }

@@ -22,27 +22,34 @@ import { buildStores, checkEngine } from './building.js';
 import { copyOf, type Layout, nothingToPack, typesIn, unpacked } from './layout.js';
 import { filesIn, type Manifest, readManifest, summaryOf, switchedManifest } from './manifest.js';
 import { fillEmpty, homeAt, Meter, pathOf, restoredName } from './writing.js';
+import { nameOption } from '../../host/options/options.js';
+import { withHold } from './holding.js';
 
 /** See `restore`. */
 export async function restoreBackup(from: string, directory: string, options: RestoreOptions): Promise<Restored> {
   if (options.pack !== undefined && typeof options.pack !== 'boolean')
     throw new InvalidOption(`pack must be true or false, not ${inspect(options.pack)}`);
   const manifest = readManifest(pathOf(from));
-  const { domain } = manifest;
+  const isCopy = options.domain !== undefined;
+  const domain = isCopy ? nameOption('domain', options.domain) : manifest.domain;
+  if (isCopy && domain === manifest.domain)
+    throw new InvalidOption(
+      `the backup is of domain '${domain}': give a copy another name, or leave the name out to restore the domain itself`,
+    );
   await checkEngine(pathOf(from), manifest);
   return fillEmpty(directory, async (folder) => {
     const { logs, sharded } = await layoutOf(from, manifest, options);
     const meter = new Meter('copying', filesIn(manifest), options);
     const ledger = createLedger();
-    for (const { records, isPacked, ...log } of logs) {
+    for (const { records, isPacked, ...log } of isCopy ? logs.map(withHold) : logs) {
       await writeLog(homeAt(folder), { ...log, domain }, marked(records(meter)));
       ledger.groupRecords.set(log.group, { ...emptyGroupRecord, isWhole: false });
       const mark = shardMarkOf(log.group);
       if (mark && (isPacked || manifest.marks?.includes(mark))) ledger.groupRecords.set(mark, emptyGroupRecord);
     }
     await buildStores(from, manifest, folder, meter);
-    // release 0.4.0 would take a packed group for its first shard
-    const isSwitched = manifest.format >= switchedManifest || logs.some(({ isPacked }) => isPacked);
+    // release 0.4.0 would take a packed group for its first shard, and would not heed a hold
+    const isSwitched = isCopy || manifest.format >= switchedManifest || logs.some(({ isPacked }) => isPacked);
     const votes = {
       incarnations: [],
       config: null,

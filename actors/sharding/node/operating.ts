@@ -22,6 +22,7 @@ import { giveUp } from './waiting.js';
 import { slotsByShard } from '../placement/table.js';
 import { groupsOf } from './overview.js';
 import { splitGroup } from './splits.js';
+import { timeUnder } from '../../common/held.js';
 
 /** `actor.get` shows so many sends of an inbox. */
 const inboxShownMax = 100;
@@ -156,7 +157,7 @@ function actorIn(member: LocalMember, state: Part, key: string): ActorRow | null
   const timers = [...timersOf(state.timers, key)].flatMap((name) => {
     const timer = systemState?.timers.named(nameInShard(key, name));
     if (!timer) return [];
-    const dueIn = Math.round(timer.at - groupTimeOf(member));
+    const dueIn = Math.round(timeUnder(false, timer.at) - groupTimeOf(member));
     return { name: typeof name === 'string' ? name : null, dueIn, message: Buffer.from(timer.message, 'latin1') };
   });
   timers.sort((one, other) => one.dueIn - other.dueIn);

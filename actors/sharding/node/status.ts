@@ -12,6 +12,7 @@ import { firstOf, groupsIn, nextOf, parentOf, slotsByShard } from '../placement/
 import { listed, namedMax, shardsFrom, shardsThat } from '../placement/ranges.js';
 import { groupsOf, lineOf, splitOf } from './overview.js';
 import type { ShardedStatus } from '../../host/sharded-status.js';
+import { holdText, isHeld } from '../../member/composing/hold.js';
 
 /** The status of a node's sharded actors. */
 export function shardedStatus(sharding: Sharding): ShardedStatus {
@@ -146,6 +147,7 @@ function backlogsOf(sharding: Sharding, state: PlacementState): string[] {
   const full = sharding.shards.flatMap(({ number }) => sharding.settings.layer?.monitor?.fullKey(number) ?? []);
   return [
     ...(shards.length > 0 ? [`${shardsThat(state.slots, shards, 'has', 'have')} failed messages: ${remedy}`] : []),
+    ...(sharding.heads.some(({ member }) => isHeld(member)) ? [holdText] : []),
     ...full.slice(0, namedMax).map((key) => `the inbox of '${labelOf(sharding, key)}' is full, so its senders wait`),
     ...(sharding.settings.layer?.monitor?.warnings?.() ?? []),
   ];

@@ -14,14 +14,19 @@ import { isToConvert } from '../shard/converting.js';
 import type { ShardMessage } from '../shard/shard.js';
 import { Service } from './servers.js';
 import { CommitDelay } from './commit-delay.js';
+import { isHeld } from '../../member/composing/hold.js';
 
 /** A round with so many commits gains nothing by waiting. */
 const roundCommits = 256;
+/** A tenure looks for the end of a hold this often, in milliseconds. */
+const holdMillis = 250;
 
 /** A tenure of this node. */
 export class Tenure extends Service {
   /** Otherwise its claim has converted all shards that need it. */
   readonly isBeforeSwitch = !this.member.host.switching.isDone;
+  /** True if it has begun during the hold of a restored copy. */
+  isHeld = false;
   /** 0 until the claim is confirmed. */
   #id = 0;
   #commits = 0;
@@ -43,7 +48,15 @@ export class Tenure extends Service {
     if (!(await this.#round())) return false;
     const { term } = this.state;
     this.#id = term?.id ?? 0;
+    this.isHeld = isHeld(this.member);
+    if (this.isHeld) this.#endWithHold();
     return this.check(term?.node === this.member.host.incarnation.id);
+  }
+
+  /** The next tenure takes over the work that was held. */
+  #endWithHold(): void {
+    if (this.check(isHeld(this.member)))
+      this.member.host.runtime.after(holdMillis, () => this.#endWithHold(), 'background');
   }
 
   override check(isWanted = true): boolean {

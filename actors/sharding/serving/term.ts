@@ -10,11 +10,13 @@ import { epochOf } from '../shard/splitting.js';
 import { type Part, partAt } from '../shard/state.js';
 import { Service } from './servers.js';
 import type { Tenure } from './tenure.js';
+import { isCopied } from '../shard/holding.js';
 
 /** A term of this node. */
 export class OwnTerm extends Service implements Term<unknown, unknown, unknown> {
   onConnection?: (connection: Connection) => void;
   onApply?: (key: string) => void;
+  readonly copy: Term<unknown, unknown, unknown>['copy'];
   #lastPart: Part;
 
   constructor(
@@ -27,6 +29,9 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
     // each part of a layer ends with the term
     setMaxListeners(32, this.signal);
     this.#lastPart = must(partAt(this.state, offset), 'the part of a new term');
+    const { copied } = this.#lastPart;
+    const { isHeld } = tenure;
+    this.copy = copied && { mark: copied.mark, isHeld, holds: (stamp) => isHeld && isCopied(this.#part, stamp) };
   }
 
   /** The layer may go on for a moment after a split. It must not find the shard empty then. */

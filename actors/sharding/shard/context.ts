@@ -34,6 +34,7 @@ export class KeyedCall implements KeyedContext<unknown> {
   #phase: 'open' | 'removed' | 'ended' = 'open';
   /** The timers that the call has set (true) or cancelled (false). */
   #timers: Map<TimerName, boolean> | undefined;
+  #stampsOfBackup = 0;
 
   constructor(
     state: ShardState,
@@ -87,7 +88,10 @@ export class KeyedCall implements KeyedContext<unknown> {
     return () => {
       const why = 'the call that got this context has ended; make it before you return';
       if (this.#phase === 'ended') throw new EffectRefused(this.#group, 'stamp', why);
-      return (this.#state.lastStamp = Math.max(this.#state.lastStamp + 1, Math.floor(this.time) * 1000));
+      const stamp = (this.#state.lastStamp = Math.max(this.#state.lastStamp + 1, Math.floor(this.time) * 1000));
+      const { copied } = this.#part;
+      if (copied && this.#stampsOfBackup-- > 0) this.#part.copied = { ...copied, stamps: [...copied.stamps, stamp] };
+      return stamp;
     };
   }
 
@@ -125,6 +129,17 @@ export class KeyedCall implements KeyedContext<unknown> {
   /** See `ShardLayer.commit`. */
   passLimits(): void {
     stagedFor(memberOfCall(this.#ctx), this.#ctx, 'send', 'message').passesLimits = true;
+  }
+
+  /** See `Term.copy`. */
+  get copyMark(): string | undefined {
+    return this.#part.copied?.mark;
+  }
+
+  /** Lets so many of the call's first sends and stamps count as work from the backup. */
+  holdEffects(sends: number, stamps: number): void {
+    stagedFor(memberOfCall(this.#ctx), this.#ctx, 'send', 'message').sendsOfBackup = sends;
+    this.#stampsOfBackup = stamps;
   }
 
   get #group(): string {

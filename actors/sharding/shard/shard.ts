@@ -34,6 +34,8 @@ import { KnownShards, type ShardName } from '../../../lib/shard-names.js';
 import { shardOf } from '../keys.js';
 import { dropParting, split, takeBequest, withRange } from './splitting.js';
 import type { TouchedKeys } from './touched-keys.js';
+import { onHold } from '../../common/held.js';
+import { holdShards } from './holding.js';
 
 /** A message of a shard's group. */
 export type ShardMessage = KeyedMessage | ShardCommand;
@@ -268,6 +270,7 @@ export function shardProps(settings: Settings, touched?: TouchedKeys): Replicate
     },
     isEmpty: ({ isWritten }) => !isWritten,
     setAside: actorsIn,
+    ...(isDurable && { [onHold]: holdShards }),
     ...(digests > 0 && touched && { digests, digest: (state: ShardState) => touched.takeDigest(state) }),
     ...(isDurable && { durable: true, snapshotEvery }),
     ...(snapshot && { snapshot }),

@@ -12,6 +12,8 @@ export interface Part {
   shared?: unknown;
   /** If the shard has begun in another group: the origin of that group's history. */
   firstEpoch?: string;
+  /** In a copy under another domain name: its mark, the last stamp of the backup, and later ones of work from there. */
+  copied?: { readonly mark: string; readonly lastStamp: number; readonly stamps: readonly number[] };
 }
 
 /** The shards that a group has split off, as they were then. It never changes. */

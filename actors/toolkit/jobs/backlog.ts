@@ -50,6 +50,8 @@ export interface SchedulePlan {
   readonly last: number;
   /** Undefined until a worker has worked it out. */
   readonly next?: { readonly tick: number; readonly dueAt: number };
+  /** True during the hold of a restored copy. */
+  readonly isHeld?: boolean;
 }
 
 /**

@@ -16,13 +16,13 @@ export function schedulesIn(settings: Partial<QueueSettings>): [name: string, sc
 export function followSchedules(queue: JobTable, { plans }: JobExtras, before: Partial<QueueSettings>): void {
   for (const [name, schedule] of schedulesIn(queue.bounds)) {
     const key = `${scheduleMark}${name}` as const;
-    const last = plans.get(name)?.last;
+    const { last, isHeld } = plans.get(name) ?? {};
     if (!schedule) {
       const { [key]: _gone, ...rest } = queue.bounds;
       queue.bounds = rest;
       plans.delete(name);
     } else if (last === undefined || !isSameTiming(schedule, before[key])) {
-      plans.set(name, { last: Math.max(last ?? 0, schedule.since) });
+      plans.set(name, { last: Math.max(last ?? 0, schedule.since), ...(isHeld && { isHeld }) });
     }
   }
 }
@@ -38,14 +38,14 @@ export function takeTick(queue: JobTable, { plans }: JobExtras, op: JobOp & { 0:
   const [, name, last, tick, dueAt, timing] = op;
   const plan = plans.get(name);
   if (plan?.last !== last || plan.next || !isSameTiming(timing, queue.bounds[`${scheduleMark}${name}`])) return;
-  plans.set(name, { last, next: { tick, dueAt } });
+  plans.set(name, { ...plan, next: { tick, dueAt } });
 }
 
 /** Adds the jobs of the ticks that are due. Returns when the next one is. A full queue misses the tick. */
 export function addTicks(queue: JobTable, { plans }: JobExtras, turn: JobTurn): number {
   let due = Infinity;
-  for (const [name, { next }] of plans) {
-    if (!next) continue;
+  for (const [name, { next, isHeld }] of plans) {
+    if (!next || isHeld) continue;
     if (next.dueAt > turn.time) {
       due = Math.min(due, next.dueAt);
       continue;

@@ -21,6 +21,7 @@ import {
 } from './records.js';
 import { convict, processesOf, runSuspects } from './quarantine.js';
 import { addTicks, askForTicks, followSchedules, takeTick } from './schedules.js';
+import { isHeldTime, timeUnder } from '../../common/held.js';
 
 /** The answer to the operation `settings`: the settings, and the next tick of each schedule that has one. */
 export type SettingsAnswer = readonly [settings: QueueSettings, ticks: ReadonlyMap<string, number | undefined>];
@@ -143,6 +144,19 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     }
   }
 
+  hold(isHeld: boolean): void {
+    const { extras } = this;
+    for (const job of this.jobs.values()) {
+      if (job.stage === 'done' || job.stage === 'failed' || isHeldTime(job.dueAt) === isHeld) continue;
+      this.loosen(job);
+      extras?.suspicions.delete(job.id);
+      job.dueAt = timeUnder(isHeld, job.dueAt);
+      this.stageIndex.put(job, 'delayed');
+    }
+    for (const [name, plan] of extras?.plans ?? []) extras?.plans.set(name, { ...plan, isHeld });
+    this.#wakeAt = 0;
+  }
+
   changeRules(turn: JobTurn, sessions: Iterable<string>): void {
     if (turn.isLegacy) {
       const suspects = this.stageIndex.suspects.firsts(Infinity);
@@ -195,7 +209,12 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   #describe(job: JobRecord): Described {
     if (!this.extras) return rowOf(job);
     const { details, running } = this.extras;
-    return { ...rowOf(job), details: details.get(job.id), progress: running.get(job.id)?.progress };
+    return {
+      ...rowOf(job),
+      dueAt: timeUnder(false, job.dueAt),
+      details: details.get(job.id),
+      progress: running.get(job.id)?.progress,
+    };
   }
 
   /** Nobody reads the result. But a client's results are replicated state, which must equal that of release 0.4.0. */

@@ -41,6 +41,8 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   advance?(turn: Turn<Notice>): void;
   /** The time at which `advance` has something to do. */
   due?(): number | undefined;
+  /** Holds the work that it has now, as in a restored copy, or releases that. */
+  hold?(isHeld: boolean): void;
   /** Releases what belonged to sessions that have ended. */
   drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
   /** Called at a view that changes `isLegacy`, before anything else. */

@@ -38,6 +38,7 @@ import {
   ToolReducer,
   type ToolState,
 } from './sessions.js';
+import { onHold } from '../../common/held.js';
 
 const lossText = 'has lost its earlier state, confirmed writes included: the domain has gone on without it';
 const uniformly = { uniform: true };
@@ -93,6 +94,7 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
         return state;
       },
       deadline: (state) => this.#deadline(state),
+      ...(durable && { [onHold]: ({ machine }: ToolState<M>, isHeld: boolean) => machine.hold?.(isHeld) }),
       snapshot,
       restore: (pages: AsyncIterable<unknown>) => restore(create(), pages),
       summary: ({ machine }) => machine.summary(timeOf(this), this.explained),

@@ -1,0 +1,70 @@
+/**
+ * The *hold* of a copy that was restored under another domain name: the work that its backup had stored does not begin.
+ * The restore ends each log with one multicast, and an operator's release is another. So the hold is replicated state.
+ */
+import type { Delivery } from '../../../lib/events.js';
+import { bodyOf } from '../../codec/internal.js';
+import { blocksOf, prefixBytes } from '../../codec/send-batch.js';
+import { timeUnder } from '../../common/held.js';
+import type { LocalMember } from '../../host/host.js';
+import { unnumbered, type SystemState } from '../../host/replica/system-state.js';
+import { tagOf } from '../../queues/send-log.js';
+import { PendingTimer } from '../../queues/timers.js';
+import { commitSend, systemStateOf } from './effects.js';
+import { traceTimer } from './tracing.js';
+
+/** True while this member's group is held. */
+export function isHeld(member: LocalMember | undefined): boolean {
+  return member?.membership.systemState?.held !== undefined;
+}
+
+/** What the log and `explain` say of a hold. */
+export const holdText =
+  'the timers, sends, calls and jobs from the backup are held, since this domain is a copy: see nact-groups hold show';
+
+/** Applies a multicast that begins or ends the hold. */
+export function takeHold(member: LocalMember, item: Delivery): void {
+  const begins = bodyOf(item.payload)[0] === 1;
+  if (item.request !== null || (!begins && !isHeld(member))) return;
+  const systemState = systemStateOf(member);
+  moveTimers(member, begins, item);
+  if (begins) holdSends(systemState);
+  else releaseSends(member, systemState, item);
+  member.behavior.onHold?.(member.membership.state, begins, `${item.time}/${item.position}`);
+}
+
+function moveTimers(member: LocalMember, begins: boolean, item: Delivery): void {
+  const { timers } = systemStateOf(member);
+  for (const timer of timers.all().toSorted((one, other) => one.number - other.number)) {
+    const moved = new PendingTimer(timeUnder(begins, timer.at), ++timers.made, timer.name, timer.message, timer.every);
+    timers.remove(timer);
+    traceTimer(member, 'cancel', timer, item);
+    timers.add(moved);
+    traceTimer(member, 'set', moved, item);
+  }
+}
+
+/** An epoch begins with the next view, so later sends need none of these numbers. */
+function holdSends(systemState: SystemState): void {
+  const held = (systemState.held ??= new Map());
+  for (const [target, logs] of systemState.outboxes) held.set(target, [...(held.get(target) ?? []), ...logs]);
+  systemState.outboxes.clear();
+  systemState.unconfirmed = 0;
+  systemState.unconfirmedWeight = 0;
+}
+
+/** Sends keep their numbers, since a target may have taken some just before the backup. */
+function releaseSends(member: LocalMember, systemState: SystemState, { position }: Delivery): void {
+  const { held = [], outboxes } = systemState;
+  systemState.held = undefined;
+  for (const [target, logs] of held) {
+    const numbered = logs.filter(({ epoch }) => epoch !== unnumbered);
+    outboxes.set(target, [...numbered, ...(outboxes.get(target) ?? [])]);
+    for (const { count, weight } of numbered) {
+      systemState.unconfirmed += count;
+      systemState.unconfirmedWeight += weight;
+    }
+    for (const payload of logs.flatMap(({ epoch, entries }) => (epoch === unnumbered ? blocksOf(entries) : [])))
+      commitSend(member, target, payload.subarray(prefixBytes), tagOf(position, 0));
+  }
+}
