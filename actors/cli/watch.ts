@@ -27,6 +27,7 @@ export interface WatchCommand extends Omit<NodeFlags, 'domain'> {
   readonly port: number;
   readonly host: string;
   readonly allowChanges?: boolean;
+  readonly showObjects?: boolean;
   readonly shard?: string;
 }
 
@@ -38,6 +39,8 @@ export async function runWatch(traces: readonly string[], options: WatchCommand)
   const { domain, web = false } = options;
   if (options.allowChanges && (!web || domain === undefined))
     throw new Error('--allow-changes is for the page of a domain: give it with --web and --domain NAME');
+  if (options.showObjects && (!web || domain === undefined))
+    throw new Error('--show-objects is for the page of a domain: give it with --web and --domain NAME');
   if (options.shard !== undefined) checkShard(options.shard, web);
   if (traces.length > 0) {
     if (domain !== undefined) throw new Error('give either traces or --domain, not both');
@@ -59,7 +62,7 @@ function checkShard(group: string, web: boolean): void {
 
 /** Shows the domain until the end, and always closes the connection. */
 async function watchDomain(options: WatchCommand & NodeFlags): Promise<void> {
-  const { web, port, host, allowChanges, json = false, shard = null } = options;
+  const { web, port, host, allowChanges, showObjects, json = false, shard = null } = options;
   const isScreen = !web && process.stdout.isTTY && !json;
   const { promise: ended, resolve: end } = deferred();
   onStopRequest(() => end());
@@ -74,7 +77,7 @@ async function watchDomain(options: WatchCommand & NodeFlags): Promise<void> {
   let shown: { close(): void } | undefined;
   try {
     if (web) {
-      const page = (shown = openInspector({ port, host, allowChanges }, advice));
+      const page = (shown = openInspector({ port, host, allowChanges, showObjects }, advice));
       page.show(vantage);
       // whoever has set the token knows it, and wants it in no log
       tellUrl(await page.url, json, process.env[tokenVariable] ? undefined : await page.privateUrl);
@@ -126,4 +129,5 @@ function tellUrl(url: string, json = false, privateUrl?: string): void {
 const advice = {
   forToken: 'Open the second address that nact-groups watch has printed, or enter NACT_GROUPS_INSPECTOR_TOKEN.',
   forChanges: 'To change data, start nact-groups watch with --allow-changes.',
+  forObjects: 'To see objects, start nact-groups watch with --show-objects.',
 };

@@ -51,7 +51,7 @@ export function chooseToken(given: unknown, env: NodeJS.ProcessEnv): string {
 /** The JSON for a request from one of the server's own pages, or from a program. Rejects with a {@link Refusal}. */
 export async function replyTo(request: IncomingMessage, { token, tokenAdvice, answer }: Data): Promise<string> {
   if (!isSame(String(request.headers['x-inspector-token'] ?? ''), token))
-    throw new Refusal(401, `Keys, jobs and locks need the inspector's token. ${tokenAdvice}`);
+    throw new Refusal(401, `Objects, keys, jobs and locks need the inspector's token. ${tokenAdvice}`);
   const asked = await requestIn(request);
   try {
     return JSON.stringify((await answer(asked)) ?? null);

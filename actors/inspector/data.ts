@@ -1,28 +1,24 @@
 /**
- * Passes the page's requests about maps, queues and locks on to an operator. The node that has the group asks
+ * Passes the page's requests about objects, maps, queues and locks on to an operator. The node that has the group asks
  * `authorize` and writes the log.
  *
  * Only the actions of this file pass, whatever else the nodes offer. All but the known reads count as changes.
  */
 import { NoValue, valueIn } from '../operating/json-reading.js';
-import { jsonPieces } from '../operating/json.js';
+import { charsMax, type ShownValue, shownValue } from '../operating/browsing.js';
 import type { Operator } from '../operating/operator.js';
 import { type Action, type JobRow, reads, RequestFailed, type AdminActions } from '../operating/requests.js';
-import { decodeShown, encodeShown } from '../operating/values.js';
+import { encodeShown } from '../operating/values.js';
+import { objectRequests } from './objects.js';
+import { isSharded } from '../../lib/wire/capabilities.js';
 
-/** The page gets so many characters of a value, unless it asks for all. A browser is slow to lay out more. */
-const valueCharsMax = 100_000;
 /** A list has so many characters of a job's reason. */
 const reasonCharsMax = 200;
 
-/** A user's value, in the JSON of `operating/json.ts`. */
-export interface ShownValue {
-  readonly json: string;
-  /** True if `json` is only the beginning. */
-  readonly isCut: boolean;
-  /** The size of the whole value in a message. */
-  readonly bytes: number;
-}
+export type { ShownValue };
+
+/** What the token does not allow, in words for the user. Null: it does. */
+export type Refusals = Readonly<Record<'whyReadOnly' | 'whyNoObjects', string | null>>;
 
 /** An entry of a map. */
 export type ShownEntry = NonNullable<PageRequests['map.get']['answer']['entry']>;
@@ -70,7 +66,7 @@ const converted = {
     const { value, version, expiresAt } = entry;
     // the page gets the milliseconds that are left, since the browser's clock may differ
     const ttl = expiresAt === null ? null : expiresAt - Date.now();
-    return { isCurrent, entry: { value: shownValue(value, isWhole), version, ttl } };
+    return { isCurrent, entry: { value: shown(value, isWhole), version, ttl } };
   },
   'map.set': (ask: AskOperator, { key, json, ttl }: { key: string; json: string; ttl: number | null }) =>
     ask('map.set', { key, value: encodedIn(json), ttl }),
@@ -85,34 +81,46 @@ const converted = {
   },
 };
 
-type Converted = typeof converted;
+type Converted = typeof converted & typeof objectRequests;
 type ConvertedRequests = {
   [A in keyof Converted]: { args: Parameters<Converted[A]>[1]; answer: Awaited<ReturnType<Converted[A]>> };
 };
 
 /** The arguments and the answer of each action. */
 export interface PageRequests extends Pick<AdminActions, (typeof passed)[number]>, ConvertedRequests {
-  /** The groups of all maps, queues and locks. `whyReadOnly` is null if the server makes changes. */
-  tools: { args: null; answer: { readonly groups: readonly string[]; readonly whyReadOnly: string | null } };
+  /** The groups of all maps, queues and locks, and behind them the types of objects. */
+  tools: { args: null; answer: Refusals & { readonly groups: readonly string[] } };
 }
 
-/** Answers a request of the page. `whyReadOnly` is null if changes are allowed. Rejects with words for the user. */
+/** Answers a request of the page. Rejects with words for the user. */
 export async function answerPage(
   operator: Operator,
-  whyReadOnly: string | null,
+  { whyReadOnly, whyNoObjects }: Refusals,
   { group, action, args }: PageRequest,
 ): Promise<unknown> {
   if (action === 'tools') {
-    const groups = [...(await operator.domain()).groups.keys()].filter((name) => toolGroup.test(name));
-    return { groups: groups.sort(), whyReadOnly } satisfies PageRequests['tools']['answer'];
+    const { groups } = await operator.domain();
+    const tools = [...groups.keys()].filter((name) => toolGroup.test(name));
+    const types = [...groups].flatMap(([name, { settings }]) =>
+      isSharded(settings) && !toolGroup.test(name) ? name : [],
+    );
+    return {
+      groups: [...tools.sort(), ...types.sort()],
+      whyReadOnly,
+      whyNoObjects,
+    } satisfies PageRequests['tools']['answer'];
+  }
+  const given = (args ?? {}) as never;
+  if (Object.hasOwn(objectRequests, action)) {
+    if (whyNoObjects !== null) throw new RequestFailed('refused', whyNoObjects);
+    return objectRequests[action as keyof typeof objectRequests]({ operator, name: group ?? '' }, given);
   }
   const plain = passed.find((each) => each === action);
   if (!plain && !Object.hasOwn(converted, action))
     throw new RequestFailed('missing', `the inspector has no action '${action}'`);
   if (whyReadOnly !== null && !reads.has(action)) throw new RequestFailed('refused', whyReadOnly);
   const ask: AskOperator = (name, own) => operator.ask(group, name, own);
-  const given = (args ?? {}) as never;
-  return plain ? ask(plain, given) : converted[action as keyof Converted](ask, given);
+  return plain ? ask(plain, given) : converted[action as keyof typeof converted](ask, given);
 }
 
 const toolGroup = /^tools\.(?:map\.|jobs\.|locks$)/;
@@ -125,20 +133,14 @@ function encodedIn(json: string): Uint8Array {
   }
 }
 
-function shownValue(encoded: Uint8Array, isWhole = false): ShownValue {
-  const bytes = encoded.length;
-  let json = '';
-  for (const piece of jsonPieces(decodeShown(encoded))) {
-    json += piece;
-    if (!isWhole && json.length > valueCharsMax) return { json: json.slice(0, valueCharsMax), isCut: true, bytes };
-  }
-  return { json, isCut: false, bytes };
+function shown(encoded: Uint8Array, isWhole = false): ShownValue {
+  return shownValue(encoded, isWhole ? Infinity : charsMax.value);
 }
 
 function shownJob({ data, progress, result, cause, ...rest }: JobRow, isWhole = false): ShownJob {
   const values = Object.entries({ data, progress, result, cause })
     // only a list gives sizes instead of values
-    .map(([name, value]) => [name, shownValue(value as Uint8Array, isWhole)] as const)
+    .map(([name, value]) => [name, shown(value as Uint8Array, isWhole)] as const)
     .filter(([, { json }]) => json !== '{"$undefined":true}');
   return { ...rest, ...Object.fromEntries(values) };
 }

@@ -40,6 +40,8 @@ export interface InspectorOptions {
   readonly token?: string | undefined;
   /** Lets whoever has the token change keys and jobs and release locks, as far as `authorize` agrees; default false. */
   readonly allowChanges?: boolean | undefined;
+  /** Lets whoever has the token read objects and keyed actors, as far as `authorize` agrees; default false. */
+  readonly showObjects?: boolean | undefined;
 }
 
 /**
@@ -65,14 +67,22 @@ export interface Inspector extends Plugin {
   readonly close: () => void;
 }
 
-const known = ['port', 'host', 'names', 'token', 'allowChanges'] as const satisfies readonly (keyof InspectorOptions)[];
+const known = [
+  'port',
+  'host',
+  'names',
+  'token',
+  'allowChanges',
+  'showObjects',
+] as const satisfies readonly (keyof InspectorOptions)[];
 
 /**
  * Serves a page for the browser that shows a node's domain live: nodes and their health, groups and views, which
  * messages each member has received, who waits for whom, rates and latencies. If several systems of a process get the
  * same inspector, the page shows all of them.
  *
- * At `privateUrl` it also shows the keys of maps, jobs and locks. It changes them only with `allowChanges`.
+ * At `privateUrl` it also shows the keys of maps, jobs and locks. It changes them only with `allowChanges`. With
+ * `showObjects` it shows objects there too.
  *
  * The page costs nothing while nobody has it open. Throws {@link InvalidOption}; `start` throws it
  * too if `groups` does not come before the inspector.
@@ -103,6 +113,7 @@ export function inspector(options: InspectorOptions = {}): Inspector {
 const inProgram = {
   forToken: "Open the address in the inspector's privateUrl, or enter its option token or NACT_GROUPS_INSPECTOR_TOKEN.",
   forChanges: 'To change data, start it as inspector({ allowChanges: true }).',
+  forObjects: 'To see objects, start the inspector as inspector({ showObjects: true }).',
 };
 
 /**
@@ -125,8 +136,13 @@ export function openInspector(options: InspectorOptions, advice = inProgram) {
   return { url, privateUrl, show: watching.add.bind(watching), close: watching.close.bind(watching) };
 }
 
-function dataOf(watching: Watching, { token, allowChanges = false }: InspectorOptions, advice = inProgram): Data {
+function dataOf(
+  watching: Watching,
+  { token, allowChanges = false, showObjects = false }: InspectorOptions,
+  advice = inProgram,
+): Data {
   checkedFlag('allowChanges', allowChanges);
+  const whyNoObjects = checkedFlag('showObjects', showObjects) ? null : advice.forObjects;
   const whyReadOnly = allowChanges ? null : `This inspector only reads. ${advice.forChanges}`;
   return {
     token: chooseToken(token, process.env),
@@ -136,7 +152,7 @@ function dataOf(watching: Watching, { token, allowChanges = false }: InspectorOp
       // another system of the process may be in another domain, with a map of the same name
       if (from === undefined || (request.node !== null && from.id() !== request.node))
         throw new RequestFailed('missing', `the inspector does not look from ${request.node ?? 'any node'} now`);
-      return answerPage(from.operator(), whyReadOnly, request);
+      return answerPage(from.operator(), { whyReadOnly, whyNoObjects }, request);
     },
   };
 }

@@ -2,6 +2,7 @@
 import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
 import { domain, type Environment } from '../api/index.js';
 import type { Cells, Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
+import { layerBrowser } from '../common/browsing.js';
 import { invalid } from '../common/checks.js';
 import { errorClassesOf } from '../common/error-classes.js';
 import type { Packed } from '../common/packing.js';
@@ -9,6 +10,7 @@ import { AtomicCalls } from './atomic/atomic-calls.js';
 import { runErrand } from './atomic/messenger.js';
 import { catchUp, mayLag } from './atomic/reading.js';
 import { Report } from './atomic/report.js';
+import { ObjectBrowser } from './browser.js';
 import { callFor } from './call-as.js';
 import { KeyedCalls } from './calls/keyed-calls.js';
 import { Lobby } from './calls/lobby.js';
@@ -86,6 +88,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   readonly firsts = new Set([0]);
   readonly isBlank = isBlank;
   readonly mayLag = mayLag;
+  readonly [layerBrowser]: ObjectBrowser = new ObjectBrowser(this);
   transcriptBytes = 0;
   actors!: Sharded<unknown, Stored>;
   port!: LayerPort;

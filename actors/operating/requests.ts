@@ -10,6 +10,7 @@ import type { GroupOfShards } from '../types/domain.js';
 import type { Versions } from '../types/versions.js';
 import type { ShardCounts, ShardStatus } from '../host/sharded-status.js';
 import type { Summary } from '../store/volume.js';
+import type { BrowsingActions } from './browsing.js';
 
 /** A user's value in the library's codec. */
 export type EncodedValue = Uint8Array;
@@ -82,7 +83,7 @@ export interface FailedRow {
 }
 
 /** The arguments and the answer of each action. */
-export interface AdminActions {
+export interface AdminActions extends BrowsingActions {
   /** The durable groups that a node knows of, also those without members. It needs no group. For marks see `storedShard`. */
   'groups.stored': { args: { readonly withMarks: true } | null; answer: readonly string[] };
 
@@ -283,6 +284,10 @@ export const reads: ReadonlySet<string> = new Set<Action>([
   'versions.show',
   'release.show',
   'hold.show',
+  'browse.type',
+  'browse.index',
+  'browse.keys',
+  'browse.object',
   'locks.list',
   'shards.names',
   'shards.list',

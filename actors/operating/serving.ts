@@ -8,6 +8,7 @@ import type { Host } from '../host/host.js';
 import { InvalidOption, MulticastFailed } from '../types/errors.js';
 import type { OperatorAction } from '../types/operating.js';
 import { type Action, type AdminActions, type AdminAnswer, type AdminRequest, RequestFailed } from './requests.js';
+import { impliedActions } from './browsing.js';
 
 type Actions = Readonly<Record<string, OperatorAction>>;
 
@@ -72,9 +73,11 @@ function actionFor(host: Host, own: NodeActions, { group, action }: AdminRequest
 async function carryOut(host: Host, own: NodeActions, operator: ObserverIdentity, request: AdminRequest) {
   const { group, action, args } = request;
   const { changes, run } = actionFor(host, own, request);
-  const operation = { action, changes: changes !== undefined };
-  const why = objectionToOperator(host, operator, { operation }, group ?? undefined);
-  if (why !== null) throw new RequestFailed('refused', `the nodes' authorize refuses ${action}: ${why}`);
+  for (const asked of [action, ...(impliedActions.get(action) ?? [])]) {
+    const operation = { action: asked, changes: changes !== undefined };
+    const why = objectionToOperator(host, operator, { operation }, group ?? undefined);
+    if (why !== null) throw new RequestFailed('refused', `the nodes' authorize refuses ${asked}: ${why}`);
+  }
   const fields = {
     operator: oneLine(operator.id),
     address: oneLine(operator.address),

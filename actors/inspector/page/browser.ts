@@ -24,7 +24,14 @@ export interface Shown {
 
 /** One page of a list. */
 export interface ListPage extends Shown {
-  readonly rows: readonly { readonly id: string; readonly label: string; readonly note?: string }[];
+  readonly rows: readonly {
+    readonly id: string;
+    readonly label: string;
+    readonly mark?: string;
+    readonly note?: string;
+  }[];
+  /** Where the next page begins. Default: behind the last row. */
+  readonly after?: string | undefined;
   readonly hasMore: boolean;
   readonly ifEmpty: string;
 }
@@ -75,7 +82,11 @@ export abstract class Browser {
   protected addSearch(label: string, ...more: readonly Node[]): void {
     const field = el('input', { type: 'search', 'aria-label': label, placeholder: label });
     const find = (): void => this.turnTo({ filter: field.value, offset: 0 });
-    this.#head.after(form({ class: 'tools' }, find, field, el('button', {}, 'Find'), ...more));
+    this.addForm(form({ class: 'tools' }, find, field, el('button', {}, 'Find'), ...more));
+  }
+
+  protected addForm(search: HTMLFormElement): void {
+    this.#head.after(search);
   }
 
   protected turnTo(place: Place): void {
@@ -84,14 +95,14 @@ export abstract class Browser {
 
   async #showPage(place: Place): Promise<void> {
     const read = (this.#latestPage = this.readPage(place));
-    const { title, parts = [], isCurrent, rows, hasMore, ifEmpty } = await read;
+    const { title, parts = [], isCurrent, rows, hasMore, ifEmpty, after = rows.at(-1)?.id } = await read;
     if (read !== this.#latestPage) return;
     const { filter, offset, before } = (this.#place = place);
     replace(this.#head, [el('div', { class: 'figures' }, el('p', {}, title), ...staleness(isCurrent)), ...parts]);
     if (rows[0]?.id !== this.#rows[0]?.id) this.#list.scrollTop = 0;
     this.#rows = rows;
     this.#draw();
-    const next = { filter, offset: offset + rows.length, after: rows.at(-1)?.id, before: place };
+    const next = { filter, offset: offset + rows.length, after, before: place };
     const range = rows.length > 0 ? `${whole(offset + 1)} to ${whole(next.offset)}` : ifEmpty;
     const turns = Object.entries({ Previous: before, Next: hasMore && next }).flatMap(([name, to]) =>
       to ? [button(name, () => this.turnTo(to), { 'data-key': name })] : [],
@@ -130,9 +141,11 @@ export abstract class Browser {
 
   #draw(): void {
     const chosen = this.#rows.findIndex(({ id }) => id === this.#chosen);
-    const items = this.#rows.map(({ label, note = '' }, i) => {
+    const items = this.#rows.map(({ label, mark, note }, i) => {
       const marks = { tabindex: i === Math.max(0, chosen) ? 0 : -1, 'aria-current': i === chosen && 'true' };
-      const texts = [el('span', { class: 'id' }, label), ...(note === '' ? [] : [el('span', { class: 'soft' }, note)])];
+      const texts = Object.entries({ id: label, mark, soft: note }).flatMap(([kind, text]) =>
+        text ? el('span', { class: kind }, text) : [],
+      );
       return el('li', {}, el('button', { type: 'button', ...marks }, ...texts));
     });
     fill(this.#list, items);

@@ -1,5 +1,5 @@
 /**
- * The panel with the contents of maps, queues and locks. It reads only when the user asks: each read costs a node a
+ * The panel with the contents of objects, maps, queues and locks. It reads only when the user asks: each read costs a node a
  * search and a line in its log, and a list that moves cannot be read.
  */
 import type { PageRequests } from '../data.js';
@@ -12,6 +12,7 @@ import { LocksView } from './locks-view.js';
 import { MapView } from './map-view.js';
 import { QueueView } from './queue-view.js';
 import { cutTo } from './spelling.js';
+import { linkedObject, ObjectsView } from './objects-view.js';
 
 /** Characters of a failure's text, which may quote a key of any length. */
 const failureCharsMax = 1000;
@@ -43,6 +44,8 @@ let isChanging = false;
 export function startDataPanel(): void {
   findToken();
   addEventListener('hashchange', () => {
+    const linked = linkedObject();
+    if (linked) run(() => choose(linked.type));
     if (!location.hash.startsWith('#token=')) return;
     findToken();
     run(readTools);
@@ -59,7 +62,7 @@ export function startDataPanel(): void {
 
 /** Follows the tools of the domain, and the node from which the page looks. */
 export function followTools({ domain, self, groups, groupsOmitted }: DomainSnapshot): void {
-  const names = groups.map(({ name }) => name).filter(toolOf);
+  const names = groups.filter(({ name, shards }) => toolOf(name) ?? shards).map(({ name }) => name);
   const known = JSON.stringify([self, names, groupsOmitted]);
   if (known === knownTools) return;
   if (domain !== shownDomain) void choose('');
@@ -80,9 +83,9 @@ async function unlock(field: HTMLInputElement): Promise<void> {
 
 async function readTools(): Promise<void> {
   const tools = await askerOf(looker, null)('tools', null);
-  const isOther = tools.whyReadOnly !== offered?.whyReadOnly;
+  const isOther = tools.whyReadOnly !== offered?.whyReadOnly || tools.whyNoObjects !== offered.whyNoObjects;
   showTools(tools, tools.whyReadOnly ?? 'This page can change data. The nodes log each change.');
-  if (isOther || chosen === '') await choose(chosen || (tools.groups[0] ?? ''));
+  if (isOther || chosen === '') await choose(chosen || (linkedObject()?.type ?? tools.groups[0] ?? ''));
 }
 
 function showTools(tools: PageRequests['tools']['answer'] | null, note: string): void {
@@ -93,7 +96,8 @@ function showTools(tools: PageRequests['tools']['answer'] | null, note: string):
   // a tool that has ended stays chosen, and reading it says what has become of it
   const options = [...new Set([...(tools?.groups ?? []), chosen])].flatMap((group) => {
     const kind = toolOf(group);
-    return kind ? [el('option', { value: group }, `${kind.word} ${group.slice(kind.prefix.length)}`.trim())] : [];
+    const title = kind ? `${kind.word} ${group.slice(kind.prefix.length)}` : `Objects ${group}`;
+    return group === '' ? [] : [el('option', { value: group }, title.trim())];
   });
   fill(choice(), options);
   choice().value = chosen;
@@ -111,8 +115,12 @@ async function choose(group: string): Promise<void> {
     run,
     change,
   };
-  view = kind && offered ? new kind.View(panel) : null;
-  byId('data-view').replaceChildren(...(view ? [view.element] : []));
+  const refusal = kind || group === '' ? null : offered?.whyNoObjects;
+  if (!offered || group === '' || refusal) view = null;
+  else view = kind ? new kind.View(panel) : new ObjectsView(panel, group);
+  byId('data-view').replaceChildren(view?.element ?? refusal ?? '');
+  // the note is about changes, and no page changes objects
+  byId('data-note').classList.toggle('unsaid', offered !== null && !kind);
   await view?.refresh();
 }
 

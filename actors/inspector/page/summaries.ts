@@ -18,37 +18,51 @@ export function toggleGroups(name: string, groups: readonly GroupSeen[]): void {
 
 /** Shows the summaries of all groups, or hides the panel if no group has one. */
 export function showSummaries(groups: readonly GroupSeen[]): void {
-  const types = groups.filter(({ overview }) => overview);
+  const types = groups.filter(({ shards }) => shards !== undefined);
   const tables = [...(types.length > 0 ? [typesTable(types)] : []), ...groups.flatMap(tablesOf)];
   byId('states-panel').hidden = tables.length === 0;
   fill(byId('states'), tables);
 }
 
 function tablesOf(group: GroupSeen): HTMLElement[] {
-  const { name, overview, summary = [] } = group;
-  if (!overview) return summary.map((table, i) => tableOf(group, table, i === 0));
+  const { name, shards, overview, summary = [] } = group;
+  if (shards === undefined) return summary.map((table, i) => tableOf(group, table, i === 0));
   if (!unfolded.has(name)) return [];
-  return [{ ...overview, title: 'Groups' }, ...summary].map((table) => tableOf(group, table, false));
+  return [...(overview ? [{ ...overview, title: 'Groups' }] : []), ...summary].map((table) =>
+    tableOf(group, table, false),
+  );
 }
 
-/** One line for each type of object, and for each sharded map. */
+/** A type with a group for each shard has no overview. Its first table counts the shards by their status. */
+function lineOf({ overview, summary, shards = 0 }: GroupSeen): string {
+  const { columns = [], rows = [] } = summary?.[0] ?? {};
+  const counts = columns.flatMap((name, i) => (rows[0]?.[i] ? `${rows[0][i]} ${name}` : []));
+  return overview?.title ?? (counts.join(', ') || `${shards} shards`);
+}
+
+/** One line for each type of object or keyed actor, and for each sharded map. */
 function typesTable(types: readonly GroupSeen[]): HTMLElement {
   const title = 'Objects and sharded maps';
   const head = el('tr', {}, ...['name', 'state', 'details'].map((name) => el('th', { scope: 'col' }, name)));
-  const body = types.map(({ name, overview }) => {
+  const body = types.map((type) => {
+    const { name } = type;
     const unfold = {
       type: 'button',
       'data-unfold': name,
       'aria-expanded': String(unfolded.has(name)),
       'aria-label': `Groups of ${name}`,
     };
-    const buttons = [el('button', unfold, 'Groups'), ...(toolOf(name) ? [' ', showButton(name)] : [])];
-    return tableRow(el('td', {}, name), el('td', {}, overview?.title ?? ''), el('td', {}, ...buttons));
+    const buttons = [showButton(name), ' ', el('button', unfold, 'Groups')];
+    return tableRow(
+      el('td', { class: 'name' }, name),
+      el('td', { class: 'line' }, lineOf(type)),
+      el('td', {}, ...buttons),
+    );
   });
   const caption = el('caption', {}, el('span', { class: 'name' }, title));
   return el(
     'div',
-    { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': title },
+    { class: 'scroll types', tabindex: 0, role: 'region', 'aria-label': title },
     el('table', {}, caption, el('thead', {}, head), el('tbody', {}, ...body)),
   );
 }

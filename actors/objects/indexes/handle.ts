@@ -2,13 +2,14 @@
 import { distinctUntilChanged, firstValueFrom, map, Observable } from 'rxjs';
 import { checkChoice, checkOptions, invalid } from '../../common/checks.js';
 import { scopeOfCalls } from '../calls/stub.js';
+import { decodeKeys } from '../collections/keys.js';
 import { queryOf } from '../collections/queries.js';
 import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { digestOf } from '../origin.js';
 import { promiseFor } from '../run/context.js';
 import { isSame } from '../run/run.js';
-import { behindObjects } from './entries.js';
+import { behindObjects, entryAt } from './entries.js';
 import type { IndexCode } from './schema.js';
 import { type Groups, Survey } from './survey.js';
 import type { IndexPage, IndexRange, ObjectIndex } from './types.js';
@@ -111,6 +112,12 @@ export function indexQueryOf(
 /** Its checksum finds mistakes. A forged cursor is just another bound. */
 function cursorAt({ digest, reverse }: IndexQuery, entry: string): string {
   return `${Buffer.from(entry).toString('base64url')}.${digestOf(`${digest} ${String(reverse)} ${entry}`, 12)}`;
+}
+
+/** The index key at the cursor of an object with this key. */
+export function indexKeyAt(cursor: string, key: string): unknown {
+  const entry = Buffer.from(cursor.slice(0, cursor.indexOf('.')), 'base64url').toString();
+  return decodeKeys(entry.slice(0, -entryAt('', key).length))[1];
 }
 
 function entryIn(query: IndexQuery, cursor: unknown): string {

@@ -23,6 +23,7 @@ import { slotsByShard } from '../placement/table.js';
 import { groupsOf } from './overview.js';
 import { splitGroup } from './splits.js';
 import { timeUnder } from '../../common/held.js';
+import { Browsing } from './browsing.js';
 
 /** `actor.get` shows so many sends of an inbox. */
 const inboxShownMax = 100;
@@ -82,8 +83,16 @@ export function offerActors(sharding: Sharding): () => void {
     const read = (): object => ({ actor: layeredIn(monitor, member, { ...part, actors }, key, failed) });
     return store ? store.read(read) : read();
   };
+  const browsing = new Browsing(sharding);
   const ends = shards.map((head) =>
     offer(host, head.group, {
+      'browse.keys': {
+        run: (page) => readShard(head, head.number, (_, member) => browsing.keys(member, head.number, page)),
+      },
+      'browse.object': {
+        run: (asked: AdminActions['browse.object']['args']) =>
+          readShard(head, shardFor(sharding, asked.key).number, (part, member) => browsing.object(member, part, asked)),
+      },
       'actor.keys': {
         run: (page: Page) =>
           readShard(head, page.shard ?? head.number, (part, member) => keysIn(sharding, member, part, page)),
@@ -101,6 +110,12 @@ export function offerActors(sharding: Sharding): () => void {
   const changes = ({ key }: Sent) => `sends a message to '${settings.label(key)}' of '${settings.name}'`;
   const run = async (sent: Sent) => encodeValue(await send(sharding, sent), host.refs);
   ends.push(offer(host, settings.name, { 'actor.send': { changes, run } }));
+  ends.push(
+    offer(host, settings.name, {
+      'browse.type': { run: (asked) => browsing.type(asked) },
+      'browse.index': { run: (asked) => browsing.index(asked) },
+    }),
+  );
   return () => ends.forEach((end) => end());
 }
 

@@ -75,6 +75,7 @@ export function spawnMailers(system: Ref<never>, { done, isDown }: World) {
         const pause = new Promise<void>((resolve) => environment(system).after(100, resolve));
         await Promise.race([customers.of('loser').charge(what), pause]);
       },
+      erase: (ctx): void => ctx.remove(),
       async buy(ctx, tag: string): Promise<void> {
         ctx.state += 1;
         await sellers.of('sam').arm(tag);

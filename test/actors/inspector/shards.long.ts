@@ -40,6 +40,7 @@ for (const isOutside of [false, true]) {
     const load = setInterval(() => dispatch(a.actors.of('ann'), 'tea'), 50);
     t.teardown(() => clearInterval(load));
     const shard = a.actors.shardOf('ann');
+    await page.click('[data-unfold="lists"]', { timeout: 60_000 });
     await page.click(`#states [data-shard="lists+${shard}of256"]`, { timeout: 60_000 });
     await until(page, `document.querySelector('#shard').value === '${shard}'`);
     t.regex(await page.innerText('#states'), /Busiest keys[^]*ann[^]*Hosts[^]*zone-b/);

@@ -2,6 +2,7 @@
 import { type Mutant, mutants as ofCore } from './list.js';
 import { backupMutants } from './backups.js';
 import { storedBackupMutants } from './stored-backups.js';
+import { copyMutants } from './copies.js';
 import { packingMutants } from './packing.js';
 import { burstMutants } from './bursts.js';
 import { durableMutants } from './durable.js';
@@ -37,6 +38,7 @@ export const mutants: readonly Mutant[] = [
   ...ofCore,
   ...durableMutants,
   ...backupMutants,
+  ...copyMutants,
   ...packingMutants,
   ...storedBackupMutants,
   ...partitionMutants,

@@ -1,0 +1,25 @@
+/** What a layer of objects shows the inspector beyond its monitor: see sharding/node/browsing.ts. */
+
+/** The key of a layer's {@link LayerBrowser}. */
+export const layerBrowser = Symbol('layerBrowser');
+
+/** A journal with its first entries. `why` is set if its call has failed. */
+export interface BrowsedJournal {
+  readonly call: unknown;
+  readonly why: string | undefined;
+  readonly copyMark: string | undefined;
+  readonly entries: readonly { readonly title: string; readonly status: string; readonly answer: unknown }[];
+}
+
+/** None of these runs a method, or waits for one. */
+export interface LayerBrowser {
+  /** The names that the definition declares. */
+  names(): Record<'indexes' | 'collections', string[]>;
+  /** One page of an index. */
+  list(
+    index: string,
+    range: { readonly limit: number },
+  ): Promise<{ items: { key: string; state: unknown; indexKey: unknown }[]; cursor: string | undefined }>;
+  /** So many journals of a key, with as many entries each. `ids` are those that its letters name. Call it in `LayerStore.read`. */
+  journals(shared: object, key: string, ids: readonly string[], most: number): BrowsedJournal[];
+}

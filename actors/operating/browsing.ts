@@ -1,0 +1,98 @@
+/** What the inspector asks about objects and keyed actors. The node cuts users' values, so each answer is bounded. */
+import { jsonPieces } from './json.js';
+import { decodeShown } from './values.js';
+
+/** A page has so many objects, and an object shows so many timers, sends or entries of a journal. */
+export const listedMax = 50;
+/** The page gets so many characters of a value: on its own, as one of a list, and beside a key. */
+export const charsMax = { value: 100_000, item: 2000, preview: 160 };
+
+/** A user's value, in the JSON of `json.ts`. */
+export interface ShownValue {
+  readonly json: string;
+  /** True if `json` is only the beginning. */
+  readonly isCut: boolean;
+  /** The size of the whole value in a message. */
+  readonly bytes: number;
+}
+
+/** At most so many characters of an encoded value. */
+export function shownValue(encoded: Uint8Array, most: number): ShownValue {
+  const bytes = encoded.length;
+  let json = '';
+  for (const piece of jsonPieces(decodeShown(encoded))) {
+    json += piece;
+    if (json.length > most) return { json: json.slice(0, most).replace(/[\ud800-\udbff]$/, ''), isCut: true, bytes };
+  }
+  return { json, isCut: false, bytes };
+}
+
+/** An object in a list. `label` is null if its type has none. */
+export interface ListedObject {
+  readonly key: string;
+  readonly label: string | null;
+  readonly state: ShownValue;
+  readonly indexKey?: ShownValue;
+}
+
+/** A timer or a send. `at` is when it is due, or has failed for good. */
+export interface ShownLetter {
+  readonly name: string | null;
+  readonly message: ShownValue;
+  readonly at: number;
+  readonly every?: number | undefined;
+  readonly failures: number;
+  readonly why?: string | undefined;
+  readonly isHeld: boolean;
+}
+
+/** The first of some items. With `hasMore` there are others, or the search has stopped early. */
+export interface Some<Item> {
+  readonly items: readonly Item[];
+  readonly hasMore: boolean;
+}
+
+/** The journal of a call that is unfinished, or has failed. */
+export interface ShownJournal {
+  readonly call: ShownValue;
+  readonly why: string | undefined;
+  readonly isHeld: boolean;
+  readonly entries: Some<{ readonly title: string; readonly status: string; readonly answer: ShownValue | null }>;
+}
+
+/** One object, as it is stored. */
+export interface ShownObject extends Readonly<Record<'timers' | 'inbox' | 'failed', Some<ShownLetter>>> {
+  readonly label: string | null;
+  readonly version: number;
+  readonly state: ShownValue | null;
+  readonly journals: Some<ShownJournal>;
+}
+
+/** The arguments and the answer of each action. The first two go to the type's name, the others to a group of shards. */
+export interface BrowsingActions {
+  /** `shard` is that of the key, if one is given. */
+  'browse.type': {
+    args: { readonly key: string | null };
+    answer: Record<'indexes' | 'collections', readonly string[]> & { shards: number; shard: number; hasLabel: boolean };
+  };
+  'browse.index': {
+    args: { readonly index: string; readonly range: Uint8Array };
+    answer: { readonly objects: readonly ListedObject[]; readonly cursor: string | undefined };
+  };
+  /** The group's first keys behind `after`, the number of all its keys, and the shard behind its last. */
+  'browse.keys': {
+    args: { readonly prefix: string; readonly after: string | null };
+    answer: Some<ListedObject> & { isCurrent: boolean; count: number; end: number };
+  };
+  'browse.object': {
+    args: { readonly key: string; readonly isWhole: boolean };
+    answer: ShownObject & { readonly isCurrent: boolean };
+  };
+}
+
+/** `authorize` must also grant the older actions that show the same. It may refuse those by their names. */
+export const impliedActions: ReadonlyMap<string, readonly string[]> = new Map([
+  ['browse.index', ['actor.keys', 'actor.get']],
+  ['browse.keys', ['actor.keys', 'actor.get']],
+  ['browse.object', ['actor.get', 'failed.list']],
+]);
