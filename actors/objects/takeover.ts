@@ -48,9 +48,8 @@ export function takeOver(services: Services, delivery: Delivery): void {
     if (!copy?.isHeld || !isOfBackup(straggler)) resendStraggler(coordinator, straggler.key, straggler);
   if (copy?.isHeld) return;
   // other calls have overtaken these. The scheduler runs the letters, since one of those calls may yet cancel them
-  for (const journal of journals)
-    if (isOfBackup(journal.head) && (journal.isErased || journal.head.source.kind !== 'letter'))
-      resume(services, delivery, journal);
+  for (const old of journals.filter(({ head }) => isOfBackup(head)))
+    if (old.isErased || old.head.source.kind !== 'letter') resume(services, delivery, old);
 }
 
 function resume(services: Services, delivery: Delivery, { key, head, isErased }: JournalRow): void {

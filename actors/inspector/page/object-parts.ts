@@ -15,7 +15,7 @@ export function textOf({ json, isCut }: ShownValue): string {
 
 /** `["pay",5]` as `pay(5)`. Any other message stays as it is. */
 function callOf(message: ShownValue): HTMLElement {
-  const [, method, rest] = /^\["([\w$]+)",?(.*)$/s.exec(textOf(message)) ?? [];
+  const [, method = '', rest] = /^\["([\w$]+)",?(.*)$/s.exec(textOf(message)) ?? [];
   return el('code', {}, rest === undefined ? textOf(message) : `${method}(${rest.replace(/\]$/, ')')}`);
 }
 

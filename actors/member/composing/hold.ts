@@ -8,7 +8,7 @@ import { blocksOf, prefixBytes } from '../../codec/send-batch.js';
 import { timeUnder } from '../../common/held.js';
 import type { LocalMember } from '../../host/host.js';
 import { unnumbered, type SystemState } from '../../host/replica/system-state.js';
-import { tagOf } from '../../queues/send-log.js';
+import { type SendLog, tagOf } from '../../queues/send-log.js';
 import { PendingTimer } from '../../queues/timers.js';
 import { commitSend, systemStateOf } from './effects.js';
 import { traceTimer } from './tracing.js';
@@ -46,7 +46,7 @@ function moveTimers(member: LocalMember, begins: boolean, item: Delivery): void 
 
 /** An epoch begins with the next view, so later sends need none of these numbers. */
 function holdSends(systemState: SystemState): void {
-  const held = (systemState.held ??= new Map());
+  const held = (systemState.held ??= new Map<string, SendLog[]>());
   for (const [target, logs] of systemState.outboxes) held.set(target, [...(held.get(target) ?? []), ...logs]);
   systemState.outboxes.clear();
   systemState.unconfirmed = 0;

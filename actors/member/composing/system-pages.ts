@@ -60,6 +60,7 @@ function tablesOf(systemState: SystemState): Table[] {
   const { view, epoch, timers, width, keptShares } = systemState;
   const range = keptShares > 0 ? [width - 1, keptShares] : unlessZero(width - 1);
   const counters = [...systemState.counters.values()].flat();
+  const logs = logsIn(systemState.outboxes);
   const spansOf = ({ spans }: { spans: Span[] }) => spans.map(([origin, first, sums]) => [origin, first, [...sums]]);
   return [
     [Page.start, [[view.domain, view.groupId, view.id, epoch, timers.made, ...range]]],
@@ -77,7 +78,7 @@ function tablesOf(systemState: SystemState): Table[] {
       ]),
     ],
     [Page.cursors, [...systemState.cursors].flatMap(([id, first]) => rowsOfBatch(id, first))],
-    [Page.sends, rowsOfSends(logsIn(systemState.outboxes))],
+    [Page.sends, rowsOfSends(logs)],
     [Page.timers, rowsOfTimers(timers.all())],
     [Page.precedents, [...systemState.precedents.values()].flat()],
     [Page.hold, systemState.held ? [[]] : []],

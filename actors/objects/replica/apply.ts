@@ -75,7 +75,8 @@ export function commit(
     if (effect.kind === 'state' && !rows.states) state = effect.data;
     else if (effect.kind === 'remove') state = undefined;
   }
-  applyAll(codec, rows, inCopy(effects, ctx, rows), ctx, apply);
+  effects = inCopy(effects, ctx, rows);
+  applyAll(codec, rows, effects, ctx, apply);
   if (state === undefined) ctx.remove();
   return state;
 }

@@ -1,7 +1,7 @@
 /** A copy under another domain name begins no work from its backup until an operator releases that (rule P20). */
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
-import { backup, explain, groups, read } from '../../../actors/index.js';
+import { explain, read } from '../../../actors/index.js';
 import { Participant } from '../../../actors/objects/atomic/participant.js';
 import { type TestDomain, testDomain } from '../../../actors/testkit/index.js';
 import { lastBackup, restoreAnew, startRestored } from './office.js';
@@ -45,9 +45,7 @@ async function begin(domain: Mailers, tag: string): Promise<void> {
 async function doneIn(domain: Mailers, done: readonly string[]): Promise<string[]> {
   await domain.advance(delay + 1000);
   const { clock, keyed, due, sink } = domain.nodes[0]!.actors;
-  const lists = await domain.until(
-    Promise.all([clock, keyed, due, sink!].map((ref) => read(ref, (all) => all as string[]))),
-  );
+  const lists = await domain.until(Promise.all([clock, keyed, due, sink!].map((ref) => read(ref, (all) => all))));
   return [...done, ...lists.flat()].sort();
 }
 
@@ -62,7 +60,7 @@ test.serial(
   'all work from the backup waits through splits, moves, restarts and backups, and then runs once',
   async (t) => {
     const live = await original();
-    await live.until(live.node('a').actors.queue.repeat('news', 'tick', { every: 5000 }));
+    await live.until(live.node('a').actors.queue.repeat('news', 'tick', { every: 3000 }));
     await begin(live, 'old');
     const done: string[] = [];
     const spawn = (system: Ref<never>) => spawnMailers(system, { done, isDown: false });
@@ -71,7 +69,7 @@ test.serial(
     const { customers, clock, queue } = copy.node('a').actors;
     for (const lines of [copy.log, explain(customers).waiting, explain(clock).waiting])
       t.regex(lines.join(), /from the backup are held.*hold show/);
-    await copy.until(queue.repeat('news', 'tick', { every: 5000 }));
+    await copy.until(queue.repeat('news', 'tick', { every: 3000 }));
     await begin(copy, 'new');
     await copy.until(customers.split(0));
     copy.start('b');

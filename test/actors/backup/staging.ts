@@ -44,7 +44,7 @@ export interface World {
 }
 
 /** The delay of all timers, in milliseconds. */
-export const delay = 8000;
+export const delay = 3000;
 
 /** The program. */
 export function spawnMailers(system: Ref<never>, { done, isDown }: World) {
