@@ -142,7 +142,9 @@ export class ShardClient {
   /** Resolves when the last call so far of one key has ended. Undefined if it has. */
   endOfCallsTo(key: string): Promise<void> | undefined {
     const last = [...this.#open.values()].findLast(({ request }) => request.key === key && !request.isOfTransaction);
-    return last && new Promise((resolve) => (last.followers ??= []).push(resolve));
+    if (!last) return undefined;
+    last.followers ??= [];
+    return new Promise((resolve) => last.followers?.push(resolve));
   }
 
   #send(connection: Connection, number: number, open: OpenCall): void {

@@ -73,7 +73,7 @@ test('a page can tell that an object does not exist, or no longer', async (t) =>
   shop.watch((view) => (last = view));
   const shows = async (view: number | null) => {
     t.is(await shop.read(), view);
-    await eventually(() => last === view, `the view ${view}`);
+    await eventually(() => last === view, `the view ${String(view)}`);
   };
   await shows(null);
   await shops.of('k').set(1);
