@@ -15,6 +15,7 @@ import { ObjectItems } from './collections/object-items.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
 import { type Catalog, listingIn } from './indexes/entries.js';
+import type { IndexSet } from './indexes/index-set.js';
 import type { Tally } from './indexes/tally.js';
 import type { Found, IndexQuery } from './indexes/wire.js';
 import type { Place } from './journal/records.js';
@@ -65,8 +66,11 @@ export interface Task {
 /** What a coordinator needs of indexes/indexer.ts. */
 export interface Indexing {
   readonly catalog: Catalog | undefined;
+  refresh(): IndexSet | undefined;
+  canList(key: string, states: readonly (Packed | undefined)[]): boolean;
+  prepare(key: string, states: readonly (Packed | undefined)[]): Promise<CallFailed | undefined>;
   compare(activation: Activation): void;
-  follow(activation: Activation, effects?: readonly Effect[]): Effect | undefined;
+  follow(activation: Activation, effects?: readonly Effect[], lent?: string): Effect | undefined;
   end(): void;
 }
 

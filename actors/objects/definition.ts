@@ -7,6 +7,7 @@ import { pack, type Packed, unpack } from '../common/packing.js';
 import { checkCollections } from './collections/defining.js';
 import { checkErrors, ErrorCodec } from './error-codec.js';
 import { CallFailed } from './errors.js';
+import { offerOf } from './indexes/in-force.js';
 import { checkIndexes, Schema } from './indexes/schema.js';
 import type { IndexDefinition } from './indexes/types.js';
 import type { EarlyThis, LateThis, Method } from './inference.js';
@@ -126,6 +127,8 @@ export class Kind {
   versions: readonly Code[] = [];
   /** Their indexes, by version. */
   schemas: ReadonlyMap<number, Schema> = new Map();
+  /** What the other holders learn of those. */
+  offer = offerOf(this.schemas);
   /** The methods that are generators in each definition. Others may return one. */
   generators: ReadonlySet<string> = new Set();
   limits = limitsIn({});
@@ -153,6 +156,7 @@ export class Kind {
     const from = (each?: Code): Code[] => (each ? [each, ...from(each.previous)] : []);
     this.versions = from(code);
     this.schemas = new Map(this.versions.map((each) => [each.version ?? 0, new Schema(this, each)]));
+    this.offer = offerOf(this.schemas);
     this.isDurable = Boolean(props.durable);
     this.hasCollections = this.versions.some(({ collections }) => collections !== undefined);
     const isGenerator = (name: string): boolean =>

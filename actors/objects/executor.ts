@@ -16,7 +16,7 @@ import { withheldJournal } from './erasing/withheld.js';
 import { CallFailed, failedAfter, listed } from './errors.js';
 import { numberedCallsMark } from './former/memo-rules.js';
 import { NumberedCalls } from './former/numbered-calls.js';
-import type { Schema } from './indexes/schema.js';
+import type { IndexSet } from './indexes/index-set.js';
 import type { Job, JobRunner } from './job.js';
 import { type Ending, endJournal } from './journal/ending.js';
 import { Journal, Tickets } from './journal/journal.js';
@@ -31,7 +31,7 @@ import { journalIn } from './replica/journals.js';
 import { type Memo, ticksFor } from './replica/records.js';
 import { RunContext } from './run/context.js';
 import { failure, type InnerCalls, methodOf, type Outcome, Run } from './run/run.js';
-import { gainedBy, schemaOf } from './unique/values.js';
+import { gainedBy, storedBefore } from './unique/values.js';
 
 /** A run that waits for room looks again after so many milliseconds. */
 const pollMillis = 20;
@@ -40,7 +40,7 @@ const resumptionsLeast = 3;
 
 /** A run's locks on its unique values, and the indexes by which it has them. It drops them if it cannot commit at once. */
 interface Grant {
-  readonly schema: Schema;
+  readonly set: IndexSet;
   isDropped: boolean;
 }
 
@@ -240,25 +240,30 @@ export class Executor implements JobRunner {
     const { env, kind } = coordinator;
     if (coordinator.isOver) return this.#end(job, run, outcome);
     const branch = run.inner instanceof AtomicCalls ? run.inner.branch : undefined;
-    const schema = kind.schemas.get(coordinator.version);
-    const hasUnique = schema !== undefined && schema.unique.length > 0;
-    if (branch && hasUnique && schema.code !== run.code && !run.hasFailed) {
-      // a switch or a reload has come, so it has not claimed the values that it would commit
+    const set = coordinator.indexer?.refresh();
+    const begunWith = run.inner instanceof AtomicCalls ? run.inner.indexes : set;
+    if (branch && begunWith !== set && !run.hasFailed && [set, begunWith].some((each) => each?.unique.length)) {
+      // it has not claimed the values that it would commit
       branch.onRetreat({ why: 'unlocked' });
       return this.#end(job, run, failure(kind, run.error));
     }
     if (outcome.effects.length === 0) return this.#end(job, run, outcome);
+    const preparing = this.#prepare(run, outcome);
+    if (preparing)
+      return preparing.then((error) =>
+        error ? this.#end(job, run, run.abort(error)) : this.#admit(activation, job, run, outcome, waited, grant),
+      );
     if (coordinator.isCongested)
       return coordinator.confirmed().then(() => this.#admit(activation, job, run, outcome, waited, grant));
     const isAwaited = branch
       ? !branch.terms.heedsInboxes
       : activation.awaited > 0 || this.#transactions?.isWanted(run.key) === true;
     const obstacle = this.backpressure.obstacleTo(run, waited < kind.limits.timeLimit, isAwaited);
-    if (grant) grant.isDropped = obstacle?.waits === true || grant.schema !== schema;
+    if (grant) grant.isDropped = obstacle?.waits === true || grant.set !== set;
     if (grant?.isDropped) return;
     if (!obstacle)
-      return hasUnique && !branch && !grant
-        ? this.#claim(activation, job, run, outcome, waited)
+      return set?.unique.length && !branch && !grant
+        ? this.#claim(activation, job, run, outcome, waited, set)
         : this.#end(job, run, outcome);
     if (!obstacle.waits)
       return this.#end(job, run, run.abort(new CallFailed('busy', `${kind.title(run.key)} is busy: ${obstacle.why}`)));
@@ -272,18 +277,35 @@ export class Executor implements JobRunner {
     return pause.then(() => this.#admit(activation, job, run, outcome, waited + pollMillis));
   }
 
+  /** Undefined if the indexes in force can take the run's state now (rule IX11). */
+  #prepare(run: Run, { effects }: Outcome): Promise<Error | undefined> | undefined {
+    const { indexer, kind } = this.coordinator;
+    if (!indexer || (!indexer.catalog && kind.offer.size === 0)) return undefined;
+    const state = effects.findLast((effect) => effect.kind === 'state');
+    const states = [state?.data, storedBefore(run)];
+    return !state || indexer.canList(run.key, states) ? undefined : indexer.prepare(run.key, states);
+  }
+
   /** Ends an ordinary run when it has the unique values that it gains (rule UQ3). */
-  #claim(activation: Activation, job: Job, run: Run, outcome: Outcome, waited: number): Promise<void> | void {
+  #claim(
+    activation: Activation,
+    job: Job,
+    run: Run,
+    outcome: Outcome,
+    waited: number,
+    set: IndexSet,
+  ): Promise<void> | void {
     const { answer, effects } = outcome;
     const state = effects.findLast((effect) => effect.kind === 'state');
-    const values = state ? gainedBy(run, state.data) : [];
+    const values = state ? gainedBy(set, run, state.data) : [];
     if (values.length === 0) return this.#end(job, run, outcome);
-    const grant: Grant = { schema: schemaOf(run), isDropped: false };
-    const claimed = this.transactions.claim(run, values, (verdict) =>
-      verdict instanceof Error
-        ? this.#end(job, run, run.abort(verdict))
-        : this.#admit(activation, job, run, { answer, effects: [...effects, ...verdict] }, waited, grant),
-    );
+    const grant: Grant = { set, isDropped: false };
+    const claimed = this.transactions.claim(run, values, (verdict) => {
+      if (!(verdict instanceof Error))
+        return this.#admit(activation, job, run, { answer, effects: [...effects, ...verdict] }, waited, grant);
+      grant.isDropped = this.coordinator.indexer?.refresh() !== set;
+      return grant.isDropped ? undefined : this.#end(job, run, run.abort(verdict));
+    });
     return claimed.then(() =>
       grant.isDropped ? this.#admit(activation, job, run, outcome, waited + pollMillis) : undefined,
     );

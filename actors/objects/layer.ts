@@ -29,6 +29,7 @@ import { Executor } from './executor.js';
 import { existence } from './exists.js';
 import { Desk } from './indexes/desk.js';
 import { catalogIn } from './indexes/entries.js';
+import { isLoanRequest, lend } from './indexes/index-set.js';
 import type { Questions } from './indexes/questions.js';
 import { type Groups, Survey } from './indexes/survey.js';
 import { Tally } from './indexes/tally.js';
@@ -213,7 +214,17 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     return catchUp(this.#clientOf(shard), key);
   }
 
-  runErrand([key, message]: Cells): ReturnType<typeof runErrand> {
+  offer(): Kind['offer'] {
+    return this.kind.offer;
+  }
+
+  onAgreement(): void {
+    this.desk.refresh();
+  }
+
+  runErrand(cells: Cells): ReturnType<typeof runErrand> {
+    if (isLoanRequest(cells)) return Promise.resolve(lend(this.kind, cells));
+    const [key, message] = cells;
     return runErrand(this.#clientFor(String(key)), String(key), message as Packed);
   }
 

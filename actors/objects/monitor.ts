@@ -6,6 +6,7 @@ import { must } from './assert.js';
 import type { ShardClient } from './calls/shard-client.js';
 import { storedRowsIn } from './collections/views.js';
 import type { Coordinator, Site } from './coordinator.js';
+import { differencesIn } from './indexes/in-force.js';
 import type { Backpressure } from './mailboxes/backpressure.js';
 import { objectPage, type ShardData } from './porting/paging.js';
 import type { Control, Letter, Shared, Slot } from './replica/records.js';
@@ -79,7 +80,10 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   }
 
   warnings(): readonly string[] {
-    return this.site?.notices.list() ?? [];
+    const { site } = this;
+    if (!site) return [];
+    const agreement = site.port.agreement();
+    return [...site.notices.list(), ...(agreement ? differencesIn(agreement, site.kind.name) : [])];
   }
 
   waiting(shared: object): readonly string[] {

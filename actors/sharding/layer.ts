@@ -83,6 +83,28 @@ export interface Term<State, Shared, Commit> {
 }
 
 /**
+ * What the holders' programs have in common: see `ShardLayer.offer`.
+ *
+ * @example
+ * ```ts
+ * const formatOf = ({ agreed }: Agreement) => agreed.get('format') ?? 'plain';
+ * ```
+ */
+export interface Agreement {
+  /** Has a name from when all holders offer it until none does. Its value stays as long as any holder offers that. */
+  readonly agreed: ReadonlyMap<string, string>;
+  /** By the ids of the holders' nodes. */
+  readonly offers: ReadonlyMap<string, ReadonlyMap<string, string>>;
+  /** True for a moment after a holder has come, unless one has left lately. Others may be starting too. */
+  readonly isGathering: boolean;
+  /**
+   * Asks the holders to agree on an offered value that a shard has stored, since a stop of all ends their agreement. False
+   * if they have done so for this name already.
+   */
+  readonly recall: (name: string, value: string) => boolean;
+}
+
+/**
  * What a process can ask of the shards of a layer.
  *
  * @example
@@ -112,6 +134,10 @@ export interface LayerPort {
   whenNotHeld(then: () => void): void;
   /** Asks `runErrand` in any process that has spawned these other actors, perhaps twice. A text says why no answer has come. */
   sendErrand(name: string, cells: Cells, timeout: number): Promise<Cells | string>;
+  /** Asks `runErrand` of these actors in another node, once. Only cells are an answer. */
+  askHolder(node: string, cells: Cells, timeout: number): Promise<Cells | string | undefined>;
+  /** The same object until it changes. Undefined while an offer is on its way, and in a process that only calls. */
+  agreement(): Agreement | undefined;
   /** True if these other durable actors had this epoch before a restore, and the domain has nothing of them. */
   isLeftBehind(name: string, epoch: string): boolean;
   /** Calls `then` once this process has no part in the shards any more. */
@@ -276,6 +302,10 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   catchUp?(shard: number, key?: string): Promise<void>;
   /** Answers `LayerPort.sendErrand`. After undefined, another process is asked. */
   runErrand?(cells: Cells): Promise<Cells | string | undefined>;
+  /** What this program has, as values by name. It returns the same map until a reload. */
+  offer?(): ReadonlyMap<string, string>;
+  /** Called soon after `LayerPort.agreement` has changed. */
+  onAgreement?(): void;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
   /** Refuses a `dispatch`, `multicast` or `ask` at its sender, by an error. One that is returned is logged, and only rejects promises. */

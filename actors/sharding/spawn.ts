@@ -182,6 +182,7 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     Object.assign(settings, next);
     const { f, props } = Object.assign(sharding, code());
     for (const { member } of shards) if (member) reloadMember(member, f as never, props as never);
+    sharding.wake();
   });
   rollouts.set(placement, rollout);
   placement.sharded = shardedStatus(sharding);

@@ -28,8 +28,9 @@ export class TakenValues {
 
   /** The outcome of a run, or its refusal if it gains one of them (rule UQ1). */
   judge(run: Run, outcome: Outcome): Outcome {
-    if (this.#positions.size === 0) return outcome;
-    const gained = outcome.effects.flatMap((each) => (each.kind === 'state' ? gainedBy(run, each.data) : []));
+    const schema = run.runner.kind.schemas.get(run.runner.version);
+    if (!schema || this.#positions.size === 0) return outcome;
+    const gained = outcome.effects.flatMap((each) => (each.kind === 'state' ? gainedBy(schema, run, each.data) : []));
     const value = gained.find(({ position }) => this.#positions.has(position));
     if (!value) return outcome;
     const error = new NotUnique(value.index.name, shownAt(value.position));

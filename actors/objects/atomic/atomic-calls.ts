@@ -9,6 +9,7 @@ import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { addressOf, seriesId } from '../origin.js';
 import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
+import type { IndexSet } from '../indexes/index-set.js';
 import { AtomicClaims } from '../unique/atomic-claims.js';
 import type { ClaimEffect } from '../unique/records.js';
 import { LooseEnds } from './loose-ends.js';
@@ -44,6 +45,8 @@ export interface Branch {
 /** The calls of one run. */
 export class AtomicCalls implements InnerCalls {
   readonly looseEnds: LooseEnds;
+  /** Those in force at the run's start, by which it claims. */
+  readonly indexes: IndexSet | undefined;
   /** By address. Each base is the tip with which the run began. */
   readonly touched = new Map<string, Touch>();
   readonly #tips: Map<string, string>;
@@ -57,7 +60,9 @@ export class AtomicCalls implements InnerCalls {
     readonly branch: Branch,
   ) {
     this.#tips = new Map(branch.tips);
-    const claims = run.code.unique ? new AtomicClaims(run, this, branch.messenger.coordinator.site) : undefined;
+    const { coordinator } = branch.messenger;
+    this.indexes = coordinator.indexer?.refresh();
+    const claims = this.indexes?.unique.length ? new AtomicClaims(run, this, coordinator, this.indexes) : undefined;
     this.looseEnds = new LooseEnds(run.runner.kind.env, claims);
   }
 

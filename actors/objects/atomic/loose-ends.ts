@@ -3,7 +3,7 @@ import type { Environment } from '../../api/index.js';
 
 /** The unique values that a run has yet to claim. */
 interface Claims {
-  readonly due: readonly unknown[];
+  readonly isDue: boolean;
   claim(): Promise<void>;
 }
 
@@ -22,7 +22,7 @@ export class LooseEnds {
 
   /** True if the run may return. */
   get isEmpty(): boolean {
-    return this.#open.size + this.unhandled.size === 0 && !this.#hasNews && !this.claims?.due.length;
+    return this.#open.size + this.unhandled.size === 0 && !this.#hasNews && !this.claims?.isDue;
   }
 
   /** Notes a promise that the library gives to the method. */

@@ -85,8 +85,14 @@ export class Participant implements Claim {
   /** Takes the root's word. Resolves when the effects up to that tip are staged. */
   async settle(tip: string): Promise<void> {
     const activation = this.#isStored ? await this.#granted : undefined;
+    const { coordinator } = this.workplace;
+    const { key } = this.#place;
+    const effects = this.#effectsUpTo(tip);
+    const state = stateAfter(undefined, effects);
+    while (state !== undefined && !this.#end && coordinator.indexer?.canList(key, [state]) === false)
+      await coordinator.indexer.prepare(key, [state]);
     if (this.#end) return;
-    if (activation) this.workplace.coordinator.stage(activation, [...this.#effectsUpTo(tip), { kind: 'unlock' }]);
+    if (activation) coordinator.stage(activation, [...effects, { kind: 'unlock' }]);
     this.leave({ why: 'unlocked' });
   }
 

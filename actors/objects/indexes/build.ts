@@ -1,5 +1,5 @@
 /**
- * Brings the listings of a shard's objects up to a schema, in the order of their keys. That adds, changes and drops indexes.
+ * Brings the listings of a shard's objects up to a set of indexes, in the order of their keys. That adds, changes and drops some.
  * The catalog says how far it has come, so the next term goes on there. What earlier terms have built, it compares slowly.
  *
  * Invariant: it waits for no method, since that may be waiting for the index.
@@ -7,9 +7,11 @@
 import { type Packed, sizeOf } from '../../common/packing.js';
 import { must } from '../assert.js';
 import type { Activation, Coordinator, Indexing } from '../coordinator.js';
-import { type Catalog, failedTag, listingIn, positionsIn } from './entries.js';
+import { isSame } from '../run/run.js';
+import { type Catalog, listingIn, positionIn } from './entries.js';
 import { type Held, locksAmong, outlast } from './intents.js';
-import type { IndexCode, Schema } from './schema.js';
+import type { IndexSet } from './index-set.js';
+import type { Index } from './schema.js';
 
 /** A step takes so many objects at first and at most, and aims at so many bytes of states. */
 const step = { first: 8, most: 256, bytes: 1024 * 1024 };
@@ -48,26 +50,23 @@ export class Builds {
 interface Owner extends Indexing {
   readonly coordinator: Coordinator;
   stateOf(key: string): Packed | undefined;
-  suspect(schema: Schema, name: string): void;
+  suspect(index: Index): void;
   record(catalog: Catalog | undefined): void;
 }
 
-/** An object whose listing is not what the schema gives. */
+/** An object whose listing is not what the set gives. */
 interface Misfit {
   readonly key: string;
+  readonly data: Packed | undefined;
   readonly found: string;
   readonly wanted: string;
 }
 
-function positionIn({ start }: IndexCode, listing: string): string | undefined {
-  return positionsIn(listing).find((position) => position.startsWith(start) || position === failedTag + start);
-}
-
-function differsIn(index: IndexCode, { found, wanted }: Misfit): boolean {
+function differsIn(index: Index, { found, wanted }: Misfit): boolean {
   return positionIn(index, found) !== positionIn(index, wanted);
 }
 
-/** The build for one schema in one term. */
+/** The build for one set in one term. */
 export class Build {
   /** True once a few objects have been compared. */
   hasSampled = false;
@@ -86,7 +85,7 @@ export class Build {
 
   constructor(
     private readonly indexer: Owner,
-    private readonly schema: Schema,
+    private readonly set: IndexSet,
     private readonly builds: Builds,
   ) {
     void this.#run();
@@ -106,24 +105,24 @@ export class Build {
     if (this.#patrolFrom === undefined || key < this.#patrolFrom || this.#compared.has(key)) return;
     if (this.#compared.size === comparedMax) this.#compared.clear();
     this.#compared.add(key);
-    const wanted = this.schema.listingOf(key, stored);
-    if (found !== wanted) this.#report([{ key, found, wanted }]);
+    const wanted = this.set.listingOf(key, stored, found);
+    if (found !== wanted) this.#report([{ key, data: stored, found, wanted }]);
   }
 
   async #run(): Promise<void> {
-    const { indexer, schema } = this;
+    const { indexer, set } = this;
     const { coordinator } = indexer;
     const { unbuilt, from } = this.#catalog;
     const mayHaveIntents = coordinator.rows.locks.size + coordinator.activations.size > 0;
     const [anyKey] = coordinator.term.keys();
     const isEmpty = !mayHaveIntents && anyKey === undefined && !coordinator.rows.states?.size;
-    // what an earlier schema has staged must be in the rows
+    // what an earlier set has staged must be in the rows
     if (!(await coordinator.confirmed()) || this.#isStopped) return;
     // later objects have their listings from the start, and a walk might never catch up with them
     if (isEmpty) return this.#complete();
-    if (mayHaveIntents && schema.unique.some(({ name }) => unbuilt.includes(name)))
+    if (mayHaveIntents && set.unique.some(({ name }) => unbuilt.includes(name)))
       this.earlierIntents = locksAmong([indexer]).filter(({ hasIntents }) => hasIntents);
-    let hasSeenAll = from === '' || schema.indexes.length === 0;
+    let hasSeenAll = from === '' || set.indexes.length === 0;
     await this.#inTurn(async () => {
       if ((await this.#sample()) < step.first) hasSeenAll = true;
     });
@@ -181,11 +180,11 @@ export class Build {
 
   /** Tells of those that the catalog does not explain. Another build then takes the place of this one. */
   #report(misfits: readonly Misfit[]): void {
-    const { indexer, schema } = this;
+    const { indexer, set } = this;
     const { kind } = indexer.coordinator;
     if (this.#isStopped) return;
-    for (const index of schema.unique) this.#noteShift(index, misfits);
-    for (const index of schema.indexes) {
+    for (const index of set.unique) this.#noteShift(index, misfits);
+    for (const index of set.indexes) {
       const { unbuilt, from = '' } = this.#catalog;
       const misfit = misfits.find(
         (each) => differsIn(index, each) && (each.key < from || !unbuilt.includes(index.name)),
@@ -194,12 +193,12 @@ export class Build {
       const what = `the index '${index.name}' now gives ${kind.title(misfit.key)} another key, and is built again`;
       const remedy = 'let its function depend on the state alone, and raise its revision whenever a key changes';
       indexer.coordinator.warn(`index ${index.name}`, `${what}: ${remedy}`);
-      indexer.suspect(schema, index.name);
+      indexer.suspect(index);
     }
   }
 
   /** Once one value has changed, no lookup can go by the old entries. */
-  #noteShift(index: IndexCode, misfits: readonly Misfit[]): void {
+  #noteShift(index: Index, misfits: readonly Misfit[]): void {
     const { unbuilt, shifted = [] } = this.#catalog;
     if (!unbuilt.includes(index.name) || shifted.includes(index.name)) return;
     if (misfits.some((each) => positionIn(index, each.found) !== undefined && differsIn(index, each)))
@@ -220,7 +219,7 @@ export class Build {
     const { from = '' } = this.#catalog;
     const { keys, misfits, next } = await this.#compareFrom(from);
     if (this.#isStopped) return;
-    await Promise.all(misfits.map(({ key }) => this.#mend(key)));
+    await Promise.all(misfits.map((misfit) => this.#mend(misfit)));
     if (keys.length > 0 && !(await indexer.coordinator.confirmed())) return;
     if (this.#isStopped) return;
     if (next === undefined) this.#complete();
@@ -245,23 +244,30 @@ export class Build {
   }
 
   async #misfitsAmong(keys: readonly string[]): Promise<Misfit[]> {
-    const { indexer, schema } = this;
+    const { indexer, set } = this;
     const read = () =>
       keys.map((key) => ({ key, data: indexer.stateOf(key), found: listingIn(indexer.coordinator.rows, key) }));
     const objects = this.#isStopped ? [] : ((await indexer.coordinator.load(read, read)) ?? []);
     const bytes = objects.reduce((sum, { data = '' }) => sum + sizeOf(data), 1);
     this.#size = Math.min(step.most, 4 * this.#size, 1 + Math.floor((objects.length * step.bytes) / bytes));
+    // only a coordinator with its function compares an index that is built
+    const borrows = set.borrowed.some(({ name }) => indexer.catalog?.unbuilt.includes(name));
+    const lent = borrows
+      ? await Promise.all(objects.map(({ key, data }) => set.insist(key, data, () => !this.#isStopped)))
+      : [];
     return objects
-      .map(({ key, data, found }) => ({ key, found, wanted: schema.listingOf(key, data) }))
+      .map(({ key, data, found }, at) => ({ key, data, found, wanted: set.listingOf(key, data, lent[at] ?? found) }))
       .filter(({ found, wanted }) => found !== wanted);
   }
 
   /** It goes by the activation, which may be ahead of the rows. No run reads a listing, so one may be open. */
-  #mend(key: string): Promise<void> {
+  #mend({ key, data = '', wanted }: Misfit): Promise<void> {
     const { indexer } = this;
     return new Promise((resolve) =>
       indexer.coordinator.interpose(key, (activation: Activation) => {
-        const effect = indexer.follow(activation);
+        // a later state has brought its own listing
+        const isDue = !this.#isStopped && isSame(activation.stored ?? '', data);
+        const effect = isDue && indexer.follow(activation, [], wanted);
         if (effect) indexer.coordinator.stage(activation, [effect]);
         resolve();
       }),

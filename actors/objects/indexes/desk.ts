@@ -10,7 +10,7 @@ import { encode } from '../calls/wire.js';
 import type { Coordinator, Site } from '../coordinator.js';
 import { holdersAmong, whyLookupWaits } from '../unique/answering.js';
 import { Audit } from '../unique/audit.js';
-import { isBound } from '../unique/binding.js';
+import { drain, isBound } from '../unique/binding.js';
 import { Builds } from './build.js';
 import { Indexer } from './indexer.js';
 import { awaitDecided } from './intents.js';
@@ -28,16 +28,17 @@ const moving: Finding = { kind: 'later', why: 'has a shard without a coordinator
 const unbuilt = { kind: 'later', why: 'is still being built: try again later' } as const;
 const unbound: Finding = {
   kind: 'later',
-  why: 'waits for the builds of other groups, or for claims that began before: see explain',
+  why: 'waits for claims that began before its build: see explain',
 };
 const lacking: Finding = {
   kind: 'later',
-  why: 'is not in the code that its coordinator runs: add an index in one deploy, and begin to query it in the next',
+  why: 'is not in the code of all holders: add an index in one deploy, and begin to query it in the next',
 };
 const differing: Finding = {
   kind: 'later',
-  why: 'has another function at its coordinator: finish the deploy; if only the builds of the program differ, write { by, revision }',
+  why: 'has another function in force: finish the deploy; if only the builds of the program differ, write { by, revision }',
 };
+const plain: Finding = { kind: 'later', why: 'is not unique in the code of all holders: finish the deploy' };
 /** For a page that does not fit. */
 export const tooLarge = {
   kind: 'too-large',
@@ -67,6 +68,11 @@ export class Desk {
     const indexer = new Indexer(coordinator, this.live, this.#builds, this.#audit, this.#indexers);
     this.#indexers.set(shard, indexer);
     return indexer;
+  }
+
+  /** Call it when the holders' agreement has changed. */
+  refresh(): void {
+    for (const indexer of this.#indexers.values()) indexer.refresh();
   }
 
   async take(head: Coordinator, connection: Connection, { number, data }: IndexMessage): Promise<void> {
@@ -102,17 +108,20 @@ export class Desk {
     const { first, end, name } = question;
     if (term.groupEnd < end) return term.groupEnd > first ? { kind: 'split', at: term.groupEnd } : moving;
     const indexers = this.#indexersOf(question);
-    const schema = indexers[0]?.schema;
-    const index = schema?.find(name);
-    if (indexers.length < end - first || !schema) return moving;
+    const sets = indexers.map(({ set }) => set);
+    const [set] = sets;
+    if (indexers.length < end - first || !set) return moving;
     const holds = (): boolean =>
-      term.groupEnd >= end && indexers.every((each) => each.schema === schema && !each.coordinator.isOver);
+      term.groupEnd >= end && indexers.every((each, at) => each.set === sets[at] && !each.coordinator.isOver);
     if (question.verb === 'holders') return this.#lookUp(term, indexers, question, () => isWanted() && holds());
-    if (!index) return lacking;
+    if (question.verb === 'drain') return this.#drain(term, indexers, () => isWanted() && holds());
+    const index = set.find(name);
+    if (!index || sets.some((each) => each?.find(name)?.stamp !== index.stamp)) return lacking;
     if (index.digest !== question.digest) return differing;
+    if (question.isUnique && !set.unique.includes(index)) return plain;
     if (!indexers.every((indexer) => indexer.isBuilt(name)))
       return { ...unbuilt, why: indexers.find(({ obstacle }) => obstacle)?.obstacle ?? unbuilt.why };
-    if (schema.unique.includes(index) && !isBound(this.site, indexers, index)) return unbound;
+    if (set.unique.includes(index) && !isBound(this.site, indexers, index)) return unbound;
     if (!(await term.confirmed())) return moving;
     const obstacles: string[] = [];
     await awaitDecided(indexers, () => obstacles.length === 0 && isWanted() && holds(), {
@@ -121,8 +130,8 @@ export class Desk {
     await this.#nextTurn();
     if (!isWanted() || !holds()) return moving;
     if (obstacles[0]) return { kind: 'unavailable', why: obstacles[0] };
-    const result = await this.#read(indexers, question, index.edition, isWanted);
-    const failure = await failureAmong(indexers, schema, index);
+    const result = await this.#read(indexers, question, index.stamp, isWanted);
+    const failure = await failureAmong(indexers, set, index);
     if (!(await term.confirmed()) || !holds()) return moving;
     return failure === undefined
       ? result
@@ -144,7 +153,12 @@ export class Desk {
     const isSafe = await term.confirmed();
     if (!isSafe || !holds()) return moving;
     if (whyLookupWaits(indexers, question) !== undefined) return unbuilt;
-    return found ? { kind: 'found', edition: '', ...found } : tooLarge;
+    return found ? { kind: 'found', stamp: '', ...found } : tooLarge;
+  }
+
+  async #drain(term: Coordinator['term'], indexers: readonly Indexer[], holds: () => boolean): Promise<Result> {
+    const isDrained = (await term.confirmed()) && (await drain(this.site, indexers, holds));
+    return holds() ? { kind: 'found', stamp: '', hits: [], hasMore: false, count: isDrained ? 0 : 1 } : moving;
   }
 
   #nextTurn(): Promise<void> {
@@ -153,14 +167,14 @@ export class Desk {
     return this.#turn;
   }
 
-  /** Those whose terms have begun. */
+  /** Those whose terms have begun, and who know the indexes in force. */
   #indexersOf({ first, end }: Question): Indexer[] {
     const found: Indexer[] = [];
     for (let shard = first; shard < end; shard++) {
       if (!this.#indexers.has(shard)) this.site.port.wake(shard);
       const indexer = this.#indexers.get(shard);
       indexer?.refresh();
-      if (indexer) found.push(indexer);
+      if (indexer?.isCurrent) found.push(indexer);
     }
     return found;
   }
@@ -168,18 +182,18 @@ export class Desk {
   async #read(
     indexers: readonly Indexer[],
     question: Question,
-    edition: string,
+    stamp: string,
     isWanted: () => boolean,
   ): Promise<Result> {
     if (question.verb === 'count')
       return {
         kind: 'found',
-        edition,
+        stamp,
         hits: [],
         hasMore: false,
         count: await countAmong(indexers, question, isWanted),
       };
     const page = await pageAmong(indexers, question, this.site.kind.bytesMax);
-    return page ? { kind: 'found', edition, ...page, hasMore: page.next !== undefined, count: 0 } : tooLarge;
+    return page ? { kind: 'found', stamp, ...page, hasMore: page.next !== undefined, count: 0 } : tooLarge;
   }
 }

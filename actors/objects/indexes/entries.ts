@@ -14,10 +14,12 @@ export const failedTag = '!';
 /** After a position, it comes behind the entries of all objects there. */
 export const behindObjects = ';';
 
+/** By name: the stamp of the code that writes an index. */
+export type Stamps = readonly (readonly [name: string, stamp: string])[];
+
 /** What a shard's entries were made by. */
 export interface Catalog {
-  /** By name: the stamp of the code that writes the index. */
-  readonly stamps: readonly (readonly [name: string, stamp: string])[];
+  readonly stamps: Stamps;
   /** The indexes whose entries may be missing or wrong. */
   readonly unbuilt: readonly string[];
   /** The unique ones among those whose values may have changed. Their lookups wait. */
@@ -33,6 +35,11 @@ export interface Catalog {
 /** The positions in a listing. */
 export function positionsIn(listing: string): string[] {
   return listing === '' ? [] : listing.split(separator);
+}
+
+/** The position or the mark that a listing has for an index. */
+export function positionIn({ start }: { readonly start: string }, listing: string): string | undefined {
+  return positionsIn(listing).find((position) => position.startsWith(start) || position === failedTag + start);
 }
 
 /** An object's entry at a position. Its row holds the length of the object's key. */

@@ -10,7 +10,7 @@ import { digestOf } from '../origin.js';
 import { promiseFor } from '../run/context.js';
 import { isSame } from '../run/run.js';
 import { behindObjects, entryAt } from './entries.js';
-import type { IndexCode } from './schema.js';
+import { type IndexCode, uniqueTag } from './schema.js';
 import { type Groups, Survey } from './survey.js';
 import type { IndexPage, IndexRange, ObjectIndex } from './types.js';
 import type { Found, IndexQuery } from './wire.js';
@@ -39,7 +39,7 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
       const read = (): Promise<Found> => groups.tally.query(`${name}.${verb}`, () => firstValueFrom(survey(query)));
       if (!scope?.run.isOpen || scope.step) return show(await read(), query);
       // a run that goes on after a deploy must find its entry
-      const subject = `index ${name} ${digestOf(JSON.stringify({ ...query, digest: '' }), 12)}`;
+      const subject = `index ${name} ${digestOf(JSON.stringify({ ...query, digest: '', isUnique: undefined }), 12)}`;
       return show((await scope.run.innerCalls().read(kind, subject, read)) as Found, query);
     };
     return scope ? promiseFor(scope.run, ask()) : ask();
@@ -102,7 +102,8 @@ export function indexQueryOf(
   );
   const { cursor, cursors = false, ...rest } = range;
   checkChoice('cursors', cursors);
-  const query = { ...queryOf(name, rest, behindObjects), verb, name, digest: codeOf(kind, name).digest };
+  const { digest, stamp } = codeOf(kind, name);
+  const query = { ...queryOf(name, rest, behindObjects), verb, name, digest, isUnique: stamp.endsWith(uniqueTag) };
   if (cursor === undefined) return query;
   const entry = entryIn(query, cursor);
   if (query.reverse) return entry < query.to ? { ...query, to: entry } : query;

@@ -1,36 +1,47 @@
 /**
  * A coordinator's part in indexes: it commits each state with its listing, and keeps the shard's catalog true.
  *
- * Invariant: the catalog names a schema before any listing by that schema commits.
+ * Invariant: the catalog names a set of indexes before any listing by that set commits.
  */
+import type { Agreement } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
+import { must } from '../assert.js';
 import type { Activation, Coordinator } from '../coordinator.js';
+import { CallFailed } from '../errors.js';
 import type { Effect } from '../replica/records.js';
 import type { Audit } from '../unique/audit.js';
 import { isUnchecked } from '../unique/values.js';
 import { Build, type Builds } from './build.js';
-import { type Catalog, catalogIn, failedTag, separator } from './entries.js';
+import { type Catalog, catalogIn, failedTag, separator, type Stamps } from './entries.js';
+import { stampsInForce } from './in-force.js';
+import { IndexSet } from './index-set.js';
 import { whyHeld } from './intents.js';
 import type { LiveRanges } from './live-ranges.js';
-import { type Schema, uniqueTag } from './schema.js';
+import { type Index, type Schema, uniqueTag } from './schema.js';
 
-/** While a switch is to come, an idle shard looks for it after so many milliseconds. */
+/** While a new version is to come, an idle shard looks for it after so many milliseconds. */
 const pollMillis = 1000;
+/** A write looks for the holders' agreement again after so many milliseconds. */
+const agreementMillis = 5;
 
 /** That of one term. Make it inside a load of the catalog, before the term has any activation. */
 export class Indexer {
   /** As last committed. */
   catalog: Catalog | undefined;
-  /** Undefined before the domain's switch. */
-  schema: Schema | undefined;
+  /** The indexes in force. Before the domain's switch they are those of the code, and have no entries. */
+  set: IndexSet | undefined;
+  /** False while the holders' agreement is not known. */
+  isCurrent = false;
   /** The indexes that are known to have no failed object. Undefined once this term has marked one. */
   sound: Set<string> | undefined = new Set<string>();
   /** When its last build has begun. */
   since = 0;
-  /** By name, for the bindings that have begun since then and still last: when a query has last asked. */
-  bindings = new Map<string, number>();
+  /** The indexes whose bindings have begun since then, and still last. */
+  bindings = new Set<string>();
   /** A function that reads a clock must not be built for ever. */
-  readonly #suspected = new Map<string, Schema>();
+  readonly #suspected = new WeakSet<Index>();
+  /** What `set` follows from. */
+  #agreement: Agreement | undefined;
   #build: Build | undefined;
   #cancelPoll: (() => void) | undefined;
 
@@ -70,53 +81,96 @@ export class Indexer {
     this.#build?.compare(activation);
   }
 
-  /** True if an index of the schema has the entries of all objects. */
+  /** True if an index in force has the entries of all objects. */
   isBuilt(name: string): boolean {
     return this.hasSampled && this.catalog?.unbuilt.includes(name) === false;
   }
 
-  /** Follows the code that the shard runs. A switch or a reload changes that within a term. */
-  refresh(): void {
-    const { env, kind, term, isOver } = this.coordinator;
+  /** Follows the holders' agreement and the code that the shard runs. Both may change within a term. */
+  refresh(): IndexSet | undefined {
+    const { coordinator, catalog, set } = this;
+    const { env, kind, term, site, isOver } = coordinator;
     const schema = kind.schemas.get(term.version);
-    if (schema === this.schema || !schema || isOver || !(this.catalog || env.hasSwitched())) return;
-    this.schema = schema;
+    if (!schema || isOver) return set;
+    const agreement = site.port.agreement();
+    this.isCurrent = agreement !== undefined || !env.hasSwitched();
+    if (set && (!this.isCurrent || (schema === set.schema && agreement === this.#agreement))) return set;
+    this.#agreement = agreement;
+    const known = catalog?.stamps ?? [];
+    const stamps = this.#stampsFor(schema, known);
+    if (schema === set?.schema && [known, set.stamps].every((each) => each.join() === stamps.join())) return set;
+    this.set = new IndexSet(coordinator, schema, stamps);
+    if (catalog || (agreement && stamps.length > 0)) this.#adopt(this.set);
+    return this.set;
+  }
+
+  #stampsFor({ indexes }: Schema, known: Stamps): Stamps {
+    const { env, version } = this.coordinator;
+    if (this.#agreement) return stampsInForce(this.#agreement, version, known, this.set?.borrowed.length !== 0);
+    return env.hasSwitched() ? known : indexes.map(({ name, stamp }) => [name, stamp]);
+  }
+
+  /** True if the listings of these states of an object are known. Only then may one of them be staged. */
+  canList(key: string, states: readonly (Packed | undefined)[]): boolean {
+    const set = this.refresh();
+    if (!this.isCurrent) return !this.catalog && this.coordinator.kind.offer.size === 0;
+    return !set || states.every((data) => set.lentFor(key, data) !== undefined);
+  }
+
+  /** Sees to that, for an object with work. Ask again afterwards. It gives an error after `timeLimit`. */
+  async prepare(key: string, states: readonly (Packed | undefined)[]): Promise<CallFailed | undefined> {
+    const { coordinator } = this;
+    const { env, kind } = coordinator;
+    const until = env.elapsed() + kind.limits.timeLimit;
+    while (!this.canList(key, states)) {
+      const { set } = this;
+      if (coordinator.isOver || !coordinator.activations.has(key) || env.elapsed() > until) {
+        const why = 'no holder has told its keys in the indexes that this process lacks; finish the deploy';
+        return new CallFailed('unavailable', `${kind.title(key)} commits nothing: ${why}`);
+      }
+      if (set && this.isCurrent) await Promise.all(states.map((data) => set.learn(key, data)));
+      else await new Promise<void>((resolve) => env.after(agreementMillis, resolve));
+    }
+    return undefined;
+  }
+
+  #adopt(set: IndexSet): void {
     if (this.catalog?.isInDoubt) this.audit.add(this);
-    if (!this.catalog && schema.indexes.length === 0) return;
     const known = new Map(this.catalog?.stamps);
-    const changed = schema.indexes.filter(({ name, stamp }) => known.get(name) !== stamp).map(({ name }) => name);
-    const shifted = schema.unique
+    const changed = set.indexes.filter(({ name, stamp }) => known.get(name) !== stamp).map(({ name }) => name);
+    const shifted = set.unique
       .filter(({ name, digest }) => known.get(name)?.endsWith(uniqueTag) && !known.get(name)?.startsWith(digest))
       .map(({ name }) => name);
-    if (changed.length > 0 || known.size > schema.indexes.length) this.#distrust(schema, changed, shifted);
-    this.#rebuild(schema);
+    if (changed.length > 0 || known.size > set.indexes.length) this.#distrust(set, changed, shifted);
+    this.#rebuild(set);
   }
 
   /** Builds an index again whose function has changed behind its stamp. Other shards' samples may have missed that. */
-  suspect(schema: Schema, name: string): void {
+  suspect({ name, stamp }: Index): void {
     for (const each of this.all.values()) {
-      if (each.schema !== schema || each.#suspected.get(name) === schema) continue;
-      each.#suspected.set(name, schema);
-      each.#distrust(schema, [name], [name]);
-      each.#rebuild(schema);
+      const index = each.set?.find(name);
+      if (!each.set || index?.stamp !== stamp || each.#suspected.has(index)) continue;
+      each.#suspected.add(index);
+      each.#distrust(each.set, [name], [name]);
+      each.#rebuild(each.set);
     }
   }
 
-  #rebuild(schema: Schema): void {
+  #rebuild(set: IndexSet): void {
     this.since = this.coordinator.env.elapsed();
-    this.bindings = new Map();
+    this.bindings = new Set();
     this.#build?.stop();
-    this.#build = new Build(this, schema, this.builds);
+    this.#build = new Build(this, set, this.builds);
   }
 
   /** Records that all objects have to be looked at, and that these indexes answer no query until then. */
-  #distrust({ indexes, unique }: Schema, names: readonly string[], shifted: readonly string[]): void {
+  #distrust({ indexes, unique, stamps }: IndexSet, names: readonly string[], shifted: readonly string[]): void {
     const unbuilt = indexes
       .map(({ name }) => name)
       .filter((name) => names.includes(name) || this.catalog?.unbuilt.includes(name));
     const isInDoubt = unique.some(({ name }) => names.includes(name));
     this.record({
-      stamps: indexes.map(({ name, stamp }) => [name, stamp]),
+      stamps,
       unbuilt,
       shifted: unique
         .map(({ name }) => name)
@@ -152,15 +206,18 @@ export class Indexer {
   }
 
   /** The effect that brings an object's entries up to the state that it has staged, if they differ. It must be staged. */
-  follow(activation: Activation, effects: readonly Effect[] = []): Effect | undefined {
-    this.refresh();
-    if (!this.catalog || !this.schema) return undefined;
-    const { coordinator, live } = this;
+  follow(activation: Activation, effects: readonly Effect[] = [], lent?: string): Effect | undefined {
+    const { coordinator, live, set } = this;
+    if (!this.catalog || !set) return undefined;
     const { key, stored, listing: before = '' } = activation;
-    const after = this.schema.listingOf(key, stored);
+    const after = set.listingOf(
+      key,
+      stored,
+      must(lent ?? set.lentFor(key, stored), 'a state is prepared before it is staged'),
+    );
     if (before === '' && after === '') return undefined;
     activation.listing = after;
-    if (this.schema.unique.length > 0 && isUnchecked(this.schema, before, after, effects)) this.setDoubt(true);
+    if (set.unique.length > 0 && isUnchecked(set, before, after, effects)) this.setDoubt(true);
     if (after.startsWith(failedTag) || after.includes(separator + failedTag)) {
       this.sound = undefined;
       coordinator.whenConfirmed(() => live.touchAll(coordinator.term.shard));
@@ -172,8 +229,7 @@ export class Indexer {
   #poll(): void {
     const { env, kind, term } = this.coordinator;
     this.refresh();
-    const isLast = this.schema && term.version === (kind.versions[0]?.version ?? 0);
-    if (!isLast && [...kind.schemas.values()].some(({ indexes }) => indexes.length > 0))
-      this.#cancelPoll = env.after(pollMillis, () => this.#poll());
+    const isLast = term.version === (kind.versions[0]?.version ?? 0);
+    if (!isLast && kind.offer.size > 0) this.#cancelPoll = env.after(pollMillis, () => this.#poll());
   }
 }

@@ -10,7 +10,8 @@ import type { Query } from '../collections/queries.js';
 import type { Later, Span } from '../rows/rows.js';
 import { failedTag } from './entries.js';
 import type { Indexer } from './indexer.js';
-import type { IndexCode, Schema } from './schema.js';
+import type { IndexSet } from './index-set.js';
+import type { Index } from './schema.js';
 import type { Hit } from './wire.js';
 
 /** A count reads so many entries of all shards at once, and then so many of one shard at a time. */
@@ -128,14 +129,14 @@ export async function countAmong(indexers: readonly Indexer[], span: Span, isWan
 /** Why some object has no entry, although it may need one. */
 export async function failureAmong(
   indexers: readonly Indexer[],
-  schema: Schema,
-  index: IndexCode,
+  set: IndexSet,
+  index: Index,
 ): Promise<string | undefined> {
   const doubtful = indexers.filter(({ sound }) => !sound?.has(index.name));
   const fronts = doubtful.map((indexer): Front => ({ indexer, most: 1, states: 1, candidates: [] }));
   await fill(fronts, under(failedTag + index.start));
   for (const { indexer, candidates } of fronts) {
-    if (candidates[0]) return schema.whyFailed(index, candidates[0][1], candidates[0][2]);
+    if (candidates[0]) return set.whyFailed(index, candidates[0][1], candidates[0][2]);
     indexer.sound?.add(index.name);
   }
   return undefined;

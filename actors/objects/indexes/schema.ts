@@ -23,17 +23,19 @@ interface Owner {
 }
 
 /** One index in one version of the code. */
-export interface IndexCode {
+export interface Index {
   readonly name: string;
   /** What its positions begin with. */
   readonly start: string;
-  readonly by: IndexFunction<unknown>;
   /** Stands for the meaning of its keys. A query and its coordinator must agree on it. */
   readonly digest: string;
-  /** All groups must agree on it. With a revision, their texts may differ. */
-  readonly edition: string;
   /** Stands for the text of all that decides its entries. It begins with the digest. */
   readonly stamp: string;
+}
+
+/** One whose function this process has. */
+export interface IndexCode extends Index {
+  readonly by: IndexFunction<unknown>;
 }
 
 /** Throws `InvalidOption`. */
@@ -68,7 +70,7 @@ function indexCodeOf(name: string, definition: IndexDefinition<unknown>, { versi
   const digest = digestOf(`${name} ${String(isPlain ? definition : definition.revision)}`, 12);
   const by = isPlain ? definition : definition.by;
   const stamp = `${digest} ${digestOf([by, version, upgrade].join(), 12)}`;
-  return { name, start: encodeKey(name), by, digest, edition: isPlain ? stamp : digest, stamp };
+  return { name, start: encodeKey(name), by, digest, stamp };
 }
 
 /** The indexes of one version of the code. */
@@ -91,7 +93,6 @@ export class Schema {
     // an index that becomes unique has to be searched for duplicates
     this.unique = codesOf(code.unique).map((index) => ({
       ...index,
-      edition: index.edition + uniqueTag,
       stamp: index.stamp + uniqueTag,
     }));
     this.indexes = [...codesOf(code.indexes), ...this.unique].sort((one, other) => (one.name < other.name ? -1 : 1));

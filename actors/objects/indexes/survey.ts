@@ -44,7 +44,6 @@ interface Part {
 /** One query, until its subscriber goes. */
 export class Survey {
   readonly #parts: Part[];
-  readonly #patientUntil: number;
   #hasShown = false;
   /** Set during a round. */
   #cancelAlarm: (() => void) | undefined;
@@ -54,7 +53,6 @@ export class Survey {
     private readonly query: IndexQuery,
     private readonly subscriber: Subscriber<Found>,
   ) {
-    this.#patientUntil = groups.kind.env.elapsed() + (query.patience ?? Infinity);
     const firsts = [...groups.firsts].sort((one, other) => one - other);
     this.#parts = firsts.map((first, at) => ({ first, end: firsts[at + 1] ?? groups.kind.shards, isStale: true }));
     this.#beginRound();
@@ -92,12 +90,11 @@ export class Survey {
     // a hash spreads the objects, so a group seldom has three deviations more than its share
     const share = (query.limit * (end - first)) / groups.kind.shards;
     const limit = part.needsAll ? query.limit : Math.min(query.limit, Math.ceil(share + 3 * Math.sqrt(share)) + 1);
-    const claimant = query.claimant && part.delay ? { ...query.claimant, state: '' } : query.claimant;
     part.cancel?.();
     part.found = undefined;
     part.isStale = false;
     part.cancel = groups.questionsTo(first).ask({
-      question: { ...query, first, end, limit, claimant },
+      question: { ...query, first, end, limit },
       onFinding: (finding) => this.#take(part, finding),
       onStale: () => {
         part.isStale = true;
@@ -112,9 +109,7 @@ export class Survey {
 
   #take(part: Part, finding: Finding): void {
     if (finding.kind === 'found') {
-      const lackedState = this.query.claimant && part.delay;
       part.delay = undefined;
-      if (lackedState) return this.#ask(part);
       part.found = finding;
       this.#merge();
     } else if (finding.kind === 'split') {
@@ -129,7 +124,7 @@ export class Survey {
   }
 
   #putOff(part: Part, why: string, millis: number): void {
-    if (this.groups.kind.env.elapsed() > this.#patientUntil) return this.#fail('unavailable', why);
+    if (this.query.isPatient?.() === false) return this.#fail('unavailable', why);
     part.cancel?.();
     part.found = undefined;
     part.delay = { why, millis: Math.min(millis, pause.most) };
@@ -140,9 +135,9 @@ export class Survey {
     const { query } = this;
     const all = this.#parts.map(({ found }) => found);
     if (!all.every((found) => found !== undefined)) return;
-    if (all.some(({ edition }) => edition !== all[0]?.edition))
+    if (all.some(({ stamp }) => stamp !== all[0]?.stamp))
       return this.#parts.forEach((part) =>
-        this.#putOff(part, 'has groups that run different code: finish the deploy', pause.most),
+        this.#putOff(part, 'has groups that have yet to change its function: try again later', pause.most),
       );
     const order = orderOf(query);
     const merged = all.flatMap(({ hits }) => hits).sort(order);
@@ -161,8 +156,7 @@ export class Survey {
     const hasMore = merged.length > hits.length || all.some((found) => found.hasMore);
     this.#hasShown = true;
     const count = all.reduce((sum, found) => sum + found.count, 0);
-    const aliases = all.flatMap((found) => found.aliases ?? []);
-    this.subscriber.next({ hits, hasMore, count, ...(aliases.length > 0 && { aliases }) });
+    this.subscriber.next({ hits, hasMore, count });
     this.#beginRound();
   }
 

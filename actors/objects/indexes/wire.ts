@@ -4,21 +4,17 @@ import type { Query } from '../collections/queries.js';
 
 /** A checked query. Its span is one of entries. */
 export interface IndexQuery extends Query {
-  /** `holders` is the lookup of a unique index. Its digest is the edition, and its hits have no states. */
-  readonly verb: 'list' | 'count' | 'watch' | 'holders';
+  /**
+   * `holders` is the lookup of a unique index. Its digest is the whole stamp, and its hits have no states. `drain` waits for
+   * the present locks of values.
+   */
+  readonly verb: 'list' | 'count' | 'watch' | 'holders' | 'drain';
   readonly name: string;
   readonly digest: string;
-  readonly claimant?: Claimant | undefined;
-  /** It fails if a group puts it off after so many milliseconds. */
-  readonly patience?: number;
-}
-
-/** The object for which a lookup is made. Each coordinator applies its own function to the state. */
-export interface Claimant {
-  readonly key: string;
-  /** As stored, then encoded, in Base64. Empty if the question is only whether the group still puts it off. */
-  readonly state: string;
-  readonly version: number;
+  /** True if the asker takes an answer for proof that the index binds. */
+  readonly isUnique?: boolean;
+  /** It fails if a group puts it off while this gives false. It does not travel. */
+  readonly isPatient?: (() => boolean) | undefined;
 }
 
 /** A query for the shards from `first` on and below `end`. It travels as JSON, since a bound may be ill-formed text. */
@@ -34,15 +30,13 @@ export type Hit = readonly [entry: string, key: string, state: Packed];
 export interface Found {
   readonly hits: readonly Hit[];
   readonly hasMore: boolean;
-  /** For `count`. For `holders`, the number of groups that may lack entries. */
+  /** For `count`. For `holders`, the number of groups that may lack entries. For `drain`, of those that have given up. */
   readonly count: number;
-  /** For `holders`: the other positions that coordinators give the claimant. */
-  readonly aliases?: readonly string[];
 }
 
 /** With `split`, the group ends at that shard. With `later`, the index cannot answer yet. `why` follows the index's title. */
 export type Finding =
-  | ({ readonly kind: 'found'; readonly edition: string } & Found)
+  | ({ readonly kind: 'found'; readonly stamp: string } & Found)
   | { readonly kind: 'split'; readonly at: number }
   | { readonly kind: 'later' | 'too-large' | 'unavailable' | 'unknown'; readonly why: string };
 

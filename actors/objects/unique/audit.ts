@@ -6,7 +6,8 @@
 import { under } from '../collections/layout.js';
 import type { Coordinator, Site } from '../coordinator.js';
 import { CallFailed, listed } from '../errors.js';
-import type { IndexCode, Schema } from '../indexes/schema.js';
+import type { IndexSet } from '../indexes/index-set.js';
+import type { Index } from '../indexes/schema.js';
 import { entriesIn, holdersOf } from './lookup.js';
 import { shownAt } from './values.js';
 
@@ -18,7 +19,7 @@ const most = { entries: 1000, values: 20 };
 /** What it needs of a shard's indexer. */
 interface Indexer {
   readonly coordinator: Coordinator;
-  readonly schema: Schema | undefined;
+  readonly set: IndexSet | undefined;
   setDoubt(isInDoubt: boolean): void;
 }
 
@@ -63,13 +64,13 @@ export class Audit {
   async #scan(): Promise<void> {
     const number = ++this.#scans;
     const indexers = [...this.#doubts.keys()];
-    const indexes = new Set(indexers.flatMap(({ schema }) => schema?.unique ?? []));
+    const indexes = new Map(indexers.flatMap(({ set }) => set?.unique ?? []).map((index) => [index.stamp, index]));
     this.#cancelAlarm = undefined;
     this.#isScanning = true;
     await Promise.all(indexers.map(({ coordinator }) => coordinator.confirmed()));
     const found = new Map<string, string[]>();
     let isComplete = true;
-    for (const index of indexes) {
+    for (const index of indexes.values()) {
       const duplicates = await this.#duplicatesIn(index, most.entries);
       isComplete &&= duplicates !== undefined;
       if (duplicates?.length) found.set(index.name, duplicates);
@@ -87,13 +88,13 @@ export class Audit {
   }
 
   /** A line for each value. Undefined if some shard has not built the index, or does not answer. */
-  async #duplicatesIn(index: IndexCode, limit: number): Promise<string[] | undefined> {
+  async #duplicatesIn(index: Index, limit: number): Promise<string[] | undefined> {
     const lines: string[] = [];
     const span = { ...under(index.start) };
     let last = { position: '', count: 0 };
     try {
       for (;;) {
-        const { hits, hasMore, count } = await entriesIn(this.site, index, span, limit);
+        const { hits, hasMore, count } = await entriesIn(this.site, index, span, limit, () => this.#isInForce(index));
         if (count > 0 || this.#doubts.size === 0) return undefined;
         for (const [entry, key] of hits) {
           const position = entry.slice(0, -key.length - 1);
@@ -109,8 +110,12 @@ export class Audit {
     }
   }
 
+  #isInForce({ name, stamp }: Index): boolean {
+    return [...this.#doubts.keys()].some(({ set }) => set?.find(name)?.stamp === stamp);
+  }
+
   /** A scan is no snapshot, so a value may just have changed hands. */
-  async #linesFor(index: IndexCode, position: string): Promise<string[]> {
+  async #linesFor(index: Index, position: string): Promise<string[]> {
     const { keys, hasMore } = await holdersOf(this.site, { index, position });
     const titles = listed(keys.map((key) => this.site.kind.title(key)));
     return keys.length > 1 ? [`'${shownAt(position)}' is in ${hasMore ? 'at least ' : ''}${titles}`] : [];

@@ -4,16 +4,15 @@
  *
  * Invariant: a value is unlocked only when the run's commit is safe, or has been ruled out under this attempt.
  */
-import { must } from '../assert.js';
 import { type Attempt, noIntent, type Place, type Visited } from '../atomic/records.js';
 import type { Workplace } from '../atomic/workplace.js';
 import { isDeparture } from '../calls/shard-client.js';
 import { CallFailed } from '../errors.js';
 import type { Run } from '../run/run.js';
-import { claimantOf, holdersOf, type Plea } from './lookup.js';
+import { holdersOf, patienceOf } from './lookup.js';
 import { NotUnique } from './not-unique.js';
 import type { ClaimEffect } from './records.js';
-import { lockKeyOf, shownAt, type Value, widen } from './values.js';
+import { lockKeyOf, shownAt, type Value } from './values.js';
 
 /** What a run may commit with, or why it may not. */
 export type Verdict = readonly ClaimEffect[] | Error;
@@ -25,10 +24,9 @@ export interface Running {
   abort(): void;
 }
 
-/** A value, with the positions that the next attempt locks for it. */
+/** A value, with the patience of its lookups. */
 interface Wish extends Value {
-  readonly plea: Plea;
-  readonly positions: Set<string>;
+  readonly isPatient: () => boolean;
 }
 
 /** Calls `end` once, also if the term is over first. The values stay locked until its result has settled. */
@@ -46,12 +44,8 @@ export async function claimValues(
   }
   const age = { since: env.now(), call: run.origin.id, root: { kind: kind.name, key: run.key }, method: run.method };
   const millis = Math.max(kind.limits.timeLimit, kind.limits.timeout - kind.limits.timeLimit);
-  const { data } = must(
-    run.effects.findLast((effect) => effect.kind === 'state'),
-    'only a state gains a value',
-  );
-  const plea = { claimant: claimantOf(env.codec, run.key, data, run.code.version), patience: millis / 2 };
-  const wishes = values.map((value) => ({ ...value, plea, positions: new Set([value.position]) }));
+  const isPatient = patienceOf(workplace.coordinator, millis / 2);
+  const wishes = values.map((value) => ({ ...value, isPatient }));
   const count = site.tally.claim(run.method, run.origin.trace);
   const countAndEnd: typeof end = (verdict) => {
     count(verdict instanceof Error ? verdict : undefined);
@@ -88,19 +82,13 @@ class Claim implements Running {
     private readonly wishes: readonly Wish[],
     private readonly end: (verdict: Verdict) => Promise<void> | void,
   ) {
-    this.#places = wishes
-      .flatMap(({ positions }) => [...positions])
-      .map((position) => ({ kind: attempt.root.kind, key: lockKeyOf({ position }) }));
+    this.#places = wishes.map((wish) => ({ kind: attempt.root.kind, key: lockKeyOf(wish) }));
     this.#begin().catch((error: Error) => this.#fail(error));
   }
 
   /** With all its locks it waits for no transaction that runs, and so need not give way. */
   onWound(): void {
-    if (this.#phase === 'locking') this.#giveWay();
-  }
-
-  #giveWay(): void {
-    if (this.#phase === 'over') return;
+    if (this.#phase !== 'locking') return;
     this.#phase = 'over';
     this.#unlock();
     this.#resolve(false);
@@ -127,9 +115,7 @@ class Claim implements Running {
     await Promise.all(this.#places.map((place) => this.#lock(place)));
     if (this.#phase !== 'locking') return;
     this.#phase = 'looking';
-    const claims = await Promise.all(this.wishes.map((wish) => this.#check(wish)));
-    if (claims.every((claim) => claim !== undefined)) this.decide(claims);
-    else this.#giveWay();
+    this.decide(await Promise.all(this.wishes.map((wish) => this.#check(wish))));
   }
 
   async #lock(place: Place): Promise<void> {
@@ -144,13 +130,11 @@ class Claim implements Running {
     if ('retreat' in reply) this.onWound();
   }
 
-  /** Undefined if it needs further locks. */
-  async #check(wish: Wish): Promise<ClaimEffect | undefined> {
-    const { index, position, positions, plea } = wish;
+  async #check(wish: Wish): Promise<ClaimEffect> {
+    const { index, position, isPatient } = wish;
     const { key } = this.attempt.root;
-    const { keys, isComplete, aliases } = await holdersOf(this.workplace.coordinator.site, wish, plea);
+    const { keys, isComplete } = await holdersOf(this.workplace.coordinator.site, wish, isPatient);
     if (keys.some((holder) => holder !== key)) throw new NotUnique(index.name, shownAt(position));
-    if (widen(positions, aliases, index)) return undefined;
     return { kind: 'claim', key, position, stamp: isComplete ? index.stamp : undefined };
   }
 

@@ -1,31 +1,23 @@
 /** The values of unique indexes, and which of them a run gains: see docs/internals/unique.md. */
-import { InvalidOption } from '../../api/index.js';
 import type { Packed } from '../../common/packing.js';
 import { decodeKeys } from '../collections/keys.js';
 import type { RowKey } from '../collections/types.js';
 import { positionsIn } from '../indexes/entries.js';
-import type { IndexCode, Schema } from '../indexes/schema.js';
+import type { Index } from '../indexes/schema.js';
 import { digestOf } from '../origin.js';
 import type { Effect } from '../replica/records.js';
 import type { Run } from '../run/run.js';
 
 /** A key in a unique index. */
 export interface Value {
-  readonly index: IndexCode;
+  readonly index: Index;
   readonly position: string;
 }
 
-/** A value may have so many positions, one for each program that runs. */
-const positionsMax = 8;
-
-/** Adds to the positions that a claim locks for one value. True if it has lacked any. Throws `InvalidOption`. */
-export function widen(positions: Set<string>, aliases: readonly string[], { name }: IndexCode): boolean {
-  const { size } = positions;
-  for (const alias of aliases) positions.add(alias);
-  if (positions.size <= positionsMax) return positions.size > size;
-  throw new InvalidOption(
-    `the unique index '${name}' gives one state ever new values: let its function depend on the state alone`,
-  );
+/** A schema, or the indexes in force. */
+interface Lister {
+  readonly unique: readonly Index[];
+  listingOf(key: string, data: Packed | undefined): string;
 }
 
 /** What the keys of values begin with. */
@@ -44,7 +36,7 @@ export function shownAt(position: string): string | number {
 }
 
 /** The values that a listing has, and an earlier one has not. */
-function valuesIn({ unique }: Schema, listing: string, earlier = ''): Value[] {
+export function valuesIn({ unique }: Lister, listing: string, earlier = ''): Value[] {
   if (unique.length === 0 || listing === earlier) return [];
   const had = positionsIn(earlier);
   return positionsIn(listing).flatMap((position) => {
@@ -53,26 +45,20 @@ function valuesIn({ unique }: Schema, listing: string, earlier = ''): Value[] {
   });
 }
 
-/** The indexes by which a run would commit now. After a switch or a reload, they are not those of its code. */
-export function schemaOf({ runner }: Run): Schema {
-  return runner.kind.schemas.get(runner.version) as Schema;
-}
-
-/** The listing of the state with which a run has begun. An object that is not stored has no values. */
-export function listingBefore(run: Run): string {
-  return run.ground.isStored(run.key) ? schemaOf(run).listingOf(run.key, run.before) : '';
+/** The state with which a run has begun. An object that is not stored has no values. */
+export function storedBefore(run: Run): Packed | undefined {
+  return run.ground.isStored(run.key) ? run.before : undefined;
 }
 
 /** The values that a run gains by storing `data`. The stored listing cannot tell, since other code may have made it. */
-export function gainedBy(run: Run, data: Packed): Value[] {
-  const schema = schemaOf(run);
-  const after = schema.listingOf(run.key, data);
-  return after === '' ? [] : valuesIn(schema, after, listingBefore(run));
+export function gainedBy(set: Lister, run: Run, data: Packed): Value[] {
+  const after = set.listingOf(run.key, data);
+  return after === '' ? [] : valuesIn(set, after, set.listingOf(run.key, storedBefore(run)));
 }
 
 /** True if a listing gains a value that these effects have not claimed in a complete index. */
-export function isUnchecked(schema: Schema, before: string, after: string, effects: readonly Effect[]): boolean {
-  return valuesIn(schema, after, before).some(
+export function isUnchecked(set: Lister, before: string, after: string, effects: readonly Effect[]): boolean {
+  return valuesIn(set, after, before).some(
     ({ index, position }) =>
       !effects.some((each) => each.kind === 'claim' && each.position === position && each.stamp === index.stamp),
   );

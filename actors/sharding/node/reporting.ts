@@ -8,6 +8,7 @@ import { continues, type History, isAhead } from '../history.js';
 import type { PlacementState, Report, Slot, ReplicaStatus } from '../placement/state.js';
 import { traceGivenUp } from '../tracing.js';
 import { awaitsGiveUp, isReturning } from './members.js';
+import { unreportedOffer } from './offering.js';
 import { smallAmong } from './hurrying.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
 import type { ShardState } from '../shard/state.js';
@@ -30,7 +31,10 @@ export function reportOf(sharding: Sharding, state: PlacementState, found: reado
   const known = state.hosts.get(node);
   // a leaver that was excluded meanwhile comes back for the sake of its copies
   if (!known && isLeaving && sharding.heads.every(({ member }) => !member)) return undefined;
-  if (!known) return { kind: 'report', node, hello: helloOf(sharding, state), isLeaving, logs, shards: [] };
+  const offer = unreportedOffer(sharding, state);
+  const base = { kind: 'report', node, isLeaving, shards: [], ...(offer && { offer }) } as const;
+  if (!known) return { ...base, hello: helloOf(sharding, state), logs };
+  if (offer) return base;
   const shards = sharding.heads.flatMap((shard) => {
     const slot = state.slots[shard.number] as Slot;
     if (slot.phase === 'inside' || slot.clearer !== undefined) return [];
@@ -45,9 +49,7 @@ export function reportOf(sharding: Sharding, state: PlacementState, found: reado
   const small = smallAmong(sharding, state, shards);
   const intact = state.name === undefined ? [] : shards.flatMap(([first]) => (isIntact(sharding, first) ? first : []));
   return {
-    kind: 'report',
-    node,
-    isLeaving,
+    ...base,
     shards,
     ...(isBulky && { isBulky }),
     ...(hasOtherLogs && { logs }),

@@ -6,6 +6,7 @@ import type { Context } from '../../types/context.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { ReplicatedProps } from '../../types/props.js';
 import { continues, type History, isInEpoch, recordOf } from '../history.js';
+import { agree, recall } from './agreeing.js';
 import { withReport } from './busy-keys.js';
 import { plan } from './planning.js';
 import {
@@ -26,7 +27,14 @@ import { timeVacancies, vacanciesDue, vacate } from './vacancies.js';
 /** Processes that start together get their shards in one go: balance waits this long for more. In milliseconds. */
 const gatherMillis = 1000;
 
-const kinds: readonly unknown[] = ['report', 'busy', 'tick', 'give-up', 'cleared'] satisfies PlacementMessage['kind'][];
+const kinds: readonly unknown[] = [
+  'report',
+  'busy',
+  'tick',
+  'give-up',
+  'cleared',
+  'recall',
+] satisfies PlacementMessage['kind'][];
 
 /** The error for a message that a user sends to the sharded actors as a whole. */
 export function misdirected(name: string, message: unknown): InvalidOption {
@@ -55,6 +63,9 @@ export function applyToPlacement(
     }
     case 'cleared':
       takeCleared(state, message.shard, message.node);
+      break;
+    case 'recall':
+      recall(state, message.name, message.value);
       break;
     case 'busy':
       state.busy = withReport(state, ctx.from.id, message);
@@ -87,6 +98,7 @@ export function takeMembers(state: PlacementState, members: ReadonlySet<string>)
     }
   }
   for (const node of gone) state.hosts.delete(node);
+  agree(state);
   disturb(state, true);
   plan(state);
   return state;
@@ -117,10 +129,15 @@ export function agrees(terms: Terms | undefined, own: Pick<Terms, 'shards' | 'is
   return terms === undefined || (terms.shards === own.shards && terms.isDurable === own.isDurable);
 }
 
-function takeReport(state: PlacementState, { node, hello, isLeaving, logs, shards, intact, isBulky }: Report): void {
+function takeReport(state: PlacementState, report: Report): void {
+  const { node, hello, offer, isLeaving, logs, shards, intact, isBulky } = report;
   if (hello && agrees(state.terms, hello.terms)) admit(state, node, hello);
   const host = state.hosts.get(node);
   if (!host) return;
+  if (offer) {
+    host.offer = offer;
+    agree(state);
+  }
   if (isBulky) state.isBulky = true;
   if (isLeaving && !host.isLeaving) disturb(state, true);
   host.isLeaving ||= isLeaving;

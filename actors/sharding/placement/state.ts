@@ -24,6 +24,8 @@ export interface ShardHost {
   readonly isCache?: boolean;
   /** The shards of which it finds a log in its directory. */
   logs: readonly number[];
+  /** See `ShardLayer.offer`. Hosts tell it after the domain's switch. */
+  offer?: ReadonlyMap<string, string>;
 }
 
 /** The placement of the group that begins at one shard. A node is its member while it is `staying` or `outgoing`. */
@@ -73,6 +75,9 @@ export interface PlacementState {
   isRestarting: boolean;
   /** True if no move would improve the placement. */
   isBalanced: boolean;
+  /** See agreeing.ts. */
+  agreed?: ReadonlyMap<string, string>;
+  recalled?: readonly string[];
   /** Only for people: see busy-keys.ts. */
   busy?: readonly BusyKey[];
 }
@@ -93,6 +98,7 @@ export interface Report {
     dropsTable?: true;
   };
   readonly isLeaving: boolean;
+  readonly offer?: ReadonlyMap<string, string>;
   readonly clearings?: number;
   readonly isBulky?: true;
   /** Those of `shards` whose logs cannot have lost a split, since no operator has ever forced them on. */
@@ -119,6 +125,7 @@ export interface SlowCall extends Omit<BusyKey, 'rate'> {
 export type PlacementMessage =
   | Report
   | BusyReport
+  | { readonly kind: 'recall'; readonly name: string; readonly value: string }
   | { readonly kind: 'tick'; readonly slow?: readonly SlowCall[] }
   | { readonly kind: 'cleared'; readonly shard: number; readonly node: string }
   | { readonly kind: 'give-up'; readonly shard: number };

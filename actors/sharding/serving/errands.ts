@@ -80,7 +80,8 @@ export function isLeftBehind({ incarnation: { core } }: Host, name: string, epoc
   return ![...ledger.groupRecords.keys()].some((group) => ownerOfGroup(group) === name);
 }
 
-function askMember(host: Host, member: NodeId, name: string, cells: Cells, until: number): Promise<Outcome> {
+/** Asks one member of a placement, once. */
+export function askMember(host: Host, member: NodeId, name: string, cells: Cells, until: number): Promise<Outcome> {
   const { runtime, layers } = host;
   const number = layers.nextNumber();
   const { promise, resolve } = deferred<Outcome>();

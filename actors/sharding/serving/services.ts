@@ -1,5 +1,6 @@
 /** Begins and ends what this node serves over connections: its watchers, and the terms of a layer. */
-import { map, Observable } from 'rxjs';
+import { distinctUntilChanged, map, Observable } from 'rxjs';
+import type { NodeId } from '../../../lib/ids.js';
 import { entryOf } from '../../../lib/lists.js';
 import { decodeValue } from '../../codec/values.js';
 import { NotAMember } from '../../types/errors.js';
@@ -7,9 +8,10 @@ import type { LayerPort } from '../layer.js';
 import { isToConvert } from '../shard/converting.js';
 import { partAt, type ShardState } from '../shard/state.js';
 import { type LocalShard, partOf, shardFor, type Sharding } from '../node/sharding.js';
+import { agreementReader } from '../node/offering.js';
 import { timeRun } from '../node/slow-keys.js';
 import { type Acceptor, Connections, type Wish } from './connections.js';
-import { isLeftBehind, sendErrand, serveErrands } from './errands.js';
+import { askMember, isLeftBehind, sendErrand, serveErrands } from './errands.js';
 import { canServe, serverOf } from './servers.js';
 import { Terms } from './terms.js';
 import { Watched } from './watched.js';
@@ -37,6 +39,7 @@ interface Running {
 /** Sharded actors get this with their layer, or with their first watcher. */
 export class Services implements LayerPort {
   readonly connections: Connections;
+  readonly agreement: LayerPort['agreement'];
   /** By group. */
   readonly #running = new Map<string, Running>();
   readonly #watching = new Map<LocalShard, Watching>();
@@ -51,6 +54,10 @@ export class Services implements LayerPort {
       .subscribe({ next: poll, complete: poll })
       .add(sharding.host.domain.subscribe(() => sharding.wake()));
     if (sharding.settings.layer) this.whenEnded(serveErrands(sharding));
+    this.agreement = agreementReader(sharding);
+    sharding.rounds
+      .pipe(map(this.agreement), distinctUntilChanged())
+      .subscribe(() => sharding.settings.layer?.onAgreement?.());
   }
 
   dialer(...[number, onOpen, onError]: Parameters<LayerPort['dialer']>): () => void {
@@ -97,6 +104,11 @@ export class Services implements LayerPort {
 
   sendErrand(...errand: Parameters<LayerPort['sendErrand']>): ReturnType<LayerPort['sendErrand']> {
     return sendErrand(this.sharding, ...errand);
+  }
+
+  askHolder(...[node, cells, timeout]: Parameters<LayerPort['askHolder']>): ReturnType<LayerPort['askHolder']> {
+    const { host, settings } = this.sharding;
+    return askMember(host, node as NodeId, settings.name, cells, host.runtime.now() + timeout);
   }
 
   isLeftBehind(name: string, epoch: string): boolean {

@@ -120,14 +120,44 @@ test.serial('an intent of the old code does not outlast the change of its functi
   t.deepEqual([await set(b, 'Ann'), await domain.until(slow)].sort(), ['ok', 'taken']);
 });
 
+test.serial('an intent from before an index claims its value', async (t) => {
+  const { domain, load, set, setSlowly, a, b, c } = await spread(t, none);
+  await set(b, 'x');
+  load(usual, 'acz');
+  const slow = setSlowly(c, a, 'x', 4000);
+  await domain.advance(500);
+  load(usual, 'b');
+  t.is(await domain.until(slow), 'taken');
+});
+
 for (const isQueried of [true, false])
   test.serial(`a claim that has missed a holder is ${isQueried ? 'refused after a query' : 'named'}`, async (t) => {
-    const { domain, load, set, setSlowly, listed, explained, a, b, c } = await spread(t, none);
+    const props = { shards: 64, durable: true, timeLimit: 60_000 };
+    const { domain, users, of, set, atomic, plain, verdicts, listed, explained } = await started(
+      t,
+      props,
+      reloading,
+      none,
+    );
+    await verdicts(...upTo(200).map((n) => plain(`k${n}`, (ctx) => (ctx.state.visits = 1))));
+    // its shard needs the most steps, so the build comes to it last
+    const crowd = upTo(4000).flatMap((n) => (users().shardOf(`z${n}`) === 0 ? `z${n}` : []));
+    await verdicts(...crowd.map((key) => of(key).set()));
+    const b = crowd.sort().at(-1)!;
     await set(b, 'x');
-    load(usual, 'acz');
-    const slow = setSlowly(c, a, 'x', 4000);
-    await domain.advance(500);
-    load(usual, 'b');
+    domain.disk('a').syncDelay = [400, 400];
+    program(usual, props)(domain.node('a').system, 'a');
+    await domain.advance(1500);
+    let hasMissed = false;
+    const slow = verdictOf(
+      atomic('root', async (_, here) => {
+        await here.of('ann').set('x');
+        hasMissed = true;
+        await here.sleep(20_000);
+      }),
+    );
+    await domain.until(() => hasMissed);
+    domain.disk('a').syncDelay = [1, 1];
     if (isQueried) t.is(await listed(), `${b}:x`);
     t.is(await domain.until(slow), isQueried ? 'taken' : 'ok');
     if (!isQueried) await domain.until(() => explained().includes("'x' is in"));

@@ -1,0 +1,127 @@
+/** The indexes in force at a shard. For one whose function this process lacks, it borrows positions from a holder (rule IX11). */
+import type { Cells, LayerPort } from '../../sharding/index.js';
+import type { Packed } from '../../common/packing.js';
+import { encodeKey } from '../collections/keys.js';
+import type { Kind } from '../definition.js';
+import { isSame } from '../run/run.js';
+import { positionIn, separator, type Stamps } from './entries.js';
+import { lendersOf } from './in-force.js';
+import { type Index, type Schema, uniqueTag } from './schema.js';
+
+/** A lender gets so long to answer, and the next is asked after a pause. In milliseconds. */
+const loan = { timeout: 2000, pause: 20 };
+/** An object with work keeps the loans for so many states. A run needs two. */
+const loansMax = 4;
+
+/** What it needs of its coordinator. */
+interface Owner {
+  readonly kind: Kind;
+  readonly site: { readonly port: LayerPort };
+  readonly activations: ReadonlyMap<string, object>;
+}
+
+/** The errand that asks for a position. */
+type Request = readonly [key: string, data: Packed, version: number, name: string, stamp: string];
+
+/** Tells such an errand from that of a transaction. */
+export function isLoanRequest(cells: Cells): cells is Request {
+  return cells.length > 2;
+}
+
+/** Answers it, unless a reload has taken the function away. */
+export function lend(kind: Kind, [key, data, version, name, stamp]: Request): Cells | undefined {
+  const schema = kind.schemas.get(version);
+  const index = schema?.find(name);
+  return schema && index?.stamp === stamp ? [positionIn(index, schema.listingOf(key, data)) ?? ''] : undefined;
+}
+
+/** A term makes a new one whenever its stamps or its code change. */
+export class IndexSet {
+  /** In the order of their names. */
+  readonly indexes: readonly Index[];
+  /** Some of those. */
+  readonly unique: readonly Index[];
+  readonly borrowed: readonly Index[];
+  /** By activation, the latest first. */
+  readonly #loans = new WeakMap<object, { readonly data: Packed; readonly lent: string }[]>();
+  #turn = 0;
+
+  constructor(
+    private readonly owner: Owner,
+    /** What this process has. */
+    readonly schema: Schema,
+    readonly stamps: Stamps,
+  ) {
+    this.indexes = stamps.map(([name, stamp]) => ({
+      name,
+      stamp,
+      start: encodeKey(name),
+      digest: stamp.slice(0, stamp.indexOf(' ')),
+    }));
+    this.unique = this.indexes.filter(({ stamp }) => stamp.endsWith(uniqueTag));
+    this.borrowed = this.indexes.filter(({ name, stamp }) => schema.find(name)?.stamp !== stamp);
+  }
+
+  find(name: string): Index | undefined {
+    return this.indexes.find((index) => index.name === name);
+  }
+
+  /** The listing for a stored state. `lent` has the positions in the borrowed indexes. */
+  listingOf(key: string, data: Packed | undefined, lent = this.lentFor(key, data) ?? ''): string {
+    const { schema, indexes, borrowed } = this;
+    if (data === undefined) return '';
+    const own = borrowed.length < indexes.length ? schema.listingOf(key, data) : '';
+    if (borrowed.length === 0 && indexes.length === schema.indexes.length) return own;
+    return indexes.flatMap((index) => positionIn(index, borrowed.includes(index) ? lent : own) ?? []).join(separator);
+  }
+
+  /** Undefined until it has learnt this state. */
+  lentFor(key: string, data: Packed | undefined): string | undefined {
+    if (data === undefined || this.borrowed.length === 0) return '';
+    const activation = this.owner.activations.get(key);
+    return activation && this.#loans.get(activation)?.find((each) => isSame(each.data, data))?.lent;
+  }
+
+  /** Tries to borrow for a state, and keeps the result while the object has work. */
+  async learn(key: string, data: Packed | undefined): Promise<void> {
+    const activation = this.owner.activations.get(key);
+    const lent = this.lentFor(key, data) ?? (await this.#borrow(key, data));
+    if (!activation || lent === undefined || data === undefined) return;
+    this.#loans.set(activation, [{ data, lent }, ...(this.#loans.get(activation) ?? [])].slice(0, loansMax));
+  }
+
+  /** Borrows for any state. Undefined if the wish ends first. */
+  async insist(key: string, data: Packed | undefined, isWanted: () => boolean): Promise<string | undefined> {
+    let lent: string | undefined;
+    while (lent === undefined && isWanted()) lent = await this.#borrow(key, data);
+    return lent;
+  }
+
+  /** The positions of a state in the borrowed indexes. Undefined, after a pause, if some holder has not told. */
+  async #borrow(key: string, data: Packed | undefined): Promise<string | undefined> {
+    if (data === undefined) return '';
+    const turn = this.#turn++;
+    const positions = await Promise.all(this.borrowed.map((index) => this.#ask(index, key, data, turn)));
+    if (!positions.includes(undefined)) return positions.filter(Boolean).join(separator);
+    await new Promise<void>((resolve) => this.owner.kind.env.after(loan.pause, resolve));
+    return undefined;
+  }
+
+  /** Why a listing has the mark of a failure. */
+  whyFailed({ name, stamp }: Index, key: string, data: Packed | undefined): string {
+    const own = this.schema.find(name);
+    if (own?.stamp === stamp) return this.schema.whyFailed(own, key, data);
+    return `the function of another holder has failed for ${this.owner.kind.title(key)}`;
+  }
+
+  async #ask(index: Index, key: string, data: Packed, turn: number): Promise<string | undefined> {
+    const { port } = this.owner.site;
+    const { version = 0 } = this.schema.code;
+    const agreement = port.agreement();
+    const lenders = agreement ? lendersOf(agreement, version, index) : [];
+    const lender = lenders[turn % lenders.length];
+    const request: Request = [key, data, version, index.name, index.stamp];
+    const reply = lender && (await port.askHolder(lender, request, loan.timeout));
+    return typeof reply === 'object' ? String(reply[0]) : undefined;
+  }
+}

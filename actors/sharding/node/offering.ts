@@ -1,0 +1,47 @@
+/** This node's part in the agreement of the hosts: see placement/agreeing.ts. */
+import { isDeepStrictEqual } from 'node:util';
+import { multicast } from '../../api/members.js';
+import { outside } from '../../host/nact/nact-internals.js';
+import type { Agreement } from '../layer.js';
+import type { PlacementMessage, PlacementState, ShardHost } from '../placement/state.js';
+import { knownPlacement, type Sharding } from './sharding.js';
+
+/** The layer's offer, if the placement lacks it. A replica of release 0.4.0 would not keep it. */
+export function unreportedOffer({ host, settings }: Sharding, { hosts }: PlacementState): ShardHost['offer'] {
+  const offer = host.switching.isDone ? settings.layer?.offer?.() : undefined;
+  return isDeepStrictEqual(offer, hosts.get(host.incarnation.id)?.offer) ? undefined : offer;
+}
+
+/** Makes `LayerPort.agreement`. Each write asks it, so it remembers its result. */
+export function agreementReader(sharding: Sharding): () => Agreement | undefined {
+  let last: Agreement | undefined;
+  let lastOffer: ShardHost['offer'];
+  return () => {
+    const state = knownPlacement(sharding);
+    if (!state?.agreed || !sharding.settings.isHost) return undefined;
+    const { agreed, hosts } = state;
+    const isGathering = state.calmAt !== null && !state.isRestarting;
+    const own = sharding.settings.layer?.offer?.();
+    if (last?.agreed === agreed && last.isGathering === isGathering && lastOffer === own) return last;
+    const offers = new Map([...hosts].flatMap(([node, { offer }]) => (offer ? [[node, offer] as const] : [])));
+    if (offers.size < hosts.size || unreportedOffer(sharding, state)) return undefined;
+    last = { agreed, offers, isGathering, recall: recaller(sharding, state) };
+    lastOffer = own;
+    return last;
+  };
+}
+
+function recaller({ placement }: Sharding, { recalled = [] }: PlacementState): Agreement['recall'] {
+  const asked = new Set<string>();
+  const ask = async (name: string, value: string): Promise<void> => {
+    asked.add(name);
+    await multicast(outside<PlacementMessage>(placement.ref), { kind: 'recall', name, value }, { uniform: true })
+      .delivered;
+  };
+  return (name, value) => {
+    if (recalled.includes(name)) return false;
+    // it fails when this node is out of the placement, and the next agreement asks again
+    if (!asked.has(name)) ask(name, value).catch(() => asked.delete(name));
+    return true;
+  };
+}

@@ -1,0 +1,7 @@
+/** More histories than rollouts.test.ts has. */
+import test from 'ava';
+import { upTo } from '../scripted.js';
+import { checkRollouts } from './rollouts.js';
+
+for (const seed of upTo(60))
+  test.serial(`a unique index binds through random deploys, seed ${100 + seed}`, checkRollouts, 100 + seed, 20);

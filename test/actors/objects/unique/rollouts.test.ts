@@ -1,0 +1,117 @@
+/** Holders whose programs have different indexes. */
+import test from 'ava';
+import { nodes } from '../scripted.js';
+import { program, started, usual, type Variant } from './kit.js';
+import { checkRollouts } from './rollouts.js';
+
+const none: Variant = {};
+const exact: Variant = { unique: { email: ({ email }) => email } };
+
+test.serial('a unique index binds through random deploys', checkRollouts, 2, 8);
+
+test.serial('an index comes with its last holder, goes with its last, and is built once', async (t) => {
+  const props = { shards: 1 };
+  const options = { nodes, groups: { reload: true } };
+  const { domain, set, plain, ways, verdicts, listed, explained } = await started(t, props, options, none);
+  let looks = 0;
+  const counting: Variant = { unique: { email: ({ email }, { key }) => ((looks += Number(key === 'idle')), email) } };
+  const load = async (variant: Variant, ...names: string[]): Promise<void> => {
+    for (const name of names) program(variant, props)(domain.node(name).system, name);
+    await domain.advance(100);
+  };
+  await verdicts(ways[0]('idle', 'i'), ways[0]('ann', 'x'));
+  const last = (await domain.until(plain('any', (_, { node }) => node))) === 'a' ? 'b' : 'a';
+  const others = ['a', 'b', 'c'].filter((name) => name !== last);
+  await load(counting, 'z', ...others);
+  t.is(looks, 0);
+  t.regex(explained(), /unique index 'email' of 'users' is not in force, since it is missing at 1 of 3 holders/);
+  await load(counting, last);
+  t.is(await listed(), 'idle:i ann:x');
+  t.notRegex(explained(), /in force/);
+  looks = 0;
+  await load(none, ...others);
+  for (const [at, way] of ways.entries()) t.is(await verdicts(way('bob', 'x'), way(`k${at}`, `y${at}`)), 'taken ok');
+  t.is(await listed(), 'idle:i ann:x k0:y0 k1:y1 k2:y2');
+  t.is(looks, 0);
+  domain.crash(last);
+  t.is(await set('bob', 'x'), 'ok', 'a write outlasts its last lender');
+});
+
+test.serial('a coordinator builds an index whose function it lacks', async (t) => {
+  const props = { shards: 1 };
+  const { domain, set, plain, listed } = await started(
+    t,
+    props,
+    { nodes: ['a', 'b', 'z'], groups: { reload: true } },
+    exact,
+  );
+  await set('ann', 'X');
+  const coordinator = await domain.until(plain('any', (_, { node }) => node));
+  for (const { system, name } of domain.nodes) program(name === coordinator ? none : usual, props)(system, name);
+  t.is(await listed(), 'ann:X');
+  t.is(await set('bob', 'x'), 'taken');
+});
+
+test.serial('a function stays in force while any holder has it', async (t) => {
+  const { domain, set, listed } = await started(
+    t,
+    { shards: 1 },
+    {
+      spawn: (system, name) => program('az'.includes(name) ? usual : exact, { shards: 1 })(system, name),
+    },
+  );
+  await set('ann', 'x');
+  for (const name of ['b', 'c']) {
+    await domain.join(name);
+    await domain.advance(1500);
+    t.deepEqual([await set('bob', 'X'), await listed()], ['taken', 'ann:x']);
+  }
+});
+
+test.serial('a claim waits for a group that still has the old function', async (t) => {
+  const props = { replicas: 1 };
+  const { domain, set, split, findAt } = await started(t, props, { nodes: 2, groups: { reload: true } }, exact);
+  await split();
+  await domain.advance(2000);
+  const [holder, claimant] = [await findAt('b'), await findAt('a')];
+  await set(holder, 'x');
+  program(usual, props)(domain.node('b').system, 'b');
+  // b has borrowed the old function, and so keeps it while holders are starting
+  const joined = await domain.join('c');
+  await domain.advance(100);
+  for (const { system, name } of [joined, domain.node('a')]) program(usual, props)(system, name);
+  t.is(await set(claimant, 'x'), 'taken');
+});
+
+test.serial('a plain index does not answer for a unique one', async (t) => {
+  const { listed } = await started(
+    t,
+    {},
+    {
+      spawn: (system, name) =>
+        program(name === 'z' ? exact : { indexes: exact.unique }, { timeout: 1000 })(system, name),
+    },
+  );
+  await t.throwsAsync(listed(), { code: 'unavailable', message: /is not unique in the code of all holders/ });
+});
+
+for (const [what, other] of Object.entries({ 'no index': none, 'another function': exact }))
+  test.serial(`an index outlasts a stop of all, although the first holder has ${what}`, async (t) => {
+    const props = { durable: true, shards: 1 };
+    let isMixed = false;
+    const { domain, set, listed, explained } = await started(t, props, {
+      nodes: ['a'],
+      spawn: (system, name) => program(isMixed && name === 'a' ? other : usual, props)(system, name),
+    });
+    await set('ann', 'x');
+    await listed();
+    isMixed = true;
+    domain.crash('a');
+    await domain.join('a');
+    await domain.advance(200);
+    await domain.join('b');
+    await domain.join('z');
+    t.is(await set('bob', 'X'), 'taken');
+    t.is(await listed(), 'ann:x');
+    t.regex(explained(), /'email' of 'users' is in force with a function that is missing at 1 of 2/);
+  });
