@@ -2,6 +2,8 @@
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { lineOfObject } from '../../../../actors/cli/object-lines.js';
+import { inDomain } from '../../../../actors/cli/object-sources.js';
+import type { CommandContext } from '../../../../actors/cli/operating.js';
 import type { ImportPart, ObjectPage } from '../../../../actors/common/object-records.js';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { callAs, defineObject, spawnObjects, watch, watchRange } from '../../../../actors/objects/index.js';
@@ -109,6 +111,24 @@ for (const [where, durable] of [
     await domain.expectConverged();
   });
 }
+
+test('an export goes on within a shard after a split and a crash', async (t) => {
+  const domain = await domainOf(t, { spawn: (system) => spawnPeople(system, 'people', { shards: 2 }) });
+  const keys = Array.from('abcdefghijkl');
+  await domain.until(Promise.all(keys.map((key) => domain.node('c').actors.of(key).set({ key }))));
+  const ask = askingAt(domain, 'c');
+  const found: string[] = [];
+  for await (const pageOf of inDomain({ ask, flags: { wait: 60 } } as CommandContext, 'people')) {
+    for (let next: ObjectPage['next'] = {}; next;) {
+      const page: ObjectPage = await pageOf({ limit: 1, ...next });
+      next = page.next;
+      if (found.push(...page.objects.map(({ key }) => key)) !== keys.length - 1) continue;
+      await ask('people', 'shards.split', { shard: 0 });
+      domain.crash('a');
+    }
+  }
+  t.deepEqual(found.sort(), keys);
+});
 
 test('two imports of one object do not mix their rows', async (t) => {
   const { write, domain, people } = await started(t, false);
