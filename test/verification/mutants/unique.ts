@@ -131,7 +131,7 @@ export const uniqueMutants: readonly Mutant[] = [
     find: '(mayHaveIntents &&',
     replace: '(!hit() &&',
     foundBy: 'actors/objects/unique/deploying',
-    title: 'an intent from before',
+    title: 'a lost root stops',
   },
   {
     name: 'a query passes the early claim of a unique value',

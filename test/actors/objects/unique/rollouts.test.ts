@@ -29,7 +29,7 @@ test.serial('an index comes with its last holder, goes with its last, and is bui
   t.is(await listed(), 'idle:i ann:x');
   t.notRegex(explained(), /in force/);
   looks = 0;
-  await load(none, ...others);
+  for (const name of others) await load(none, name);
   for (const [at, way] of ways.entries()) t.is(await verdicts(way('bob', 'x'), way(`k${at}`, `y${at}`)), 'taken ok');
   t.is(await listed(), 'idle:i ann:x k0:y0 k1:y1 k2:y2');
   t.is(looks, 0);
