@@ -258,13 +258,15 @@ test('onDirect cannot change a replicated state', async (t) => {
   t.deepEqual(await read(a, ({ seen }) => [...seen]), [1]);
 });
 
-test("a query's answer is a copy", async (t) => {
+// serial: the timeout of a query runs in real time, and the simulations below would hold up the event loop
+test.serial("a query's answer is a copy", async (t) => {
   const hub = memoryHub();
   const f = (state: Item[], item: Item, ctx: Context<Item, Item[]>) => {
     ctx.reply(state);
     return [...state, item];
   };
-  const ref = spawnReplicated(system(t, hub, 'a'), f, 'g', { initialState: [{ id: 1, tags: [] }] });
+  const ref = spawnReplicated(system(t, hub, 'a', patient), f, 'g', { initialState: [{ id: 1, tags: [] }] });
+  await viewOf(ref, 1);
   const answer = (await query(ref, () => ({ id: 2, tags: [] }), 10_000)) as Item[];
   t.deepEqual(answer, [{ id: 1, tags: [] }]);
   answer[0]?.tags.push('mine');

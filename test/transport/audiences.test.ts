@@ -13,6 +13,7 @@ import {
   tcp,
   udpMulticast,
 } from '../../actors/index.js';
+import { channelSavingMin } from '../../lib/limits.js';
 import { nats } from '../../transport/nats/nats.js';
 import { channelEndpoint } from '../../transport/udp/channels.js';
 import { describePacket } from '../harness/packets.js';
@@ -24,6 +25,9 @@ import { startNats, whyNoNats } from './nats/server.js';
 
 const ofGroups = new Set(['data', 'row', 'nak', 'sealed', 'piece', 'install']);
 const key = randomBytes(32);
+const writeBytes = 40_000;
+/** So many writes in one turn make a sender busy, however slow the machine is. */
+const burst = Math.ceil(channelSavingMin / writeBytes);
 
 /** What a node's transport has handed it of groups, and how often the node has sent a large datagram in each way. */
 interface Counts {
@@ -89,10 +93,12 @@ async function play(
     .map((node) => spawnReplicated(node, (sum: number, _: Uint8Array) => sum + 1, 'g', { initialState: 0 }));
   await Promise.all(refs.map((ref) => viewOf(ref, 3)));
   let writes = 0;
+  const write = (ref: (typeof refs)[number]) => multicast(ref, new Uint8Array(writeBytes), { uniform: true }).stable;
   await eventually(async () => {
+    await Promise.all(Array.from({ length: burst }, () => write(refs[0]!)));
     const { copied, published } = a;
-    for (const ref of refs) await multicast(ref, new Uint8Array(40_000), { uniform: true }).stable;
-    writes += refs.length;
+    for (const ref of refs) await write(ref);
+    writes += burst + refs.length;
     return until === 'once' ? a.published > published && a.copied === copied : until === 'at-once' || b.invited > 6;
   }, `the end of the writes: ${until}`);
   for (const ref of refs) await eventually(async () => (await read(ref, (sum) => sum)) === writes, 'all writes');

@@ -20,6 +20,7 @@ import { ringOf, under } from './keyed.js';
 import { freePort } from '../harness/ports.js';
 import { outwardAddress } from '../harness/private-network.js';
 import { openProxy } from '../harness/proxy.js';
+import { eventually } from '../harness/waiting.js';
 
 /** A network of nodes each of which knows those that were opened before it. */
 function network(options: TcpOptions = {}): TransportFactory {
@@ -292,7 +293,7 @@ test('tcp: handshakes and messages may arrive in any pieces', async (t) => {
   socket.destroy();
 });
 
-/** A peer by hand that is connected to a node and reads nothing any more. */
+/** A peer by hand that is connected to a node and reads nothing any more. It still says that it lives. */
 async function deafPeer(
   t: ExecutionContext,
   a: Listener,
@@ -307,6 +308,9 @@ async function deafPeer(
     Buffer.concat([encodeHandshake(domainTag(domain), address, meshMagic), frame(MessageKind.go, bytesOf(''))]),
   );
   socket.write(frame(MessageKind.stream, bytesOf('here')));
+  // a slow test would otherwise lose the connection by its silence, before anything piles up
+  const alive = setInterval(() => socket.write(frame(MessageKind.alive, bytesOf(''))), 100);
+  t.teardown(() => clearInterval(alive));
   await a.until(() => a.messages.length === 1);
   return { address, socket };
 }
@@ -315,6 +319,8 @@ test('tcp: a node drops and counts datagrams to a peer that reads nothing, and l
   const domain = freshDomain();
   const a = await node(t, domain);
   const b = await node(t, domain, { seeds: [a.address] });
+  // a node opens after a second even if it has not reached its seed
+  await eventually(() => (b.transport.multicast(bytesOf('here')), a.datagrams.length > 0), 'the connection of b');
   const { address } = await deafPeer(t, a, domain);
   const bytes = pattern(60_000, 1);
   let atB = 0;
