@@ -16,7 +16,7 @@ export interface Plan extends Pick<Program, 'keys' | 'props' | 'errands'> {
   readonly cacheBytesMax: number | undefined;
 }
 
-/** Draws a plan. Even seeds are durable, and each fifth has cold rows. */
+/** Draws a plan. Even seeds are durable, and each fifth of the others has cold rows. */
 export function planOf(seed: number, random: SimulationRandom, hasVoters: boolean): Plan {
   const isFullySplit = chance(random, 0.25);
   const shards = pick(random, isFullySplit ? [1, 2, 3, 4] : [3, 4, 6]);
@@ -32,7 +32,8 @@ export function planOf(seed: number, random: SimulationRandom, hasVoters: boolea
       shards,
       replicas: pick(random, [2, 3, 3]),
       rebalanceAfter: pick(random, [0, 300]),
-      ...(seed % 5 === 0 && coldProps()),
+      // a durable joiner gets its rows into a volume, and cold rows read none
+      ...(seed % 10 === 5 && coldProps()),
       timeLimit: 8000,
       timeout: 25_000,
       ...(seed % 2 === 0 && { durable: true, snapshotEvery: pick(random, [7, 40, 100_000]) }),

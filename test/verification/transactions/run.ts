@@ -1,6 +1,5 @@
 /** Plays one seed: the workload of transactions, with the plans and the faults of `npm run verify -- objects`. */
 import type { Ref } from 'nact';
-import { rowStore } from '../../../actors/objects/rows/rows.js';
 import { messageOf } from '../../../transport/errors.js';
 import { createRandom, fork, pick } from '../../../transport/simulation/random.js';
 import { Arena } from '../objects/arena.js';
@@ -37,8 +36,6 @@ export async function play(
 ): Promise<{ world: World; violation: string | undefined }> {
   const random = createRandom(seed);
   const plan = { ...planOf(seed, fork(random), hasVoters), keys: pick(random, [4, 6, 10]) };
-  // a durable joiner gets its rows into a volume, and cold rows read none
-  if (plan.props.durable) Reflect.deleteProperty(plan.props, rowStore);
   const world = new World(seed, plan, random);
   const violation = await world
     .rest()
