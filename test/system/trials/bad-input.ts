@@ -12,6 +12,7 @@ import { throwEchoes, throwGarbage } from './garbage.js';
 import { run } from '../../harness/commands.js';
 import { cli, type Stage } from '../../harness/stage.js';
 import { assembleTable, differentStates, type TableCrew } from './table-crew.js';
+import { timeout } from './references.js';
 import { most, rounded, sameness, type Report, type Trial } from './trial.js';
 import { freshDomain } from '../../harness/waiting.js';
 
@@ -19,7 +20,7 @@ const commandMillisMax = 20_000;
 const warmUpMillis = 500;
 const mebibyte = 1024 * 1024;
 /** Between deliveries at a member under load. */
-const pauseMillisMax = 1000;
+const pauseTimeoutsMax = 1;
 /** Of what is thrown; the rest may be lost where sockets overflow. */
 const countedShareMin = 0.9;
 
@@ -90,7 +91,7 @@ async function underLoad(stage: Stage): Promise<TableCrew> {
 async function undisturbed(crew: TableCrew, report: Report, title: string): Promise<void> {
   const stretches = await Promise.all(crew.nodes.map((node) => node.call('stretch', null)));
   const pauses = stretches.map(({ pause }) => pause);
-  report.atMost(`${title}: longest pause of the traffic`, most(pauses), pauseMillisMax, 'ms');
+  report.within(`${title}: longest pause of the traffic`, most(pauses), pauseTimeoutsMax, timeout);
   const sent = await Promise.all(crew.nodes.map((node) => node.call('unload', null)));
   const failed = sent.reduce((sum, each) => sum + each.failed, 0);
   report.atMost(`${title}: multicasts that failed`, failed, 0, '', `of ${sent.reduce((sum, s) => sum + s.sent, 0)}`);

@@ -2,41 +2,60 @@
  * How long a killed process is missed: `kill -9` of one member after the other, by rank, idle and under load.
  *
  * From the signal to the line in which the last survivor prints its new view, the printing and reading included.
+ * That should cost what the system needs to close the victim's sockets, and one view change. So the trial measures those
+ * too: it waits for the end of the victim's output, and lets a member leave after each kill.
  */
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Event } from '../../harness/event-process.js';
 import { isViewOf, startMember, type MemberProcess } from '../../harness/member-process.js';
 import { type Stage } from '../../harness/stage.js';
-import { most, spread, type Report, type Trial } from './trial.js';
+import { timeout } from './references.js';
+import { medianOf, most, spread, type Report, type Trial } from './trial.js';
 import { freshDomain, monotonic } from '../../harness/waiting.js';
 
 const names = ['a', 'b', 'c', 'd', 'e'];
-/** The bars. */
-const viewMillisMax = 200;
-const viewMillisMedian = 40;
+/** No kill may be left to the failure detector. */
+const longestTimeoutsMax = 0.2;
+/** Times a bare notice and a leave. A wait for a heartbeat or a retransmission exceeds it. */
+const medianTimesMax = 1.5;
 /** Between a full view and the next kill: nothing of the join is under way any more. */
 const quietMillis = 300;
 
-/** From the kill of each rank in turn to the new view at the last survivor, in milliseconds, so many times. */
-async function killInTurn(stage: Stage, kills: number, load: readonly string[], ...flags: string[]): Promise<number[]> {
+/** In milliseconds from the signal. */
+interface Times {
+  /** To the new view at the last survivor. */
+  readonly kills: number[];
+  readonly leaves: number[];
+  /** To the end of a killed process's output. */
+  readonly notices: number[];
+}
+
+/** Kills each rank in turn, so many times, and lets as many members leave. */
+async function killInTurn(stage: Stage, kills: number, load: readonly string[], ...flags: string[]): Promise<Times> {
   const domain = freshDomain();
   const start = (name: string) => startMember(stage, name, domain, flags);
   const members = new Map<string, MemberProcess>(names.map((name) => [name, start(name)]));
   await Promise.all([...members.values()].map((each) => each.event(isViewOf(names), 'full view')));
   for (const member of members.values()) load.forEach((line) => member.command(line));
-  const times: number[] = [];
-  for (let round = 0; round < kills; round++) {
+  const times: Times = { kills: [], notices: [], leaves: [] };
+  for (let round = 0; round < 2 * kills; round++) {
     await sleep(quietMillis);
     const any = [...members.values()][0] as MemberProcess;
     const view = any.events.findLast(({ event }) => event === 'view') as Event;
-    const victim = (view['members'] as string[])[round % names.length] as string;
+    const victim = (view['members'] as string[])[(round >> 1) % names.length] as string;
     const survivors = names.filter((name) => name !== victim).map((name) => members.get(name) as MemberProcess);
     const marks = survivors.map(({ events }) => events.length);
     const rest = isViewOf(survivors.map(({ name }) => name));
-    const killedAt = monotonic();
-    (members.get(victim) as MemberProcess).child.kill('SIGKILL');
+    const { child, exited } = members.get(victim) as MemberProcess;
+    const isKill = round % 2 === 0;
+    const closed = once(child.stdout!, 'end').then(monotonic);
+    const from = monotonic();
+    child.kill(isKill ? 'SIGKILL' : 'SIGTERM');
     const views = await Promise.all(survivors.map((each, i) => each.event(rest, `view without ${victim}`, marks[i])));
-    times.push(most(views.map(({ at }) => at)) - killedAt);
+    (isKill ? times.kills : times.leaves).push(most(views.map(({ at }) => at)) - from);
+    if (isKill) times.notices.push((await closed) - from);
+    await exited;
     const again = start(victim);
     members.set(victim, again);
     await Promise.all([...members.values()].map((each) => each.event(isViewOf(names), 'full view', lastIndex(each))));
@@ -56,16 +75,18 @@ function lastIndex({ events }: MemberProcess): number {
 }
 
 /** Holds the times against the bars. */
-export function judge(report: Report, what: string, times: readonly number[]): void {
-  report.atMost(`${what}: longest`, most(times), viewMillisMax, 'ms', spread(times));
-  const median = [...times].sort((a, b) => a - b)[times.length >> 1] ?? NaN;
-  report.atMost(`${what}: median`, median, viewMillisMedian, 'ms');
+function judge(report: Report, what: string, { kills, leaves, notices }: Times): void {
+  report.measure(`${what}: bare notice`, `${spread(notices)} ms`);
+  report.measure(`${what}: leave`, `${spread(leaves)} ms`);
+  report.within(`${what}: longest`, most(kills), longestTimeoutsMax, timeout, spread(kills));
+  const bare = { name: 'a bare notice and a leave', millis: medianOf(notices) + medianOf(leaves) };
+  report.within(`${what}: median`, medianOf(kills), medianTimesMax, bare);
 }
 
 /** Kills that are noticed by the liveness connection. */
 export const crashDetection: Trial = {
   name: 'kill-9',
-  shows: 'a process that is killed is out of the view of all survivors within 200 ms, half of the time within 40',
+  shows: 'a process that is killed is out of the view of all survivors nearly as soon as one that leaves',
   async run(stage, report, length) {
     const kills = length === 'long' ? 40 : 10;
     judge(report, 'idle', await killInTurn(stage, kills, []));

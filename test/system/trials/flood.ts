@@ -8,18 +8,21 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { defaults } from '../../../lib/state/options.js';
 import { domainMulticast } from '../../../transport/addresses.js';
 import type { FloodAssignment, Flooder } from './flooder.js';
 import type { FloodNode, FloodNodeAssignment } from './flood-node.js';
 import { startRemote, type Remote } from '../../harness/remote.js';
 import { type Stage } from '../../harness/stage.js';
-import { most, rounded, sameness, spread, type Report, type Trial } from './trial.js';
+import { medianOf, most, rounded, sameness, spread, type Report, type Trial } from './trial.js';
 import { freshDomain } from '../../harness/waiting.js';
 
 const names = ['a', 'b', 'c'] as const;
 const perSecond = 10_000;
 const shareMin = 0.8;
-const stallMillisMax = 50;
+/** Times the longest stall without a flood. One below a quarter of a heartbeat is chance, and counts as that much. */
+const stallTimesMax = 2;
+const stallMillisMin = defaults.heartbeat / 4;
 const grownBytesMax = 64 * 1024 * 1024;
 /** Of what was sent; what is lost where sockets are full is not the members' to count. */
 const countedShareMin = 0.5;
@@ -63,10 +66,6 @@ async function measure(nodes: Nodes, millis: number, during: () => Promise<unkno
     rate: Math.min(...stretches.map(({ deliveries }) => deliveries)) / seconds,
     stall: most(stretches.map(({ stall }) => stall)),
   };
-}
-
-function medianOf(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[values.length >> 1] ?? NaN;
 }
 
 const dropped = [
@@ -153,7 +152,8 @@ export async function floodUnderLoad(
   report.measure('the same, of that with nothing else', rounded(rate / medianOf(rates(quiet))));
   report.measure('longest stall of an event loop without', `${spread(stalls([...quiet, ...elsewhere]))} ms`);
   const stall = most(stalls(flooded));
-  report.atMost('longest stall of an event loop', stall, stallMillisMax, 'ms', spread(stalls(flooded)));
+  const normal = { name: 'that without', millis: most([stallMillisMin, ...stalls([...quiet, ...elsewhere])]) };
+  report.within('longest stall of an event loop', stall, stallTimesMax, normal, spread(stalls(flooded)));
   const looks = await onAll(nodes, 'look');
   const problems = looks.flatMap((look) => look.problems);
   report.atMost('suspicions, new lives, failed multicasts', problems.length, 0, '', problems.slice(0, 3).join('; '));

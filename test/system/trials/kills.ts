@@ -3,14 +3,15 @@
  *
  * Five `nact-groups member` processes, each sending 200 multicasts a second of 256 B, half in total and half in fifo
  * order. In each round one is killed with SIGKILL, every rank in turn, and restarted. Survivors must have the new view
- * within two seconds, the restarted member the state; in the end all digests are equal, and `check` finds in the traces
+ * within two timeouts, the restarted member the state; in the end all digests are equal, and `check` finds in the traces
  * of all incarnations no property violated.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkTraces, conclude, killOne, startAll, type Times } from './churn.js';
+import { timeout } from './references.js';
 import { most, sameness, spread, type Trial } from './trial.js';
 
-const viewMillisMax = 2000;
+const viewTimeoutsMax = 2;
 const load = ['send 10000000 --size 256 --order total --rate 100', 'send 10000000 --size 256 --order fifo --rate 100'];
 /** Load between a restart and the next kill. */
 const quietMillis = 1500;
@@ -27,7 +28,7 @@ export const kills: Trial = {
       await sleep(quietMillis);
       await killOne(start, members, round, times, load);
     }
-    report.atMost('new view at survivors', most(times.views), viewMillisMax, 'ms', spread(times.views));
+    report.within('new view at survivors', most(times.views), viewTimeoutsMax, timeout, spread(times.views));
     report.measure('restarted: full view everywhere', `${spread(times.joined)} ms from its start`);
     report.measure('restarted: active', `${spread(times.active)} ms from its start`);
     report.must('restarted: has the state', times.state.length === rounds, `${spread(times.state)} ms from its start`);

@@ -7,11 +7,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addNode, agreed, assemble, killNode } from './many-crew.js';
 import { type Stage } from '../../harness/stage.js';
+import { timeout } from './references.js';
 import { most, sameness, spread, type Report, type Trial } from './trial.js';
 import { monotonic } from '../../harness/waiting.js';
 
 /** From the kill to the last view at the last survivor. */
-const viewsMillisMax = 2000;
+const viewsTimeoutsMax = 2;
 
 /** One crash among many groups. */
 export interface Crash {
@@ -32,7 +33,7 @@ export async function crashes(stage: Stage, report: Report, groups: number, list
     const title = `kill of the ${who}, ${rate === 0 ? 'idle' : `${rate * 4} multicasts/s`}`;
     const lasts = survivors.map(({ last }) => last - at);
     report.measure(`${title}: first view`, `${Math.min(...survivors.map(({ first }) => first - at)).toFixed(0)} ms`);
-    report.atMost(`${title}: all ${groups} views everywhere`, most(lasts), viewsMillisMax, 'ms', spread(lasts));
+    report.within(`${title}: all ${groups} views everywhere`, most(lasts), viewsTimeoutsMax, timeout, spread(lasts));
     const back = monotonic();
     addNode(stage, crew, `e${i}`);
     const all = await agreed(
@@ -56,10 +57,10 @@ export async function crashes(stage: Stage, report: Report, groups: number, list
   }
 }
 
-/** All 200 views at all survivors within two seconds. */
+/** All 200 views at all survivors within two timeouts. */
 export const manyViews: Trial = {
   name: 'many-views',
-  shows: 'the crash of a node changes the views of all 200 groups at all survivors within 2 s',
+  shows: 'the crash of a node changes the views of all 200 groups at all survivors within two timeouts',
   run: (stage, report, length) =>
     crashes(stage, report, 200, [
       { who: 'youngest', rate: 0 },

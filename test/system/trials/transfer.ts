@@ -9,11 +9,13 @@ import type { Stretch } from './meter.js';
 import { type Stage } from '../../harness/stage.js';
 import { addTableNode, assembleTable, differentStates, type Pace, type TableCrew } from './table-crew.js';
 import type { Variant } from './table.js';
+import { bareTransfer, timeout } from './references.js';
 import { most, rounded, sameness, type Report, type Trial } from './trial.js';
 import { monotonic } from '../../harness/waiting.js';
 
-const arriveMillisMax = 30_000;
-const pauseMillisMax = 1000;
+/** Times a bare start and transfer. A joiner also loads the library, finds the domain and catches up. */
+const arriveTimesMax = 20;
+const pauseTimeoutsMax = 1;
 /** Of the whole group. */
 const multicastsPerSecond = 500;
 const changeBytes = 100;
@@ -33,7 +35,7 @@ export async function transferOnce(stage: Stage, report: Report, title: string, 
 
   const startedAt = monotonic();
   const joiner = addTableNode(stage, crew, 'd');
-  const arrival = await joiner.call('arrived', null, 2 * arriveMillisMax);
+  const arrival = await joiner.call('arrived', null);
   const during = await Promise.all(members.map((node) => node.call('stretch', null)));
   const atJoiner = await joiner.call('stretch', null);
   const millis = arrival.activeAt - startedAt;
@@ -42,14 +44,15 @@ export async function transferOnce(stage: Stage, report: Report, title: string, 
   const { stall = NaN, memory = NaN } = during[donor] ?? {};
   const delivered = most(during.map(({ deliveries }) => deliveries));
 
-  report.atMost(`${title}: state at the joiner`, millis / 1000, arriveMillisMax / 1000, 's', 'from its start');
+  const { withStart } = await bareTransfer(stage, variant);
+  report.within(`${title}: state at the joiner`, millis, arriveTimesMax, withStart, 'from its start');
   report.measure(
     `${title}: chunks`,
     `${rounded(arrival.bytes / 1e6)} MB in ${rounded(chunks / 1000)} s, ${rounded(arrival.bytes / 1e3 / chunks)} MB/s; ` +
       `ready to state ${rounded((arrival.activeAt - arrival.readyAt) / 1000)} s; ` +
       `${delivered} delivered meanwhile`,
   );
-  report.atMost(`${title}: longest pause at the members`, pauseOf(during), pauseMillisMax, 'ms', detail(before));
+  report.within(`${title}: longest pause at the members`, pauseOf(during), pauseTimeoutsMax, timeout, detail(before));
   report.measure(
     `${title}: stalls of the event loop`,
     `donor ${rounded(stall)} ms, joiner ${rounded(atJoiner.stall)} ms; before ${rounded(stallOf(before))} ms, ` +
@@ -98,23 +101,18 @@ function detail(before: readonly Stretch[]): string {
   return `before ${rounded(pauseOf(before))} ms`;
 }
 
-/** At least so many megabytes a second. */
-const rateMin = 90;
-/** The donor's event loop is held up for no longer. */
-const holdUpMillisMax = 50;
+/** The most that a join may take, or hold up the donor's event loop, in times a bare transfer. */
+interface Bars {
+  readonly join?: number;
+  readonly holdUp?: number;
+}
 
 function percentile(sorted: readonly number[], share: number): number {
   return sorted[Math.ceil(share * sorted.length) - 1] ?? NaN;
 }
 
 /** One transfer of a large state, with a member at a gentle pace beside it. */
-async function fullSpeed(
-  stage: Stage,
-  report: Report,
-  title: string,
-  variant: Variant,
-  bar: 'rate' | 'hold-up',
-): Promise<void> {
+async function fullSpeed(stage: Stage, report: Report, title: string, variant: Variant, bars: Bars): Promise<void> {
   const crew = await assembleTable(stage, variant, ['a', 'b']);
   const [donor, other] = crew.nodes as [TableCrew['nodes'][number], TableCrew['nodes'][number]];
   await other.call('load', { rate: 100, bytes: changeBytes });
@@ -124,18 +122,20 @@ async function fullSpeed(
   await sleep(2000);
   const before = { donor: await donor.call('smoothness', null), other: await other.call('smoothness', null) };
   const joiner = addTableNode(stage, crew, 'c');
-  const arrival = await joiner.call('arrived', null, 2 * arriveMillisMax);
+  const arrival = await joiner.call('arrived', null);
   const during = { donor: await donor.call('smoothness', null), other: await other.call('smoothness', null) };
   const memory = await joiner.call('stretch', null);
+  // beside the same members under the same load
+  const { alone } = await bareTransfer(stage, variant);
   const megabytes = (variant.entries * variant.bytes) / 1e6;
   const asked = (arrival.activeAt - arrival.readyAt) / 1000;
   const chunks = (arrival.lastChunkAt - arrival.firstChunkAt) / 1000;
   const rates = `${rounded(megabytes)} MB, ${rounded(arrival.bytes / 1e6)} MB encoded; first to last chunk ${rounded(chunks)} s, ${rounded(megabytes / chunks)} MB/s`;
-  if (bar === 'rate') report.atLeast(`${title}: join asked to active`, megabytes / asked, rateMin, 'MB/s', rates);
+  if (bars.join) report.within(`${title}: join asked to active`, 1000 * asked, bars.join, alone, rates);
   else report.measure(`${title}: join asked to active`, `${rounded(megabytes / asked)} MB/s (${rates})`);
   const delays = `before ${rounded(before.donor.delay)} ms`;
-  if (bar === 'hold-up')
-    report.atMost(`${title}: donor's event loop held up`, during.donor.delay, holdUpMillisMax, 'ms', delays);
+  if (bars.holdUp)
+    report.within(`${title}: donor's event loop held up`, during.donor.delay, bars.holdUp, alone, delays);
   else report.measure(`${title}: donor's event loop held up`, `${rounded(during.donor.delay)} ms (${delays})`);
   const latency = ({ latencies }: { readonly latencies: readonly number[] }) =>
     `p50 ${rounded(percentile(latencies, 0.5))}, p99 ${rounded(percentile(latencies, 0.99))} ms`;
@@ -154,17 +154,17 @@ const slow: Pace = { chunkMillis: 10, firstChunkMillis: 70 };
 /** A joiner that is slow with its state, in an idle domain. */
 export async function slowJoiner(stage: Stage, report: Report, variant: Variant): Promise<void> {
   const crew = await assembleTable(stage, variant, ['a', 'b']);
-  const arrival = await addTableNode(stage, crew, 'c', slow).call('arrived', null, 2 * arriveMillisMax);
+  const arrival = await addTableNode(stage, crew, 'c', slow).call('arrived', null);
   const chunks = (arrival.lastChunkAt - arrival.firstChunkAt) / 1000;
   report.measure('slow joiner: chunks', `${rounded(arrival.bytes / 1e6)} MB in ${rounded(chunks)} s`);
   await reportSuspicions(crew, report, 'slow joiner');
   await dismiss(crew);
 }
 
-/** 50 MB within 30 s, no pause above a second; 100 MB at 90 MB/s; 200 MB in pieces without a hold-up of 50 ms. */
+/** 50 MB under load, 100 MB at full speed, and 200 MB in pieces. */
 export const transfer: Trial = {
   name: 'transfer',
-  shows: '50 MB of state reach a joiner within 30 s under 500 multicasts/s, without a pause of 1 s or a suspicion',
+  shows: '50 MB of state reach a joiner under 500 multicasts/s, without a pause of a timeout or a suspicion',
   async run(stage, report, length) {
     const variants: [string, Variant][] = [
       ['500,000 x 100 B in 1000 Maps', { kind: 'buckets', entries: 500_000, bytes: 100 }],
@@ -176,12 +176,12 @@ export const transfer: Trial = {
     for (const [title, variant] of length === 'long' ? variants : variants.slice(0, 1)) {
       await transferOnce(stage, report, title, variant);
     }
-    const large: [string, Variant, 'rate' | 'hold-up'][] = [
-      ['1,000,000 records of 100 B', { kind: 'records', entries: 1_000_000, bytes: 100 }, 'rate'],
-      ['10,000 x 10 KB of bytes', { kind: 'blobs', entries: 10_000, bytes: 10_000 }, 'rate'],
-      ['2,000,000 records in pieces', { kind: 'pieces', entries: 2_000_000, bytes: 100 }, 'hold-up'],
+    const large: [string, Variant, Bars][] = [
+      ['1,000,000 records of 100 B', { kind: 'records', entries: 1_000_000, bytes: 100 }, { join: 1.5 }],
+      ['10,000 x 10 KB of bytes', { kind: 'blobs', entries: 10_000, bytes: 10_000 }, { join: 3 }],
+      ['2,000,000 records in pieces', { kind: 'pieces', entries: 2_000_000, bytes: 100 }, { holdUp: 0.025 }],
     ];
-    for (const [title, variant, bar] of large) await fullSpeed(stage, report, title, variant, bar);
+    for (const [title, variant, bars] of large) await fullSpeed(stage, report, title, variant, bars);
     await slowJoiner(stage, report, { kind: 'map', entries: 500_000, bytes: 100 });
   },
 };

@@ -31,6 +31,12 @@ export interface Figure {
   readonly load: number;
 }
 
+/** A time that this run has measured or configured. */
+export interface Reference {
+  readonly name: string;
+  readonly millis: number;
+}
+
 /** Takes figures as they come. */
 export interface Report {
   /** A figure without a bar. */
@@ -38,6 +44,8 @@ export interface Report {
   /** A figure that must not be above (or below) a bar. Not a number misses every bar. */
   atMost(what: string, value: number, limit: number, unit: string, detail?: string): void;
   atLeast(what: string, value: number, limit: number, unit: string, detail?: string): void;
+  /** A time that must not be above so many times a reference. Each bar on a time is of this kind. */
+  within(what: string, millis: number, times: number, reference: Reference, detail?: string): void;
   /** Something that must be so. */
   must(what: string, ok: boolean, detail: string): void;
 }
@@ -54,6 +62,11 @@ export function reportTo(trial: string, take: (figure: Figure) => void): Report 
       add(what, text(value, unit, detail), `at most ${rounded(limit)} ${unit}`.trim(), value <= limit),
     atLeast: (what, value, limit, unit, detail) =>
       add(what, text(value, unit, detail), `at least ${rounded(limit)} ${unit}`.trimEnd(), value >= limit),
+    within(what, millis, times, reference, detail) {
+      const ratio = millis / reference.millis;
+      const both = `${rounded(millis)} ms to ${rounded(reference.millis)} ms${detail ? `; ${detail}` : ''}`;
+      add(what, text(ratio, 'times', both), `at most ${times} times ${reference.name}`, ratio <= times);
+    },
     must: (what, ok, detail) => add(what, detail, 'must', ok),
   };
 }
@@ -69,6 +82,11 @@ export function spread(values: readonly number[]): string {
   const sorted = [...values].sort((a, b) => a - b);
   const at = (index: number) => rounded(sorted[index] ?? NaN);
   return `min ${at(0)}, median ${at(sorted.length >> 1)}, max ${at(sorted.length - 1)}, n ${sorted.length}`;
+}
+
+/** The median of some values; NaN of none. */
+export function medianOf(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[values.length >> 1] ?? NaN;
 }
 
 /** The most of some values; NaN of none, so that a bar on it is missed. */
