@@ -6,6 +6,8 @@ import { createHash } from 'node:crypto';
 import type { Ref } from 'nact';
 import { type GroupRef, groupRef, type ReplicatedContext, spawnReplicated, type View } from '../../../actors/index.js';
 import { chance, createRandom, integer, pick } from '../../../transport/simulation/random.js';
+import type { Conductor } from '../ticking/conductor.js';
+import { type Order, planned, type Score } from '../ticking/metronome.js';
 import type { GroupPlan } from './plan.js';
 
 /** A message from outside, a send, or the message of a timer. */
@@ -21,6 +23,8 @@ export interface Message {
   /** The call that has made it has thrown, so it must never arrive. */
   readonly isVoid?: boolean;
   readonly padding?: string;
+  /** Such a message is only for the actor's metronome. */
+  readonly order?: Order;
 }
 
 /** A timer that has to fire. One of `onView` fires at `at` or later, and has no known turn. */
@@ -43,6 +47,7 @@ export interface Books {
   /** In the order of their creation. */
   pending: Pending[];
   fired: number;
+  score?: Score;
   readonly faults: string[];
   readonly ballast: string;
 }
@@ -64,13 +69,11 @@ export type Actor = GroupRef<Message, Books>;
 export const farMillis = 2 ** 32;
 const delays = [0, 0, 1, 5, 5, 40, 300, 2500, farMillis];
 
-/** The error of a call that is meant to throw. */
-export const planned = 'a planned throw';
-
 /** Spawns a member. */
-export function spawnActor(system: Ref<never>, plan: GroupPlan, witness: Witness): Actor {
+export function spawnActor(system: Ref<never>, plan: GroupPlan, witness: Witness, conductor?: Conductor): Actor {
   const targets = plan.targets.map((name) => ({ name, ref: groupRef<Message>(system, name) }));
   const take = (books: Books, message: Message, ctx: ReplicatedContext<Message>): Books => {
+    if (message.order) return { ...books, score: conductor!.runActor(books.score, message, ctx) };
     noteArrival(books, message, ctx.time, witness);
     return act(books, message, ctx, { targets, witness });
   };

@@ -2,6 +2,7 @@
 import { sendExcuses } from '../../../lib/trace/properties/send.js';
 import { otherOrder } from '../../../lib/trace/copies.js';
 import type { Excuses } from '../excusing/tally.js';
+import { excuses as ofNotes } from '../ticking/excuses.js';
 
 /** See ../excusing/tally.ts. */
-export const excuses = { ...sendExcuses, otherOrder } satisfies Excuses;
+export const excuses = { ...sendExcuses, ...ofNotes, otherOrder } satisfies Excuses;

@@ -31,8 +31,7 @@ const faults: Readonly<Record<string, Fault>> = {
     ),
   async partition(world) {
     const side = anyMinority(world);
-    world.note(`cut off: ${side.join(' ')}`);
-    world.domain.partition(side);
+    world.cutOff(side);
     await world.burst();
     if (chance(world.random, 0.3)) await restart(world, [pick(world.random, side)], 'crash');
     else await world.linger();
@@ -64,8 +63,7 @@ const faults: Readonly<Record<string, Fault>> = {
   /** A node comes back from its exclusion, and one that gives it a state dies. */
   async 'death of a donor'(world) {
     const side = anyMinority(world);
-    world.note(`cut off: ${side.join(' ')}`);
-    world.domain.partition(side);
+    world.cutOff(side);
     await world.burst();
     await world.domain.advance(2500);
     await world.burst();
@@ -80,8 +78,7 @@ const faults: Readonly<Record<string, Fault>> = {
     const [alone, ...others] = shuffled(random, homes).filter((node) => world.running.includes(node));
     if (alone === undefined) return;
     await world.burst(name);
-    world.note(`cut off: ${alone}`);
-    domain.partition([alone]);
+    world.cutOff([alone]);
     await world.burst(name);
     await domain.advance(4000);
     await world.burst(name);
@@ -119,7 +116,7 @@ async function force(world: World): Promise<void> {
   const dead = shuffled(random, plan.nodes).slice((plan.nodes.length - 1) >> 1);
   world.note(`lost for good: ${dead.join(' ')}`);
   // meanwhile these go on, and the others miss it
-  domain.partition(dead);
+  world.cutOff(dead);
   await world.linger();
   for (const node of dead) domain.crash(node);
   domain.heal();
@@ -140,6 +137,7 @@ export async function repair(world: World): Promise<void> {
   Object.assign(world.domain.network, { loss: 0, duplication: 0 });
   await world.boot();
   await world.domain.until(() => world.domain.missing() === undefined, 120_000);
+  await world.conductor?.calm();
 }
 
 /** Some faults, at times without a repair between them. */

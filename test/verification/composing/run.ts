@@ -1,9 +1,9 @@
 /** Plays one seed: a random program of groups that send to each other and keep timers, under faults. */
 import { inspect } from 'node:util';
 import { explain, read } from '../../../actors/index.js';
-import { MembersStopped } from '../../../actors/testkit/index.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
-import { farMillis, planned } from './actor.js';
+import { planned, unlessPlanned } from '../ticking/metronome.js';
+import { farMillis } from './actor.js';
 import { excuses } from './excuses.js';
 import { storm } from './faults.js';
 import { faultsIn, type Outcome } from './oracle.js';
@@ -38,6 +38,7 @@ async function ordinaryDay(seed: number, world: World): Promise<string | undefin
 
 async function judge(world: World): Promise<string | undefined> {
   const { domain, plan } = world;
+  await world.conductor?.finish();
   const waiting = () =>
     plan.groups.flatMap(({ name }) =>
       world.membersOf(name).flatMap((member) => {
@@ -49,9 +50,7 @@ async function judge(world: World): Promise<string | undefined> {
     if (seconds === 60) return `it never ends: ${waiting().join(', ') || String(domain.missing())}`;
     await domain.advance(1000);
   }
-  await domain.expectConverged().catch((error: unknown) => {
-    if (!(error instanceof MembersStopped) || !error.members.every(({ why }) => why.includes(planned))) throw error;
-  });
+  await domain.expectConverged().catch(unlessPlanned);
   const { antecedents, excused } = domain.check();
   const { SEND, TIMER } = antecedents;
   for (const { sentence, events } of excused) {
@@ -63,6 +62,10 @@ async function judge(world: World): Promise<string | undefined> {
   world.count('TIMER', TIMER);
   const outcomes: Outcome[] = [];
   for (const group of plan.groups) outcomes.push(await outcomeOf(world, group));
+  const [offBeat] = outcomes.flatMap(
+    ({ name, books, lostAt }, i) => world.conductor?.faultsOf(name, books.score, { ...plan.groups[i]!, lostAt }) ?? [],
+  );
+  if (offBeat !== undefined) return offBeat;
   const stuck = outcomes.find(
     ({ name, books }) => books.pending.length !== (explain(world.membersOf(name)[0]!).timers?.count ?? 0),
   );

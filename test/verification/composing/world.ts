@@ -4,7 +4,8 @@ import { CannotForce, domain as domainOf, explain, leave, leaveDomain, multicast
 import { type TestDomain, testDomain } from '../../../actors/testkit/index.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { between, chance, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
-import { type Actor, spawnActor, type Witness } from './actor.js';
+import { Conductor, hasMetronomes } from '../ticking/conductor.js';
+import { type Actor, type Message, spawnActor, type Witness } from './actor.js';
 import type { GroupPlan, Plan } from './plan.js';
 import type { Excused } from '../excusing/tally.js';
 
@@ -18,14 +19,18 @@ export class World {
   readonly excused: Excused[] = [];
   /** When the groups had resumed after the last `forceOn`. */
   forcedAt = -Infinity;
+  readonly conductor: Conductor | undefined;
   #messages = 0;
 
   private constructor(
+    seed: number,
     readonly plan: Plan,
     readonly random: SimulationRandom,
     readonly domain: TestDomain<Members>,
     readonly witnesses: ReadonlyMap<string, Witness>,
-  ) {}
+  ) {
+    this.conductor = hasMetronomes(seed) ? new Conductor(seed, this) : undefined;
+  }
 
   /** Starts all nodes. */
   static async open(seed: number, plan: Plan, random: SimulationRandom): Promise<World> {
@@ -35,19 +40,23 @@ export class World {
     );
     const spawn = (system: Ref<never>, node: string): Members => {
       const here = plan.groups.filter(({ homes }) => homes.includes(node));
-      return new Map(here.map((group) => [group.name, spawnActor(system, group, witnesses.get(group.name)!)]));
+      return new Map(here.map((group) => [group.name, world.#spawn(system, group)]));
     };
     const groups = {
       ...(plan.hasDisks && { directory: 'data' }),
       ...(plan.hasVoters && { voters: plan.nodes.length }),
     };
-    const world = new World(plan, random, await testDomain({ seed, nodes: [], groups, spawn }), witnesses);
+    const world: World = new World(seed, plan, random, await testDomain({ seed, nodes: [], groups, spawn }), witnesses);
     for (const node of plan.nodes) {
       world.domain.start(node);
       await world.domain.advance(between(random, 0, 300));
     }
     await world.domain.until(() => world.domain.missing() === undefined);
     return world;
+  }
+
+  #spawn(system: Ref<never>, group: GroupPlan): Actor {
+    return spawnActor(system, group, this.witnesses.get(group.name)!, this.conductor);
   }
 
   get running(): string[] {
@@ -75,11 +84,38 @@ export class World {
       const member = members.length > 0 ? pick(random, members) : undefined;
       const message = { id: `m${++this.#messages}`, hops: integer(random, 1, 4) };
       if (member && explain(member).status === 'active') this.#offer(member, message);
+      if (left % 4 === 1) this.conduct();
       await this.domain.advance(between(random, 0, pick(random, [0.3, 2, 6])));
     }
   }
 
-  #offer(member: Actor, message: { readonly id: string; readonly hops: number }): void {
+  /** Gives the metronome of some group an order. Its plain actor is beside an active replica, or beside none. */
+  conduct(): void {
+    const { conductor, domain, plan } = this;
+    if (!conductor) return;
+    const { name } = pick(conductor.random, plan.groups);
+    const members = this.membersOf(name).filter((member) => explain(member).status === 'active');
+    if (members.length === 0) return;
+    const receiver = pick(conductor.random, domain.nodes);
+    const near = receiver.actors.get(name);
+    if (near && !members.includes(near)) return;
+    const order = conductor.draw(name, receiver, near !== undefined);
+    this.#offer(pick(conductor.random, members), { id: order.id, hops: 0, order });
+  }
+
+  cutOff(nodes: readonly string[]): void {
+    this.note(`cut off: ${nodes.join(' ')}`);
+    this.conductor?.strike(nodes);
+    this.domain.partition(nodes);
+  }
+
+  /** Faults overlap here, so any leave may be cut short. */
+  #noteLeave(node: string): void {
+    this.conductor?.noteLeave(node);
+    this.conductor?.strike([node]);
+  }
+
+  #offer(member: Actor, message: Message): void {
     try {
       if (chance(this.random, 0.8)) dispatch(member, message);
       else multicast(member, message, { uniform: true });
@@ -120,6 +156,7 @@ export class World {
 
   /** Lets a node leave the domain. One that cannot is killed. */
   async stop(node: string): Promise<void> {
+    this.#noteLeave(node);
     await this.#within(leaveDomain(this.domain.node(node).system));
     await this.domain.advance(0);
     if (this.running.includes(node)) this.domain.crash(node);
@@ -129,7 +166,8 @@ export class World {
   async toggle(node: string, group: GroupPlan): Promise<void> {
     const { actors, system } = this.domain.node(node);
     const member = actors.get(group.name);
-    if (!member) return void actors.set(group.name, spawnActor(system, group, this.witnesses.get(group.name)!));
+    if (!member) return void actors.set(group.name, this.#spawn(system, group));
+    this.#noteLeave(node);
     actors.delete(group.name);
     if (!(await this.#within(leave(member)))) this.domain.crash(node);
   }

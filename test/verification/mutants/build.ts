@@ -76,6 +76,8 @@ export function prepare(mutant: Mutant | undefined): string {
     'verification/stalls',
     'verification/history',
     'verification/objects',
+    'verification/shards',
+    'verification/ticking',
     'verification/transactions',
     'actors/operating',
   ];

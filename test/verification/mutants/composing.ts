@@ -1,8 +1,10 @@
 /** The mutants of sends and timers: see M1 to M12 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
+import { tickingMutants } from './ticking.js';
 
 /** `npm run verify -- mutants composing` tries them. */
 export const composingMutants: readonly Mutant[] = [
+  ...tickingMutants,
   {
     name: 'a transfer lacks the timers',
     rule: 'M1',

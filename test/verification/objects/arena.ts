@@ -6,6 +6,7 @@ import type { SpawnedObjects } from '../../../actors/objects/index.js';
 import { TestDomain } from '../../../actors/testkit/domain.js';
 import { between, fork, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
 import { placementOf } from '../../actors/sharding/kit.js';
+import type { Conductor } from '../ticking/conductor.js';
 import type { Plan } from './plan.js';
 import type { Surroundings } from './surroundings.js';
 import type { Outage } from './told.js';
@@ -33,6 +34,8 @@ export abstract class Arena<Actors extends Player = Player, Word extends { event
   readonly domain: TestDomain<Actors>;
   /** A fault strikes a node that has just told one of these. */
   abstract readonly aims: readonly Word['event'][];
+  /** Set in a run with metronomes. */
+  conductor: Conductor | undefined;
   /** The hosts that run when all is well. */
   hosts: readonly string[];
   /** The release of each node that starts from now on. */
@@ -106,6 +109,7 @@ export abstract class Arena<Actors extends Player = Player, Word extends { event
   excuse(nodes: readonly string[] | 'all'): void {
     const processes = nodes === 'all' ? nodes : nodes.map((node) => this.labelOf(node));
     this.outages.push({ processes, from: this.domain.now, until: Infinity });
+    this.conductor?.strike(nodes === 'all' ? this.running : nodes);
   }
 
   /** Lets some node make a few calls. */
@@ -159,6 +163,7 @@ export abstract class Arena<Actors extends Player = Player, Word extends { event
     const { actors, system } = this.domain.node(node);
     this.note('leaves', node);
     actors.isLeaving = true;
+    this.conductor?.noteLeave(node);
     void leaveDomain(system, { grace: 30_000 });
     await this.until(() => (this.running.includes(node) ? `${node} cannot leave` : undefined));
   }

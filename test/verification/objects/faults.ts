@@ -144,5 +144,6 @@ export async function storm(world: Arena, [least, most] = [4, 6]): Promise<void>
         await inflict(world, plan.props.durable ? roughOnDisk : rough);
     }
     await world.rest();
+    await world.conductor?.calm();
   }
 }

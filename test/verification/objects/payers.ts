@@ -4,7 +4,7 @@ import { type Payment, tillKeys, tryPayment } from './payment.js';
 import type { Workload } from './workload.js';
 
 /** Tries begin for so many milliseconds. The default of `rememberFor` leaves time for the last one to arrive. */
-const repeatMillis = 200_000;
+export const repeatMillis = 200_000;
 /** A client repeats a failed try at once, so many times in a row. */
 const retriesMax = 3;
 

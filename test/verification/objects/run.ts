@@ -32,7 +32,11 @@ export async function play(seed: number, hasVoters = false): Promise<{ world: Wo
 async function judge(world: World): Promise<string | undefined> {
   const { domain, counts } = world;
   world.payers.repeatAll();
+  world.patron?.repeatAll();
+  await world.conductor?.finish();
   await domain.advance(2 * lookMillis);
+  const offBeat = world.conductor ? await world.faultsOfMetronomes(world.conductor) : [];
+  if (offBeat.length > 0) return offBeat.slice(0, shownMax).join('\n');
   for (const { system } of domain.nodes) await domain.until(removeOrphansAt(system));
   await domain.advance(sweptMillis - 2 * lookMillis);
   // a call would end its node's session, and so hide one that was left behind

@@ -4,6 +4,7 @@ import { Subscription } from 'rxjs';
 import { multicast, read } from '../../../actors/index.js';
 import { emitted, type ObjectProps, spawnObjects, watch } from '../../../actors/objects/index.js';
 import { type ErrandPlan, Errands, rootKeys } from './errand.js';
+import type { Metronomes } from './metronomes.js';
 import { type Answer, archive, definitionOf, type Home, marksIn, type Order } from './object.js';
 import type { Surroundings } from './surroundings.js';
 import type { Call, ErrandCommits, Failure, Histories, Result } from './told.js';
@@ -25,6 +26,8 @@ export interface Program {
 export class Workload implements Home {
   readonly objects: Home['objects'];
   readonly errands: Errands;
+  /** Only some simulated runs have these. */
+  metronomes?: Metronomes;
   readonly keys: readonly string[];
   readonly timeLimit: number;
   /** Set it before the process leaves, which ends its subscriptions. */
@@ -47,7 +50,7 @@ export class Workload implements Home {
   }
 
   get types() {
-    return { [name]: this.objects, desks: this.errands.desks };
+    return { [name]: this.objects, desks: this.errands.desks, ...(this.metronomes && { metronomes: this.metronomes }) };
   }
 
   pick<T>(list: readonly T[]): T {

@@ -4,6 +4,8 @@ import type { Ref } from 'nact';
 import { type GroupRef, groupRef, type ReplicatedContext, spawnReplicated } from '../../../actors/index.js';
 import { type KeyedContext, type SpawnedSharded, spawnSharded } from '../../../actors/sharding/index.js';
 import { chance, createRandom, integer, pick } from '../../../transport/simulation/random.js';
+import type { Conductor } from '../ticking/conductor.js';
+import type { Order, Score } from '../ticking/metronome.js';
 import type { Plan } from './plan.js';
 
 /** The name of the keyed actors, and that of a plain group with a member in each host. */
@@ -21,6 +23,8 @@ export interface Message {
   readonly removes?: true;
   /** Gives the actor a state that cannot be sent. */
   readonly spoils?: true;
+  /** Such a message is only for the actor's metronome. */
+  readonly order?: Order;
 }
 
 /** The state of a keyed actor, and of the hub. */
@@ -31,6 +35,7 @@ export interface Books {
   sent: readonly (readonly [target: string, id: string])[];
   /** The ids of the timers that have to fire. */
   pending: readonly string[];
+  readonly score?: Score;
   readonly ballast: string;
 }
 
@@ -43,9 +48,16 @@ export function lastingKeys({ keys }: Plan): string[] {
 }
 
 /** Spawns a node's part. `faults` gets what any replica finds wrong. */
-export function spawnKeyed(system: Ref<never>, plan: Plan, replica: boolean, faults: string[]): Keyed {
+export function spawnKeyed(
+  system: Ref<never>,
+  plan: Plan,
+  replica: boolean,
+  faults: string[],
+  conductor?: Conductor,
+): Keyed {
   const keys = lastingKeys(plan);
   const take = (before: Books, message: Message, ctx: KeyedContext<Message, readonly string[]>): Books => {
+    if (message.order) return { ...before, score: conductor!.runActor(before.score, message, ctx) };
     const books = Object.assign(plan.isImmutable ? { ...before } : before, { got: [...before.got, message.id] });
     if (message.id.startsWith('timer:') && !books.pending.includes(message.id))
       faults.push(`${message.id} fires at ${ctx.key}, and is not pending`);

@@ -38,10 +38,13 @@ export async function repair(world: World): Promise<void> {
     }
   }
   traffic.settleDispatches();
+  if (world.isRough) world.conductor?.strike(world.running);
   world.isPlacementLost = false;
+  for (const shard of world.doomed) if (world.broken.has(shard)) world.lostAt.set(shard, domain.now);
   world.doomed.clear();
   world.isRough = false;
   for (const { actors } of domain.nodes) actors.isExcused = false;
+  await world.conductor?.calm();
 }
 
 async function giveUp(world: World, shard: number): Promise<void> {

@@ -4,6 +4,7 @@ import { read } from '../../../actors/index.js';
 import { parseShardGroup } from '../../../lib/shard-names.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { between, createRandom, fork } from '../../../transport/simulation/random.js';
+import { unlessPlanned } from '../ticking/metronome.js';
 import { type Books, hub, type Keyed, lastingKeys } from './actor.js';
 import { storm } from './faults.js';
 import { faultInSends } from './oracle.js';
@@ -12,7 +13,11 @@ import { repair } from './repair.js';
 import { World } from './world.js';
 
 /** Plays a seed, and judges it by the oracle and by the trace checker. */
-export async function play(seed: number, hasVoters = false): Promise<{ world: World; violation: string | undefined }> {
+export async function play(
+  seed: number,
+  hasVoters = false,
+  course = storm,
+): Promise<{ world: World; violation: string | undefined }> {
   const random = createRandom(seed);
   const world = new World(seed, planOf(fork(random), hasVoters), random);
   let violation: string | undefined;
@@ -23,7 +28,7 @@ export async function play(seed: number, hasVoters = false): Promise<{ world: Wo
       await world.burst();
     }
     await repair(world);
-    await storm(world);
+    await course(world);
     violation = await judge(world);
   } catch (error) {
     violation = world.traffic.faults[0] ?? (error instanceof Error ? error.message : inspect(error));
@@ -35,8 +40,9 @@ export async function play(seed: number, hasVoters = false): Promise<{ world: Wo
 async function judge(world: World): Promise<string | undefined> {
   const { domain, plan, traffic, broken } = world;
   const keyed = domain.nodes[0]!.actors.keyed!;
+  await world.conductor?.finish();
   const books = await booksAtRest(world, keyed);
-  await domain.expectConverged();
+  await domain.expectConverged().catch(unlessPlanned);
   const { antecedents, excused } = domain.check();
   for (const {
     sentence,
@@ -53,6 +59,9 @@ async function judge(world: World): Promise<string | undefined> {
     const oracle = traffic.oracleOf(keyed.shardOf(key), key);
     const fault = oracle.faultInSafe(books.get(key)!.got, oracle.owed);
     if (fault !== undefined) return `in the end, at ${key} in shard ${keyed.shardOf(key)}: ${fault}`;
+    const lostAt = world.lostAt.get(keyed.shardOf(key)) ?? -Infinity;
+    const [offBeat] = world.conductor?.faultsOf(key, books.get(key)!.score, { ...plan, lostAt }) ?? [];
+    if (offBeat !== undefined) return offBeat;
   }
   const keys = await domain.until(keysOf(keyed));
   const undead = traffic.removed.find((key) => keys.includes(key) && !broken.has(keyed.shardOf(key)));

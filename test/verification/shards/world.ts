@@ -1,5 +1,5 @@
 /** The domain of one run, and what can happen to it. */
-import type { Ref } from 'nact';
+import { dispatch, type Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import type { Excused } from '../excusing/tally.js';
@@ -8,9 +8,10 @@ import { type GroupRef, leave, leaveDomain } from '../../../actors/index.js';
 import type { GroupedPlacement } from '../../../actors/sharding/index.js';
 import { TestDomain, type TestDomainOptions } from '../../../actors/testkit/domain.js';
 import type { Traced } from '../../../lib/trace/format.js';
-import { between, fork, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
+import { between, chance, fork, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
 import { placementOf } from '../../actors/sharding/kit.js';
-import { type Books, hub, type Message, name, spawnHub, spawnKeyed } from './actor.js';
+import { Conductor, hasMetronomes } from '../ticking/conductor.js';
+import { type Books, hub, lastingKeys, type Message, name, spawnHub, spawnKeyed } from './actor.js';
 import { LatestCopies } from './copies.js';
 import { excuses } from './excuses.js';
 import { Outages } from './outages.js';
@@ -30,12 +31,15 @@ export class World {
   readonly domain: TestDomain<Process>;
   readonly traffic: Traffic;
   readonly outages: Outages;
+  readonly conductor: Conductor | undefined;
   /** The hosts that run when all is well. */
   hosts: readonly string[];
   /** The shards whose last copy is gone since the last repair. */
   readonly doomed = new Set<number>();
   /** The shards, and the hub, that may have lost something at any time. */
   readonly broken = new Set<number | typeof hub>();
+  /** For such a shard, the end of the repair after its last loss. */
+  readonly lostAt = new Map<number, number>();
   /** True while the faults may cost the quorum, or all replicas of a shard. */
   isRough = false;
   /** True if the last copy of the placement is gone since the last repair. */
@@ -59,9 +63,10 @@ export class World {
     this.domain = new TestDomain({ seed, groups, spawn: (system, node) => this.#spawn(system, node) });
     this.#copies = new LatestCopies(this.domain.trace);
     this.outages = new Outages(this);
+    this.conductor = hasMetronomes(seed) ? new Conductor(seed, this) : undefined;
   }
 
-  get excused(): readonly Excused[] {
+  get excused(): Excused[] {
     return this.traffic.excused;
   }
 
@@ -69,7 +74,7 @@ export class World {
     const isHost = !this.plan.callers.includes(node);
     return {
       id: `${node}#${++this.#processes}`,
-      keyed: spawnKeyed(system, this.plan, isHost, this.traffic.faults),
+      keyed: spawnKeyed(system, this.plan, isHost, this.traffic.faults, this.conductor),
       hub: isHost ? spawnHub(system, this.plan) : undefined,
       isExcused: this.isRough,
       isLeaving: false,
@@ -100,6 +105,7 @@ export class World {
   /** From now on faults may strike these nodes. */
   excuse(nodes: readonly string[]): void {
     for (const { name: node, actors } of this.domain.nodes) actors.isExcused ||= nodes.includes(node);
+    this.conductor?.strike(nodes);
   }
 
   /** Makes a few calls in quick succession, so that the next fault meets them on their way. */
@@ -111,10 +117,25 @@ export class World {
     }
   }
 
+  get #able() {
+    return this.domain.nodes.filter(({ actors, isPaused }) => !isPaused && !actors.isLeaving);
+  }
+
+  /** Gives the metronome of some key an order. */
+  conduct(): void {
+    const { conductor } = this;
+    const able = this.#able.filter(({ actors }) => actors.keyed);
+    if (!conductor || able.length === 0) return;
+    const key = pick(conductor.random, lastingKeys(this.plan).slice(0, 3));
+    const order = conductor.draw(key, pick(conductor.random, able));
+    dispatch(pick(conductor.random, able).actors.keyed!.of(key), { id: order.id, hops: 0, order });
+  }
+
   #call(): void {
-    const able = this.domain.nodes.filter(({ actors, isPaused }) => !isPaused && !actors.isLeaving);
+    const able = this.#able;
     const caller = able.length > 0 ? pick(this.random, able).actors : undefined;
     if (caller?.keyed) this.traffic.call(caller, caller.keyed);
+    if (this.conductor && chance(this.conductor.random, 0.4)) this.conduct();
   }
 
   /** Lets time pass, with some traffic. */
@@ -159,7 +180,7 @@ export class World {
     for (const node of nodes) {
       if (this.running.includes(node)) {
         const { actors, system } = this.domain.node(node);
-        actors.keyed ??= spawnKeyed(system, this.plan, actors.hub !== undefined, this.traffic.faults);
+        actors.keyed ??= spawnKeyed(system, this.plan, actors.hub !== undefined, this.traffic.faults, this.conductor);
       } else {
         this.start(node);
         await this.domain.advance(pick(this.random, [0, 0, 20, 1000]));
@@ -187,6 +208,8 @@ export class World {
     const { actors, system } = this.domain.node(node);
     this.note(`${node} leaves the ${what}`);
     actors.isLeaving = true;
+    this.conductor?.noteLeave(node);
+    if (this.isRough) this.conductor?.strike([node]);
     const report = what === 'domain' ? await leaveDomain(system, { grace, report: true }) : undefined;
     if (!report) await leave(actors.keyed!).catch(() => undefined);
     for (const { why } of report ?? []) this.count(`left behind: ${why}`);
