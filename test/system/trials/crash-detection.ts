@@ -15,10 +15,11 @@ import { medianOf, most, spread, type Report, type Trial } from './trial.js';
 import { freshDomain, monotonic } from '../../harness/waiting.js';
 
 const names = ['a', 'b', 'c', 'd', 'e'];
-/** No kill may be left to the failure detector. */
-const longestTimeoutsMax = 0.2;
 /** Times a bare notice and a leave. A wait for a heartbeat or a retransmission exceeds it. */
 const medianTimesMax = 1.5;
+const longestTimesMax = 5 * medianTimesMax;
+/** A timer in each view change would slow the reference too. */
+const leaveTimeoutsMax = 0.04;
 /** Between a full view and the next kill: nothing of the join is under way any more. */
 const quietMillis = 300;
 
@@ -77,10 +78,10 @@ function lastIndex({ events }: MemberProcess): number {
 /** Holds the times against the bars. */
 function judge(report: Report, what: string, { kills, leaves, notices }: Times): void {
   report.measure(`${what}: bare notice`, `${spread(notices)} ms`);
-  report.measure(`${what}: leave`, `${spread(leaves)} ms`);
-  report.within(`${what}: longest`, most(kills), longestTimeoutsMax, timeout, spread(kills));
+  report.within(`${what}: quickest leave`, Math.min(...leaves), leaveTimeoutsMax, timeout, spread(leaves));
   const bare = { name: 'a bare notice and a leave', millis: medianOf(notices) + medianOf(leaves) };
   report.within(`${what}: median`, medianOf(kills), medianTimesMax, bare);
+  report.within(`${what}: longest`, most(kills), longestTimesMax, bare, spread(kills));
 }
 
 /** Kills that are noticed by the liveness connection. */

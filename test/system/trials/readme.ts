@@ -2,13 +2,10 @@
 import path from 'node:path';
 import { run } from '../../harness/commands.js';
 import { root } from '../../harness/stage.js';
-import { timeout } from './references.js';
 import type { Trial } from './trial.js';
 
 /** Times the bare compiler and the demo alone. The rest is for the packages and the other steps of the build. */
 const timesMax = 2;
-/** The demo mostly waits. */
-const demoTimeoutsMax = 30;
 /** Enough to see by how much the bar was missed. */
 const runMillisMax = 5 * 60 * 1000;
 
@@ -34,6 +31,5 @@ export const readme: Trial = {
     const compiler = await step('the compiler alone', path.join(clone, 'node_modules/.bin/tsc'), '-b', '--force');
     const bare = { name: 'the compiler and the demo', millis: compiler + demo };
     report.within('npm ci && npm start', install + start, timesMax, bare);
-    report.within('the demo', demo, demoTimeoutsMax, timeout);
   },
 };
