@@ -82,13 +82,16 @@ async function groupsOf({ config, ask }: CommandContext) {
 /** Prints all groups. The table has one row for all shards of the same actors. */
 export async function listGroups(context: CommandContext): Promise<void> {
   const { groups, ownerOf } = await groupsOf(context);
-  const folded = [...listsBy(groups, ({ group }) => foldedName(group, ownerOf(group)))].map(([group, all]) => ({
+  // the group with the name of sharded actors is only their placement
+  const durableOwners = new Set(groups.filter(({ durable }) => durable).map(({ group }) => ownerOf(group)));
+  const rows = groups.map((row) => ({ ...row, durable: row.durable || durableOwners.has(row.group) }));
+  const folded = [...listsBy(rows, ({ group }) => foldedName(group, ownerOf(group)))].map(([group, all]) => ({
     group,
     durable: all.some(({ durable }) => durable),
     nodes: [...new Set(all.flatMap(({ nodes }) => nodes))],
   }));
   const { flags } = context;
-  await printTable(flags, flags.json ? groups : folded, `Domain '${flags.domain}' has no groups.`, (row) => {
+  await printTable(flags, flags.json ? rows : folded, `Domain '${flags.domain}' has no groups.`, (row) => {
     return { group: row.group, durable: row.durable ? 'yes' : 'no', members: namesText(row.nodes) };
   });
 }
