@@ -38,6 +38,7 @@ import type { RunLoop } from './runtime/run-loop.js';
 import type { Runtime, Timer } from './runtime/runtime.js';
 import type { ShardLane, ShardRoute } from './shard-route.js';
 import type { Ticker } from './runtime/ticker.js';
+import type { Role } from './role.js';
 import type { Disk } from './journal/journal.js';
 import type { Merging } from './replica/merging.js';
 import type { ShardedStatus } from './sharded-status.js';
@@ -119,6 +120,9 @@ export interface Host {
   keys: HeldKeys | undefined;
   /** Set once the node has opened its folder, if it has a directory. */
   disk: Disk | undefined;
+  /** The folder of a guest, which does not use it. */
+  spareDisk?: Disk | undefined;
+  readonly role: Role;
   /** Set if the node stops because its disk has failed. All its members end with this error. */
   diskFailure?: Error;
   transport: Transport | undefined;
@@ -144,6 +148,8 @@ export interface Host {
   slept: number;
   /** Set once a graceful leave has begun. */
   isFinishing?: true;
+  /** From then on: the latest member of each group, also if it has ended. */
+  lastMembers?: Map<string, LocalMember>;
   /** The time when the node stops waiting for a graceful leave. */
   leaveBy: number;
   /** Rises whenever this node encodes, sends or restores a part of a state. */

@@ -81,6 +81,7 @@ function perform(member: LocalMember, effect: MemberEffect): void {
   switch (effect.kind) {
     case 'begin-membership':
       host.members.set(group, member);
+      host.lastMembers?.set(group, member);
       host.faults.delete(group);
       host.refusals.delete(group);
       // comes first, because it reads messages that were encoded in the last membership

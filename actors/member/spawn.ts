@@ -208,6 +208,7 @@ function spawnGroup(
   );
   member.asynchronous = isAsync(behavior);
   member.awaitsOnlyRows = props[asShard]?.hasStore === true;
+  if (isOfUser) host.role.noteMember(group, kind);
   registerMember(member);
   patchActor(actor);
   wrapAncestors(member);

@@ -2,7 +2,6 @@
  * The grace period of `leaveDomain`: the node works as usual while the toolkit's leaders, lock holders and jobs end,
  * and while targets confirm what its groups have sent. Beyond it, the node stays only to hand over a last copy.
  */
-import { isLeaving } from '../../lib/member/phase.js';
 import { isSource } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { delayMax, type Timer } from '../host/runtime/runtime.js';
@@ -53,7 +52,7 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
   const { runtime } = host;
   const since = runtime.now();
   const handOvers = new HandOvers(host, since + grace, since + timeout);
-  const leavers = [...host.members.values()].filter(isLeaving);
+  const members = (host.lastMembers = new Map(host.members));
   let timer: Timer | undefined;
   let late: Promise<'late'> | undefined;
   for (let round = 0; round < sendRoundsMax; round++) {
@@ -84,16 +83,15 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
       await new Promise<void>((resolve) => runtime.after(pollMillis, resolve));
     }
   }
-  watchLeave(host, handOvers, leavers);
+  watchLeave(host, handOvers, members);
   beginLeaveDomain(host, Math.min(runtime.now() - since, graceMillis));
 }
 
-/** Gives joiners that come during the leave their time too, and makes the report at its end. `leavers` may have ended. */
-function watchLeave(host: Host, handOvers: HandOvers, leavers: readonly LocalMember[]): void {
+/** Gives joiners that come during the leave their time too, and makes the report at its end. `members` may have ended. */
+function watchLeave(host: Host, handOvers: HandOvers, members: ReadonlyMap<string, LocalMember>): void {
   const { runtime } = host;
   const { core } = host.incarnation;
   if (!core) return;
-  const members = [...host.members.values(), ...leavers.filter(({ group }) => !host.members.has(group))];
   const sending = new Set(handOvers.sending.keys());
   const poll = (): void => {
     if (handOvers.awaited().length > 0)
@@ -104,7 +102,8 @@ function watchLeave(host: Host, handOvers: HandOvers, leavers: readonly LocalMem
   host.domain.subscribe({
     complete() {
       runtime.cancel(timer);
-      reports.set(host, leftoversOf(core, members, sending));
+      reports.set(host, leftoversOf(core, [...members.values()], sending));
+      delete host.lastMembers;
       logLeftovers(host, reportOfLeave(host));
     },
   });

@@ -103,7 +103,7 @@ function holdsData(member: LocalMember): boolean {
   );
 }
 
-/** What has gone with a node. `core` and `members` are those with which it began to leave, and it gave up on `sending`. */
+/** What has gone with a node. `members` are all that it has had since it began to leave, and it gave up on `sending`. */
 export function leftoversOf(
   core: Node,
   members: readonly LocalMember[],

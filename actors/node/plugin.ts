@@ -24,6 +24,7 @@ import type { GroupsOptions } from '../types/options.js';
 import { Deletions } from '../host/deletions.js';
 import { Tablets } from '../store/tablets/tablets.js';
 import { LayerExchange } from '../host/layer-exchange.js';
+import { Role } from '../host/role.js';
 import { SendHolds } from '../host/send-holds.js';
 
 /** The name of the actor that runs the protocol. Its parent is the system. */
@@ -71,6 +72,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       incarnation: newIncarnation({ options, runtime }),
       keys: undefined,
       disk: undefined,
+      role: new Role(),
       transport: undefined,
       next: undefined,
       isMoving: false,

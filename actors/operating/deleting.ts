@@ -148,6 +148,7 @@ function endMembers(host: Host, group: string): void {
   for (const member of [host.successors.get(group), host.members.get(group)]) {
     if (!member) continue;
     if (!isLeaving(member)) member.log.warn(`this member of '${group}' ends: an operator has deleted the group`);
+    host.lastMembers?.delete(group);
     beginLeave(member, deletedText);
     const ended = member.left.promise.then(() => host.faults.get(group) === deletedText && host.faults.delete(group));
     if (journal) tidy(host, [group], () => ended.then(() => journal.close()));

@@ -106,7 +106,7 @@ export function onOffer(m: Control, from: Sender, message: Offer, now: Millis): 
   const denial = denialOf(m, message) ?? turnAway(m, message, now);
   if (denial !== null) return refuse(reasonOf(denial));
   const known = admission.offers.get(message.incarnation);
-  const renewal = { hears: new Set(message.hears), lastAt: now };
+  const renewal = { hears: new Set(message.hears), inherits: message.inherits ?? [], lastAt: now };
   if (known !== undefined) Object.assign(known, renewal);
   else if (admission.offers.size < nodesMax) {
     admission.offers.set(message.incarnation, { ...profileOf(message), seen: message.seen, firstAt: now, ...renewal });

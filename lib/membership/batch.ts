@@ -31,7 +31,8 @@ import type { Sender } from './outputs.js';
 import { canGoOn, confirmsDeaths, keepsQuorum, keepsWeight, roomForJoiners } from './quorum.js';
 import { fitting, pendingChangesOf } from './requesting.js';
 import { whyNoRoom, withinRoom } from './capacity.js';
-import { hasHolder, releaseOf } from './roster.js';
+import { hasHolder, holdsOnlyPlacements, releaseOf } from './roster.js';
+import { awaitsSeat, seating } from './seating.js';
 import { membershipIn, type Change, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
 
 type Leave = Change & { kind: 'leave' };
@@ -72,8 +73,12 @@ export function gather(m: Control, config: Config, now: Millis): ConfigChange | 
       (node) => isHeardInside(m, config, node, now),
     );
     const crashed = departures.filter((change) => change.kind === 'exclude' && hasEnded(m, change.node));
-    const releases = crashed.map(({ node }) => releaseOf(node));
-    const { configChange, nodes } = compose(config, [...departures, ...releases, ...joiners.slice(0, room), ...others]);
+    const callers = departures.filter(({ node }) => holdsOnlyPlacements(config, node));
+    const releases = [...crashed, ...callers].map(({ node }) => releaseOf(node));
+    const joins = joiners.filter((join) => !awaitsSeat(m, config, join, going)).slice(0, room);
+    const ofNodes = [...departures, ...releases, ...joins];
+    const seats = seating(m, config, ofNodes, (joiner) => m.admission.offers.get(joiner)?.inherits);
+    const { configChange, nodes } = compose(config, [...ofNodes, ...seats, ...others]);
     const isAllowed = keepsQuorum(config, configChange) && keepsWeight(config, nodes);
     const stay = nodes.filter(({ joined }) => joined < configChange.number);
     if (isAllowed && leavesVoters(m, config, stay) && leavesTheLiving(m, config, stay, configChange, now)) {

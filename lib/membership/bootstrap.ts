@@ -38,6 +38,7 @@ import { statedBy } from './quorum.js';
 import { takeConfigSnapshot } from './restart/answering.js';
 import { createLedger } from './restart/ledger.js';
 import { keepsRoster, rosterOf } from './roster.js';
+import { inheritedBy } from './seating.js';
 import { isStronger, outranks } from './precedence.js';
 import { isInGroup, nodeOf, type Config } from './configuration.js';
 
@@ -249,7 +250,8 @@ function whyNotIn({ recovered }: Control, { domain, seen }: Joining): string {
 }
 
 function offerOf(m: Control, { domain, seen, proof }: Joining, now: Millis): ControlMessageOf<'offer'> {
-  const who = { ...m.profile, least: m.options.versions.least };
+  const inherits = inheritedBy(m);
+  const who = { ...m.profile, least: m.options.versions.least, ...(inherits.length > 0 && { inherits }) };
   const hears = strangersHeard(m, domainTag(domain), now);
   return { kind: 'offer', domain, ...who, rules: rulesOf(m), seen, hears, proof };
 }

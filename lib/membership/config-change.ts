@@ -24,6 +24,8 @@ export class Draft {
   readonly groups: Map<string, GroupState>;
   /** Null if the domain keeps no roster. */
   holders: readonly Holder[] | null;
+  /** The seats that the joiners take first. */
+  readonly inherited = new Set<NodeId>();
   isSwitched: boolean;
   joins = 0;
   creations = 0;
@@ -48,7 +50,7 @@ export function applyConfigChange(config: Config, configChange: ConfigChange): C
   const { nodes, groups, isSwitched } = draft;
   const { id, rules } = config;
   const next = { id, number: configChange.number, rules, version: versionAfter(config.nodes, nodes), nodes, groups };
-  const roster = rosterAfter(config, nodes, draft.holders ?? []);
+  const roster = rosterAfter(config, nodes, draft.holders ?? [], draft.inherited);
   const turns = isSwitched && turnsAfter(config, groups);
   return { ...next, ...(roster && { roster }), ...(isSwitched && { isSwitched }), ...(turns && { turns }) };
 }
@@ -70,6 +72,8 @@ export function applyChange(draft: Draft, change: Change): boolean {
       return renew(draft, change);
     case 'switch':
       return makeSwitch(draft, change.isTold);
+    case 'seat':
+      return nameSeat(draft, change.node);
     default:
       return assertNever(change);
   }
@@ -98,6 +102,14 @@ function makeSwitch(draft: Draft, isTold: boolean): boolean {
   if (draft.isSwitched || nodes.some(isFormerNode)) return false;
   draft.isSwitched = isTold || !nodes.some(({ capabilities }) => capabilities.holdsSwitch);
   return draft.isSwitched;
+}
+
+/** Q9: names a seat that a joiner inherits. A node of 0.4.0 would skip this change, so beside one all nodes do. */
+function nameSeat({ config, nodes, inherited }: Draft, id: NodeId): boolean {
+  const isUnderstood = config.nodes.every((node) => !isFormerNode(node));
+  if (!isUnderstood || inherited.has(id) || nodes.some((node) => node.id === id)) return false;
+  inherited.add(id);
+  return true;
 }
 
 /** Excludes a node, which may become a holder (`roster.ts`). Excluding a holder releases it. */

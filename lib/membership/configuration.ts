@@ -123,7 +123,7 @@ export interface Holder extends Seat {
 export interface Roster {
   /** The stated number of voters; 0 until the domain has had a majority of them. */
   readonly voters: number;
-  /** In the order in which they fell vacant. With the voters of the configuration they are at most `voters`. */
+  /** In the order in which newcomers take them. With the voters of the configuration they are at most `voters`. */
   readonly vacant: readonly Seat[];
   /** In the order of their exclusion. */
   readonly holders: readonly Holder[];
@@ -179,7 +179,9 @@ export type Change =
   /** A new view of the same members has to follow this one, because the member has sent a barrier in it. */
   | { readonly kind: 'group-barrier'; readonly group: string; readonly node: NodeId; readonly view: ViewId }
   /** The switch, for which this node has asked. If it `isTold`, no node's option holds it back. */
-  | { readonly kind: 'switch'; readonly node: NodeId; readonly isTold: boolean };
+  | { readonly kind: 'switch'; readonly node: NodeId; readonly isTold: boolean }
+  /** A joiner inherits the seat of this node, which is out: see `seating.ts`. */
+  | { readonly kind: 'seat'; readonly node: NodeId };
 
 /** A change that excludes a node. */
 export type Exclusion = Change & { readonly kind: 'exclude' };
@@ -198,6 +200,11 @@ export interface ConfigChange {
 /** True if a configuration change has the switch, so that release 0.4.0 cannot read it. */
 export function hasSwitch({ changes }: ConfigChange): boolean {
   return changes.some(({ kind }) => kind === 'switch');
+}
+
+/** True if a configuration change names a seat, so that release 0.4.0 would derive another roster from it. */
+export function namesSeat({ changes }: ConfigChange): boolean {
+  return changes.some(({ kind }) => kind === 'seat');
 }
 
 /** The node of this identity, if the configuration has it. */

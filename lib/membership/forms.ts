@@ -96,7 +96,8 @@ const quorums = ['majority', 'verified-deaths'] as const;
 const otherRules = { minimumWeight: halves, heartbeat: uint(), timeout: uint() };
 const rules: WireCodec<Rules> = struct({ quorum: oneOf(...quorums), ...otherRules });
 
-const change: WireCodec<Change> = union({
+/** Release 0.4.0 cannot read the last two kinds. */
+const spelledChange: WireCodec<Change> = union({
   join: withCapabilities(struct(profileFields)),
   leave: struct({ node: id }),
   exclude: struct({ node: id, cause: oneOf('failed', 'excluded'), dead: bool }),
@@ -104,12 +105,29 @@ const change: WireCodec<Change> = union({
   'group-leave': struct({ group: groupName, node: id }),
   'group-barrier': struct({ group: groupName, node: id, view: uint<ViewId>() }),
   switch: struct({ node: id, isTold: bool }),
+  seat: struct({ node: id }),
 });
+
+/** Q10: spells a seat as a barrier in no group. So a later joiner of 0.4.0 can keep the change, and pass it on. */
+const change: WireCodec<Change> = {
+  write: (w, value) =>
+    spelledChange.write(w, value.kind === 'seat' ? { ...value, kind: 'group-barrier', group: '', view: 0 } : value),
+  read: (r) => {
+    const value = spelledChange.read(r);
+    const isSeat = value.kind === 'group-barrier' && value.group === '' && value.view === 0;
+    return isSeat ? { kind: 'seat', node: value.node } : value;
+  },
+};
 
 const changes = list(change, changesPerProposalMax);
 /** A configuration change comes three times: in its ballot, as decided, and with the next ballot. */
 const configChange: WireCodec<ConfigChange> = recurring(struct({ number, changes }), 2);
 const configChanges = list(configChange, configChangesPerMessageMax);
+/** Q10: a configuration change that a recovery round may decide. Release 0.4.0 cannot read one that names a seat. */
+const proposal: WireCodec<ConfigChange> = struct({
+  number,
+  changes: list<Change>({ ...change, write: (w, value) => spelledChange.write(w, value) }, changesPerProposalMax),
+});
 
 const node = withCapabilities(struct({ ...profileFields, joined: number }));
 /** A group. It names each member by the age rank of its node: groups are many, and names are long. */
@@ -219,7 +237,7 @@ function readGroup(spelled: Of<typeof group>, nodes: readonly NodeInfo[]): Group
 }
 
 const ballot = struct({ round: uint(0x7fffffff), rank: uint(nodesMax - 1) });
-const vote = struct({ ballot, configChange });
+const vote = struct({ ballot, configChange: proposal });
 
 const spelledLedger = struct({
   groupRecords: list(
@@ -249,7 +267,7 @@ const ledger: WireCodec<Ledger> = {
 /** The forms, by the names that fields have in messages. */
 export const forms = {
   ...{ name, address, groupName, reason, metadata, number, incarnation, id, domain, version, rules },
-  ...{ profileFields, changes, configChange, configChanges, config, ballot, vote, ledger },
+  ...{ profileFields, changes, configChange, configChanges, proposal, config, ballot, vote, ledger },
 } as const;
 
 const scratch = new Writer();

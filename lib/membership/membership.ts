@@ -11,7 +11,7 @@
  * | the phases of an incarnation | `phase.ts`, `bootstrap.ts`, `admitting.ts` |
  * | quorums | `quorum.ts`, `deaths.ts` |
  * | agreeing on a change | `consensus.ts`, `proposing.ts`, `learning.ts`, `catching-up.ts` |
- * | what goes into a change | `requesting.ts`, `batch.ts`, `excluding.ts` |
+ * | what goes into a change | `requesting.ts`, `batch.ts`, `excluding.ts`, `seating.ts` |
  * | the last copy of a state survives | `last-copy.ts` |
  * | a missing process has ended | `fates.ts`, `inquiring.ts`, `goodbye.ts` |
  * | a node knows that it is still in | `lease.ts` |

@@ -4,6 +4,7 @@
  * Every message names its domain in full, since the packet header has only a tag of 32 bits. The header also tells the
  * sender's incarnation and the number of its configuration.
  */
+import type { Incarnation } from '../ids.js';
 import { fatesPerMessageMax, helloPaddingBytes, lagMax, nodesMax } from '../limits.js';
 import type { Reader } from '../wire/bytes.js';
 import { withCapabilities } from '../wire/capabilities.js';
@@ -24,7 +25,7 @@ import { bytesOf, forms } from './forms.js';
 import { scoreMax, scoreOf, precedenceWith, type Precedence } from './peers.js';
 
 const { name, address, groupName, reason, number, incarnation, id, domain, version, rules } = forms;
-const { profileFields, changes, configChange, configChanges, config, ballot, vote, ledger } = forms;
+const { profileFields, changes, configChange, configChanges, proposal, config, ballot, vote, ledger } = forms;
 const incarnations = list(incarnation, nodesMax);
 
 const spelledHeartbeat = struct({
@@ -69,6 +70,35 @@ const heartbeat: WireCodec<Of<typeof spelledHeartbeat> & Ranking> = {
   },
 };
 
+const spelledOffer = withCapabilities(
+  struct({
+    domain,
+    // here the incarnation comes first
+    ...{ incarnation },
+    ...profileFields,
+    least: version,
+    rules,
+    seen: number,
+    hears: incarnations,
+    proof: uint(),
+  }),
+);
+
+/** An offer has one form for ever too. So what it inherits follows what it hears, after a number that no node has. */
+const inheritsMark = Number.MAX_SAFE_INTEGER;
+
+const offer: WireCodec<Of<typeof spelledOffer> & { readonly inherits?: readonly Incarnation[] }> = {
+  write: (w, value) => {
+    const more = value.inherits ? [inheritsMark, ...value.inherits] : [];
+    spelledOffer.write(w, { ...value, hears: [...value.hears, ...more].slice(0, nodesMax) });
+  },
+  read: (r) => {
+    const value = spelledOffer.read(r);
+    const at = value.hears.indexOf(inheritsMark);
+    return at < 0 ? value : { ...value, hears: value.hears.slice(0, at), inherits: value.hears.slice(at + 1) };
+  },
+};
+
 /**
  * The messages that nodes of all versions can read. Their form and their numbers never change, and no number of another
  * message comes between them.
@@ -91,21 +121,10 @@ const lasting = {
   /**
    * To the proposer: admit me. `seen` is the domain's number when the joiner first offered this incarnation to it.
    * `hears` are the nodes of the domain that the joiner hears. The joiner speaks the versions from `least` to
-   * `version`. `proof` is the number of a challenge, 0 if there was none.
+   * `version`. `proof` is the number of a challenge, 0 if there was none. `inherits` are the earlier incarnations
+   * whose votes it has.
    */
-  offer: withCapabilities(
-    struct({
-      domain,
-      // here the incarnation comes first
-      ...{ incarnation },
-      ...profileFields,
-      least: version,
-      rules,
-      seen: number,
-      hears: incarnations,
-      proof: uint(),
-    }),
-  ),
+  offer,
   /** To a joiner, at its offer's address: offer yourself again, with this number. Smaller than any offer. */
   challenge: struct({ domain, number: uint() }),
 } as const;
@@ -156,7 +175,7 @@ const who = withCapabilities(struct({ ...profileFields, rules }));
 /** The messages of domains in which nodes have folders: see `restart/`. */
 const restart = {
   /** To all: I have restarted with this configuration; who is there? With `attempt`, to one: promise or vote. */
-  call: struct({ domain, number, who, attempt: nullable(struct({ ballot, configChange: nullable(configChange) })) }),
+  call: struct({ domain, number, who, attempt: nullable(struct({ ballot, configChange: nullable(proposal) })) }),
   /** The answer to a call: my configuration, the incarnations for which I vote, and my votes. */
   present: struct({ domain, number, who, isOutside: bool, incarnations, promised: ballot, accepted: nullable(vote) }),
   /** Send me your configuration. */

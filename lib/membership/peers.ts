@@ -71,6 +71,8 @@ export interface JoinOffer extends Profile {
   readonly seen: ConfigNumber;
   /** The nodes of the domain that the joiner hears. */
   hears: ReadonlySet<Incarnation>;
+  /** The earlier incarnations whose votes the joiner has. */
+  inherits: readonly Incarnation[];
   readonly firstAt: Millis;
   lastAt: Millis;
 }

@@ -13,10 +13,10 @@
  */
 import type { ConfigNumber, NodeId } from '../ids.js';
 import { nodesMax } from '../limits.js';
-import { hasTraits, isPartitionable, isDurable } from '../wire/capabilities.js';
+import { hasTraits, isPartitionable, isDurable, isSharded } from '../wire/capabilities.js';
 import { bootstrapperOf, isComponent } from './domain-ids.js';
 import { isVoter, statedBy, votersOf } from './quorum.js';
-import { exclusionOf, succeeds } from './configuration.js';
+import { exclusionOf, membershipIn, nodeOf, succeeds } from './configuration.js';
 import type { Config, Exclusion, GroupSettings, Holder, NodeInfo, Roster, Seat } from './configuration.js';
 
 /** Stands for the last configuration of a holder that may have been in later ones than any present node knows (H4). */
@@ -61,21 +61,31 @@ export function asHolder({ id, address }: Seat, config: Config, groups = config.
   return [{ id, address, bootstrapper: bootstrapperOf(config.id), last: config.number, groups: names }];
 }
 
+/** H6: true for a node without a vote that has placements, and no other state in memory. No group has to wait for it. */
+export function holdsOnlyPlacements(config: Config, id: NodeId): boolean {
+  const node = nodeOf(config, id);
+  if (node === undefined || isVoter(node) || votersOf(config) === 0) return false;
+  const held = [...config.groups.values()].filter((group) => isVolatile(group.settings) && membershipIn(group, id));
+  return held.length > 0 && held.every(({ settings }) => isSharded(settings));
+}
+
 /** The change that releases a holder: the exclusion of a node that is out already. */
 export function releaseOf(node: NodeId): Exclusion {
   return exclusionOf(node, 'failed', true);
 }
 
-/** The roster of the configuration that follows `before`, and has these nodes and holders. */
+/** The roster of the configuration that follows `before`, and has these nodes and holders. `inherited` seats go first. */
 export function rosterAfter(
   before: Config,
   nodes: readonly NodeInfo[],
   holders: readonly Holder[],
+  inherited: ReadonlySet<NodeId>,
 ): Roster | undefined {
   if (!keepsRoster(before) || !keepsRoster({ id: before.id, nodes })) return undefined;
   const voters = statedBy(nodes, votersOf(before));
   const room = voters - nodes.filter(isVoter).length;
-  const vacant = room > 0 ? vacantAfter(before, nodes).slice(-room) : [];
+  const inheritedFirst = (a: Seat, b: Seat): number => Number(inherited.has(b.id)) - Number(inherited.has(a.id));
+  const vacant = room > 0 ? vacantAfter(before, nodes).toSorted(inheritedFirst).slice(-room) : [];
   return rosterOf({ voters, vacant, holders: holders.slice(-nodesMax) });
 }
 

@@ -3,8 +3,10 @@ import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { hostOf } from '../../actors/host/registry.js';
 import {
+  environment,
   groupRef,
   isWritable,
+  leave,
   leaveDomain,
   multicast,
   read,
@@ -188,3 +190,15 @@ for (const [what, initial, message, expected] of [
     t.deepEqual([calls, readiness(domain.node('a').system).reasons], [expected, []]);
   });
 }
+
+test('T9: a last copy is reported whose member leaves within the grace', async (t) => {
+  const { domain, b } = await pair(t, 'x');
+  const own = spawnReplicated(b, (_: number, n: number) => n, 'own', { initialState: 0 });
+  const shared = spawnLast(b);
+  await domain.until(Promise.all([multicast(own, 1).delivered, multicast(shared, 'y').delivered]));
+  environment(b).onLeave(() => Promise.all([leave(own), leave(shared)]));
+  t.deepEqual(await domain.until(leaveDomain(b, report)), [
+    { group: 'own', why: 'no-taker', isOnDisk: false, sends: 0 },
+  ]);
+  t.regex(logOf(domain), /the last copy of 'own' ends/);
+});

@@ -22,13 +22,9 @@ function probesOf({ membership }: LocalMember): LeaveProbes {
   return (membership.leaveProbes ??= new LeaveProbes());
 }
 
-/**
- * True if the member leaves, and may yet send to a single actor. No other replica would do that for it. The last member
- * does not count: it has to be there when the node lists the states that it takes along.
- */
+/** True if the member leaves, and may yet send to a single actor. No other replica would do that for it. */
 function mayStillTell(member: LocalMember): boolean {
-  const { tellings, view } = member.membership;
-  return isLeaving(member) && tellings !== undefined && view?.members.length !== 1;
+  return isLeaving(member) && member.membership.tellings !== undefined;
 }
 
 /** True once a replica has answered whose node had not begun to leave. So two nodes never count on each other. */

@@ -17,7 +17,7 @@ import { domainTag } from '../domain-ids.js';
 import type { Forced } from '../outputs.js';
 import { end, endOrLeave, type Sequel } from '../phase.js';
 import { absentFrom, confirmsDeaths, fillAllSeats, votersOf } from '../quorum.js';
-import { asHolder, holdersOf, keepsRoster, unknownLast } from '../roster.js';
+import { asHolder, holdersOf, holdsOnlyPlacements, keepsRoster, unknownLast } from '../roster.js';
 import { hasFolder, nodeOf, succeeds, type Config, type Holder, type Seat } from '../configuration.js';
 import { hasEnded } from '../fates.js';
 import { isReplaced } from '../liveness-connections.js';
@@ -102,7 +102,8 @@ export function giveUp(m: Control, config: Config, { isFinal, sequel, ...ending 
 
 /** The nodes of a lineage that may have states in memory: its holders, and the nodes of its last configuration. */
 export function holdersAtEnd(m: Control, config: Config): readonly Holder[] {
-  const all = [...holdersOf(config), ...config.nodes.flatMap((node) => asHolder(node, config))];
+  const nodes = config.nodes.filter(({ id }) => !holdsOnlyPlacements(config, id));
+  const all = [...holdersOf(config), ...nodes.flatMap((node) => asHolder(node, config))];
   return all.filter(({ id }) => !hasEnded(m, id)).slice(-nodesMax);
 }
 

@@ -10,6 +10,7 @@
  */
 import { incarnationOf, type Incarnation, type Millis } from '../../ids.js';
 import { heartbeatsHeardFor, restartToldEvery, timeoutsToHearNeighbour } from '../../limits.js';
+import { isFormerNode } from '../../wire/capabilities.js';
 import { holdUntil } from '../backoff.js';
 import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot } from '../consensus.js';
 import { log, unicast, jittered, multicast, wake, type Control } from '../control.js';
@@ -19,9 +20,10 @@ import { isQuorate } from '../suspicion.js';
 import { awaitsLeases, noteProposal } from '../lease.js';
 import { isRunning } from '../meeting.js';
 import { end, isOutside } from '../phase.js';
-import { absentFrom, canGoOn, canRecover, isQuorum, isVoter, keepsWeight, votersOf } from '../quorum.js';
-import { holdersOf, releaseOf, seatsOf } from '../roster.js';
-import { exclusionOf, nodeOf, succeeds, wayTo } from '../configuration.js';
+import { absentFrom, canGoOn, canRecover, keepsWeight, votersOf } from '../quorum.js';
+import { holdersOf, holdsOnlyPlacements, releaseOf, seatsOf } from '../roster.js';
+import { seating } from '../seating.js';
+import { exclusionOf, nodeOf, wayTo } from '../configuration.js';
 import type { Change, ConfigChange, Config, Seat } from '../configuration.js';
 import { takeConfigSnapshot } from './answering.js';
 import { endLineage, giveWay, isForming, isOver } from './ending.js';
@@ -161,31 +163,15 @@ function replacing(m: Control, recovered: RecoveredState, config: Config, now: M
   // a holder whose folder another process has taken over has ended (H2)
   const taken = takenOver(answers);
   const ended = [...holdersOf(config), ...excluded].filter(({ id }) => taken.has(incarnationOf(id)));
-  const releases = ended.map(({ id }) => releaseOf(id));
+  const callers = excluded.filter(({ id }) => holdsOnlyPlacements(config, id));
+  const releases = [...ended, ...callers].map(({ id }) => releaseOf(id));
   const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
-  const configChange = { number: draft.number, changes };
   if (changes.length === 0 || !canGoOn(config, draft.nodes) || !keepsWeight(config, draft.nodes)) return null;
-  return m.ledger.groupRecords.size > 0 ? configChange : sparingSeat(config, configChange, taken);
-}
-
-/**
- * A successor with a new name and address takes the first vacant seat, which may be that of a silent voter instead of its
- * predecessor's (Q2). Then the silent voter stays for now, and a later change makes its seat vacant.
- *
- * It thereby outlasts the other members of its groups. So no copy of those may be left, on disk or in memory.
- */
-function sparingSeat(config: Config, configChange: ConfigChange, dead: ReadonlySet<Incarnation>): ConfigChange {
-  const next = applyConfigChange(config, configChange);
-  const isDead = ({ id }: Seat): boolean => dead.has(incarnationOf(id));
-  const [silent, another] = config.nodes.filter((node) => !nodeOf(next, node.id) && !isDead(node));
-  if (!silent || another || !isVoter(silent) || next.nodes.some((node) => succeeds(node, silent))) return configChange;
-  const vacant = next.roster?.vacant ?? [];
-  if (!vacant.some(isDead) || vacant.some(({ id }) => id === silent.id)) return configChange;
-  const draft = new Draft(config);
-  const changes = configChange.changes.filter((one) => one.kind !== 'exclude' || one.node !== silent.id);
-  const sparing = { ...configChange, changes };
-  const isPossible = changes.every((one) => applyChange(draft, one));
-  return isPossible && isQuorum(applyConfigChange(config, sparing), (id) => id !== silent.id) ? sparing : configChange;
+  const inherited = new Map(answers.map(({ who, incarnations }) => [who.incarnation, incarnations]));
+  // the round may need the vote of a process that could not read a seat (Q10)
+  const isMixed = answers.some(({ who }) => isFormerNode(who));
+  const seats = isMixed ? [] : seating(m, config, changes, (joiner) => inherited.get(joiner));
+  return { number: draft.number, changes: [...changes, ...seats] };
 }
 
 /** The incarnations whose folders other processes have taken over. */

@@ -3,7 +3,7 @@ import type { Incarnation } from '../../ids.js';
 import { inheritedIncarnationsMax, nodesMax } from '../../limits.js';
 import { Reader, Writer } from '../../wire/bytes.js';
 import { list, nullable, struct, uint, type Of } from '../../wire/schema.js';
-import { hasSwitch } from '../configuration.js';
+import { hasSwitch, namesSeat } from '../configuration.js';
 import { forms } from '../forms.js';
 
 const votesForm = struct({
@@ -31,7 +31,7 @@ const unwrittenFlag = 1;
 const switchedFlag = 2;
 const flagsForm = uint(unwrittenFlag | switchedFlag);
 
-/** The format of votes that tell of the switch. Release 0.4.0 refuses the whole directory for one such file. */
+/** The format of votes that tell of the switch, or accept a seat. Release 0.4.0 refuses a directory with such a file. */
 const switchedFormat = 6;
 
 /** Reads votes as a node has written them. Throws `Malformed`. */
@@ -48,6 +48,7 @@ export function readVotes(bytes: Uint8Array): Votes {
 /** The oldest format of files that has these votes. */
 export function formatOf({ config, accepted, isUnwritten, isSwitched }: Votes): number {
   if (isSwitched || (accepted !== null && hasSwitch(accepted.configChange))) return switchedFormat;
+  if (accepted !== null && namesSeat(accepted.configChange)) return switchedFormat;
   return config?.roster || isUnwritten ? 2 : 1;
 }
 

@@ -1,7 +1,9 @@
-/** Voters that come back on their directories with new names and ports (rule Q2). */
+/** Voters that come back on their directories with new names and ports (rules Q2 and Q9). */
 import test from 'ava';
+import { hostOf } from '../../../actors/host/registry.js';
 import { multicast, read, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { nameOf } from '../../../lib/ids.js';
 
 test('two such voters resume a durable group without the oldest', async (t) => {
   const domain = await testDomain({
@@ -13,5 +15,97 @@ test('two such voters resume a durable group without the oldest', async (t) => {
   for (const name of 'abc') domain.crash(name);
   for (const name of 'bc') domain.startApart(name, `new-${name}`, { port: 2 });
   t.is(await domain.until(read(domain.node('b').actors, (sum) => sum)), 1);
+  domain.stop();
+});
+
+/** Voters with a sum. `rename` starts a machine's next process under a new name, at a new address. */
+async function deployment(machines: string, hasDisks = true) {
+  const domain = await testDomain({
+    nodes: machines.split(''),
+    groups: { voters: machines.length, ...(hasDisks && { directory: 'data' }) },
+    spawn: (system) =>
+      spawnReplicated(system, (sum: number, n: number) => sum + n, 'sum', { initialState: 0, durable: hasDisks }),
+  });
+  const write = async (machine: string): Promise<void> => {
+    await domain.advance(8000);
+    const receipt = multicast(domain.node(machine).actors, 1, { uniform: true });
+    await domain.until<unknown>(hasDisks ? receipt.durable : receipt.delivered);
+  };
+  const vacantAt = ({ system }: (typeof domain.nodes)[number]) =>
+    hostOf(system).domain.value?.roster?.vacant.map(({ id }) => nameOf(id));
+  await write('a');
+  return {
+    domain,
+    write,
+    rename: (machine: string) => domain.startApart(machine, `new-${machine}`, { port: 2 }),
+    /** The vacant seats, once for each opinion among the running nodes. */
+    vacant: () => [...new Set(domain.nodes.map((node) => vacantAt(node)?.toSorted().join('')))],
+  };
+}
+
+for (const absence of ['is out already', 'has just fallen silent']) {
+  test(`Q9: a recovery round leaves its seat to a voter that ${absence}`, async (t) => {
+    const { domain, write, rename, vacant } = await deployment('abc');
+    domain.crash('a');
+    if (absence === 'is out already') await write('b');
+    domain.crash('c');
+    await domain.advance(3000);
+    rename('c');
+    await write('b');
+    t.deepEqual(vacant(), ['a']);
+    domain.crash('c');
+    rename('a');
+    await write('a');
+    t.deepEqual(vacant(), ['new-c']);
+    domain.stop();
+  });
+}
+
+test('Q9: several silent voters keep their seats', async (t) => {
+  const { domain, write, rename, vacant } = await deployment('abcde');
+  domain.losePower();
+  for (const machine of 'cde') rename(machine);
+  await write('c');
+  t.deepEqual(vacant(), ['ab']);
+  domain.stop();
+});
+
+for (const hasDisks of [true, false]) {
+  test(`Q9: a running domain gives a leaver's seat to its successor ${hasDisks ? 'with' : 'without'} a folder`, async (t) => {
+    const { domain, write, rename, vacant } = await deployment('abcde', hasDisks);
+    if (hasDisks) await domain.leave('a');
+    else domain.pause('a');
+    await write('b');
+    await domain.leave('e');
+    rename('e');
+    await write('e');
+    if (!hasDisks) domain.crash('a');
+    t.deepEqual(vacant(), ['a']);
+    domain.stop();
+  });
+}
+
+test('Q9: a successor waits until its predecessor is out', async (t) => {
+  const { domain, write, rename, vacant } = await deployment('abcde');
+  await domain.leave('a');
+  domain.partition(['e'], ['b', 'c', 'd']);
+  domain.losePower('e');
+  await domain.advance(50);
+  domain.heal();
+  rename('e');
+  await write('e');
+  t.deepEqual(vacant(), ['a']);
+  domain.stop();
+});
+
+test('Q9: the replacement of a lost machine takes the seat that has been vacant longest', async (t) => {
+  const { domain, write, vacant } = await deployment('abcde');
+  domain.pause('a');
+  await write('b');
+  await domain.leave('e');
+  await domain.join('x');
+  await write('x');
+  domain.crash('a');
+  t.deepEqual(vacant(), ['e']);
   domain.stop();
 });

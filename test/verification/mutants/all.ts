@@ -15,6 +15,7 @@ import { chainMutants } from './chains.js';
 import { composingMutants } from './composing.js';
 import { shardSendMutants } from './shard-sends.js';
 import { deployMutants } from './deploying.js';
+import { seatMutants } from './seats.js';
 import { switchMutants } from './switching.js';
 import { checkpointMutants } from './checkpoints.js';
 import { growingMutants } from './growing.js';
@@ -57,6 +58,7 @@ export const mutants: readonly Mutant[] = [
   ...shardSendMutants,
   ...deployMutants,
   ...switchMutants,
+  ...seatMutants,
   ...operatingShardMutants,
   ...shardMutants,
   ...objectMutants,

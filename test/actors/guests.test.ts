@@ -1,0 +1,126 @@
+/** Scripts that have the options of their servers, and say `replica: false`. */
+import test, { type ExecutionContext } from 'ava';
+import { hostOf } from '../../actors/host/registry.js';
+import { multicast, read, ready, spawnReplicated } from '../../actors/index.js';
+import { defineObject, spawnObjects } from '../../actors/objects/index.js';
+import { testDomain } from '../../actors/testkit/index.js';
+import { sharedMap } from '../../actors/toolkit/index.js';
+import { nameOf } from '../../lib/ids.js';
+import { votingIn } from '../../lib/membership/quorum.js';
+
+const counter = defineObject({ state: () => ({ n: 0 }), methods: { add: ({ state }) => ++state.n } });
+
+/** Gives a node of the test kit the default name. */
+const unnamed = undefined as never;
+
+async function shop(t: ExecutionContext, durable = true) {
+  const groups = { voters: 3, directory: 'data', weights: undefined as number | undefined };
+  let replica = true;
+  const domain = await testDomain({
+    groups,
+    spawn: (system) => spawnObjects(system, counter, 'counters', { shards: 1, durable, replica }),
+  });
+  t.teardown(() => domain.stop());
+  const add = (machine: string) => domain.until(domain.node(machine).actors.of('k').add());
+  await add('a');
+  await domain.advance(1000);
+  const script = (machine: string, name: string = unnamed) => {
+    replica = false;
+    const node = domain.startApart(machine, name, { port: 2 });
+    replica = true;
+    return node;
+  };
+  /** The voters, and the vacant seats. */
+  const seats = (): string => {
+    const config = hostOf(domain.node('a').system).domain.value!;
+    const names = [votingIn(config), config.roster!.vacant].map((some) => some.map(({ id }) => nameOf(id)).sort());
+    return names.join(' | ');
+  };
+  return { domain, groups, add, script, seats };
+}
+
+test('a script takes neither the seat nor the folder of a server that is down', async (t) => {
+  const { domain, add, script, seats } = await shop(t);
+  domain.crash('c');
+  for (const n of [2, 3]) {
+    const { system } = script('c');
+    t.is(await add('c'), n);
+    t.is(seats(), 'a,b | c');
+    t.deepEqual(hostOf(system).incarnation.core?.membership.recovered?.incarnations, []);
+    domain.crash('c');
+  }
+  domain.crash('b');
+  domain.startApart('c', 'new-c', { port: 3 });
+  await domain.advance(5000);
+  t.is(await add('c'), 4);
+});
+
+test('scripts that crash with a server cost no quorum', async (t) => {
+  const { domain, add, script } = await shop(t);
+  for (const machine of 'xy') script(machine);
+  for (const machine of 'xy') await add(machine);
+  domain.losePower('c', 'x', 'y');
+  t.is(await add('a'), 4);
+});
+
+for (const durable of [true, false]) {
+  for (const fate of durable ? ['has vanished', 'runs on', 'starts first'] : ['has vanished', 'vanished earlier']) {
+    test(`servers restart their objects ${durable ? 'on disk' : 'in memory'} beside a script that ${fate}`, async (t) => {
+      const { domain, add, script, seats } = await shop(t, durable);
+      script('x');
+      await add('x');
+      if (fate !== 'runs on') domain.pause('x');
+      if (fate === 'vanished earlier') await domain.advance(5000);
+      domain.losePower('a', 'b', 'c');
+      if (fate === 'starts first') script('y');
+      await domain.advance(3000);
+      for (const machine of 'abc') domain.startApart(machine, machine);
+      await domain.advance(5000);
+      t.is(await add(fate === 'starts first' ? 'y' : 'a'), durable ? 3 : 1);
+      t.is(seats(), 'a,b,c | ');
+    });
+  }
+}
+
+test('a caller votes if it has a weight or a name', async (t) => {
+  const { domain, groups, add, script, seats } = await shop(t);
+  for (const weights of [1, undefined]) {
+    await domain.leave('c');
+    groups.weights = weights;
+    const { system } = script('c', weights ? unnamed : 'witness');
+    await add('c');
+    t.is(seats(), `${['a', 'b', hostOf(system).options.name].sort().join()} | `);
+  }
+});
+
+test('a script that spawns too late to go without a vote is told the remedy', async (t) => {
+  const domain = await testDomain({ groups: { voters: 3 }, spawn: () => undefined });
+  const { system } = domain.startApart('x', unnamed);
+  await domain.until(ready(system));
+  spawnObjects(system, counter, 'counters', { replica: false });
+  await domain.advance(1000);
+  t.is(domain.log.filter((line) => /only calls.*weights: 0/.test(line)).length, 1);
+  domain.stop();
+});
+
+test('servers that begin as callers vote once they hold a replica', async (t) => {
+  const domain = await testDomain({
+    groups: { voters: 3, directory: 'data' },
+    nodes: 1,
+    spawn: () => undefined,
+  });
+  domain.losePower();
+  for (const round of [1, 2]) {
+    const nodes = ['x', 'y', 'z'].map((machine) => domain.startApart(machine, unnamed, { port: round }));
+    for (const { system } of nodes) sharedMap(system, 'flags', { replica: false });
+    await domain.until(Promise.all(nodes.map(({ system }) => ready(system))));
+    await domain.advance(12_000);
+    t.regex(domain.log.join('\n'), /warn.*too few voters.*weights: 1/);
+    const sums = nodes.map(({ system }) =>
+      spawnReplicated(system, (sum: number, n: number) => sum + n, 'sum', { initialState: 0, durable: true }),
+    );
+    await domain.until(multicast(sums[0]!, 1).durable);
+    t.is(await domain.until(read(sums[0]!, (sum) => sum)), round);
+    domain.losePower();
+  }
+});

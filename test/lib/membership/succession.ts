@@ -1,0 +1,63 @@
+/** A configuration change in which a joiner names its seat. */
+import { nodeId, type DomainId } from '../../../lib/ids.js';
+import { exclusionOf, type Config, type ConfigChange } from '../../../lib/membership/configuration.js';
+import { firstBallot as ballot } from '../../../lib/membership/consensus.js';
+import type { controlMessage, ControlMessage } from '../../../lib/membership/messages.js';
+import { Reader, Writer } from '../../../lib/wire/bytes.js';
+import { capabilitiesOf, folderMark, traitsMark } from '../../../lib/wire/capabilities.js';
+
+/** The profile of one of three voters. */
+export function voter(name: string, incarnation: number, release = 5) {
+  const metadata = `{}${traitsMark({ voters: 3, isReturning: false }, release)}${folderMark}`;
+  const capabilities = capabilitiesOf(metadata);
+  return {
+    name,
+    incarnation,
+    address: name,
+    weight: 1,
+    process: '',
+    publicKey: '',
+    version: 1,
+    metadata,
+    capabilities,
+  };
+}
+
+/** Their lineage. */
+export const domain = 'a#1' as DomainId;
+/** Its rules. */
+export const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
+
+/** The voter a is away, and b runs this release. */
+export function configWith(release: number): Config {
+  const nodes = [voter('b', 2, release), voter('c', 3)].map((one) => ({
+    ...one,
+    id: nodeId(one.name, one.incarnation),
+    joined: 2,
+  }));
+  const roster = { voters: 3, vacant: [{ id: nodeId('a', 1), address: 'a' }], holders: [] };
+  return { id: domain, number: 3, rules, version: 1, nodes, groups: new Map(), roster };
+}
+
+/** The voter d succeeds c. */
+export const configChange: ConfigChange = {
+  number: 4,
+  changes: [
+    exclusionOf(nodeId('c', 3), 'failed'),
+    { kind: 'join', ...voter('d', 4) },
+    { kind: 'seat', node: nodeId('c', 3) },
+  ],
+};
+/** A vote for that change. */
+export const vote = { ballot, configChange };
+
+/** A message as one release reads it from another. */
+export function passed(
+  message: ControlMessage,
+  from: typeof controlMessage,
+  to: typeof controlMessage,
+): ControlMessage {
+  const w = new Writer();
+  from.write(w, message);
+  return to.read(new Reader(w.take()));
+}
