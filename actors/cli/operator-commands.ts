@@ -1,7 +1,7 @@
 /** The arguments and the help of the commands with which an operator reads and changes data. */
 import { type Command, Option, Argument } from 'commander';
 import { jobStates, RequestFailed } from '../operating/requests.js';
-import { listActors, sendToActor, showActor, giveUp, listShards, split } from './shard-commands.js';
+import { listActors, removeActor, sendToActor, showActor, giveUp, listShards, split } from './shard-commands.js';
 import { listRows, withRangeFlags } from './actor-rows.js';
 import { metadataOption, wholeNumber } from './arguments.js';
 import { deleteGroup, listDomains, listGroups, listTools, runAction } from './group-commands.js';
@@ -257,6 +257,9 @@ function addActor(command: Asking): void {
     .argument('<key>')
     .argument('<collection>')
     .option('--limit <N>', 'at most so many rows (default: all)', count(1));
+  command('remove', 'remove an object without running its code', removeActor)
+    .argument('<key>')
+    .option('--yes', 'do not ask');
   for (const verb of ['send', 'ask'] as const) {
     const description = verb === 'ask' ? 'send a message, and print the reply' : 'send a message';
     command(verb, description, sendToActor, async (made) => [verb, ...(await withValue(made))])

@@ -5,6 +5,7 @@ import { placedShard } from '../../lib/membership/shards.js';
 import { addressesOf } from '../../lib/shard-names.js';
 import { type AdminActions, RequestFailed, type ShardRow } from '../operating/requests.js';
 import { ifPossible } from '../disk/failures.js';
+import { unspawnedIn } from '../host/shards/unspawned.js';
 import { valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
 import { decodeShown } from '../operating/values.js';
@@ -38,13 +39,27 @@ async function namesIn({ config, operator, flags }: CommandContext): Promise<str
   return [...names].sort();
 }
 
+/** A sentence for each stored type that no process spawns, if this operator may know them. */
+async function unspawnedOf({ ask, config }: CommandContext): Promise<string[]> {
+  try {
+    return unspawnedIn(new Set(await ask(null, 'groups.stored', { withMarks: true })), config.groups);
+  } catch (error) {
+    if (error instanceof RequestFailed) return [];
+    throw error;
+  }
+}
+
 /** Where the shards are. The error for an unknown name lists the known ones. */
 async function placementOf(context: CommandContext, name: string) {
   try {
     const listed = await context.ask(name, 'shards.list', null);
+    if (listed.misfit !== undefined)
+      process.stderr.write(`${printable(`warning: give up no shard of '${name}', since ${listed.misfit}`)}\n`);
     return { ...listed, groups: listed.groups ?? groupForEach(name, listed.shards) };
   } catch (error) {
     if (!(error instanceof RequestFailed) || error.code !== 'missing') throw error;
+    const stored = (await unspawnedOf(context)).find((text) => text.startsWith(`'${name}' `));
+    if (stored !== undefined) throw new RequestFailed('missing', stored);
     const names = (await namesIn(context)).map((each) => `'${each}'`);
     const others = names.length === 0 ? 'it has none at all' : `it has ${names.slice(0, 20).join(', ')}`;
     throw new RequestFailed('missing', `domain '${context.flags.domain}' has no sharded actors '${name}'; ${others}`);
@@ -83,6 +98,7 @@ async function listSharded(context: CommandContext): Promise<void> {
       process.exitCode = 1;
     }
   }
+  for (const text of await unspawnedOf(context)) process.stderr.write(`${printable(`warning: ${text}`)}\n`);
   if (rows.length === 0 && process.exitCode === 1) return;
   const packed = rows.some(({ shards, groups }) => groups < shards) ? (['groups'] as const) : [];
   const heads = [
@@ -259,4 +275,18 @@ export async function sendToActor(
   const reply = decodeShown(await context.ask(name, 'actor.send', { key, message, timeout }));
   if (verb === 'ask') await print(`${jsonOf(context.flags.json ? { key, reply } : reply)}\n`);
   else await context.say(`Sent to '${key}' of '${name}'.`, { event: 'sent', name, key });
+}
+
+/** Removes an object after a confirmation. None of its code runs, so it works for one whose upgrade throws. */
+export async function removeActor(context: CommandContext, name: string, text: string): Promise<void> {
+  const key = checkedKey(keyIn(text));
+  const what = `'${key}' of '${name}'`;
+  await shardsOf(context, name);
+  if (!context.flags.yes) {
+    const warning = printable(`This removes ${what} for good, with its rows and timers.`);
+    await confirm(`${warning}\nTo go on, type the name of the objects`, name, `${what} is not removed`);
+  }
+  const wasStored = await context.ask(name, 'actor.remove', { key });
+  const event = { event: 'removed', name, key, wasStored };
+  await context.say(wasStored ? `Removed ${what}.` : `No state was stored for ${what}.`, event);
 }

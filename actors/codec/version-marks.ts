@@ -47,6 +47,8 @@ export interface Announcement {
   /** The version to which it has upgraded all its states on trial, or why it could not. */
   readonly rehearsed?: number;
   readonly failure?: string | undefined;
+  /** Why it serves nothing: it cannot run a version that it uses, and something holds up the switch. */
+  readonly standstill?: string;
 }
 
 /** Reads an announcement. Throws {@link NotDecodable}. */

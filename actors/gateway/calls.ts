@@ -79,11 +79,14 @@ export class Calls {
     });
   }
 
-  async #call(visit: Visit, reply: Reply, name: string, method: string): Promise<Outcome> {
+  async #call(visit: Visit, reply: Reply, name: string, asked: string): Promise<Outcome> {
     const { exposures, limits, problemOf, onChangedIn } = this.host;
     const exposure = exposures.get(name);
+    const names = exposure?.names;
+    // a page may be older than the renaming of its method
+    const method = exposure?.methods.has(asked) ? asked : (names?.present(asked) ?? asked);
     const rules = exposure?.methods.get(method);
-    if (!exposure || !rules) throw new Problem('not-found', `${quoted(name)} has no method ${quoted(method)}`);
+    if (!exposure || !rules) throw new Problem('not-found', `${quoted(name)} has no method ${quoted(asked)}`);
     const where = `${name}.${method}`;
     const caller = callerOf(visit);
     const addressed = await addressedIn(visit, limits, onChangedIn(where));
@@ -95,7 +98,7 @@ export class Calls {
     if (visit.exchange.isAnswered) throw unavailable();
     reply.expect();
     // a schema may add a time or a random id
-    const fingerprint = method + JSON.stringify(sent);
+    const fingerprint = (names?.stored(method) ?? method) + JSON.stringify(sent);
     const args = await validated(rules.input, sent);
     const progress = reply.mayStream && this.#progressTo(reply, visit, where);
     const result = await exposure

@@ -33,6 +33,7 @@ import type {
   Signatures,
   WatchRules,
 } from './rules.js';
+import { type MethodNames, type Named, namesOf } from '../common/method-names.js';
 
 /** Where the states of keys come from. */
 export interface Source {
@@ -76,6 +77,7 @@ type RangeListing<Collections> = {
 export class Exposure {
   readonly methods: ReadonlyMap<string, Method>;
   readonly queries: ReadonlyMap<string, NamedQuery>;
+  #named: Named | undefined;
 
   constructor(
     readonly target: unknown,
@@ -110,6 +112,12 @@ export class Exposure {
   /** The name under which objects were spawned. */
   get spawnedAs(): string {
     return (this.target as { readonly name: string }).name;
+  }
+
+  /** Undefined unless it lists methods. */
+  get names(): MethodNames | undefined {
+    if (this.methods.size > 0) this.#named ??= this.objectAt('') as Named;
+    return this.#named?.[namesOf]?.();
   }
 
   /** Only objects have methods, events or a presence. */

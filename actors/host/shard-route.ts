@@ -60,6 +60,10 @@ export interface ShardRoute {
   checkMessage(message: unknown): Error | undefined;
   /** The error for a call that has failed, if the shard is the cause. */
   failure(maybeDone: boolean): Error | undefined;
+  /** Why this program must not go on with a state that it has read from a log. */
+  objectionTo(state: unknown): string | undefined;
+  /** Tells the other processes why this program cannot use its log. */
+  tellMisfit(why: string): void;
   /** True if this node's member of the shard has the state that counts. */
   isOpen(): boolean;
   /** True if the placement knows of a state of the shard, so that no initial state can replace it. */

@@ -328,6 +328,7 @@ function versioningOf(
     );
   return {
     behaviors: new Map(all.map((each) => [each.version, behaviorOf(kind, each.f as Behavior['f'], each)])),
+    earlier: shard?.earlier,
     first: shard?.first ?? (() => version),
     upgrade: shard?.upgrade ?? ((state, from, to) => upgraded(all, state, group, from, to)),
   };

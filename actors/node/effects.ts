@@ -27,6 +27,7 @@ import { followsRefusal } from './starting.js';
 import { warnOfSetup } from './setup-warnings.js';
 import { keepVotes } from './folder.js';
 import { isWritten } from '../host/logging/logging.js';
+import { watchUnspawned } from '../host/shards/unspawned.js';
 
 /** Stops early if an effect ends this incarnation of the node, because the rest belong to that incarnation. */
 export function perform(host: Host, effects: readonly Effect[]): void {
@@ -100,6 +101,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         rekeying?.follow(config);
         transport.setNodes(config.nodes.map(({ address }) => address));
         warnOfSetup(host, config, host.domain.value);
+        watchUnspawned(host);
         followDeletions(host, config, host.domain.value);
         forgetRanges(host.incarnation.requests, config.groups);
         reviewLanes(host);

@@ -4,6 +4,9 @@ import { type Environment, InvalidOption, NotEncodable } from '../api/index.js';
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
 import type { Inferred } from '../common/inferring.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
+import { checkDefaults, withDefaults } from './changes/defaults.js';
+import { checkFormerly, MethodNames } from '../common/method-names.js';
+import { tryUpgrade, type Upgrade, isFailedUpgrade } from './changes/upgrading.js';
 import { checkCollections } from './collections/defining.js';
 import { checkErrors, ErrorCodec } from './error-codec.js';
 import { CallFailed } from './errors.js';
@@ -11,7 +14,7 @@ import { offerOf } from './indexes/in-force.js';
 import { checkIndexes, Schema } from './indexes/schema.js';
 import type { IndexDefinition } from './indexes/types.js';
 import type { EarlyThis, LateThis, Method } from './inference.js';
-import type { ObjectContext, ObjectDefinition, ObjectProps } from './types.js';
+import type { ObjectContext, ObjectDefinition, ObjectProps, WithDefaults } from './types.js';
 
 /** A definition without its user's types. */
 export type Code = ObjectDefinition<unknown, object, unknown>;
@@ -44,25 +47,27 @@ export function defineObject<
   Unique = unknown,
   Names extends PropertyKey = never,
   const Atomic extends string = string,
+  Defaults = unknown,
 >(
   definition: ObjectDefinition<
     State,
     Methods &
       LateThis<Methods> &
       Inferred<Record<Names, unknown>> &
-      Record<string, Method<ObjectContext<State, Event, NoInfer<Collections>>>>,
+      Record<string, Method<ObjectContext<WithDefaults<State, NoInfer<Defaults>>, Event, NoInfer<Collections>>>>,
     Event,
     Collections,
-    (Indexes & Record<string, IndexDefinition<NoInfer<State>>>) | Unknown<Indexes>,
-    (Unique & Record<string, IndexDefinition<NoInfer<State>>>) | Unknown<Unique>
+    (Indexes & Record<string, IndexDefinition<NoInfer<WithDefaults<State, Defaults>>>>) | Unknown<Indexes>,
+    (Unique & Record<string, IndexDefinition<NoInfer<WithDefaults<State, Defaults>>>>) | Unknown<Unique>
   > &
     EarlyThis<Names> & {
       // a copy of a definition has lost its names
       readonly atomic?: readonly (string extends Atomic ? Atomic : NoInfer<Names>)[] | undefined;
+      readonly defaults?: Defaults;
     },
-): ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique> {
+): ObjectDefinition<WithDefaults<State, Defaults>, Methods, Event, Collections, Indexes, Unique> {
   checkCode(definition);
-  return definition as ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique>;
+  return definition as ObjectDefinition<WithDefaults<State, Defaults>, Methods, Event, Collections, Indexes, Unique>;
 }
 
 function checkCode(code: Code): void {
@@ -74,6 +79,8 @@ function checkCode(code: Code): void {
     'version',
     'upgrade',
     'previous',
+    'defaults',
+    'formerly',
     'collections',
     'indexes',
     'unique',
@@ -89,6 +96,8 @@ function checkCode(code: Code): void {
       throw new InvalidOption(`an object's ref needs the name '${name}' itself: give the method another`);
   }
   checkAtomic(code);
+  checkDefaults(code.defaults);
+  checkFormerly(code);
   checkCollections(code.collections);
   checkErrors(code.errors);
   checkIndexes(code);
@@ -131,6 +140,9 @@ export class Kind {
   offer = offerOf(this.schemas);
   /** The methods that are generators in each definition. Others may return one. */
   generators: ReadonlySet<string> = new Set();
+  names = new MethodNames();
+  /** Is told of each state or row that this process fails to upgrade. */
+  onFailedUpgrade: ((key: string, why: string) => void) | undefined;
   limits = limitsIn({});
   shards = 1;
   isDurable = false;
@@ -142,7 +154,9 @@ export class Kind {
 
   constructor(
     readonly env: Pick<Environment, 'codec' | 'messageBytesMax' | 'now' | 'elapsed' | 'after' | 'soon' | 'warn'>,
+    /** The stored name, and the one that the program uses. */
     readonly name: string,
+    private readonly shownAs = name,
   ) {
     this.bytesMax = Math.min(Math.floor(env.messageBytesMax / 4), 4_000_000);
     this.errors = new ErrorCodec(env, name);
@@ -154,7 +168,9 @@ export class Kind {
     this.limits = limitsIn(props);
     this.shards = props.shards ?? 64;
     const from = (each?: Code): Code[] => (each ? [each, ...from(each.previous)] : []);
+    for (const each of from(code)) this.#checkEncodable(each);
     this.versions = from(code);
+    this.names = new MethodNames(code);
     this.schemas = new Map(this.versions.map((each) => [each.version ?? 0, new Schema(this, each)]));
     this.offer = offerOf(this.schemas);
     this.isDurable = Boolean(props.durable);
@@ -173,13 +189,18 @@ export class Kind {
     return this;
   }
 
+  #checkEncodable(code: Code): void {
+    const owners = [code, ...Object.values((code.collections ?? {}) as Record<string, Pick<Code, 'defaults'>>)];
+    for (const { defaults } of owners) if (defaults) this.stored(code, defaults, 'defaults');
+  }
+
   /** An object as logs and errors show it. */
   title(key: string): string {
     try {
       // the cut may halve a surrogate pair, which no message can hold
-      return `${this.name}.of('${Buffer.from(this.#label(key).slice(0, 80)).toString()}')`;
+      return `${this.shownAs}.of('${Buffer.from(this.#label(key).slice(0, 80)).toString()}')`;
     } catch {
-      return `${this.name}.of(label has thrown)`;
+      return `${this.shownAs}.of(label has thrown)`;
     }
   }
 
@@ -205,12 +226,20 @@ export class Kind {
     stored ??= this.stored(code, code.state({ key }));
     const [version, state] = unpack(this.env.codec, stored) as [number, unknown];
     const own = code.version ?? 0;
-    if (version === own) return state;
-    const upgraded = version < own ? code.upgrade?.(state as never, { key, version }) : undefined;
-    if (upgraded !== undefined && !(upgraded instanceof Promise))
-      return this.stateIn(this.stored(code, upgraded), key, code);
-    upgraded?.catch(() => undefined);
-    const remedy = version > own ? 'start the newer program' : 'upgrade must return a state for it, and no promise';
-    throw new CallFailed('unknown', `${this.title(key)} has version ${version}, and this code has ${own}: ${remedy}`);
+    if (version === own) return withDefaults(this.env.codec, state, code.defaults);
+    const run = (): unknown => code.upgrade?.(state as never, { key, version });
+    return this.stateIn(
+      this.upgraded(key, code, { title: this.title(key), what: 'state', from: version, run }),
+      key,
+      code,
+    );
+  }
+
+  /** A state or a row of an object, as this code would store it. Throws `CallFailed`. */
+  upgraded(key: string, code: Code, upgrade: Omit<Upgrade, 'to'>): Packed {
+    const result = tryUpgrade({ ...upgrade, to: code.version ?? 0 }, (value) => this.stored(code, value, upgrade.what));
+    if (!isFailedUpgrade(result)) return result;
+    this.onFailedUpgrade?.(key, result.message);
+    throw result;
   }
 }

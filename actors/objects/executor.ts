@@ -102,7 +102,8 @@ export class Executor implements JobRunner {
       job.onStream,
     );
     if (job.origin.isImport) return this.#import(activation, job, run);
-    const method = run.code.atomic && methodOf(this.coordinator.env.codec, job.call);
+    const { kind } = this.coordinator;
+    const method = run.code.atomic && kind.names.present(methodOf(kind.env.codec, job.call), run.code);
     if (method && run.code.atomic?.includes(method)) return this.transactions.run(activation, job, method);
     return this.execute(activation, job, run, activation.stored);
   }
@@ -165,9 +166,9 @@ export class Executor implements JobRunner {
       (own) => new JournaledCalls(own, journal, plan),
       job.onStream,
     );
-    run.method = method;
-    if (run.code.atomic?.includes(method) && this.#dropsJournal(journal, run))
-      return this.transactions.run(activation, job, method);
+    run.method = kind.names.present(method, run.code);
+    if (run.code.atomic?.includes(run.method) && this.#dropsJournal(journal, run))
+      return this.transactions.run(activation, job, run.method);
     run.innerCalls();
     if (journal.resumptions <= Math.max(kind.limits.attempts, resumptionsLeast))
       return this.execute(activation, job, run, activation.stored ?? journal.initial);

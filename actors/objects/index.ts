@@ -14,6 +14,6 @@ export { exists } from './exists.js';
 export type * from './indexes/types.js';
 export { provide, service } from './naming/services.js';
 export { detached } from './run/detached.js';
-export { emitted, listen, spawnObjects, watchRange } from './spawn.js';
+export { emitted, listen, removeObject, spawnObjects, watchRange } from './spawn.js';
 export type * from './types.js';
 export { NotUnique } from './unique/not-unique.js';

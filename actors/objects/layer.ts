@@ -19,6 +19,8 @@ import { type Services, Session } from './calls/session.js';
 import { type CallCounter, ShardClient } from './calls/shard-client.js';
 import { callMethod, checkMessage, scopeOfCalls } from './calls/stub.js';
 import { decodeToCoordinator } from './calls/wire.js';
+import { namesOf } from '../common/method-names.js';
+import { removeAt } from './changes/removing.js';
 import type { Query } from './collections/queries.js';
 import { pageIn, viewsChangedBy } from './collections/views.js';
 import { Coordinator, type Site } from './coordinator.js';
@@ -111,6 +113,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     this.quota = new Quota(kind);
     this.room = new Room(this, registry.layers);
     this.notices = new Notices(kind);
+    kind.onFailedUpgrade = (key, why) => this.notices.warnOfObject('upgrade', key, why);
     this.report = new Report(kind, this.notices, (place) => this.clientAt(place));
     this.monitor = new Monitor(env.codec, this.#clients, this);
   }
@@ -128,6 +131,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     return {
       ...Object.fromEntries(names.map((name) => [name, stub(name)])),
       [clientOf]: clientFor,
+      [namesOf]: () => kind.names,
       [callFor](this: { key: string }, method: string, args: unknown[], caller: Caller) {
         return callMethod(clientFor(this.key), this.key, method, args, caller);
       },
@@ -142,6 +146,24 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
         return clientFor(this.key).isFull(this.key) ? `the inbox of ${kind.title(this.key)} is full` : undefined;
       },
     };
+  }
+
+  /** Replicas run none of the user's code. Without `upgrade`, a switch would only bar the way back. */
+  get earlierVersions(): NonNullable<ShardLayer<Stored>['earlierVersions']> {
+    const areHeld = this.kind.versions[0]?.upgrade !== undefined;
+    const rolling = 'give defineObject the definition of that version as previous, or stop all old processes first';
+    return { areHeld, remedy: areHeld ? rolling : 'give defineObject an upgrade, and for a rolling deploy previous' };
+  }
+
+  knows(message: unknown): boolean {
+    if (!Array.isArray(message)) return (message as Control | undefined)?.$object !== undefined;
+    const { versions, names } = this.kind;
+    const [name] = message as unknown[];
+    return typeof name === 'string' && versions.some((code) => Object.hasOwn(code.methods, names.present(name, code)));
+  }
+
+  async remove(key: string): Promise<boolean> {
+    return removeAt(this.#clientFor(key), key);
   }
 
   attach(port: LayerPort): void {

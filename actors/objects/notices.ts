@@ -3,10 +3,13 @@ import type { Kind } from './definition.js';
 
 /** `explain` shows so many, each for so many milliseconds. */
 const shown = { most: 5, millis: 3_600_000 };
+/** So many objects get a topic of their own. The log then names one of the others each second. */
+const namedMax = 100;
 
 /** The recent warnings about one kind of objects in this process. */
 export class Notices {
   readonly #recent = new Map<string, { readonly text: string; readonly until: number }>();
+  readonly #named: string[] = [];
 
   constructor(private readonly kind: Kind) {}
 
@@ -17,6 +20,12 @@ export class Notices {
     this.#recent.delete(topic);
     this.#recent.set(topic, { text, until: env.now() + shown.millis });
     for (const oldest of [...this.#recent.keys()].slice(0, -shown.most)) this.#recent.delete(oldest);
+  }
+
+  /** As {@link warn}, so that one object does not hide another. */
+  warnOfObject(topic: string, key: string, text: string): void {
+    if (this.#named.length < namedMax && !this.#named.includes(key)) this.#named.push(key);
+    this.warn(`${topic} ${this.#named.indexOf(key)}`, text);
   }
 
   /** Takes back a warning whose cause has gone. */

@@ -31,6 +31,8 @@ interface Identity {
   /** The context of its caller's span. */
   readonly trace?: Uint8Array | undefined;
   readonly user?: User | undefined;
+  /** True for `removeObject`, which runs no method. */
+  readonly isRemoval?: boolean | undefined;
 }
 
 /** Of a call that stems from a send or timer. */

@@ -4,8 +4,9 @@ import { map, Observable } from 'rxjs';
 import { type Environment, environment, type Previous } from '../api/index.js';
 import { tabletsOf } from '../api/tablets.js';
 import { spawnSharded } from '../sharding/index.js';
-import { checkFunction, checkOptions, invalid } from '../common/checks.js';
+import { checkFunction, checkName, checkOptions, invalid } from '../common/checks.js';
 import type { ShardClient } from './calls/shard-client.js';
+import { removeAt } from './changes/removing.js';
 import { type Page, queryOf } from './collections/queries.js';
 import { definitionOf, RowCodec } from './collections/row-codec.js';
 import type { RowOf, RowRange } from './collections/types.js';
@@ -51,12 +52,15 @@ export function spawnObjects<
   props: ObjectProps = {},
 ): SpawnedObjects<State, Methods, Event, Collections, Indexes & Unique> {
   const env = environment(environment(parent).system);
-  checkOptions('spawnObjects', props, [...shardProps, ...Object.keys(limitsIn({}))]);
+  checkOptions('spawnObjects', props, [...shardProps, 'storedAs', ...Object.keys(limitsIn({}))]);
+  const { storedAs = name } = props;
+  if (storedAs !== name) checkName('storedAs', storedAs);
   const registry: Registry = registries.get(env) ?? { layers: new Map(), calls: { last: 0 } };
   registries.set(env, registry);
   const known = registry.layers;
   const layer =
-    (env.reload && known.get(name)) || new ObjectLayer(env, new Kind(env, name), registry, storeFor(env, props));
+    (env.reload && known.get(storedAs)) ||
+    new ObjectLayer(env, new Kind(env, storedAs, name), registry, storeFor(env, props));
   const earlier = { ...layer.kind };
   layer.kind.load(definition, props);
   const f = layer.receive.bind(layer);
@@ -70,7 +74,7 @@ export function spawnObjects<
   const given = Object.fromEntries(Object.entries(props).filter(([prop]) => shardProps.includes(prop)));
   const { version, previous } = versionOf(definition);
   try {
-    layer.actors = spawnSharded<Stored, unknown>(parent, f, name, {
+    layer.actors = spawnSharded<Stored, unknown>(parent, f, storedAs, {
       ...given,
       version,
       previous,
@@ -84,14 +88,14 @@ export function spawnObjects<
     Object.assign(layer.kind, earlier);
     throw error;
   }
-  if (known.get(name) !== layer) {
-    known.set(name, layer);
+  if (known.get(storedAs) !== layer) {
+    known.set(storedAs, layer);
     Object.defineProperty(layer.actors, 'index', { value: (index: string) => indexOf(layer, index) });
     layer.port.whenEnded(offerImport(layer));
     layer.port.whenEnded(env.onLeave(() => layer.finished()));
-    layer.port.whenEnded(() => known.get(name) === layer && known.delete(name));
+    layer.port.whenEnded(() => known.get(storedAs) === layer && known.delete(storedAs));
   }
-  directoryOf(env).add(name, layer.kind.versions, layer.actors, () => known.get(name) === layer);
+  directoryOf(env).add(storedAs, layer.kind.versions, layer.actors, () => known.get(storedAs) === layer);
   return layer.actors as unknown as SpawnedObjects<State, Methods, Event, Collections, Indexes & Unique>;
 }
 
@@ -162,6 +166,25 @@ export function watchRange<Collections, Name extends keyof Collections & string>
   return pages.pipe(
     map((page) => (page ? new RowCodec(kind, ref.key, name).rowsIn(page as Page) : []) as RowOf<Collections[Name]>[]),
   );
+}
+
+/**
+ * Does what `ctx.remove()` does, but runs none of the object's code. So it works for one whose `upgrade` throws. Resolves
+ * with whether the object was stored. A method cannot call it.
+ *
+ * @example
+ * ```ts
+ * const counter = defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } });
+ * await removeObject(spawnObjects(system, counter, 'counters').of('tea'));
+ * ```
+ */
+export async function removeObject(ref: Omit<ObjectRef<unknown, object>, keyof Ref<never>>): Promise<boolean> {
+  return removeAt(clientFor(ref, 'the argument of removeObject'), ref.key);
+}
+
+/** The objects that a system has spawned. */
+export function layersOf(system: Ref<never>): ObjectLayer[] {
+  return [...(registries.get(environment(system))?.layers.values() ?? [])];
 }
 
 function checkListener(listener: unknown): void {

@@ -210,6 +210,24 @@ export interface ObjectContext<State, Event = never, Collections = unknown> {
 }
 
 /**
+ * A state with the fields that `defaults` adds.
+ *
+ * @example
+ * ```ts
+ * const tea: WithDefaults<{ stock: number }, { tags: string[] }> = { stock: 1, tags: [] };
+ * ```
+ */
+export type WithDefaults<State, Defaults> = [keyof Defaults] extends [never]
+  ? State
+  : State extends object
+    ? Omit<Defaults, keyof State> & {
+        [Name in keyof State]: Defaults extends Record<Name, infer Inner extends Record<string, unknown>>
+          ? WithDefaults<State[Name], Inner>
+          : State[Name];
+      }
+    : State;
+
+/**
  * The code of a kind of objects: see {@link defineObject}.
  *
  * @example
@@ -240,13 +258,17 @@ export interface ObjectDefinition<
   readonly errors?: Readonly<Record<string, { readonly prototype: Error; readonly name: string }>> | undefined;
   /** Only gives the events a type: `emits: {} as Bid`. */
   readonly emits?: Event;
+  /** New fields: `{ tags: [] as string[] }`. A state that lacks one gets a copy of this constant, also in nested objects. */
+  readonly defaults?: object | undefined;
+  /** Renamed methods: `{ newName: 'oldName' }`, or a list with the oldest first. Keep it, since calls are stored under that name. */
+  readonly formerly?: Readonly<Record<string, string | readonly string[]>> | undefined;
   /** Raise it when the state or a row gets another shape. Default 0. */
   readonly version?: number | undefined;
   /** Returns the present shape for a state of any earlier version. */
   readonly upgrade?:
     | ((state: never, from: { readonly key: string; readonly version: number }) => NoInfer<State>)
     | undefined;
-  /** The definition that runs until all processes have this one. */
+  /** The definition that runs until all processes have this one. Only a rolling deploy needs it. */
   readonly previous?: ObjectDefinition<unknown, object, unknown> | undefined;
 }
 
@@ -318,6 +340,8 @@ export interface ObjectProps extends Omit<
   | 'compare'
   | 'layer'
 > {
+  /** The first name of a renamed type. Its data, refs and metrics keep that, and so does the command line. */
+  readonly storedAs?: string | undefined;
   /** The time for one run of a method, in milliseconds. Default 10,000. */
   readonly timeLimit?: number | undefined;
   /** How long this process waits for a result, in milliseconds. Default: `timeLimit` and 20,000 more. */

@@ -223,6 +223,8 @@ export interface AdminActions extends BrowsingActions {
   'shards.list': {
     args: null;
     answer: AdminRead & {
+      /** Why shards have no holder, if a program is the cause. */
+      readonly misfit?: string;
       readonly nodes: readonly string[];
       readonly replicas: number;
       readonly counts: ShardCounts;
@@ -255,6 +257,8 @@ export interface AdminActions extends BrowsingActions {
   /** These two go to any node that has spawned the type. */
   'objects.check': { args: Pick<ImportBatch, 'parts'>; answer: ImportCheck };
   'objects.import': { args: ImportBatch; answer: readonly PartOutcome[] };
+  /** Answers whether the object was stored. */
+  'actor.remove': { args: { readonly key: string }; answer: boolean };
   /** With a `timeout` it waits so many milliseconds for a reply, and answers with that. */
   'actor.send': {
     args: { readonly key: string; readonly message: EncodedValue; readonly timeout: number | null };

@@ -316,6 +316,15 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
     read: () => Promise<unknown>,
     readingOf: (state: State | undefined, exists: boolean) => unknown,
   ): Promise<unknown> | undefined;
+  /**
+   * For versions that the program no longer has. With `areHeld`, replicas apply their messages by the present function, and
+   * terms begin after the switch. A process that is refused for lack of one is told the `remedy`.
+   */
+  readonly earlierVersions?: { readonly areHeld: boolean; readonly remedy: string };
+  /** False for a message that is not meant for this layer. A log with such a message and no term is refused. */
+  knows?(message: unknown): boolean;
+  /** Removes a key for an operator. Resolves with whether it was stored. */
+  remove?(key: string): Promise<boolean>;
   readonly monitor?: LayerMonitor<State, Shared>;
   /** The keyed refs of this process have these methods, also those that come in messages. */
   readonly methods?: Readonly<Record<string, (this: { readonly key: string }, ...args: never[]) => unknown>>;

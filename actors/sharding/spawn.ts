@@ -114,6 +114,8 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     isIncomplete: () =>
       knownPlacement(sharding)?.slots.some(({ holders, phase }) => holders.length === 0 && phase !== 'inside') ?? true,
     lacks: (needed) => reconciler.lacks(needed),
+    holdsEarlier: settings.layer?.earlierVersions?.areHeld === true,
+    onStandstill: () => sharding.wake(),
   });
   let services: Services | undefined;
   const ensureServices = (): Services => (services ??= new Services(sharding));
@@ -141,6 +143,7 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     const ofShard = {
       versions,
       upgrade,
+      earlier: settings.layer?.earlierVersions,
       first: () => rollout.first(),
       hasCoordinator: settings.layer !== undefined,
       hasStore: settings.layer?.convert !== undefined,
@@ -157,6 +160,7 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     wake: (millis) => reconciler.wake(millis),
     spend: (shard, millis) => growth?.spend(shard, millis),
     isDormant: (shard) => services?.isDormant(shard) === true,
+    standstillAt: (node) => rollout.standstillAt(node),
     isLeaving: false,
     reports: 0,
     unreported: new Map(),

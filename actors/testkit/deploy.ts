@@ -9,6 +9,7 @@ import { readiness } from '../api/writable.js';
 import { MembersStopped, Misused, NotInTime, show } from './errors.js';
 import type { TestNode } from './node.js';
 import type { Simulation } from './simulation.js';
+import { tryUpgrades } from './upgrades.js';
 
 /**
  * Options of {@link TestDomain.deploy}.
@@ -103,6 +104,7 @@ export async function rollOut<Actors>(
     await pass(millis.compare);
   }
   await waitFor(switchesDue);
+  await tryUpgrades(domain);
   await domain.until(Promise.all(calls));
   await domain.expectConverged();
   if (failures.length > 0) throw failures[0];

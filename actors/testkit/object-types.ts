@@ -17,6 +17,12 @@ export interface TestObjectOptions<State, Collections = unknown, Unique = unknow
 > {
   readonly initialState?: State;
   readonly initialRows?: { readonly [Name in keyof Collections]?: Iterable<Readonly<RowOf<Collections[Name]>>> };
+  /** What an earlier program has stored, in place of those two. The object reads it through `upgrade` and `defaults`. */
+  readonly stored?: {
+    readonly version: number;
+    readonly state: unknown;
+    readonly rows?: { readonly [Name in keyof Collections]?: Iterable<readonly [key: unknown, value: unknown]> };
+  };
   /** By unique index: values of other objects. A method that gains one fails with `NotUnique`. */
   readonly taken?: { readonly [Name in keyof Unique]?: readonly IndexKey<Unique[Name]>[] };
 }

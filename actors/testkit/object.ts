@@ -26,6 +26,7 @@ import { promiseFor, RunContext } from '../objects/run/context.js';
 import { methodOf, type Outcome, Run, type Runner, type Scope, scopes } from '../objects/run/run.js';
 import type { Caller, ObjectDefinition, ObjectRef } from '../objects/types.js';
 import { Misused } from './errors.js';
+import { beginningOf } from './object-beginning.js';
 import type { Peer, Peers } from './object-peers.js';
 import { TakenValues } from './object-taken.js';
 import { type Begin, Branch, type Party, transact } from './object-transaction.js';
@@ -33,7 +34,7 @@ import { type Turn, Turns } from './object-turns.js';
 import type { ObjectUnderTest, TestObjectOptions } from './object-types.js';
 import { TestRef, World } from './object-world.js';
 
-const optionNames = ['initialState', 'timeLimit', 'stateBytesMax', 'initialRows', 'taken'];
+const optionNames = ['initialState', 'timeLimit', 'stateBytesMax', 'initialRows', 'taken', 'stored'];
 
 /** So many timers at one instant count as an endless loop. */
 const firingsMax = 20_000;
@@ -110,17 +111,10 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
   };
   const taken = new TakenValues(kind.schemas.get(runner.version)?.unique ?? [], options.taken);
   const ctx = { key, shared: emptyShared(), stamp: () => ++ids, remove() {}, send() {} };
-  let stored = 'initialState' in options ? kind.stored(definition, options.initialState) : undefined;
+  const beginning = beginningOf(kind, key, options);
+  let { stored } = beginning;
   const items = new ObjectItems(new MemoryRows(ctx.shared), key);
-  for (const [name, rows = []] of Object.entries<Iterable<readonly unknown[]> | undefined>(options.initialRows ?? {})) {
-    const rowCodec = new RowCodec(kind, key, name);
-    const writes = Array.from(
-      rows,
-      ([each, value]) => [rowCodec.storedKey(each), rowCodec.storedValue(value)] as const,
-    );
-    stored ??= kind.stored(definition, definition.state({ key }));
-    commit(codec, stored, [{ kind: 'items', revision: '', writes }], ctx as never);
-  }
+  for (const writes of beginning.rows) commit(codec, stored, [{ kind: 'items', revision: '', writes }], ctx as never);
   const rowsOf = (name: string): unknown[] =>
     new RowCodec(kind, key, name).rowsIn({ items: [...items.range(under(encodeKey(name)))], isCut: false });
 
@@ -162,7 +156,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
   };
   /** `first` commits with the method. */
   const run = async (turn: Turn, method: string, begin: Begin, first: Effect[] = []): Promise<Outcome> => {
-    if (definition.atomic?.includes(method)) return transact(party, turn, begin, first);
+    if (definition.atomic?.includes(kind.names.present(method))) return transact(party, turn, begin, first);
     // nothing interrupts or retries an ordinary method here, so it needs no journal
     const outcome = await begin([], (each) => new NumberedCalls(each));
     const refusal = party.refusalOf([{ party, effects: outcome.effects }]);
@@ -268,7 +262,9 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     },
     get timers() {
       return timers().map(([slot, { at, call }]) => {
-        return { name: typeof slot === 'string' ? slot : null, dueIn: at - now, message: unpack(codec, call) };
+        const [method, ...args] = unpack(codec, call) as [string, ...unknown[]];
+        const message = [kind.names.present(method), ...args];
+        return { name: typeof slot === 'string' ? slot : null, dueIn: at - now, message };
       });
     },
   };

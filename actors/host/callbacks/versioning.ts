@@ -76,9 +76,13 @@ export function upgraded(
 }
 
 /** The reason and the remedy for a process that lacks a version. */
-export function lackOf(needed: number, own: readonly number[]): string {
+export function lackOf(
+  needed: number,
+  own: readonly number[],
+  ifEarlier = `give the actor previous: { version: ${needed}, f }`,
+): string {
   const remedy = own.every((version) => version < needed)
     ? 'a switch cannot be undone, so start the newer program'
-    : `give the actor previous: { version: ${needed}, f }`;
+    : ifEarlier;
   return `it needs version ${needed} of its function, and this process has ${own.join(' and ')}: ${remedy}`;
 }

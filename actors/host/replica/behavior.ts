@@ -37,6 +37,8 @@ export interface Versioning {
   readonly behaviors: ReadonlyMap<number, Behavior>;
   /** The version with which a new group begins. */
   readonly first: () => number;
+  /** See `ShardLayer.earlierVersions`. */
+  readonly earlier?: { readonly areHeld: boolean; readonly remedy: string } | undefined;
   /** Returns the state for a later version, or a promise of it, and leaves the given one alone. */
   readonly upgrade: (state: unknown, from: number, to?: number) => unknown;
 }

@@ -4,6 +4,7 @@ import { isGone, isLeaving } from '../../../lib/member/phase.js';
 import type { LocalMember } from '../../host/host.js';
 import { failRest } from '../../queues/receipts.js';
 import { advance, beginLeave, beginRejoin } from '../lifecycle.js';
+import { DiskFailed } from '../../types/disk-failed.js';
 
 /** Leaves the group, so that the others can confirm again, and fetches the state anew. A lone member stops its node. */
 export function giveUpLog(member: LocalMember, failure: unknown): void {
@@ -32,4 +33,10 @@ export function stopNode(member: LocalMember, error: Error): void {
   advance(member, { kind: 'end', error, status: 'left', fault: error.message });
   failRest(outbox, error.message);
   host.actor?.stop();
+}
+
+/** As {@link stopNode}, for a sound log that needs another program. */
+export function refuseLog(member: LocalMember, path: string, why: string): void {
+  member.host.routes.get(member.group)?.tellMisfit(why);
+  stopNode(member, new DiskFailed(path, why));
 }

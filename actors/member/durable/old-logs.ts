@@ -15,12 +15,11 @@ import type { Journal, OldLog } from '../../host/journal/journal.js';
 import { isDamage } from '../../store/volumes/directory.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { deletionOf, isDeadLog, sweepLogs } from './dead-logs.js';
-import { stopNode } from './failing.js';
+import { refuseLog, stopNode } from './failing.js';
 import { scanForLogs } from './scans.js';
 import { failedSwitchAt, switchIn } from '../../codec/version-marks.js';
 import { internalsIn, versionAt } from '../../host/journal/log-format.js';
-import { lackOf } from '../../host/callbacks/versioning.js';
-import { runnable } from '../versions/switching.js';
+import { lackAt, runnable } from '../versions/switching.js';
 
 /** A log that is more generations behind has missed a restore, which raises the generation to the clock (P13). */
 const generationsBehindMax = 100;
@@ -106,11 +105,10 @@ function refuseOtherCodec(member: LocalMember, { old }: Journal): boolean {
 
 /** Stops the node if a log needs a version from `least` on that the member lacks. True if it has. */
 export function refuseOtherVersion(member: LocalMember, logs: Iterable<OldLog>, least: number): boolean {
-  const own = runnable(member);
   for (const { file, versions } of logs) {
-    const lacking = versions.find((version) => version >= least && !own.includes(version));
+    const [lacking] = versions.filter((version) => version >= least).flatMap((each) => lackAt(member, each) ?? []);
     if (lacking === undefined) continue;
-    stopNode(member, new DiskFailed(file.path, lackOf(lacking, own)));
+    refuseLog(member, file.path, lacking);
     return true;
   }
   return false;

@@ -19,7 +19,7 @@ import { applyMessage, applyView } from '../replaying.js';
 import { abandonState, reportProgress, restoreChunk } from '../restore.js';
 import { noteReplica } from '../stepping.js';
 import { loggedReleases, viewOf } from '../views.js';
-import { stopNode } from './failing.js';
+import { refuseLog } from './failing.js';
 import { beginRejoin } from '../lifecycle.js';
 import { checksumOf, snapshotSoon } from './snapshots.js';
 import { isSwitch } from '../versions/switching.js';
@@ -56,6 +56,8 @@ export function recoverFrom(member: LocalMember, journal: Journal, log: OpenLog,
     membership.isRecovering = true;
     try {
       await readLog(recovery, log, records);
+      const objection = !isOver(recovery) && member.host.routes.get(group)?.objectionTo(membership.state);
+      if (objection) recovery.fault = objection;
       if (check.mismatch !== undefined && !isOver(recovery)) await noteOtherPast(recovery, checksum !== undefined);
       if (checksum !== undefined && !isOver(recovery) && checksum !== (await checksumOf(member)))
         recovery.fault = 'its log leads to another state than the others have';
@@ -96,8 +98,7 @@ async function noteOtherPast(recovery: LogRecovery, isJoiner: boolean): Promise<
 
 /** The log has not given the right state. The log stays as it is, so that a corrected program can read it. */
 function reject({ member, log }: LogRecovery, fault: string, isJoiner: boolean): void {
-  if (!isJoiner)
-    return stopNode(member, new DiskFailed(log.writer.path, `${fault}; correct the function and start again`));
+  if (!isJoiner) return refuseLog(member, log.writer.path, `${fault}; correct the function and start again`);
   member.log.warn(`this replica of '${member.group}' fetches the whole state, because ${fault}`);
   beginRejoin(member);
 }

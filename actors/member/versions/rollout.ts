@@ -6,8 +6,8 @@
  * Announcements are no part of the replicated state: each member repeats its own for a joiner.
  */
 import type { Delivery, MemberInfo, ViewInfo } from '../../../lib/events.js';
+import { nameOf } from '../../../lib/ids.js';
 import { isGone, isSending, isSettled } from '../../../lib/member/phase.js';
-import { votersOf } from '../../../lib/membership/quorum.js';
 import { encode } from '../../codec/encoder.js';
 import { kindSwitch, kindVersions } from '../../codec/internal.js';
 import { type Announcement, announcementIn } from '../../codec/version-marks.js';
@@ -16,12 +16,13 @@ import type { LocalMember } from '../../host/host.js';
 import { sendInternal } from '../../messages/sending.js';
 import { GroupFull } from '../../types/errors.js';
 import type { Versions } from '../../types/versions.js';
+import { Absences } from './absences.js';
 import { rehearse, runnable } from './switching.js';
 
 /** A member polls this often, to see whether it has something to do. In milliseconds, as the next. */
 const pollMillis = 250;
-/** A switch waits so long after a view, and longer if a process of the old program may be about to return. */
-const calmMillis = { usual: 500, missing: 30_000 };
+/** A joiner lacks every version until it has announced itself, so a standstill counts only after so long. */
+const standstillMillis = 2000;
 
 /** That of a program without versions, which announces nothing. */
 const silence: Announcement = { runs: [0], uses: [], logs: [] };
@@ -36,6 +37,10 @@ export interface Subject extends Pick<Announcement, 'runs' | 'waitsForWord'> {
   isIncomplete?(): boolean;
   /** Called if an older process uses a version that this one lacks. */
   lacks?(version: number): void;
+  /** True if its members keep the states of earlier versions without their code. They serve nothing until the switch. */
+  readonly holdsEarlier?: boolean;
+  /** Called when {@link Rollout.standstillAt} may have changed. */
+  onStandstill?(): void;
 }
 
 /** By the member in whose group the processes announce. */
@@ -54,10 +59,11 @@ export class Rollout {
   readonly #heard = new Map<string, Announcement & Pick<MemberInfo, 'joined'>>();
   /** The switch that each replica has sent last, and the time of its rehearsal. */
   readonly #sent = new WeakMap<ViewInfo, string>();
-  /** Until when the switch waits for each process that may return, by name. */
-  readonly #awaited = new Map<string, number>();
+  readonly #absences = new Absences();
   #view: ViewInfo | undefined;
-  #dueAt = Infinity;
+  /** Since when something holds up a switch without which this process cannot serve, and the words for that. */
+  #blockedAt: number | undefined;
+  #standstill: string | undefined;
   #said = '';
   #told = 0;
   #isPolling = false;
@@ -70,10 +76,26 @@ export class Rollout {
   /** Takes an announcement. Throws `NotDecodable`. */
   hear({ from, payload, view, fromRank }: Delivery): void {
     const said = announcementIn(payload);
+    if (said.standstill !== this.standstillAt(from.id)) this.subject.onStandstill?.();
     this.#heard.set(from.id, { ...said, joined: from.joined });
-    const lacking = said.uses.find((version) => !this.subject.runs.includes(version));
+    const lacking = said.uses.find((version) => this.#cannotShare(version, said));
     if (lacking !== undefined && fromRank < view.rank) this.subject.lacks?.(lacking);
     this.poll();
+  }
+
+  /** True if this process has no place beside one that uses this version. */
+  #cannotShare(version: number, other: Announcement): boolean {
+    const { runs, holdsEarlier } = this.subject;
+    if (runs.includes(version)) return false;
+    if (!holdsEarlier || version > Math.max(...runs)) return true;
+    const maySwitch = !other.waitsForWord && other.runs.some((each) => each > version && runs.includes(each));
+    return other.runs.includes(version) && !maySwitch;
+  }
+
+  /** Why a process serves nothing, if it lacks the code for its states and no switch is in sight. */
+  standstillAt(node: string): string | undefined {
+    const why = this.#heard.get(node)?.standstill;
+    return typeof why === 'string' ? why : undefined;
   }
 
   /** Does what is due. Call it after each view, and when the replicas have changed. */
@@ -93,14 +115,8 @@ export class Rollout {
 
   #enter(view: ViewInfo): void {
     const { runtime, domain } = this.member.host;
-    const voters = domain.value ? votersOf(domain.value) : 0;
-    const isShort = (domain.value?.nodes.length ?? 0) < voters;
-    const now = runtime.now();
-    for (const { member, cause } of view.left)
-      if (cause !== 'left' || voters > 0) this.#awaited.set(member.name, now + calmMillis.missing);
-    for (const [name, until] of this.#awaited)
-      if (until < now || view.members.some((each) => each.name === name)) this.#awaited.delete(name);
-    this.#dueAt = Math.max(now + calmMillis[isShort ? 'missing' : 'usual'], ...this.#awaited.values());
+    const isOutdated = (node: string): boolean => !this.#heard.get(node)?.runs.includes(Math.max(...this.subject.runs));
+    this.#absences.enter(view, domain.value, runtime.now(), isOutdated);
     [this.#view, this.#said, this.#told] = [view, '', 0];
     for (const [node, { joined }] of this.#heard)
       if (!view.members.some((each) => each.id === node && each.joined === joined)) this.#heard.delete(node);
@@ -110,7 +126,9 @@ export class Rollout {
   #act(): boolean {
     const target = this.common();
     const replicas = this.subject.replicas().filter(isSettled);
-    const isAllowed = this.#obstacleTo(target) === undefined;
+    const obstacle = this.#obstacleTo(target);
+    const isAllowed = obstacle === undefined;
+    if (this.subject.holdsEarlier) this.#noteStandstill(obstacle);
     // a trial says little about the state at a much later switch
     if (!isAllowed) for (const { membership } of replicas) membership.rehearsal = undefined;
     const isRehearsed = isAllowed && !replicas.map((replica) => rehearse(replica, target)).includes(false);
@@ -129,6 +147,20 @@ export class Rollout {
     return (isRehearsed || own.runs.length === 1) && hasOnlyNewest;
   }
 
+  #noteStandstill(obstacle: string | undefined): void {
+    const { host, log, group } = this.member;
+    const now = host.runtime.now();
+    const version = obstacle === undefined ? undefined : heldOnly(this.#own());
+    this.#blockedAt = version === undefined ? undefined : (this.#blockedAt ?? now);
+    const why =
+      obstacle === undefined || version === undefined || now < (this.#blockedAt ?? now) + standstillMillis
+        ? undefined
+        : `${nameOf(host.incarnation.id)} has no code for version ${version}, and ${obstacle}: ` +
+          `finish the deploy, or keep the definition of version ${version} as previous`;
+    if (why !== undefined && why !== this.#standstill) log.error(`'${group}' takes no calls here: ${why}`);
+    this.#standstill = why;
+  }
+
   #own(): Announcement {
     const { runs, waitsForWord = false } = this.subject;
     const replicas = this.subject.replicas().filter(isSettled);
@@ -141,6 +173,7 @@ export class Rollout {
       uses: distinct(replicas.map(({ membership }) => membership.version)),
       logs: distinct(durable.flatMap(logOf)),
       failure: replicas.flatMap(({ membership }) => membership.rehearsal?.failure ?? [])[0],
+      ...(this.#standstill && { standstill: this.#standstill }),
     };
   }
 
@@ -188,7 +221,10 @@ export class Rollout {
     if ([...this.#heard.values()].some(({ told, uses }) => told === version || uses.includes(version)))
       return undefined;
     if (all.some(({ waitsForWord }) => waitsForWord)) return `${what} nact-groups versions switch ${this.member.group}`;
-    return this.member.host.runtime.now() < this.#dueAt ? `${what} processes that may return` : undefined;
+    // no call is served meanwhile
+    if (all.some((each) => heldOnly(each) !== undefined)) return undefined;
+    const { runtime, domain } = this.member.host;
+    return runtime.now() < this.#absences.dueAt(domain.value) ? `${what} processes that may return` : undefined;
   }
 
   /** Allows the switch to this version at once. With 0 it takes that back. */
@@ -212,6 +248,11 @@ export class Rollout {
       ...(waiting && { waiting }),
     };
   }
+}
+
+/** A version whose states a process keeps, although it cannot run it. */
+function heldOnly({ uses, runs }: Announcement): number | undefined {
+  return uses.find((version) => !runs.includes(version));
 }
 
 function distinct(versions: readonly number[]): number[] {

@@ -19,11 +19,20 @@ export function runnable({ versions }: LocalMember): number[] {
   return [...(versions?.behaviors.keys() ?? [0])];
 }
 
+/** Why a member cannot keep a state of this version; undefined if it can. */
+export function lackAt(member: LocalMember, version: number): string | undefined {
+  const own = runnable(member);
+  const earlier = member.versions?.earlier;
+  if (own.includes(version) || (earlier?.areHeld && version < Math.max(...own))) return undefined;
+  return lackOf(version, own, earlier?.remedy);
+}
+
 /** Throws {@link GroupRefused} if the member lacks this version. */
 function checkVersion(member: LocalMember, version: number): void {
   const { host, group, membership } = member;
-  if (runnable(member).includes(version)) return;
-  const error = new GroupRefused(group, lackOf(version, runnable(member)));
+  const lack = lackAt(member, version);
+  if (lack === undefined) return;
+  const error = new GroupRefused(group, lack);
   if (!membership.isRecovering && !host.routes.has(group)) host.refusals.set(group, error.message);
   throw error;
 }

@@ -132,6 +132,7 @@ export class Session {
         user: given?.user,
         mode: given?.mode,
         isImport: given?.isImport,
+        isRemoval: given?.isRemoval,
       },
       source: { kind: 'session', client, number },
       beforeJournal: this.#stageUnwritten,

@@ -54,13 +54,14 @@ export function checkMessage(message: unknown): Error | undefined {
 export function callMethod(
   client: ShardClient,
   key: string,
-  method: string,
+  name: string,
   args: readonly unknown[],
   caller?: Caller,
 ): Promise<unknown> {
+  const method = client.kind.names.stored(name);
   const span = client.port.span(method);
   const scope = scopeOfCalls();
-  const reader = new ProgressReader(client.kind, method, caller);
+  const reader = new ProgressReader(client.kind, name, caller);
   // no journal has the values, so a method that saw them might go another way in its next run
   if (scope) reader.miss();
   let result: Promise<unknown>;

@@ -1,5 +1,6 @@
 /** `collection`, and the check of a definition's collections. */
 import { checkFunction, checkOptions, invalid } from '../../common/checks.js';
+import { checkDefaults } from '../changes/defaults.js';
 import type { CollectionDefinition, RowKey } from './types.js';
 
 /**
@@ -15,9 +16,10 @@ import type { CollectionDefinition, RowKey } from './types.js';
  * ```
  */
 export function collection<Key extends RowKey = RowKey, Value = unknown>(
-  options: Pick<CollectionDefinition<Key, Value>, 'upgrade'> = {},
+  options: Pick<CollectionDefinition<Key, Value>, 'upgrade' | 'defaults'> = {},
 ): CollectionDefinition<Key, Value> {
-  checkOptions('collection', options, ['upgrade']);
+  checkOptions('collection', options, ['upgrade', 'defaults']);
+  checkDefaults(options.defaults);
   if (options.upgrade !== undefined) checkFunction('upgrade', options.upgrade);
   return options;
 }

@@ -2,6 +2,7 @@
 import { InvalidOption } from '../../api/index.js';
 import { invalid } from '../../common/checks.js';
 import { type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { withDefaults } from '../changes/defaults.js';
 import type { Code, Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { decodeKeys, encodeKey } from './keys.js';
@@ -55,18 +56,13 @@ export class RowCodec {
   rowIn([stored, data]: Item): [RowKey, unknown] {
     const key = decodeKeys(stored.slice(this.#start.length))[0] as RowKey;
     const [version, value] = unpack(this.kind.env.codec, data) as [number, unknown];
-    const { upgrade } = this.#definition;
+    const { upgrade, defaults } = this.#definition;
     const own = this.code.version ?? 0;
-    if (version === own || (version < own && !upgrade)) return [key, value];
-    const upgraded = version < own ? upgrade?.(value as never, { key, version }) : undefined;
-    if (upgraded !== undefined && !(upgraded instanceof Promise))
-      return this.rowIn([stored, this.kind.stored(this.code, upgraded, 'value')]);
-    upgraded?.catch(() => undefined);
-    const remedy = version > own ? 'start the newer program' : 'upgrade must return a value for it, and no promise';
-    throw new CallFailed(
-      'unknown',
-      `a row in ${this.#title} has version ${version}, and this code has ${own}: ${remedy}`,
-    );
+    if (version === own || (version < own && !upgrade))
+      return [key, withDefaults(this.kind.env.codec, value, defaults)];
+    const run = (): unknown => upgrade?.(value as never, { key, version });
+    const title = `a row in ${this.#title}`;
+    return this.rowIn([stored, this.kind.upgraded(this.key, this.code, { title, what: 'value', from: version, run })]);
   }
 
   /** Throws for a page that is cut. */

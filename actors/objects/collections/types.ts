@@ -67,6 +67,13 @@ export interface Collection<Key, Value> {
 }
 
 /**
+ * Some fields of a value, and some of theirs.
+ *
+ * @inline
+ */
+type SomeOf<Value> = { readonly [Name in keyof Value]?: Partial<Value[Name]> };
+
+/**
  * What `collection` returns.
  *
  * @example
@@ -77,6 +84,8 @@ export interface Collection<Key, Value> {
 export interface CollectionDefinition<Key = unknown, Value = unknown> {
   /** Returns the present shape for a row that an earlier `version` of the object has written. Default: the row as it is. */
   upgrade?(this: void, value: never, from: { readonly key: Key; readonly version: number }): Value;
+  /** Constants for the fields that a stored row lacks: `{ likes: 0 }`. */
+  readonly defaults?: NoInfer<SomeOf<Value>> | undefined;
   /** Only carries the types. */
   readonly '~row'?: [key: Key, value: Value];
 }

@@ -105,7 +105,7 @@ export class Build {
     if (this.#patrolFrom === undefined || key < this.#patrolFrom || this.#compared.has(key)) return;
     if (this.#compared.size === comparedMax) this.#compared.clear();
     this.#compared.add(key);
-    const wanted = this.set.listingOf(key, stored, found);
+    const wanted = this.set.listingOf(key, stored, found, found);
     if (found !== wanted) this.#report([{ key, data: stored, found, wanted }]);
   }
 
@@ -253,10 +253,15 @@ export class Build {
     // only a coordinator with its function compares an index that is built
     const borrows = set.borrowed.some(({ name }) => indexer.catalog?.unbuilt.includes(name));
     const lent = borrows
-      ? await Promise.all(objects.map(({ key, data }) => set.insist(key, data, () => !this.#isStopped)))
+      ? await Promise.all(objects.map(({ key, data, found }) => set.insist(key, data, () => !this.#isStopped, found)))
       : [];
     return objects
-      .map(({ key, data, found }, at) => ({ key, data, found, wanted: set.listingOf(key, data, lent[at] ?? found) }))
+      .map(({ key, data, found }, at) => ({
+        key,
+        data,
+        found,
+        wanted: set.listingOf(key, data, lent[at] ?? found, found),
+      }))
       .filter(({ found, wanted }) => found !== wanted);
   }
 

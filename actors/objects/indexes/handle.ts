@@ -3,6 +3,7 @@ import { distinctUntilChanged, firstValueFrom, map, Observable } from 'rxjs';
 import { checkChoice, checkOptions, invalid } from '../../common/checks.js';
 import { scopeOfCalls } from '../calls/stub.js';
 import { decodeKeys } from '../collections/keys.js';
+import { ifReadable } from '../changes/upgrading.js';
 import { queryOf } from '../collections/queries.js';
 import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
@@ -67,12 +68,13 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
 /** What a caller gets of these hits. */
 export function pageOf(kind: Kind, { hits, hasMore }: Found, query: IndexQuery, cursors = false): IndexPage<unknown> {
   const last = hasMore ? hits.at(-1) : undefined;
+  const itemOf = ([entry, key, state]: Found['hits'][number]) => ({
+    key,
+    state: kind.stateIn(state, key),
+    ...(cursors && { cursor: cursorAt(query, entry) }),
+  });
   return {
-    items: hits.map(([entry, key, state]) => ({
-      key,
-      state: kind.stateIn(state, key),
-      ...(cursors && { cursor: cursorAt(query, entry) }),
-    })),
+    items: hits.flatMap((hit) => ifReadable(() => itemOf(hit)) ?? []),
     cursor: last && cursorAt(query, last[0]),
   };
 }

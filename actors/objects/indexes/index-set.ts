@@ -21,7 +21,14 @@ interface Owner {
 }
 
 /** The errand that asks for a position. */
-type Request = readonly [key: string, data: Packed, version: number, name: string, stamp: string];
+type Request = readonly [
+  key: string,
+  data: Packed,
+  version: number,
+  name: string,
+  stamp: string,
+  present: string | undefined,
+];
 
 /** Tells such an errand from that of a transaction. */
 export function isLoanRequest(cells: Cells): cells is Request {
@@ -29,10 +36,10 @@ export function isLoanRequest(cells: Cells): cells is Request {
 }
 
 /** Answers it, unless a reload has taken the function away. */
-export function lend(kind: Kind, [key, data, version, name, stamp]: Request): Cells | undefined {
+export function lend(kind: Kind, [key, data, version, name, stamp, present]: Request): Cells | undefined {
   const schema = kind.schemas.get(version);
   const index = schema?.find(name);
-  return schema && index?.stamp === stamp ? [positionIn(index, schema.listingOf(key, data)) ?? ''] : undefined;
+  return schema && index?.stamp === stamp ? [positionIn(index, schema.listingOf(key, data, present)) ?? ''] : undefined;
 }
 
 /** A term makes a new one whenever its stamps or its code change. */
@@ -66,11 +73,11 @@ export class IndexSet {
     return this.indexes.find((index) => index.name === name);
   }
 
-  /** The listing for a stored state. `lent` has the positions in the borrowed indexes. */
-  listingOf(key: string, data: Packed | undefined, lent = this.lentFor(key, data) ?? ''): string {
+  /** The listing for a stored state. `lent` has the positions in the borrowed indexes. For `present` see `Schema`. */
+  listingOf(key: string, data: Packed | undefined, lent = this.lentFor(key, data) ?? '', present?: string): string {
     const { schema, indexes, borrowed } = this;
     if (data === undefined) return '';
-    const own = borrowed.length < indexes.length ? schema.listingOf(key, data) : '';
+    const own = borrowed.length < indexes.length ? schema.listingOf(key, data, present) : '';
     if (borrowed.length === 0 && indexes.length === schema.indexes.length) return own;
     return indexes.flatMap((index) => positionIn(index, borrowed.includes(index) ? lent : own) ?? []).join(separator);
   }
@@ -91,17 +98,22 @@ export class IndexSet {
   }
 
   /** Borrows for any state. Undefined if the wish ends first. */
-  async insist(key: string, data: Packed | undefined, isWanted: () => boolean): Promise<string | undefined> {
+  async insist(
+    key: string,
+    data: Packed | undefined,
+    isWanted: () => boolean,
+    present?: string,
+  ): Promise<string | undefined> {
     let lent: string | undefined;
-    while (lent === undefined && isWanted()) lent = await this.#borrow(key, data);
+    while (lent === undefined && isWanted()) lent = await this.#borrow(key, data, present);
     return lent;
   }
 
   /** The positions of a state in the borrowed indexes. Undefined, after a pause, if some holder has not told. */
-  async #borrow(key: string, data: Packed | undefined): Promise<string | undefined> {
+  async #borrow(key: string, data: Packed | undefined, present?: string): Promise<string | undefined> {
     if (data === undefined) return '';
     const turn = this.#turn++;
-    const positions = await Promise.all(this.borrowed.map((index) => this.#ask(index, key, data, turn)));
+    const positions = await Promise.all(this.borrowed.map((index) => this.#ask(index, key, data, present, turn)));
     if (!positions.includes(undefined)) return positions.filter(Boolean).join(separator);
     await new Promise<void>((resolve) => this.owner.kind.env.after(loan.pause, resolve));
     return undefined;
@@ -114,13 +126,19 @@ export class IndexSet {
     return `the function of another holder has failed for ${this.owner.kind.title(key)}`;
   }
 
-  async #ask(index: Index, key: string, data: Packed, turn: number): Promise<string | undefined> {
+  async #ask(
+    index: Index,
+    key: string,
+    data: Packed,
+    present: string | undefined,
+    turn: number,
+  ): Promise<string | undefined> {
     const { port } = this.owner.site;
     const { version = 0 } = this.schema.code;
     const agreement = port.agreement();
     const lenders = agreement ? lendersOf(agreement, version, index) : [];
     const lender = lenders[turn % lenders.length];
-    const request: Request = [key, data, version, index.name, index.stamp];
+    const request: Request = [key, data, version, index.name, index.stamp, present];
     const reply = lender && (await port.askHolder(lender, request, loan.timeout));
     return typeof reply === 'object' ? String(reply[0]) : undefined;
   }

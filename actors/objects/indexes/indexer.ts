@@ -214,6 +214,7 @@ export class Indexer {
       key,
       stored,
       must(lent ?? set.lentFor(key, stored), 'a state is prepared before it is staged'),
+      before,
     );
     if (before === '' && after === '') return undefined;
     activation.listing = after;

@@ -4,10 +4,12 @@ import { InvalidOption } from '../../api/index.js';
 import { checkCount, checkOptions, invalid } from '../../common/checks.js';
 import type { Packed } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
+import { defaultsNamedIn } from '../changes/defaults.js';
+import { isFailedUpgrade } from '../changes/upgrading.js';
 import { encodeKey } from '../collections/keys.js';
 import { digestOf } from '../origin.js';
 import type { ObjectDefinition } from '../types.js';
-import { failedTag, separator } from './entries.js';
+import { failedTag, positionsIn, separator } from './entries.js';
 import type { IndexDefinition, IndexFunction } from './types.js';
 
 const indexesMax = 32;
@@ -65,11 +67,15 @@ function checkFunctions(option: string, indexes: unknown): asserts indexes is ob
   }
 }
 
-function indexCodeOf(name: string, definition: IndexDefinition<unknown>, { version = 0, upgrade }: Code): IndexCode {
+function indexCodeOf(
+  name: string,
+  definition: IndexDefinition<unknown>,
+  { version = 0, upgrade, defaults }: Code,
+): IndexCode {
   const isPlain = typeof definition === 'function';
   const digest = digestOf(`${name} ${String(isPlain ? definition : definition.revision)}`, 12);
   const by = isPlain ? definition : definition.by;
-  const stamp = `${digest} ${digestOf([by, version, upgrade].join(), 12)}`;
+  const stamp = `${digest} ${digestOf([by, version, upgrade].join() + defaultsNamedIn(String(by), defaults), 12)}`;
   return { name, start: encodeKey(name), by, digest, stamp };
 }
 
@@ -108,8 +114,11 @@ export class Schema {
     this.#checked = { key, data, listing: this.#listing((index) => this.positionOf(index, key, state)) };
   }
 
-  /** The listing for a stored state. It marks the indexes that cannot take it, since nobody is there to refuse. */
-  listingOf(key: string, data: Packed | undefined): string {
+  /**
+   * The listing for a stored state. It marks the indexes that cannot take it, since nobody is there to refuse. A state whose
+   * upgrade fails gets no marks if its `present` listing is given: it keeps only the unique values of that.
+   */
+  listingOf(key: string, data: Packed | undefined, present?: string): string {
     if (data === undefined) return '';
     if (this.#checked?.key === key && this.#checked.data === data) return this.#checked.listing;
     let state: unknown;
@@ -117,8 +126,9 @@ export class Schema {
       try {
         state ??= this.kind.stateIn(data, key, this.code);
         return this.positionOf(index, key, state);
-      } catch {
-        return failedTag + index.start;
+      } catch (error) {
+        if (present === undefined || !isFailedUpgrade(error)) return failedTag + index.start;
+        return positionsIn(present).find((each) => this.unique.includes(index) && each.startsWith(index.start));
       }
     });
   }

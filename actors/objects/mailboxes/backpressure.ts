@@ -107,7 +107,7 @@ export class Backpressure {
       return { why: 'its shard has too many unconfirmed sends', waits: isCall && hasTime && !isWanted };
     const why = targets.map((target) => target[whyFull]?.()).find(Boolean);
     if (why === undefined) return undefined;
-    if (isCall) this.#full.get(key)?.set(run.method, this.kind.env.elapsed());
+    if (isCall) this.#full.get(key)?.set(this.kind.names.stored(run.method), this.kind.env.elapsed());
     return !isWanted && (isCall || hasTime) ? { why, waits: hasTime } : undefined;
   }
 

@@ -1,6 +1,7 @@
 /** One attempt of a send or timer. Its commit takes the letter out, postpones it, or keeps it as failed. */
 import { unpack } from '../../common/packing.js';
 import { erasedAnswer, errorIn, isError } from '../answer.js';
+import { isFailedUpgrade } from '../changes/upgrading.js';
 import type { Activation } from '../coordinator.js';
 import type { Executor } from '../executor.js';
 import { type Ending, unlisted, whyFailed } from '../journal/ending.js';
@@ -8,6 +9,7 @@ import type { Origin } from '../origin.js';
 import type { Receipts } from '../receipts/receipts.js';
 import { endOf } from '../replica/mailboxes.js';
 import type { BoxName, Effect, Letter, Slot } from '../replica/records.js';
+import type { Run } from '../run/run.js';
 
 /** The first and the longest pause after a failure, in milliseconds. */
 const pauseMillis = { first: 100, last: 60_000 };
@@ -53,10 +55,10 @@ export class Delivery {
     const { box, slot, letter } = found;
     const { call, generation } = letter;
     const origin = this.#originOf(activation.key, found);
-    const end = (ending: Ending): void => {
+    const end = (ending: Ending, run: Run): void => {
       const hasFailed = isError(ending.answer);
       const effects = hasFailed
-        ? [...ending.effects, this.#failure(activation.key, found, ending)]
+        ? [...ending.effects, this.#failure(activation.key, found, ending, run)]
         : [endOf(box, slot, letter, coordinator.env.now()), ...ending.effects];
       const stage = (all: readonly Effect[]): void => coordinator.stage(activation, all);
       if (hasFailed || origin.owner === undefined) stage(effects);
@@ -80,13 +82,23 @@ export class Delivery {
     return { id, keep: 0, root, attempt, isFirst, isTimer: box === 'timers', trace };
   }
 
-  #failure(key: string, { box, slot, letter }: Found, { answer, isFinal, isUnlisted, tookEffect }: Ending): Effect {
+  #failure(
+    key: string,
+    { box, slot, letter }: Found,
+    { answer, isFinal, isUnlisted, tookEffect }: Ending,
+    run: Run,
+  ): Effect {
     const { kind, env } = this.executor.coordinator;
     const hint =
       answer === erasedAnswer
         ? '; to run it from its start, retry it with --afresh, which repeats its steps and calls'
         : '';
     const why = whyFailed(errorIn(env.codec, answer), tookEffect) + hint;
+    if (isFailedUpgrade(run.error) && !isFinal) {
+      // it keeps its place until the object is mended, however long that takes
+      const retryAt = env.now() + Math.min(pauseMillis.last, pauseMillis.first * 2 ** letter.failures);
+      return { kind: 'fail', box, slot, why, retryAt, name: undefined };
+    }
     // an operator's retry grants as many attempts again
     const earlier = (letter.failures - (letter.retriedAt ?? 0)) % kind.limits.attempts;
     const pause = Math.min(pauseMillis.last, pauseMillis.first * 2 ** earlier);

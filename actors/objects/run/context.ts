@@ -11,6 +11,7 @@ import { assert } from '../assert.js';
 import { CallFailed } from '../errors.js';
 import { checkDefinition } from '../naming/directory.js';
 import { nameOf } from '../naming/services.js';
+import { type Named, namesOf } from '../../common/method-names.js';
 import type { Control, Effect } from '../replica/records.js';
 import type { ObjectContext } from '../types.js';
 import { RunCollections } from './collections.js';
@@ -142,8 +143,9 @@ export class RunContext implements Context {
       if (name !== undefined || every !== undefined) checkName("a timer's name", name);
       if (every !== undefined && !(Number.isSafeInteger(every) && every > 0))
         throw invalid('every', 'a whole number of milliseconds above 0', every);
-      return poster((call) => {
+      return poster((given) => {
         if (!this.#mayChange()) return;
+        const call = runner.kind.names.storedCall(given);
         this.#stage({ kind: 'after', at: runner.kind.env.now() + millis, call: this.#pack(call), name, every });
       });
     };
@@ -225,7 +227,8 @@ export class RunContext implements Context {
     runner.kind.env.warn(`late ${runner.kind.name}`, text);
   }
 
-  #post(to: Target, call: unknown[]): void {
+  #post(to: Target & Named, given: unknown[]): void {
+    const call = to[namesOf]?.().storedCall(given) ?? given;
     const run = this.#run;
     const source = `${run.runner.kind.name}/${run.key}`;
     const trace = run.runner.traceOf?.(String(call[0]));

@@ -14,6 +14,7 @@ import { type Answer, errorAnswer, resultAnswer } from '../answer.js';
 import { assert, must } from '../assert.js';
 import type { LooseEnds } from '../atomic/loose-ends.js';
 import type { ShardClient } from '../calls/shard-client.js';
+import { lackingIn, withDefaults } from '../changes/defaults.js';
 import type { ObjectItems } from '../collections/object-items.js';
 import type { Code, Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
@@ -271,6 +272,7 @@ export class Run implements Guarded {
     assert(this.isOpen && this.before === undefined, 'a run begins once');
     guard.install();
     this.since = kind.env.elapsed();
+    if (this.origin.isRemoval) return this.#remove(stored);
     try {
       const args = unpack(kind.env.codec, call) as unknown[];
       const method = this.#methodIn(args);
@@ -387,13 +389,20 @@ export class Run implements Guarded {
     if (!this.hasFailed) this.abort(new CallFailed('ended', `the transaction of ${this.title} has rolled back`));
   }
 
+  #remove(stored: Packed | undefined): Outcome {
+    this.before = stored;
+    this.isRemoved = true;
+    return this.#returned(stored !== undefined);
+  }
+
   #methodIn(call: unknown): () => unknown {
     const { methods } = this.code;
     if (!Array.isArray(call) || typeof call[0] !== 'string') throw invalid('a message', '[method, ...args]', call);
-    this.method = call[0];
+    this.method = this.runner.kind.names.present(call[0], this.code);
     if (!Object.hasOwn(methods, this.method)) {
       const known = Object.keys(methods).join(', ');
-      throw new CallFailed('unknown', `${this.title} is no method at its coordinator, which has ${known}`);
+      const remedy = "if it was renamed, define formerly: { newName: 'oldName' }";
+      throw new CallFailed('unknown', `${this.title} is no method at its coordinator, which has ${known}; ${remedy}`);
     }
     const method = methods[this.method as never] as () => unknown;
     // it might act outside, under another id than the next run will give it
@@ -470,6 +479,7 @@ export class Run implements Guarded {
     if (!this.hasFailed) {
       this.phase = phase;
       this.error = error;
+      if (phase === 'thrown' && types.isNativeError(error) && error instanceof TypeError) this.#suspectNewFields();
       // one of them may be why the method has hung
       if (phase === 'aborted' && this.timeLeft <= 0)
         this.inner?.looseEnds?.unhandled.forEach((each, promise) => this.reportUnhandled(each, promise));
@@ -477,6 +487,12 @@ export class Run implements Guarded {
       scopes.run({ run: this }, () => this.#aborting?.abort(phase === 'thrown' ? error : this.guard(error)));
     }
     return this.#settle(failure(this.runner.kind, this.error));
+  }
+
+  #suspectNewFields(): void {
+    const lacking = lackingIn(this.state, () => this.code.state({ key: this.key })).join(', ');
+    const remedy = 'state() makes only new objects, so move a new field to defaults';
+    if (lacking) this.runner.warn('new field', `${this.title} has thrown, and its state lacks ${lacking}: ${remedy}`);
   }
 
   #returned(result: unknown): Outcome {
@@ -506,12 +522,23 @@ export class Run implements Guarded {
     return !isStored;
   }
 
+  /** What a method that only reads would store. Defaults alone are no change. */
+  #unchanged(): Packed {
+    const before = must(this.before, 'a run that returns has begun');
+    if (!this.code.defaults) return before;
+    const { codec } = this.runner.kind.env;
+    const [version, state] = unpack(codec, before) as [number, unknown];
+    const filled = withDefaults(codec, state, this.code.defaults);
+    return filled === state ? before : pack(codec, [version, filled]);
+  }
+
   #stageState(): void {
     const { kind } = this.runner;
     if (this.isRemoved) return void this.effects.push({ kind: 'remove' });
+    this.state = withDefaults(kind.env.codec, this.state, this.code.defaults);
     const data = kind.stored(this.code, this.state);
     const isCreated = this.writes !== undefined && this.#stageWrites(this.writes);
-    if (isSame(data, must(this.before, 'a run that returns has begun')) && !isCreated) return;
+    if (isSame(data, this.#unchanged()) && !isCreated) return;
     const remedy = 'spread it over more keys, or raise stateBytesMax';
     kind.checkSize(this.key, 'the state', sizeOf(data), kind.limits.stateBytesMax, remedy);
     if (this.code.indexes || this.code.unique)

@@ -24,6 +24,7 @@ import { groupsOf } from './overview.js';
 import { splitGroup } from './splits.js';
 import { timeUnder } from '../../common/held.js';
 import { Browsing } from './browsing.js';
+import { misfitOf } from './misfits.js';
 
 /** `actor.get` shows so many sends of an inbox. */
 const inboxShownMax = 100;
@@ -55,11 +56,16 @@ function listOf(sharding: Sharding): AdminActions['shards.list']['answer'] {
   const state = knownPlacement(sharding) ?? emptyPlacement();
   const { nodes, replicas, shards } = placementOf(state);
   const slots = slotsByShard(state.slots);
+  const misfit = misfitOf(
+    sharding,
+    shards.findIndex(({ status }) => status === 'lost'),
+  );
   return {
     isCurrent: currentPlacement(sharding) !== undefined && sharding.placement.stream.status !== 'wedged',
     ...{ nodes, replicas, counts: countsOf(state) },
     shards: shards.map((each) => ({ ...each, last: namesOf(slots[each.shard]?.last ?? []).sort() })),
     groups: groupsOf(sharding, state),
+    ...(misfit !== undefined && { misfit }),
   };
 }
 
@@ -109,13 +115,17 @@ export function offerActors(sharding: Sharding): () => void {
   );
   const changes = ({ key }: Sent) => `sends a message to '${settings.label(key)}' of '${settings.name}'`;
   const run = async (sent: Sent) => encodeValue(await send(sharding, sent), host.refs);
-  ends.push(offer(host, settings.name, { 'actor.send': { changes, run } }));
   ends.push(
     offer(host, settings.name, {
       'browse.type': { run: (asked) => browsing.type(asked) },
       'browse.index': { run: (asked) => browsing.index(asked) },
     }),
   );
+  const removal = {
+    changes: ({ key }: Pick<Sent, 'key'>) => `removes '${settings.label(key)}' of '${settings.name}'`,
+    run: ({ key }: Pick<Sent, 'key'>) => remove(sharding, key),
+  };
+  ends.push(offer(host, settings.name, { 'actor.send': { changes, run }, 'actor.remove': removal }));
   return () => ends.forEach((end) => end());
 }
 
@@ -215,6 +225,14 @@ async function rowsIn(
     decodeValue(range, host.refs) as object,
   );
   return { rows: rows.map((row) => encodeValue(row, host.refs)) };
+}
+
+async function remove({ settings: { layer, name } }: Sharding, key: string): Promise<boolean> {
+  if (!layer?.remove)
+    throw new RequestFailed('failed', `'${name}' are no objects: send a message whose function calls ctx.remove()`);
+  return layer.remove(key).catch((error: Partial<AskFailed>) => {
+    throw new RequestFailed(error.mayHaveTakenEffect ? 'uncertain' : 'failed', String(error.message));
+  });
 }
 
 /** The call that a message stands for, if the ref has methods. Throws unless it names one. */

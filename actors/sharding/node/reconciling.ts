@@ -15,7 +15,7 @@ import { beginLeave } from '../../member/lifecycle.js';
 import { multicast } from '../../api/members.js';
 import { storedGroups } from '../../operating/deleting.js';
 import { GroupRefused, NotAMember } from '../../types/errors.js';
-import { isLost, type PlacementState, type Report, type Slot } from '../placement/state.js';
+import { isLost, type PlacementState, type Report } from '../placement/state.js';
 import { slotFor } from './hurrying.js';
 import { ShardLogs } from './logs.js';
 import { follow } from './members.js';
@@ -23,6 +23,8 @@ import { reportOf } from './reporting.js';
 import { currentPlacement, historyOf, isOnDisk, type LocalShard, type Sharding } from './sharding.js';
 import { lackOf } from '../../host/callbacks/versioning.js';
 import { Splits } from './splits.js';
+import { otherKind } from '../shard/kinds.js';
+import { tellMisfit } from './misfits.js';
 
 /** Calls to a lost shard wait this long before they fail: a node may be just about to report it. In milliseconds. */
 const graceMillis = 2000;
@@ -88,8 +90,8 @@ export class Reconciler {
       // while hosts keep coming, the next may bring the disk
       if (state.hosts.size > this.#hosts) for (const shard of sharding.heads) shard.lostSince = undefined;
       this.#hosts = state.hosts.size;
-      if (state.terms)
-        for (const shard of sharding.heads) watchLoss(sharding, shard, state.slots[shard.number] as Slot);
+      // without a table, each shard stands for itself
+      for (const shard of state.terms ? sharding.heads : sharding.shards) watchLoss(sharding, shard, state);
       if (sharding.settings.isHost && !this.#isReporting) this.#act(state);
     }
     sharding.rounds.next();
@@ -122,7 +124,8 @@ export class Reconciler {
   lacks(version: number): void {
     const { settings, shards, end } = this.sharding;
     const own = settings.versions.map((each) => each.version);
-    if (settings.isHost && !end && !shards.some(historyOf)) this.#refuse(lackOf(version, own));
+    if (settings.isHost && !end && !shards.some(historyOf))
+      this.#refuse(lackOf(version, own, settings.layer?.earlierVersions?.remedy));
   }
 
   #refuse(why: string): void {
@@ -130,6 +133,7 @@ export class Reconciler {
     const error = new GroupRefused(placement.group, why);
     placement.log.error(error.message);
     host.refusals.set(placement.group, error.message);
+    tellMisfit(this.sharding, why);
     this.#end(error);
     for (const shard of shards) {
       shard.isRefusing = true;
@@ -178,6 +182,8 @@ function disagreement({ host, settings }: Sharding, { terms, hosts }: PlacementS
   const orElse = sign && 'shard' in sign ? `. Or ${nameClash(sign.group)}` : '';
   if (other)
     return `it has ${other.shards} shards, and this process says ${shards}; their number never changes, so say shards: ${other.shards}${orElse}`;
+  const hasLayer = settings.layer !== undefined;
+  if (isHost && hosts.size > 0 && terms?.hasLayer === !hasLayer) return otherKind(hasLayer);
   const isStored = terms?.isDurable ?? (stored.length > 0 || isDurable);
   if (isHost && isStored !== isDurable)
     return `its shards are ${isStored ? 'on disk' : 'in memory'}; say durable: ${String(isStored)}, or take another name${orElse}`;
@@ -185,15 +191,17 @@ function disagreement({ host, settings }: Sharding, { terms, hosts }: PlacementS
 }
 
 /** Makes calls fail when a shard has been lost for a while (rule Z6), and work again when it is back. */
-function watchLoss(sharding: Sharding, shard: LocalShard, slot: Slot): void {
+function watchLoss(sharding: Sharding, shard: LocalShard, { slots, misfit }: PlacementState): void {
   const { host } = sharding;
-  if (!isLost(slot)) {
+  const slot = slots[shard.number];
+  if (slot ? !isLost(slot) : misfit === undefined) {
     shard.lostSince = undefined;
     shard.isRefusing = false;
     return;
   }
   // a placement that has seen no holder of the shard has begun after it
-  const grace = slot.last.length > 0 && !isOnDisk(sharding) ? graceMillis : restartGraceMillis;
+  const isCertain = misfit !== undefined || (slot?.last.length !== 0 && !isOnDisk(sharding));
+  const grace = isCertain ? graceMillis : restartGraceMillis;
   const left = (shard.lostSince ??= host.runtime.now()) + grace - host.runtime.now();
   if (left > 0) return sharding.wake(left);
   if (shard.isRefusing) return;

@@ -85,7 +85,15 @@ function helloOf({ host, settings, shards: all }: Sharding, state: PlacementStat
   // a program that does not say `packed` may still meet such groups on disk
   const hasTable = host.switching.isDone && (settings.isPacked || (begun.length > 0 && begun.length < shards));
   const table = { name: settings.name, firsts: all.filter(exists).map(({ number }) => number) };
-  const terms = { shards, isDurable, replicas, waitsForHolders, moves, rebalanceAfter };
+  const terms = {
+    shards,
+    isDurable,
+    replicas,
+    waitsForHolders,
+    moves,
+    rebalanceAfter,
+    hasLayer: settings.layer !== undefined,
+  };
   const dropsTable = state.name !== undefined && !host.switching.isDone;
   return { terms, zone, machine, begun, ...(hasTable && { table }), ...(dropsTable && { dropsTable }) };
 }

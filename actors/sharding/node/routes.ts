@@ -24,6 +24,8 @@ import { filter, firstValueFrom, map, merge, Observable } from 'rxjs';
 import { decodeValue } from '../../codec/values.js';
 import type { Services } from '../serving/services.js';
 import { must } from '../../../lib/assert.js';
+import { isOfOtherKind, otherKind } from '../shard/kinds.js';
+import { misfitOf, tellMisfit } from './misfits.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
 
@@ -136,6 +138,8 @@ export class Route implements ShardRoute {
     const { end, settings } = this.sharding;
     if (end instanceof GroupRefused) return end;
     const slot = knownPlacement(this.sharding)?.slots[this.shard.head.number];
+    const misfit = end || maybeDone ? undefined : misfitOf(this.sharding, this.shard.head.number);
+    if (misfit !== undefined) return new GroupRefused(settings.name, misfit);
     if (end || !slot || !isLost(slot)) return undefined;
     const first = this.shard.head.number;
     const range = { first, last: nextOf(knownPlacement(this.sharding)?.slots ?? [], first) - 1 };
@@ -147,6 +151,15 @@ export class Route implements ShardRoute {
       isOnDisk(this.sharding),
       range,
     );
+  }
+
+  objectionTo(state: unknown): string | undefined {
+    const { settings } = this.sharding;
+    return isOfOtherKind(settings, state as ShardState) ? otherKind(settings.layer !== undefined) : undefined;
+  }
+
+  tellMisfit(why: string): void {
+    tellMisfit(this.sharding, why);
   }
 
   purge(): boolean {

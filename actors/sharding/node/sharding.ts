@@ -42,6 +42,8 @@ export interface Sharding {
   spend(shard: number, millis: number): void;
   /** True if this node coordinates the shard, which needs no term yet: see serving/terms.ts. */
   isDormant(shard: LocalShard): boolean;
+  /** See `Rollout.standstillAt`. */
+  standstillAt(node: string): string | undefined;
   /** True once the node has found that its settings fit the placement's. */
   isAccepted?: true;
   /** True if the last round has found which group holds each shard. */
@@ -125,6 +127,13 @@ export function historyOf({ member }: LocalShard): History | undefined {
   return member && isSettled(member) && member.membership.view
     ? (member.membership.state as ShardState).history
     : undefined;
+}
+
+/** True while this node's replica has a version whose code the program lacks: see `ShardLayer.earlierVersions`. */
+export function lacksCode({ settings }: Sharding, { member }: LocalShard): boolean {
+  return (
+    !!member && isSettled(member) && !settings.versions.some(({ version }) => version === member.membership.version)
+  );
 }
 
 /** True if the shards are durable. A process that only calls need not say so itself. */

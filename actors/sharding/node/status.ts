@@ -4,7 +4,7 @@ import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus, statusOf } 
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
 import { serverOf } from '../serving/servers.js';
 import { backlogOf } from './layer-backlog.js';
-import { currentPlacement, historyOf, knownPlacement, labelOf, partOf } from './sharding.js';
+import { currentPlacement, historyOf, knownPlacement, labelOf, lacksCode, partOf } from './sharding.js';
 import type { LocalShard, Sharding } from './sharding.js';
 import { slowCallOf, spelled } from './slow-keys.js';
 import { lastCopiesOf } from './waiting.js';
@@ -13,6 +13,8 @@ import { listed, namedMax, shardsFrom, shardsThat } from '../placement/ranges.js
 import { groupsOf, lineOf, splitOf } from './overview.js';
 import type { ShardedStatus } from '../../host/sharded-status.js';
 import { holdText, isHeld } from '../../member/composing/hold.js';
+import { unspawnedAt } from '../../host/shards/unspawned.js';
+import { misfitOf } from './misfits.js';
 
 /** The status of a node's sharded actors. */
 export function shardedStatus(sharding: Sharding): ShardedStatus {
@@ -37,8 +39,15 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
     waiting() {
       const state = known();
       if (sharding.end) return [];
-      if (state) return [...troublesOf(sharding, state), ...handOversOf(state), ...backlogsOf(sharding, state)];
-      return knownPlacement(sharding) ? ['no process holds shards yet: start one without replica: false'] : [];
+      if (state)
+        return [
+          ...troublesOf(sharding, state),
+          ...handOversOf(state),
+          ...backlogsOf(sharding, state),
+          ...unspawnedAt(sharding.host),
+        ];
+      const why = misfitOf(sharding, 0) ?? 'start one without replica: false';
+      return knownPlacement(sharding) ? [`no process holds shards yet: ${why}`] : [];
     },
     shard(number) {
       const state = known();
@@ -75,9 +84,17 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   // the parent of a group that gathers still has its copies
   const isShort = (slot: Slot): boolean =>
     !isLost(slot) && !slot.isGathering && slot.holders.filter((node) => active.has(node)).length < wanted;
-  const [short, lost] = [linesOf(isShort, 'short of a copy'), linesOf(isLost, 'lost')];
+  const [short, lost] = [linesOf(isShort, 'short of a copy'), linesOf(isLost, absenceIn(sharding, state))];
   short.push(...sharding.heads.flatMap(({ clash }) => clash?.message ?? []));
+  if (sharding.heads.some((shard) => lacksCode(sharding, shard)))
+    short.push(`'${name}': ${sharding.standstillAt(sharding.host.incarnation.id) ?? 'its version has yet to switch'}`);
   return isHost ? { awaited: short, others: lost } : { awaited: [], others: [...short, ...lost] };
+}
+
+/** What the shards without a holder are. */
+function absenceIn(sharding: Sharding, { slots }: PlacementState): string {
+  const misfit = misfitOf(sharding, slots.findIndex(isLost));
+  return misfit === undefined ? 'lost' : `closed, since ${misfit}`;
 }
 
 /** The nodes that are getting one of these shards. */
@@ -98,7 +115,10 @@ function troublesOf(sharding: Sharding, state: PlacementState, only?: number): s
   const replicas = state.terms?.replicas ?? 0;
   const lines = lost.slice(0, namedMax).map((first) => lossOf(sharding, state, first));
   const unnamed = lost.slice(namedMax).flatMap((first) => shardsFrom(state.slots, first));
-  if (unnamed.length > 0) lines.push(`${shardsThat(state.slots, unnamed, 'is', 'are')} lost too`);
+  if (unnamed.length > 0)
+    lines.push(
+      `${shardsThat(state.slots, unnamed, 'is', 'are')} ${misfitOf(sharding, lost[0] ?? 0) ? 'closed' : 'lost'} too`,
+    );
   const splits = groupsIn(state.slots).flatMap(
     ([first]) => (isMeant(nextOf(state.slots, first)) && splitOf(state.slots, first)) || [],
   );
@@ -130,8 +150,11 @@ function waitsInLayer({ shards, settings }: Sharding, isMeant: (shard: number) =
   return all.length > namedMax ? [...all.slice(0, namedMax), `and ${all.length - namedMax} more such waits`] : all;
 }
 
-function lossOf({ settings: { name } }: Sharding, state: PlacementState, first: number): string {
+function lossOf(sharding: Sharding, state: PlacementState, first: number): string {
+  const { name } = sharding.settings;
   const shards = shardsFrom(state.slots, first);
+  const misfit = misfitOf(sharding, first);
+  if (misfit !== undefined) return `${shardsThat(state.slots, shards, 'is', 'are')} closed, since ${misfit}`;
   const isOne = shards.length === 1;
   const last = namesOf((state.slots[first] as Slot).last).sort();
   const where = last.length > 0 ? `; ${isOne ? 'it was' : 'they were'} last on ${last.join(', ')}` : '';

@@ -71,14 +71,20 @@ export function applyToPlacement(
       state.busy = withReport(state, ctx.from.id, message);
       return state;
     case 'tick':
+      if (typeof message.misfit === 'string') state.misfit = message.misfit;
       break;
     default:
       assertNever(message);
   }
+  if (state.misfit !== undefined && state.terms && state.slots.every(isHeld)) delete state.misfit;
   keepCalm(state, ctx.time);
   timeVacancies(state, ctx.time);
   plan(state);
   return state;
+}
+
+function isHeld({ phase, holders }: Slot): boolean {
+  return phase === 'inside' || holders.length > 0;
 }
 
 /** Takes a view of the placement's group, by the ids of the members that were there before. */
@@ -174,6 +180,7 @@ function admit(state: PlacementState, node: string, hello: NonNullable<Report['h
   }
   for (const first of table?.firsts ?? []) carve(state.slots, first);
   state.terms = terms;
+  delete state.misfit;
   state.hosts.set(node, { zone, machine, isLeaving: false, isCache: !terms.waitsForHolders, logs: [] });
   for (const shard of begun) markBegun(state.slots[shard]);
   disturb(state, false);

@@ -13,6 +13,8 @@ export interface Terms {
   readonly waitsForHolders: boolean;
   readonly moves: number;
   readonly rebalanceAfter: number;
+  /** Release 0.4.0 does not say. */
+  readonly hasLayer?: boolean;
 }
 
 /** A node that may hold shards. */
@@ -78,6 +80,8 @@ export interface PlacementState {
   /** See agreeing.ts. */
   agreed?: ReadonlyMap<string, string>;
   recalled?: readonly string[];
+  /** Why a host has gone whose disk may be needed: see node/misfits.ts. Release 0.4.0 ignores it, so no plan depends on it. */
+  misfit?: string;
   /** Only for people: see busy-keys.ts. */
   busy?: readonly BusyKey[];
 }
@@ -126,7 +130,7 @@ export type PlacementMessage =
   | Report
   | BusyReport
   | { readonly kind: 'recall'; readonly name: string; readonly value: string }
-  | { readonly kind: 'tick'; readonly slow?: readonly SlowCall[] }
+  | { readonly kind: 'tick'; readonly slow?: readonly SlowCall[]; readonly misfit?: string }
   | { readonly kind: 'cleared'; readonly shard: number; readonly node: string }
   | { readonly kind: 'give-up'; readonly shard: number };
 

@@ -7,8 +7,8 @@ import { NotAMember } from '../../types/errors.js';
 import type { LayerPort } from '../layer.js';
 import { isToConvert } from '../shard/converting.js';
 import { partAt, type ShardState } from '../shard/state.js';
-import { type LocalShard, partOf, shardFor, type Sharding } from '../node/sharding.js';
 import { agreementReader } from '../node/offering.js';
+import { lacksCode, type LocalShard, partOf, shardFor, type Sharding } from '../node/sharding.js';
 import { timeRun } from '../node/slow-keys.js';
 import { type Acceptor, Connections, type Wish } from './connections.js';
 import { askMember, isLeftBehind, sendErrand, serveErrands } from './errands.js';
@@ -180,7 +180,8 @@ export class Services implements LayerPort {
     if (pause > 0) return sharding.wake(pause);
     running.begunAt = host.runtime.now();
     for (const [offset] of ended) running.watched.delete(offset);
-    if (lacksTerm) void this.#coordinate(running, (running.tenure = new Tenure(sharding, member)));
+    if (lacksCode(sharding, shard)) sharding.wake(pauseMillis);
+    else if (lacksTerm) void this.#coordinate(running, (running.tenure = new Tenure(sharding, member)));
   }
 
   /** True if the tenure should make way for one whose claim converts the shards. */

@@ -36,6 +36,7 @@ import { dropParting, split, takeBequest, withRange } from './splitting.js';
 import type { TouchedKeys } from './touched-keys.js';
 import { onHold } from '../../common/held.js';
 import { holdShards } from './holding.js';
+import { noteUnclaimed } from './kinds.js';
 
 /** A message of a shard's group. */
 export type ShardMessage = KeyedMessage | ShardCommand;
@@ -78,6 +79,7 @@ export function shardFunction(
   ): ShardState | Promise<ShardState> => {
     const { group } = memberOfCall(ctx);
     const name = known.nameOf(group);
+    if (layer && !state.term && state.parentEpoch === undefined) noteUnclaimed(settings, state, message);
     if (layer && state.shared === undefined) for (const part of partsOf(state)) part.shared ??= layer.shared();
     if (!isKeyed(message)) {
       if (Array.isArray(message) && watchedCommands.includes(message[1])) watch?.(ctx, name.shard);

@@ -137,3 +137,19 @@ test('with reload, a new gateway renews earlier streams, also those that began b
   await early.untilEnd();
   for (const { events } of [first, early]) t.is(events.at(-1)?.event, 'renew');
 });
+
+test('a page may call a renamed method by either name, under the same rules', async (t) => {
+  const [{ system }] = await startSite(t);
+  const thing = defineObject({ state: () => 0, formerly: { raise: 'up' }, methods: { raise: (ctx) => ++ctx.state } });
+  const things = expose(spawnObjects(system, thing, 'things', { shards: 1 }), {
+    methods: { raise: { input: [], allow: (_user, key) => key === 'k' } },
+  });
+  const url = await listening(
+    t,
+    createServer(gateway(system, { authenticate: () => ({ id: 'ann' }), expose: { things } })),
+  );
+  const call = (path: string) =>
+    ask(`${url}/api/things/${path}`, { headers: { 'idempotency-key': 'once' }, body: '[]' });
+  for (const method of ['up', 'raise']) t.is((await call(`${method}?key=k`)).text, '1');
+  t.is((await call('up?key=other')).outcome, '403 forbidden');
+});

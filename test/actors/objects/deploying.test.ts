@@ -62,7 +62,8 @@ test('an upgrade that gives no state fails its key, and a mended one finds the o
   const domain = await domainOf(t, { nodes: 1, groups, spawn: program(euros, { durable: true }) });
   const add = (key: string) => domain.until(domain.node('a').actors.of(key).add(1));
   await add('k');
-  await domain.deploy(program({ ...cents, upgrade: () => undefined as never }, { durable: true }), { atOnce: true });
+  const broken = program({ ...cents, upgrade: () => undefined as never }, { durable: true });
+  await t.throwsAsync(domain.deploy(broken, { atOnce: true }), { message: /tills.of\('k'\).*upgrade must return/ });
   await t.throwsAsync(add('k'), { code: 'unknown', message: /version 0.*upgrade must return/ });
   t.is(await add('new'), '100 cents');
   await domain.deploy(program(cents, { durable: true }), { atOnce: true });

@@ -33,6 +33,7 @@ import { objectMutants } from './objects.js';
 import { operatingShardMutants } from './operating-shards.js';
 import { shardMutants } from './shards.js';
 import { batchMutants } from './batches.js';
+import { changeMutants } from './changes.js';
 
 /** The mutants of all lists. */
 export const mutants: readonly Mutant[] = [
@@ -57,6 +58,7 @@ export const mutants: readonly Mutant[] = [
   ...composingMutants,
   ...shardSendMutants,
   ...deployMutants,
+  ...changeMutants,
   ...switchMutants,
   ...seatMutants,
   ...operatingShardMutants,

@@ -1,0 +1,38 @@
+/** What an object under test has stored before its first call. */
+import { checkCount, checkOptions } from '../common/checks.js';
+import type { Packed } from '../common/packing.js';
+import { RowCodec } from '../objects/collections/row-codec.js';
+import type { Code, Kind } from '../objects/definition.js';
+import type { Write } from '../objects/replica/records.js';
+import { InvalidOption } from '../types/errors.js';
+import type { TestObjectOptions } from './object-types.js';
+
+/** The state, and the rows of each collection. */
+interface Beginning {
+  readonly stored: Packed | undefined;
+  readonly rows: readonly Write[][];
+}
+
+/** Throws `InvalidOption` and `NotEncodable`. */
+export function beginningOf(kind: Kind, key: string, options: TestObjectOptions<unknown>): Beginning {
+  const code = kind.versions[0] as Code;
+  const { stored, initialRows } = options;
+  if (stored === undefined) {
+    const rows = writesOf(kind, key, code, initialRows);
+    if ('initialState' in options) return { stored: kind.stored(code, options.initialState), rows };
+    return { stored: rows.length > 0 ? kind.stored(code, code.state({ key })) : undefined, rows };
+  }
+  if ('initialState' in options || initialRows)
+    throw new InvalidOption('stored has the state and the rows: leave out initialState and initialRows');
+  checkOptions('stored', stored, ['version', 'state', 'rows']);
+  checkCount('the version in stored', stored.version, 0);
+  const writer = { ...code, version: stored.version };
+  return { stored: kind.stored(writer, stored.state), rows: writesOf(kind, key, writer, stored.rows) };
+}
+
+function writesOf(kind: Kind, key: string, writer: Code, collections = {}): Write[][] {
+  return Object.entries<Iterable<readonly unknown[]> | undefined>(collections).map(([name, rows = []]) => {
+    const codec = new RowCodec(kind, key, name, writer);
+    return Array.from(rows, ([each, value]) => [codec.storedKey(each), codec.storedValue(value)] as const);
+  });
+}

@@ -1,0 +1,46 @@
+/** Objects are upgraded only as they are used. So a rehearsed deploy reads them all, and commits nothing. */
+import { firstValueFrom } from 'rxjs';
+import { read } from '../api/members.js';
+import { type Page, queryOf } from '../objects/collections/queries.js';
+import { RowCodec } from '../objects/collections/row-codec.js';
+import type { CollectionDefinition, RowKey } from '../objects/collections/types.js';
+import type { Code } from '../objects/definition.js';
+import type { ObjectLayer } from '../objects/layer.js';
+import { layersOf } from '../objects/spawn.js';
+import type { TestNode } from './node.js';
+
+/** What this uses of a test domain. */
+interface Site {
+  readonly nodes: readonly TestNode<unknown>[];
+  until(what: Promise<unknown>): Promise<unknown>;
+}
+
+/** Runs `upgrade` for each stored state and row of an earlier version. Rejects with the first failure, which names its key. */
+export async function tryUpgrades(domain: Site): Promise<void> {
+  const layers = domain.nodes.flatMap(({ system }) => layersOf(system));
+  for (const layer of new Map(layers.map((each) => [each.kind.name, each])).values()) {
+    const { version = 0, collections = {} } = layer.kind.versions[0] as Code;
+    if (version === 0) continue;
+    const keys: string[] = [];
+    await domain.until(collect(layer.actors.keys(), keys));
+    for (const key of keys) {
+      await domain.until(read(layer.actors.of(key), () => undefined));
+      for (const [name, { upgrade }] of Object.entries(collections as Record<string, CollectionDefinition>))
+        if (upgrade) await domain.until(readRows(layer, key, name));
+    }
+  }
+}
+
+async function collect(keys: AsyncIterable<string>, into: string[]): Promise<void> {
+  for await (const key of keys) into.push(key);
+}
+
+async function readRows({ kind, port }: ObjectLayer, key: string, name: string): Promise<void> {
+  const codec = new RowCodec(kind, key, name);
+  let after: RowKey | undefined;
+  do {
+    const page = (await firstValueFrom(port.watch(key, JSON.stringify(queryOf(name, { after }))))) as Page | undefined;
+    const rows = page?.items.map((item) => codec.rowIn(item));
+    after = page?.isCut ? rows?.at(-1)?.[0] : undefined;
+  } while (after !== undefined);
+}

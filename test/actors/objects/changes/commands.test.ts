@@ -1,0 +1,40 @@
+/** The command line removes an object whose upgrade throws, and names the stored types that nobody spawns. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import test from 'ava';
+import { start } from 'nact';
+import { groups, leaveDomain } from '../../../../actors/index.js';
+import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import { runCli } from '../../../harness/commands.js';
+import { patient, rememberingLogger } from '../../../harness/systems.js';
+import { freshDomain } from '../../../harness/waiting.js';
+
+const till = defineObject({ state: () => 0, methods: { add: (ctx) => ++ctx.state } });
+const props = { durable: true, shards: 1, timeout: 120_000 };
+
+test('an operator removes an object that cannot be upgraded, and a type that nobody spawns', async (t) => {
+  t.timeout(300_000);
+  const [domain, directory] = [freshDomain(), mkdtempSync(join(tmpdir(), 'changes-'))];
+  const open = (name: string) =>
+    start({ name }, groups({ domain, directory, logger: rememberingLogger().logger, ...patient }));
+  const said = async (line: string): Promise<string> => {
+    const { code, stdout, stderr } = await runCli(...`${line} --domain ${domain}`.split(' '));
+    return `${code} ${stdout}${stderr}`;
+  };
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const old = open(`${domain}-old`);
+  for (const name of ['tills', 'boxes']) await spawnObjects(old, till, name, props).of('k').add();
+  await leaveDomain(old);
+  const system = open(domain);
+  t.teardown(() => leaveDomain(system));
+  const ref = spawnObjects(system, { ...till, version: 1, upgrade: () => JSON.parse('') as number }, 'tills', props).of(
+    'k',
+  );
+  await t.throwsAsync(ref.add(), { message: /nact-groups actor remove/ });
+  t.is(await said('actor remove tills k --yes'), "0 Removed 'k' of 'tills'.\n");
+  t.is(await ref.add(), 1);
+  t.regex(await said('shards list'), /warning: 'boxes' is stored, but no process spawns it.*group delete boxes/);
+  t.regex(await said('group delete boxes --yes'), /^0 Deleted/);
+  t.notRegex(await said('shards list'), /boxes/);
+});
