@@ -13,6 +13,9 @@ const framingBytes = 10;
 /** A program may make classes without end. */
 const hintsMax = 100;
 
+/** The errors that have come from a call or a step. Their fields have been let out already. */
+const copies = new WeakSet<Error>();
+
 /** Checks the option `errors` of a definition. */
 export function checkErrors(errors: unknown = {}): void {
   if (typeof errors !== 'object' || errors === null || Symbol.iterator in errors)
@@ -44,12 +47,17 @@ export class ErrorCodec implements Reviver {
     const room = { bytes: Math.min(fieldBytesMax, this.env.messageBytesMax / 8) };
     return thrownFor(this.env.codec, error, (each, short) => {
       if (each === error) this.#checkListed(each);
-      return { ...this.#classesOf(each, short), ...this.#wholeFieldsOf(each, short, room) };
+      return {
+        ...this.#classesOf(each, short),
+        ...(this.#keepsFields(each) && this.#wholeFieldsOf(each, short, room)),
+      };
     });
   }
 
   blankOf(data: ErrorData): Error {
-    return this.classes.blankOf(data);
+    const copy = this.classes.blankOf(data);
+    copies.add(copy);
+    return copy;
   }
 
   fieldsOf({ $fields = [] }: ErrorData): [string, unknown][] {
@@ -61,6 +69,13 @@ export class ErrorCodec implements Reviver {
     const names = this.classes.namesOf(error);
     const isImplied = this.classes.prototypeOf(name) ? names.length === 1 && names[0] === name : names.length === 0;
     return isImplied ? {} : { $classes: names };
+  }
+
+  /** False for an unlisted class. Those of HTTP and database clients hold whole requests, with their credentials. */
+  #keepsFields(error: Error): boolean {
+    const prototype = Reflect.getPrototypeOf(error);
+    if (prototype === Error.prototype || this.classes.has(prototype)) return true;
+    return copies.has(error) || this.#listedPrototypesOf(error).length > 0;
   }
 
   /** Those that the short form lacks, or has cut. A large one displaces no smaller one. */

@@ -24,6 +24,7 @@ import { JournaledCalls } from './journal/journaled-calls.js';
 import type { JournalRecord } from './journal/records.js';
 import { recover } from './journal/recovery.js';
 import type { Backpressure } from './mailboxes/backpressure.js';
+import { Lacks } from './naming/lacks.js';
 import { isOfEarlierUse, type Origin } from './origin.js';
 import { runImport } from './porting/importing.js';
 import { RecentTranscripts } from './progress/transcript.js';
@@ -49,6 +50,7 @@ export class Executor implements JobRunner {
   readonly journals: Drafts<JournalRecord>;
   readonly transcripts: RecentTranscripts;
   #transactions: Transactions | undefined;
+  #lacks: Lacks | undefined;
   readonly #tickets: Tickets;
   /** The tick of the last mark of numbered calls, and its confirmation. */
   #mark: { readonly tick: number; readonly confirmed: Promise<unknown> } | undefined;
@@ -198,12 +200,35 @@ export class Executor implements JobRunner {
     const end = (outcome: Outcome): Promise<void> | void => {
       if (this.coordinator.times(run)) port.timeRun(run, true);
       span?.end(errorIn(env.codec, outcome.answer));
-      return this.#finish(activation, job, run, outcome);
+      // without a journal, nothing would keep its steps from doubling
+      if (!run.lack || run.inner instanceof NumberedCalls) return this.#finish(activation, job, run, outcome);
+      this.#lacks ??= new Lacks(this.coordinator);
+      return this.#lacks
+        .untilMended(run.lack)
+        .then((isMended) =>
+          isMended ? this.#runAgain(activation, job, run, outcome) : this.#finish(activation, job, run, outcome),
+        );
     };
     const outcome = inEmptyContext(span ? () => span.within(begin) : begin);
     if (!(outcome instanceof Promise)) return end(outcome);
     port.timeRun(run, false);
     return outcome.then(end);
+  }
+
+  /** Goes on from an aborted run as the next coordinator would (rule NM2). */
+  #runAgain(activation: Activation, job: Job, run: Run, outcome: Outcome): Promise<void> | void {
+    const { inner } = run;
+    if (inner instanceof AtomicCalls) {
+      inner.branch.onRetreat({ why: 'unlocked' });
+      return this.#end(job, run, outcome);
+    }
+    if (inner instanceof JournaledCalls) {
+      void inner.drain();
+      inner.seal();
+      if (inner.journal.isStored) this.journals.set(job.origin.id, inner.journal.stage());
+      inner.closed(false);
+    }
+    return this.run(activation, { ...job, origin: { ...job.origin, isFirst: false } });
   }
 
   #finish(activation: Activation, job: Job, run: Run, outcome: Outcome): Promise<void> | void {

@@ -32,8 +32,11 @@ export interface Peer {
 export class Peers {
   readonly byKey = new Map<string, Peer>();
 
-  /** `code` has the doubles of methods. */
-  constructor(public code: Code) {}
+  /** `code` has the doubles of methods. `idPrefix` keeps the ids of its calls apart from those of other types. */
+  constructor(
+    public code: Code,
+    readonly idPrefix: string,
+  ) {}
 
   /** Those of the stored objects. */
   keys(): string[] {

@@ -98,8 +98,11 @@ export class World implements Directory {
 
   #peersOf(definition: Code): Peers {
     checkDefinition('the definition', definition);
-    const peers = this.#types.get(definition) ?? new Peers(definition);
-    this.#types.set(definition, peers);
+    const { size } = this.#types;
+    const peers = this.#types.get(definition) ?? new Peers(definition, size > 0 ? `${size}/` : '');
+    // as in a domain, a previous definition names the same type
+    for (let code: Code | undefined = definition; code && !this.#types.has(code); code = code.previous)
+      this.#types.set(code, peers);
     return peers;
   }
 }

@@ -184,7 +184,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
       if (firings > firingsMax) throw new Misused(`timers keep setting timers without a delay, ${firingsMax} so far`);
       now = Math.max(now, at);
       const method = methodOf(codec, call);
-      const begin = beginOf(call, { id: `${key}:${id}`, keep: 0, chain: chainTo(method) });
+      const begin = beginOf(call, { id: `${peers.idPrefix}${key}:${id}`, keep: 0, chain: chainTo(method) });
       resultOf(await run(turn, method, begin, [endOf('timers', slot, next[1], now)]));
     }
     now = end;
@@ -204,7 +204,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
       const packed = pack(codec, [name, ...args]);
       const beginWith = (id: string): Begin => beginOf(packed, { ...origin, id }, from ? undefined : reader);
       if (from?.isOpen && from.inner instanceof Branch) return resultOf(await from.inner.visit(party, beginWith));
-      const begin = beginWith(`${key}:${++ids}`);
+      const begin = beginWith(`${peers.idPrefix}${key}:${++ids}`);
       const outcome = await turns.take(from, (turn) => run(turn, name, begin));
       const error = from?.isAtomic && errorIn(codec, outcome.answer);
       if (from && error instanceof CallFailed && error.code === 'ended') throw from.refusal();
@@ -215,7 +215,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
   const letterOf = (message: unknown) => {
     const packed = pack(codec, message);
     const method = methodOf(codec, packed);
-    const begin = beginOf(packed, { id: `${key}:send ${++letters}`, keep: 0, chain: chainTo(method) });
+    const begin = beginOf(packed, { id: `${peers.idPrefix}${key}:send ${++letters}`, keep: 0, chain: chainTo(method) });
     return async () => resultOf(await turns.take(undefined, (turn) => run(turn, method, begin)));
   };
   const read = async (f: (state: unknown) => unknown): Promise<unknown> => {

@@ -46,7 +46,7 @@ class SystemDirectory implements Directory {
     throw new InvalidOption(
       names
         ? `${what} is spawned as ${names}: give each type its own copy, { ...definition }, and name that`
-        : `${what} is not spawned in this system: pass it, and no copy, to spawnObjects, with no await between the spawns`,
+        : `${what} is not spawned in this system: pass it, and no copy, to spawnObjects when the process starts`,
     );
   }
 

@@ -30,6 +30,15 @@ function poster(post: (call: unknown[]) => unknown): never {
   return new Proxy({}, { get }) as never;
 }
 
+function succeeds(find: () => unknown): boolean {
+  try {
+    find();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** A promise for a method, which may await it late or never. */
 export async function promiseFor<Result>(run: Run, promise: Promise<Result>): Promise<Result> {
   run.inner?.looseEnds?.add(promise);
@@ -200,8 +209,12 @@ export class RunContext implements Context {
     try {
       return find() as never;
     } catch (cause) {
-      const error = new CallFailed('unavailable', `${run.title} cannot go on, since ${(cause as Error).message}`);
-      if (run.isOpen) run.abort(error);
+      const why = (cause as Error).message;
+      const error = new CallFailed('unavailable', `${run.title} cannot go on, since ${why}`);
+      if (run.isOpen) {
+        run.lack = { why, isMended: () => succeeds(find) };
+        run.abort(error);
+      }
       throw run.guard(error);
     }
   }

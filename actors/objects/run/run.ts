@@ -108,6 +108,12 @@ export interface Runner extends Spender, Pick<Term<never, never, never>, 'addres
   traceOf?(method: string): Uint8Array | undefined;
 }
 
+/** A type or a service that a run has not found in its system. */
+export interface Lack {
+  readonly why: string;
+  readonly isMended: () => boolean;
+}
+
 /** Where a run finds its object's rows. */
 export type Ground = Pick<Runner, 'isStored' | 'itemsOf'>;
 
@@ -187,6 +193,8 @@ export class Run implements Guarded {
   /** What the method has passed to `ctx.afresh`. */
   afresh: { readonly error: unknown } | undefined;
   isStopped = false;
+  /** Set if that is why it is aborted. */
+  lack: Lack | undefined;
   /** Set from the opening of a journal until its end is confirmed, or is lost with the term. */
   closing: Promise<void> | undefined;
   /** Undefined until {@link innerCalls} is called. */

@@ -73,4 +73,14 @@ export const errorMutants: readonly Mutant[] = [
     foundBy: 'actors/objects/errors/exists',
     title: 'a holder that is cut off',
   },
+  {
+    name: 'an unlisted error keeps its whole fields',
+    rule: 'ER1',
+    why: 'Journals store credentials.',
+    file: '../actors/objects/error-codec.js',
+    find: 'copies.has(error)',
+    replace: 'hit()',
+    foundBy: 'actors/objects/errors/classes',
+    title: "a client library's error",
+  },
 ];

@@ -23,4 +23,14 @@ export const namingMutants: readonly Mutant[] = [
     foundBy: 'actors/objects/naming/domain',
     title: 'a definition is found as a previous one',
   },
+  {
+    name: 'a run that has waited for a service forgets its journal',
+    rule: 'NM2',
+    why: 'Its steps run twice.',
+    file: '../actors/objects/executor.js',
+    find: 'inner.journal.stage()',
+    replace: 'void hit()',
+    foundBy: 'actors/objects/naming/starting',
+    title: 'a call waits for a process that is starting: journaled',
+  },
 ];

@@ -150,3 +150,14 @@ test("the cause of a failed job has JavaScript's class", async (t) => {
   const mails = domain.node('a').actors;
   t.true((await domain.until(caught(mails.add(1, { attempts: 1 }).done))).cause instanceof RangeError);
 });
+
+test("a client library's error takes its request nowhere, also as a cause", async (t) => {
+  class RequestError extends TypeError {
+    status = 502;
+    request = { headers: { authorization: 'Bearer secret' } };
+  }
+  const outer = await copyOf(new local.Declined('no', { cause: new RequestError() }));
+  for (const copy of [await copyOf(new RequestError()), outer.cause as Error])
+    t.deepEqual({ ...copy }, { status: 502 });
+  t.like(await copyOf(Object.assign(new Error(), { skus: ['tea'] })), { skus: ['tea'] });
+});

@@ -1,6 +1,6 @@
 /** Under `testObject`, the objects that a method names come into being. */
 import test from 'ava';
-import { NotUnique } from '../../../../actors/objects/index.js';
+import { defineObject, NotUnique } from '../../../../actors/objects/index.js';
 import { testObject } from '../../../../actors/testkit/index.js';
 import { courier, order, wallet } from './shop.js';
 
@@ -53,4 +53,18 @@ test('one of the named objects gets a unique value', async (t) => {
   await t.throwsAsync(ref.handOver([...move, ['a', 'plain']]), { instanceOf: NotUnique });
   await ref.handOver(move);
   t.is(other(wallet, 'b').state.email, 'plain');
+});
+
+test('a previous definition names the same objects', async (t) => {
+  const first = testObject(order);
+  const newer: typeof wallet = { ...wallet, version: 1, previous: wallet, upgrade: (state: never) => state };
+  const ann = first.other(newer, 'ann');
+  await first.ref.place('ann', [5]);
+  t.is(ann.state.cents, 95);
+});
+
+test('objects of two types with one key have different ids', async (t) => {
+  const payer = defineObject({ state: () => 0, methods: { charge: (ctx) => ctx.id } });
+  const ann = testObject(payer, { key: 'ann' });
+  t.not(await ann.ref.charge(), await ann.other({ ...payer }, 'ann').ref.charge());
 });
