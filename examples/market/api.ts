@@ -1,22 +1,20 @@
 /** All that pages can see and do. Guests may look; the methods ask for a member. */
 import cluster from 'node:cluster';
 import { expose, gateway } from 'nact-groups/gateway';
+import type { User } from 'nact-groups/objects';
 import { z } from 'zod';
-import { assistants } from './assistants.js';
-import { chats, maySee } from './chats.js';
-import { listings } from './listings.js';
-import { orders } from './orders.js';
-import { sessions } from './sessions.js';
+import { Refused, TooLittleMoney } from './errors.js';
+import { market, system } from './market.js';
+import { maySee } from './objects/chat.js';
 import { userOf } from './sign-in.js';
-import { system } from './system.js';
-import { nameOf } from './users.js';
-import { wallets } from './wallets.js';
 
 const text = (lengthMax: number) => z.string().trim().min(1, 'Write something first.').max(lengthMax);
 const title = text(80);
 const price = z.number().int().min(1).max(1_000_000);
 const uuid = z.uuid();
-const errors = ['Refused'];
+const errors = [Refused, TooLittleMoney];
+const nameOf = (user: User) => user.account ?? null;
+const isOwn = (user: User, key: string) => key === user.account;
 
 /** The gateway of this server. */
 export const api = gateway(system, {
@@ -24,8 +22,9 @@ export const api = gateway(system, {
   authenticate: userOf,
   expose: {
     // a page cannot read its cookie, so it asks who it is
-    names: expose(sessions, { allow: (_user, key) => key === 'mine', watch: (_session, user) => nameOf(user) }),
-    listings: expose(listings, {
+    names: expose(market.sessions, { allow: (_user, key) => key === 'mine', watch: (_session, user) => nameOf(user) }),
+    accounts: expose(market.accounts, { allow: isOwn, methods: { addMoney: { input: [price], errors } } }),
+    listings: expose(market.listings, {
       allow: (_user, key) => uuid.safeParse(key).success,
       watch: (listing) => listing,
       methods: {
@@ -34,7 +33,7 @@ export const api = gateway(system, {
       },
       queries: { forSale: { index: 'forSale', range: () => ({ all: true, reverse: true }), limitMax: 24 } },
     }),
-    orders: expose(orders, {
+    orders: expose(market.orders, {
       watch: (order, { id }) => (order?.buyer === id || order?.seller === id ? order : null),
       methods: { place: { input: [price], errors } },
       queries: {
@@ -42,14 +41,18 @@ export const api = gateway(system, {
         sold: { index: 'bySeller', range: (user) => ({ prefix: [user.id], reverse: true }) },
       },
     }),
-    wallets: expose(wallets, { allow: (user, key) => key === nameOf(user), watch: ({ dollars }) => dollars }),
-    chats: expose(chats, {
+    wallets: expose(market.wallets, { allow: isOwn, watch: ({ dollars }) => dollars }),
+    chats: expose(market.chats, {
       events: maySee,
       presence: { input: z.object({ isTyping: z.boolean() }), user: nameOf },
-      methods: { recent: { input: [] }, say: { input: [text(500)], errors }, offer: { input: [price], errors } },
+      methods: {
+        history: { input: [z.number().optional()] },
+        say: { input: [text(500)], errors },
+        offer: { input: [price], errors },
+      },
     }),
-    assistants: expose(assistants, {
-      allow: (user, key) => key === nameOf(user),
+    assistants: expose(market.assistants, {
+      allow: isOwn,
       methods: { draft: { input: [title] } },
     }),
   },

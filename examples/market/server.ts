@@ -1,18 +1,12 @@
 /** One server: the gateway, the routes for signing in, and the page. It has no TLS, so it listens only on loopback. */
 import { once } from 'node:events';
+import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import express from 'express';
-import { leaveDomain } from 'nact-groups';
-import { accounts } from './accounts.js';
+import { leaveDomain, readiness } from 'nact-groups';
 import { api } from './api.js';
-import { assistants } from './assistants.js';
-import { chats } from './chats.js';
-import { listings } from './listings.js';
-import { orders } from './orders.js';
-import { sessions } from './sessions.js';
+import { market, system } from './market.js';
 import { signIn } from './sign-in.js';
-import { system } from './system.js';
-import { wallets } from './wallets.js';
 
 const { PORT = '3000' } = process.env;
 const filesAt = (path: string, base = import.meta.url) => express.static(fileURLToPath(new URL(path, base)));
@@ -27,12 +21,15 @@ app.use(({ hostname }, response, next) => {
 app.use(api);
 app.use(signIn);
 app.use('/client', filesAt('.', import.meta.resolve('nact-groups/client')));
+app.get('/errors.js', filesAt('.'));
 app.use('/page', filesAt('page'));
 app.use(filesAt('../../../examples/market/public'));
 
-await Promise.all([accounts, assistants, chats, listings, orders, sessions, wallets].map((objects) => objects.ready()));
+await Promise.all(Object.values(market).map((objects) => objects.ready()));
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.on(signal, () => void leaveDomain(system).then(() => process.exit()));
 await once(app.listen(Number(PORT), '127.0.0.1'), 'listening');
 
-await new Promise((resolve) => process.on('SIGINT', resolve).on('SIGTERM', resolve));
-await leaveDomain(system);
-process.exit();
+// a deploy waits for this before it stops the next server
+while (!readiness(system).isSafe) await setTimeout(100);
+process.send?.('safe');

@@ -1,20 +1,19 @@
 /**
- * Signing up, in and out. These set a cookie, so they are routes beside the gateway. Another site's page cannot use them,
- * since a browser lets it send neither JSON nor DELETE here.
+ * Signing up, in and out, and deleting an account. These take a password or set a cookie, so they are routes beside the
+ * gateway. Another site's page cannot use them, since a browser lets it send neither JSON nor DELETE here.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import express, { type NextFunction, type Request, type Response } from 'express';
-import { NotUnique, type User } from 'nact-groups/objects';
+import { exists, NotUnique, type User } from 'nact-groups/objects';
 import { rateLimit } from 'nact-groups/toolkit';
 import { z } from 'zod';
-import { accounts } from './accounts.js';
+import { Refused } from './errors.js';
+import { market, system } from './market.js';
+import { sessionMillis } from './objects/session.js';
 import { hashed, matches } from './passwords.js';
-import { Refused } from './refused.js';
-import { sessionMillis, sessions } from './sessions.js';
-import { system } from './system.js';
-import { guestAt } from './users.js';
 
+const { accounts, sessions } = market;
 const tries = rateLimit(system, 'sign-in', { limit: 20, window: 60_000, durable: true });
 
 const credentials = z.object({
@@ -53,10 +52,25 @@ async function beginSession(name: string, request: Request, response: Response):
   response.sendStatus(204);
 }
 
+async function endSession(request: Request, response: Response): Promise<void> {
+  await sessionIn(request)?.end();
+  response.clearCookie('market').sendStatus(204);
+}
+
+/** The name in the request's form, if the password there is right. */
+async function provenName(request: Request): Promise<string> {
+  const { name, password } = await formIn(request, credentials);
+  const known = await accounts.of(name).password();
+  if (!known || !(await matches(password, known))) throw new Refused('The name or the password is wrong.');
+  return name;
+}
+
 /** The member whose session the request names, or else a guest. */
 export async function userOf(request: IncomingMessage): Promise<User> {
   const name = await sessionIn(request)?.owner();
-  return name ? { id: name } : guestAt(request.socket.remoteAddress);
+  if (name && (await exists(accounts.of(name)))) return { id: name, account: name };
+  // a gateway limits each user's subscriptions, so guests do not share one id
+  return { id: `guest:${request.socket.remoteAddress ?? ''}` };
 }
 
 /** The routes. A refusal is the status 400 with a sentence for the user. */
@@ -64,22 +78,20 @@ export const signIn = express.Router();
 
 signIn.post('/accounts', express.json(), async (request, response) => {
   const { name, email, password } = await formIn(request, application);
-  const isNew = await accounts.of(name).claim(email, await hashed(password));
-  if (!isNew) throw new Refused('That name is taken.');
+  await accounts.of(name).open(email, await hashed(password));
   await beginSession(name, request, response);
+});
+
+signIn.delete('/accounts', express.json(), async (request, response) => {
+  await accounts.of(await provenName(request)).close();
+  await endSession(request, response);
 });
 
 signIn.post('/session', express.json(), async (request, response) => {
-  const { name, password } = await formIn(request, credentials);
-  const known = await accounts.of(name).password();
-  if (!known || !(await matches(password, known))) throw new Refused('The name or the password is wrong.');
-  await beginSession(name, request, response);
+  await beginSession(await provenName(request), request, response);
 });
 
-signIn.delete('/session', async (request, response) => {
-  await sessionIn(request)?.end();
-  response.clearCookie('market').sendStatus(204);
-});
+signIn.delete('/session', endSession);
 
 signIn.use((error: unknown, _request: Request, response: Response, next: NextFunction) => {
   if (error instanceof Refused) response.status(400).type('text').send(error.message);

@@ -3,7 +3,8 @@ import { userChanged } from 'nact-groups/client';
 import { client, type Visit } from './client.js';
 import { dollars, field, form, h } from './elements.js';
 
-async function changeUser(method: string, path: string, body = {}): Promise<void> {
+/** Calls a route of sign-in.ts, and tells all tabs. */
+export async function changeUser(method: string, path: string, body = {}): Promise<void> {
   const headers = { 'content-type': 'application/json' };
   const response = await fetch(path, { method, headers, body: JSON.stringify(body) }).catch(() => undefined);
   if (response?.status === 400) throw new Error(await response.text());
@@ -51,7 +52,7 @@ export function accountBar({ me, signal }: Visit): HTMLElement[] {
     () => balance.remove(),
   );
   return [
-    h('b', {}, me),
+    h('a', { href: '#account', className: 'me', title: 'Your account' }, me),
     balance,
     h('a', { href: '#bought' }, 'Orders'),
     h('a', { href: '#sold' }, 'Sales'),

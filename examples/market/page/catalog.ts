@@ -1,6 +1,6 @@
 /** The front page: what is for sale, newest first. */
 import { watchQuery } from 'nact-groups/client';
-import type { Listing } from '../listings.js';
+import type { Listing } from '../objects/listing.js';
 import { client, type Visit } from './client.js';
 import { cover } from './cover.js';
 import { dollars, h } from './elements.js';

@@ -1,9 +1,9 @@
 /** The chat of a listing: its lines, who else is there, and who types. */
 import { presence } from 'nact-groups/client';
-import type { Line } from '../chats.js';
+import type { Line } from '../objects/chat.js';
 import { client, type Visit } from './client.js';
 import { dollars, field, form, h, messageOf } from './elements.js';
-import { followLines } from './transcript.js';
+import { followLines, type Transcript } from './transcript.js';
 
 function bubble({ at, from, said }: Line, me: string | null): HTMLElement {
   const time = new Date(at).toLocaleTimeString([], { timeStyle: 'short' });
@@ -20,7 +20,7 @@ function showLines(log: HTMLElement, lines: Line[], me: string | null): void {
   const wasAtEnd = log.scrollHeight - log.scrollTop - log.clientHeight < 40;
   const missing = new Map(lines.map((line) => [`line-${line.at}`, line]));
   for (const child of [...log.children]) if (!missing.delete(child.id)) child.remove();
-  for (const line of missing.values()) log.append(bubble(line, me));
+  for (const line of missing.values()) log.insertBefore(bubble(line, me), log.children.item(lines.indexOf(line)));
   if (wasAtEnd) log.scrollTop = log.scrollHeight;
 }
 
@@ -57,7 +57,16 @@ export function chatPanel(key: string, { me, signal }: Visit): HTMLElement {
   const log = h('div', { role: 'log', ariaLabel: 'Lines of the chat', tabIndex: 0 });
   const alert = h('p', { role: 'alert' });
   const fail = (error: unknown) => alert.replaceChildren(`Reload the page: ${messageOf(error)}`);
-  followLines(chat, (lines) => showLines(log, lines, me), fail);
+  const earlier = h('button', { className: 'quiet', hidden: true }, 'Earlier lines');
+  const show = ({ lines, hasEarlier }: Transcript): void => {
+    earlier.hidden = !hasEarlier;
+    showLines(log, lines, me);
+  };
+  const addEarlier = followLines(chat, show, fail);
+  earlier.onclick = () => {
+    log.scrollTop = 0;
+    addEarlier();
+  };
 
   const here = h('p', { id: 'here', className: 'note' });
   const typing = h('p', { id: 'typing', className: 'note' });
@@ -75,5 +84,5 @@ export function chatPanel(key: string, { me, signal }: Visit): HTMLElement {
   const foot = me
     ? composer(say, (isTyping) => void pages.set({ isTyping }).catch(fail))
     : h('p', { className: 'note' }, 'Sign in to join the chat.');
-  return h('section', { className: 'panel stack' }, h('h2', {}, 'Chat'), here, log, typing, alert, foot);
+  return h('section', { className: 'panel stack' }, h('h2', {}, 'Chat'), here, earlier, log, typing, alert, foot);
 }

@@ -1,5 +1,6 @@
 /** Makes the page's elements. Strings become text nodes, so nothing that a user writes is read as HTML. */
 import { GatewayError } from 'nact-groups/client';
+import { TooLittleMoney } from '../errors.js';
 
 /** An element with these properties and children. */
 export function h<Tag extends keyof HTMLElementTagNameMap>(
@@ -46,6 +47,8 @@ export function form(className: string, children: Node[], action: (button: unkno
       await action(event.submitter);
     } catch (error) {
       alert.textContent = messageOf(error);
+      if (error instanceof TooLittleMoney)
+        alert.append(' ', h('a', { href: `#account/${error.missing}` }, `Add ${dollars(error.missing)}`));
     }
     element.ariaBusy = null;
   };

@@ -5,6 +5,7 @@ import { client, type Visit } from './client.js';
 import { h, messageOf } from './elements.js';
 import { listingView } from './listing.js';
 import { ordersView } from './orders.js';
+import { profileView } from './profile.js';
 import { sellView } from './sell.js';
 
 const status = h('span', { id: 'status', role: 'status' });
@@ -17,6 +18,7 @@ function viewOf(visit: Visit): HTMLElement {
   const [view, rest] = location.hash.slice(1).split('/');
   if (view === 'listing' && rest) return listingView(rest, visit);
   if (view === 'sell' && visit.me) return sellView(visit.me, visit.signal);
+  if (view === 'account' && visit.me) return profileView(visit.me, rest);
   if (view === 'bought' || view === 'sold') return ordersView(view, rest, visit);
   return catalogView(rest, visit);
 }

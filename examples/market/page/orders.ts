@@ -1,6 +1,6 @@
 /** What a member has bought or sold, newest first. */
 import { watchQuery } from 'nact-groups/client';
-import type { Order } from '../orders.js';
+import type { Order } from '../objects/order.js';
 import { client, type Visit } from './client.js';
 import { dollars, h } from './elements.js';
 import { cardList } from './list.js';

@@ -2,18 +2,11 @@
 import { randomUUID } from 'node:crypto';
 import test, { type ExecutionContext } from 'ava';
 import type { Page } from 'playwright-core';
-import {
-  closeBrowser,
-  faultsOf,
-  type Look,
-  openPage,
-  scrollsSideways,
-  until,
-  whyNoBrowser,
-} from '../../actors/inspector/browser.js';
-import type { Running } from '../../harness/examples.js';
+import { closeBrowser, until, whyNoBrowser } from '../../actors/inspector/browser.js';
+import { type Running, shows } from '../../harness/examples.js';
 import { patience } from '../../harness/waiting.js';
-import { interrupt, kill, newEnvironment, startSite } from './site.js';
+import { addGifts, copyOfMarket, interrupt, kill, newEnvironment, startSite } from './site.js';
+import { call, cookieOf, enter, hasHistory, hasLines, isSound, open, press, sees, submit, visit } from './visitor.js';
 
 const lack = whyNoBrowser();
 if (lack) console.log(`the market is not tried in a browser: ${lack}`);
@@ -21,46 +14,6 @@ test.after.always(closeBrowser);
 
 const markup = '<img src=x onerror=alert(1)>';
 const offer = 'Private offer to ann: $35';
-
-async function visit(t: ExecutionContext, url: string, look?: Look): Promise<Page> {
-  const page = await openPage(t, url, look);
-  // the browser itself reports each refusal, and each request that a kill has cut
-  page.removeAllListeners('console').setDefaultTimeout(patience);
-  return page;
-}
-
-const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
-const sees = (page: Page, text: string) => page.getByText(text, { exact: true }).waitFor();
-
-async function submit(page: Page, label: string, text: string): Promise<void> {
-  await page.locator('form:not([aria-busy])').getByLabel(label).fill(text);
-  await page.keyboard.press('Enter');
-}
-
-async function enter(
-  page: Page,
-  button: string,
-  name: string,
-  { password = `secret of ${name}`, email = `${name}@example.com` } = {},
-): Promise<void> {
-  if (!(await page.getByRole('dialog').isVisible())) await press(page, 'Sign in or join');
-  await page.getByLabel('Name').fill(name);
-  await page.getByLabel('Password').fill(password);
-  await page.getByLabel('E-mail').fill(button === 'Sign in' ? '' : email);
-  await press(page, button);
-}
-
-/** Waits for the last of these lines, and compares all. */
-async function hasLines(t: ExecutionContext, page: Page, lines: string[]): Promise<void> {
-  await sees(page, lines.at(-1) ?? '');
-  t.deepEqual(await page.getByRole('log').locator('p').allTextContents(), lines);
-}
-
-async function isSound(t: ExecutionContext, page: Page): Promise<void> {
-  t.deepEqual(await faultsOf(page), []);
-  t.false(await scrollsSideways(page));
-  t.is(await page.locator('img').count(), 0);
-}
 
 /** Lists a lamp. The process that drafts its description dies halfway. */
 async function sell(t: ExecutionContext, site: Running, page: Page): Promise<void> {
@@ -95,17 +48,6 @@ async function sell(t: ExecutionContext, site: Running, page: Page): Promise<voi
   await replaced();
 }
 
-/** Calls a method past the page's forms. Resolves with the answer's text. */
-async function call(url: string, path: string, argument: unknown, cookie: string): Promise<string> {
-  const headers = { 'content-type': 'application/json', cookie };
-  return (await fetch(`${url}api/${path}`, { method: 'POST', headers, body: JSON.stringify([argument]) })).text();
-}
-
-async function cookieOf(page: Page): Promise<string> {
-  const [session] = await page.context().cookies();
-  return `market=${session?.value ?? ''}`;
-}
-
 /** All begin at ann's lamp. Bob buys it while a server dies, and then both others want the same cup. */
 async function trade(
   t: ExecutionContext,
@@ -113,7 +55,6 @@ async function trade(
   url: string,
   { ann, bob, cat }: Record<'ann' | 'bob' | 'cat', Page>,
 ): Promise<void> {
-  const open = (page: Page, name: string) => page.getByRole('link', { name, exact: true }).click();
   const titlesAt = (page: Page) => page.locator('.cards h2').allTextContents();
   const list = async (title: string, price: number, key: string = randomUUID()) => {
     t.is(await call(url, `listings/open?key=${key}`, { title, description: 'Fine', price }, await cookieOf(ann)), '');
@@ -153,9 +94,67 @@ async function trade(
   await isSound(t, cat);
 }
 
-(lack ? test.skip : test)('members sell, chat and buy through kills, and a restart keeps it all', async (t) => {
+/** Ann lacks money for a bike, and pays by card. The process that waits for the provider dies. */
+async function pay(t: ExecutionContext, site: Running, ann: Page, bike: string): Promise<void> {
+  await ann.goto(bike);
+  await press(ann, 'Buy');
+  await open(ann, 'Add $60');
+  await press(ann, 'Pay by card');
+  const replaced = await kill(site, 'the provider stalls in');
+  await sees(ann, '$200 to spend');
+  const requests = site.output.match(/^payment .*$/gm) ?? [];
+  t.true(requests.length > 1);
+  t.is(new Set(requests).size, 1, 'all have one idempotency key');
+  await submit(ann, 'Amount', '501');
+  await sees(ann, 'Your card was declined.');
+  await isSound(t, ann);
+  await replaced();
+}
+
+/** Ann chats all through a deploy, and bob reads along. */
+async function deploy(t: ExecutionContext, site: Running, ann: Page, bob: Page): Promise<void> {
+  site.child.kill('SIGUSR2');
+  const lines: string[] = [];
+  // the history has more than one page, and a page keeps 500 lines
+  while (lines.length < 35 || (lines.length < 400 && !site.output.includes('the deploy is done'))) {
+    const line = `Question ${lines.length}`;
+    lines.push(line);
+    await submit(ann, 'Message', line);
+    await sees(bob, line);
+  }
+  await shows(site, 'the deploy is done');
+  t.is(site.output.match(/ has ended$/gm)?.length, 3);
+  await sees(ann, '$205 to spend');
+  await ann.reload();
+  await hasLines(t, ann, lines.slice(-30));
+  for (const page of [ann, bob]) await hasHistory(t, page, lines);
+}
+
+/** Ann deletes her account. She has 25 things for sale. */
+async function leave(t: ExecutionContext, url: string, ann: Page, bob: Page): Promise<void> {
+  const phone = await visit(t, url);
+  await enter(phone, 'Sign in', 'ann');
+  await sees(phone, 'Sign out');
+  await open(bob, 'Flea market');
+  await bob.getByText('Spoon').first().waitFor();
+  await open(ann, 'ann');
+  await submit(ann, 'Your password', 'a wrong guess');
+  await sees(ann, 'The name or the password is wrong.');
+  await submit(ann, 'Your password', 'secret of ann');
+  await sees(ann, 'Sign in or join');
+  await until(bob, "[...document.querySelectorAll('.cards h2')].map((each) => each.textContent).join() === 'Bike'");
+  await phone.reload();
+  await enter(phone, 'Create account', 'ann');
+  await sees(phone, 'That name is taken.');
+  await enter(phone, 'Create account', 'anna', { email: 'ann@example.com' });
+  await sees(phone, 'Sign out');
+}
+
+(lack ? test.skip : test)('members sell, chat, pay and leave through kills, a restart and a deploy', async (t) => {
+  t.timeout(15 * patience);
+  const copy = copyOfMarket(t);
   const env = await newEnvironment(t, 'lamp');
-  const site = await startSite(t, env);
+  const site = await startSite(t, copy, env);
   const url = `http://127.0.0.1:${env['PORT'] ?? ''}/`;
   const ann = await visit(t, url);
   const bob = await visit(t, url, { width: 320, dark: true });
@@ -222,7 +221,7 @@ async function trade(
   t.is(site.output.match(/ has ended$/gm)?.length, 3);
   // this page misses a line, and learns only of a gap
   await ann.context().setOffline(true);
-  const again = await startSite(t, env);
+  const again = await startSite(t, copy, env);
   await enter(guest, 'Sign in', 'bob');
   await submit(guest, 'Message', 'I am back.');
   await hasLines(t, guest, [...lines, 'I am back.']);
@@ -230,5 +229,18 @@ async function trade(
   await hasLines(t, ann, [...lines, 'I am back.']);
   await hasLines(t, bob, [...publicLines, 'I am back.']);
   await trade(t, again, url, { ann, bob: guest, cat: bob });
+
+  const bike = randomUUID();
+  await call(
+    url,
+    `listings/open?key=${bike}`,
+    { title: 'Bike', description: 'Red', price: 200 },
+    await cookieOf(guest),
+  );
+  await pay(t, again, ann, `${url}#listing/${bike}`);
+  for (const page of [ann, guest]) await page.goto(`${url}#listing/${bike}`);
+  addGifts(copy);
+  await deploy(t, again, ann, guest);
+  await leave(t, url, ann, guest);
   t.is(await interrupt(again), 0);
 });

@@ -1,10 +1,11 @@
 /** The market's processes. */
 import { once } from 'node:events';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type Running, runWith, shows } from '../../harness/examples.js';
 import { freePort } from '../../harness/ports.js';
-import { stageOf } from '../../harness/stage.js';
+import { root, stageOf } from '../../harness/stage.js';
 import { eventually, freshDomain, patience } from '../../harness/waiting.js';
 
 /** The environment of a new market, whose first draft stalls before this word. */
@@ -14,7 +15,7 @@ export async function newEnvironment(t: ExecutionContext, word: string): Promise
     DOMAIN: freshDomain(),
     PORT: String(await freePort()),
     DIRECTORY: path.join(folder, 'data'),
-    NODE_OPTIONS: `--import=${import.meta.resolve('./stalling-writer.js')}`,
+    NODE_OPTIONS: `--import=${import.meta.resolve('./stalling.js')}`,
     STALL_WORD: ` ${word}`,
     STALL_FILE: path.join(folder, 'stalled'),
   };
@@ -22,9 +23,27 @@ export async function newEnvironment(t: ExecutionContext, word: string): Promise
 
 const startsOf = (site: Running): number => site.output.split(' is up ').length - 1;
 
-/** Starts the market, and waits for its three servers. */
-export async function startSite(t: ExecutionContext, env: Record<string, string>): Promise<Running> {
-  const site = runWith(t, 'market/main', env);
+/** A copy of the built market, which a deploy may change. It lies as deep in the package as the original. */
+export function copyOfMarket(t: ExecutionContext): string {
+  const copy = mkdtempSync(path.join(root, 'dist/examples/market-'));
+  t.teardown(() => rmSync(copy, { recursive: true }));
+  cpSync(path.join(root, 'dist/examples/market'), copy, { recursive: true });
+  return copy;
+}
+
+/** Changes the code of a copy: each wallet gets a new field with a gift of $5, which pages see. */
+export function addGifts(copy: string): void {
+  const edit = (name: string, old: string, text: string): void => {
+    const file = path.join(copy, name);
+    writeFileSync(file, readFileSync(file, 'utf8').replace(old, text));
+  };
+  edit('objects/wallet.js', 'methods: {', 'defaults: { gift: 5 }, methods: {');
+  edit('api.js', '({ dollars }) => dollars', '({ dollars, gift }) => dollars + gift');
+}
+
+/** Starts a copy of the market, and waits for its three servers. */
+export async function startSite(t: ExecutionContext, copy: string, env: Record<string, string>): Promise<Running> {
+  const site = runWith(t, `${path.basename(copy)}/main`, env);
   // four processes start at once
   await eventually(
     () => startsOf(site) === 3,

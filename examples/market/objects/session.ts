@@ -1,11 +1,11 @@
 /** A session says who has signed in with a cookie. Every server can look it up, and a timer ends it. */
-import { defineObject, spawnObjects } from 'nact-groups/objects';
-import { stored, system } from './system.js';
+import { defineObject } from 'nact-groups/objects';
 
 /** A session lasts a week. */
 export const sessionMillis = 7 * 24 * 3_600_000;
 
-const session = defineObject({
+/** The key is a hash of the cookie, so a backup signs nobody in. */
+export const session = defineObject({
   state: (): { name?: string } => ({}),
   methods: {
     begin(ctx, name: string) {
@@ -18,6 +18,3 @@ const session = defineObject({
     },
   },
 });
-
-/** The key is a hash of the cookie, so a backup signs nobody in. */
-export const sessions = spawnObjects(system, session, 'sessions', stored);

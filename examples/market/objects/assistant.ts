@@ -1,9 +1,9 @@
 /** An assistant drafts descriptions. An object runs one call at a time, so each member has their own. */
-import { defineObject, spawnObjects } from 'nact-groups/objects';
-import { standInWriter } from './stand-in-writer.js';
-import { stored, system } from './system.js';
+import { defineObject } from 'nact-groups/objects';
+import { standInWriter } from '../stand-in-writer.js';
 
-const assistant = defineObject({
+/** The key is the member's name. */
+export const assistant = defineObject({
   state: () => ({}),
   methods: {
     /** Streams the words, and returns the whole text. If this process dies, another begins anew. */
@@ -17,6 +17,3 @@ const assistant = defineObject({
     },
   },
 });
-
-/** The key is the member's name. */
-export const assistants = spawnObjects(system, assistant, 'assistants', { ...stored, timeLimit: 60_000 });

@@ -1,9 +1,8 @@
 /** The chat of a listing. Each line is an event for those who listen, and a row for those who come later. */
-import { collection, defineObject, type ObjectContext, spawnObjects, type User } from 'nact-groups/objects';
-import { listings } from './listings.js';
-import { Refused } from './refused.js';
-import { stored, system } from './system.js';
-import { member } from './users.js';
+import { collection, defineObject, type ObjectContext, type User } from 'nact-groups/objects';
+import * as errors from '../errors.js';
+import { member } from '../users.js';
+import { listing } from './listing.js';
 
 type Said = { kind: 'text'; text: string } | { kind: 'offer'; to: string; price: number };
 
@@ -21,6 +20,8 @@ const someLine: Line = { at: 0, from: '', said: { kind: 'text', text: '' } };
 /** A commit ships only the new line, however long the chat is. */
 const collections = { lines: collection<number, Line>() };
 
+const pageLength = 30;
+
 /** Only the buyer and the seller see an offer. */
 export function maySee({ from, said }: Line, user: User): boolean {
   return said.kind === 'text' || user.id === from || user.id === said.to;
@@ -33,33 +34,39 @@ function append(ctx: ObjectContext<{ lastAt: number }, Line, typeof collections>
   ctx.emit(line);
 }
 
-const chat = defineObject({
+/** A chat has the key of its listing. */
+export const chat = defineObject({
   state: () => ({ lastAt: 0 }),
   collections,
   emits: someLine,
+  errors,
   methods: {
     async say(ctx, text: string) {
       const from = member(ctx.user);
       // only a listing that exists gets a chat
-      if (ctx.state.lastAt === 0) await listings.of(ctx.key).seller();
+      if (!ctx.exists) await ctx.objects(listing).of(ctx.key).seller();
       append(ctx, from, { kind: 'text', text });
     },
-    async recent(ctx) {
+    /** The lines before a time, or the last ones. */
+    async history(ctx, before?: number) {
       const { user } = ctx;
-      const rows = await ctx.collections.lines.list({ reverse: true, limit: 100 });
-      return rows
-        .map(([, line]) => line)
-        .filter((line) => user && maySee(line, user))
-        .reverse();
+      const lines: Line[] = [];
+      while (lines.length < pageLength) {
+        const rows = await ctx.collections.lines.list({ before, reverse: true, limit: pageLength });
+        for (const [, line] of rows) if (user && maySee(line, user)) lines.unshift(line);
+        if (rows.length < pageLength) return { lines, hasEarlier: false };
+        before = rows.at(-1)?.[0];
+      }
+      return { lines, hasEarlier: true };
+    },
+    erase(ctx) {
+      ctx.remove();
     },
     async offer(ctx, price: number) {
       const from = member(ctx.user);
-      const to = await listings.of(ctx.key).seller();
-      if (from === to) throw new Refused('This listing is your own.');
+      const to = await ctx.objects(listing).of(ctx.key).seller();
+      if (from === to) throw new errors.Refused('This listing is your own.');
       append(ctx, from, { kind: 'offer', to, price });
     },
   },
 });
-
-/** A chat has the key of its listing. */
-export const chats = spawnObjects(system, chat, 'chats', stored);

@@ -1,0 +1,37 @@
+/** This process as a node of the market's domain, with all types of objects. Their rules are in objects/. */
+import path from 'node:path';
+import { start } from 'nact';
+import { groups } from 'nact-groups';
+import { type ObjectProps, provide, spawnObjects } from 'nact-groups/objects';
+import { account } from './objects/account.js';
+import { assistant } from './objects/assistant.js';
+import { chat } from './objects/chat.js';
+import { departure } from './objects/departure.js';
+import { listing } from './objects/listing.js';
+import { order } from './objects/order.js';
+import { session } from './objects/session.js';
+import { wallet } from './objects/wallet.js';
+import { payments, standInPayments } from './payments.js';
+
+const { DOMAIN = 'market', DIRECTORY = 'market-data' } = process.env;
+
+/** The parent of all objects. The three processes share the directory. */
+export const system = start(
+  groups({ domain: DOMAIN, directory: path.resolve(DIRECTORY), detector: { timeout: 5000 } }),
+);
+
+provide(system, payments, standInPayments);
+
+const stored: ObjectProps = { durable: true, retries: 'strict' };
+
+/** The objects, for code outside of methods. */
+export const market = {
+  accounts: spawnObjects(system, account, 'accounts', stored),
+  assistants: spawnObjects(system, assistant, 'assistants', { ...stored, timeLimit: 60_000 }),
+  chats: spawnObjects(system, chat, 'chats', stored),
+  departures: spawnObjects(system, departure, 'departures', stored),
+  listings: spawnObjects(system, listing, 'listings', stored),
+  orders: spawnObjects(system, order, 'orders', stored),
+  sessions: spawnObjects(system, session, 'sessions', stored),
+  wallets: spawnObjects(system, wallet, 'wallets', stored),
+};
