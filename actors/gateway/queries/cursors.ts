@@ -46,7 +46,8 @@ export class Secret {
   readonly #member: Promise<GroupRef<never, string>>;
 
   private constructor(private readonly env: Environment) {
-    const props = { initialState: this.#last };
+    // the secret is no data of the user's, so the last node reports no loss
+    const props = { initialState: this.#last, isEmpty: () => true };
     this.#member = inEmptyContext(async () => spawnReplicated(env.system, (state: string) => state, group, props));
     void this.read();
   }

@@ -219,6 +219,7 @@ async function leave(t: ExecutionContext, url: string, ann: Page, bob: Page): Pr
 
   t.is(await interrupt(site), 0);
   t.is(site.output.match(/ has ended$/gm)?.length, 3);
+  t.notRegex(site.output, /the last copy/);
   // this page misses a line, and learns only of a gap
   await ann.context().setOffline(true);
   const again = await startSite(t, copy, env);
