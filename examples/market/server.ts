@@ -26,9 +26,18 @@ app.use('/page', filesAt('page'));
 app.use(filesAt('../../../examples/market/public'));
 
 await Promise.all(Object.values(market).map((objects) => objects.ready()));
-for (const signal of ['SIGINT', 'SIGTERM'])
-  process.on(signal, () => void leaveDomain(system).then(() => process.exit()));
-await once(app.listen(Number(PORT), '127.0.0.1'), 'listening');
+const server = app.listen(Number(PORT), '127.0.0.1');
+
+async function stop(): Promise<void> {
+  api.close();
+  // the routes for signing in still need the domain
+  await Promise.race([once(server.close(), 'close'), setTimeout(1000)]);
+  await leaveDomain(system);
+  process.exit();
+}
+
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void stop());
+await once(server, 'listening');
 
 // a deploy waits for this before it stops the next server
 while (!readiness(system).isSafe) await setTimeout(100);
