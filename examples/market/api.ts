@@ -23,7 +23,11 @@ export const api = gateway(system, {
   expose: {
     // a page cannot read its cookie, so it asks who it is
     names: expose(market.sessions, { allow: (_user, key) => key === 'mine', watch: (_session, user) => nameOf(user) }),
-    accounts: expose(market.accounts, { allow: isOwn, methods: { addMoney: { input: [price], errors } } }),
+    accounts: expose(market.accounts, {
+      allow: isOwn,
+      watch: ({ payment }) => payment ?? null,
+      methods: { addMoney: { input: [price], errors } },
+    }),
     listings: expose(market.listings, {
       allow: (_user, key) => uuid.safeParse(key).success,
       watch: (listing) => listing,

@@ -1,12 +1,11 @@
 /** The payment provider, which is outside of the market. */
 import { setTimeout } from 'node:timers/promises';
 import { service } from 'nact-groups/objects';
-import { Refused } from './errors.js';
 
 /** What the market needs of a provider. */
 export interface Payments {
-  /** Charges a customer's card once for each idempotency key. Throws only if it has charged nothing. */
-  charge(customer: string, dollars: number, idempotencyKey: string): Promise<void>;
+  /** Charges a customer's card once for each idempotency key. */
+  charge(customer: string, dollars: number, idempotencyKey: string): Promise<'approved' | 'declined'>;
 }
 
 /** Methods name this. The program or a test provides it. */
@@ -14,9 +13,8 @@ export const payments = service<Payments>('payments');
 
 /** Stands in for a provider. It moves no money: it prints each request, and declines large ones. */
 export const standInPayments: Payments = {
-  async charge(customer, dollars, idempotencyKey) {
+  charge(customer, dollars, idempotencyKey) {
     console.log(`payment ${idempotencyKey}: $${dollars} from ${customer}`);
-    const verdict = await setTimeout(500, dollars <= 500 ? 'approved' : 'declined');
-    if (verdict === 'declined') throw new Refused('Your card was declined.');
+    return setTimeout(500, dollars <= 500 ? 'approved' : 'declined');
   },
 };

@@ -6,9 +6,16 @@ import { payments } from '../payments.js';
 import { departure } from './departure.js';
 import { wallet } from './wallet.js';
 
+interface Account {
+  email?: string;
+  password?: Hashed;
+  /** How the last payment stands. */
+  payment?: 'pending' | 'approved' | 'declined';
+}
+
 /** The key is the member's name. */
 export const account = defineObject({
-  state: (): { email?: string; password?: Hashed } => ({}),
+  state: (): Account => ({}),
   unique: { email: ({ email }) => email?.toLowerCase() },
   atomic: ['open', 'close'],
   errors,
@@ -19,15 +26,21 @@ export const account = defineObject({
       ctx.state = { email, password };
     },
     password: ({ state }) => state.password,
-    /** If this process dies halfway, another goes on. The account cannot close meanwhile. */
-    async addMoney(ctx, dollars: number) {
+    addMoney(ctx, dollars: number) {
       if (!ctx.exists) throw new errors.Refused('This account is deleted.');
+      if (ctx.state.payment === 'pending') throw new errors.Refused('A payment is under way.');
+      ctx.state.payment = 'pending';
+      ctx.send(this).charge(dollars);
+    },
+    /** A send, so it goes on after a crash or an error, with the same idempotency key. */
+    async charge(ctx, dollars: number) {
       const provider = ctx.use(payments);
-      await ctx.step(`charge ${dollars}`, (id) => provider.charge(ctx.key, dollars, id));
-      await ctx.objects(wallet).of(ctx.key).earn(dollars);
+      ctx.state.payment = await ctx.step(`charge ${dollars}`, (id) => provider.charge(ctx.key, dollars, id));
+      if (ctx.state.payment === 'approved') await ctx.objects(wallet).of(ctx.key).earn(dollars);
     },
     /** Erases the address and the password. From this commit on, nobody trades with the member. */
     async close(ctx) {
+      if (ctx.state.payment === 'pending') throw new errors.Refused('A payment is under way.');
       await ctx.objects(wallet).of(ctx.key).close();
       ctx.send(ctx.objects(departure).of(ctx.key)).withdrawListings();
       ctx.remove();

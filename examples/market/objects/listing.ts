@@ -31,7 +31,7 @@ export const listing = defineObject({
     /** Atomic, so that no listing appears after its seller has left. */
     async open(ctx, goods: Goods) {
       const seller = member(ctx.user);
-      if (ctx.state) throw new errors.Refused('This listing exists already.');
+      if (ctx.exists) throw new errors.Refused('This listing exists already.');
       await ctx.objects(wallet).of(seller).mustBeOpen();
       ctx.state = { ...goods, seller, at: Date.now(), isSold: false };
     },
@@ -48,8 +48,9 @@ export const listing = defineObject({
       if (state.isSold) throw new errors.Refused('This is sold already.');
       state.price = price;
     },
+    /** The key stays taken, so that old links never lead to another's goods. */
     withdraw(ctx) {
-      ctx.remove();
+      ctx.state = null;
     },
     seller({ state }) {
       if (!state) throw new errors.Refused('There is no such listing.');

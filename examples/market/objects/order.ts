@@ -27,7 +27,6 @@ export const order = defineObject({
     /** `price` is what the buyer has seen. */
     async place(ctx, price: number) {
       const buyer = member(ctx.user);
-      if (ctx.exists) throw new errors.Refused('This is not for sale.');
       const { title, seller } = await ctx.objects(listing).of(ctx.key).take(buyer, price);
       const wallets = ctx.objects(wallet);
       await Promise.all([wallets.of(buyer).pay(price), wallets.of(seller).earn(price)]);

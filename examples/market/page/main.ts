@@ -18,7 +18,7 @@ function viewOf(visit: Visit): HTMLElement {
   const [view, rest] = location.hash.slice(1).split('/');
   if (view === 'listing' && rest) return listingView(rest, visit);
   if (view === 'sell' && visit.me) return sellView(visit.me, visit.signal);
-  if (view === 'account' && visit.me) return profileView(visit.me, rest);
+  if (view === 'account' && visit.me) return profileView(visit.me, visit.signal, rest);
   if (view === 'bought' || view === 'sold') return ordersView(view, rest, visit);
   return catalogView(rest, visit);
 }

@@ -3,13 +3,26 @@ import { changeUser } from './account.js';
 import { client } from './client.js';
 import { field, form, h, priceInput } from './elements.js';
 
-function paymentForm(me: string, suggested: string): HTMLElement {
+const outcomes = {
+  pending: 'Waiting for the provider…',
+  approved: 'Your last payment has arrived.',
+  declined: 'Your card was declined.',
+};
+
+function paymentForm(me: string, signal: AbortSignal, suggested: string): HTMLElement {
+  const outcome = h('p', { role: 'status' });
+  client.accounts.of(me, { signal }).watch(
+    (payment) => outcome.replaceChildren(payment ? outcomes[payment] : ''),
+    // the member has signed out
+    () => outcome.remove(),
+  );
   const amount = priceInput();
   amount.value = suggested;
   const children = [
     h('h2', {}, 'Add money'),
     h('p', { className: 'note' }, 'A stand-in plays the payment provider. It declines more than $500.'),
     h('div', { className: 'row' }, field('Amount in dollars', amount), h('button', {}, 'Pay by card')),
+    outcome,
   ];
   return form('panel stack', children, async () => {
     await client.accounts.of(me).addMoney(amount.valueAsNumber);
@@ -34,7 +47,7 @@ function deletionForm(me: string): HTMLElement {
 }
 
 /** The address may suggest an amount. */
-export function profileView(me: string, suggested = ''): HTMLElement {
+export function profileView(me: string, signal: AbortSignal, suggested = ''): HTMLElement {
   const heading = h('h1', {}, 'Your account');
-  return h('section', { className: 'stack narrow' }, heading, paymentForm(me, suggested), deletionForm(me));
+  return h('section', { className: 'stack narrow' }, heading, paymentForm(me, signal, suggested), deletionForm(me));
 }

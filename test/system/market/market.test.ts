@@ -102,6 +102,7 @@ async function pay(t: ExecutionContext, site: Running, ann: Page, bike: string):
   await press(ann, 'Pay by card');
   const replaced = await kill(site, 'the provider stalls in');
   await sees(ann, '$200 to spend');
+  await sees(ann, 'Your last payment has arrived.');
   const requests = site.output.match(/^payment .*$/gm) ?? [];
   t.true(requests.length > 1);
   t.is(new Set(requests).size, 1, 'all have one idempotency key');

@@ -39,8 +39,10 @@ test('a checkout that fails changes nothing, and a payment lets it pass', async 
   await sell('bike', 130);
   const { missing } = await t.throwsAsync(buy('bike', 130), { instanceOf: TooLittleMoney });
   t.deepEqual(dollars(), [100, 100]);
-  ann.provide(payments, { charge: () => Promise.resolve() });
+  ann.provide(payments, { charge: () => Promise.resolve('approved') });
   await ann.other(account, 'bob').ref.addMoney(missing);
+  await t.throwsAsync(ann.other(account, 'bob').ref.close(), { message: 'A payment is under way.' });
+  await ann.deliver();
   await buy('bike', 130);
   t.deepEqual(dollars(), [230, 0]);
 });
@@ -55,6 +57,8 @@ test('a deleted account trades no more, and all its listings go with their chats
   await t.throwsAsync(sell('fork', 1), { instanceOf: Refused });
   t.deepEqual(dollars(), [0, 100]);
   await ann.deliver();
-  t.false(titles.some((title) => ann.other(listing, title).exists));
+  t.false(titles.some((title) => ann.other(listing, title).state));
+  const fake = { title: 'spoon', description: '', price: 1 };
+  await t.throwsAsync(callAs(ann.other(listing, 'spoon 0').ref, by('bob')).open(fake), { message: /exists already/ });
   t.false(ann.other(chat, 'spoon 0').exists);
 });
