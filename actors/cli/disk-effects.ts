@@ -2,6 +2,7 @@
 import { blocksOf, prefixBytes } from '../codec/send-batch.js';
 import { messageAt } from '../codec/trace-context.js';
 import { decodePart } from '../codec/values.js';
+import { timeUnder } from '../common/held.js';
 import type { Membership } from '../host/replica/membership.js';
 import { shownRefs } from '../operating/offline.js';
 import type { Codec } from '../types/props.js';
@@ -9,11 +10,13 @@ import type { Codec } from '../types/props.js';
 /** A line for each pending timer, in the order in which they fire, and for each unconfirmed send. */
 export function* pendingLines({ systemState }: Membership, codec: Codec): Iterable<object> {
   if (!systemState) return;
-  for (const { at, name, message } of systemState.timers.all().toSorted((a, b) => a.at - b.at || a.number - b.number)) {
+  for (const timer of systemState.timers.all().toSorted((a, b) => a.at - b.at || a.number - b.number)) {
+    const { name, message } = timer;
+    const at = timeUnder(false, timer.at);
     const value = codec.decode(new Uint8Array(Buffer.from(message, 'latin1')));
     yield { event: 'pending-timer', ...(at < 0 ? { delay: -1 - at } : { at }), name: name ?? null, value };
   }
-  for (const [target, logs] of systemState.outboxes) {
+  for (const [target, logs] of [...(systemState.held ?? []), ...systemState.outboxes]) {
     for (const payload of logs.flatMap(({ entries }) => blocksOf(entries))) {
       // it only keeps the number of a send that this function has not made
       if (payload.length === prefixBytes) continue;

@@ -42,6 +42,8 @@ export interface BatchHeader {
   readonly part?: number;
   /** The sends for other shards of the same group, which follow these. */
   readonly more?: readonly Section[];
+  /** True for sends from the backup of a restored copy (rule P20). */
+  readonly isOfBackup?: boolean;
 }
 
 /** The sends of a batch that are for one shard. */
@@ -107,6 +109,7 @@ export function packHeader(header: BatchHeader): Uint8Array {
   const cells = [source, epoch, isDurable, floor, first, count, origin, inherited];
   if (part > 0 || more.length > 0) cells.push(part);
   for (const each of more) cells.push(each.part, each.floor, each.first, each.count, each.inherited);
+  if (header.isOfBackup) cells.push(true);
   return encode(cells, noRefs);
 }
 
@@ -116,14 +119,14 @@ const nameLengthMax = 2048;
 /** Decodes a header. Throws {@link NotDecodable}. */
 export function unpackHeader(bytes: Uint8Array): Required<BatchHeader> {
   const said = decode(bytes, noRefs);
-  const [source, epoch, isDurable, floor, first, count, origin = 0, inherited = 0, part = 0, ...rest] = Array.isArray(
-    said,
-  )
-    ? (said as unknown[])
-    : [];
+  const cells = Array.isArray(said) ? (said as unknown[]) : [];
+  const isOfBackup = cells.at(-1) === true;
+  if (isOfBackup) cells.pop();
+  const [source, epoch, isDurable, floor, first, count, origin = 0, inherited = 0, part = 0, ...rest] = cells;
+  const more = sectionsIn(rest);
   if (isName(source) && isName(epoch) && typeof isDurable === 'boolean' && (isCount(origin) || isName(origin))) {
     if (isCount(floor) && isCount(first) && isCount(count) && isCount(inherited) && isCount(part))
-      return { source, epoch, isDurable, floor, first, count, origin, inherited, part, more: sectionsIn(rest) };
+      return { source, epoch, isDurable, floor, first, count, origin, inherited, part, more, isOfBackup };
   }
   throw new NotDecodable('malformed header of sends');
 }

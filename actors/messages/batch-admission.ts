@@ -34,6 +34,9 @@ export function judgeBatch(member: LocalMember, client: NodeId, payload: Uint8Ar
   if (member.merging) return "a group with whenCut: 'both' takes no sends";
   try {
     const batch = unpackBatch(payload);
+    // they would overtake the held sends in its inboxes
+    if (batch.header.isOfBackup && member.membership.systemState?.held)
+      return 'it holds the work from the backup: see nact-groups hold show';
     const width = member.membership.systemState?.width ?? 1;
     // this only saves work, and keeps `accept` from seeing them: the replicas decide in their order
     if (sectionsOf(batch.header).some(({ part }) => part >= width)) return `'${member.group}' does not hold that shard`;
@@ -113,8 +116,10 @@ export function answerInquiry(systemState: SystemState | undefined, body: Uint8A
   if (!inquiry) return 'it is malformed';
   // a replica that lags may not even have made them
   if (!systemState || inquiry.part < systemState.width) return 'its contact has not applied the split';
+  const { held, outboxes } = systemState;
+  const logsFor = (target: string) => [...(held?.get(target) ?? []), ...(outboxes.get(target) ?? [])];
   const marks = inquiry.precedents.map(([target, , epoch, number]) =>
-    systemState.outboxes.get(target)?.some((log) => log.epoch === epoch && log.confirmed < number) ? '0' : '1',
+    logsFor(target).some((log) => log.epoch === epoch && log.confirmed < number) ? '0' : '1',
   );
   return marks.join('');
 }

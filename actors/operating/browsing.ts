@@ -89,10 +89,3 @@ export interface BrowsingActions {
     answer: ShownObject & { readonly isCurrent: boolean };
   };
 }
-
-/** `authorize` must also grant the older actions that show the same. It may refuse those by their names. */
-export const impliedActions: ReadonlyMap<string, readonly string[]> = new Map([
-  ['browse.index', ['actor.keys', 'actor.get']],
-  ['browse.keys', ['actor.keys', 'actor.get']],
-  ['browse.object', ['actor.get', 'failed.list']],
-]);

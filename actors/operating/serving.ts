@@ -8,7 +8,16 @@ import type { Host } from '../host/host.js';
 import { InvalidOption, MulticastFailed } from '../types/errors.js';
 import type { OperatorAction } from '../types/operating.js';
 import { type Action, type AdminActions, type AdminAnswer, type AdminRequest, RequestFailed } from './requests.js';
-import { impliedActions } from './browsing.js';
+
+/** `authorize` must also grant the older actions that show or do the same. It may refuse those by their names. */
+const impliedActions: ReadonlyMap<string, readonly string[]> = new Map([
+  ['browse.index', ['actor.keys', 'actor.get']],
+  ['browse.keys', ['actor.keys', 'actor.get']],
+  ['browse.object', ['actor.get', 'failed.list']],
+  ['actor.rows', ['actor.get']],
+  ['objects.page', ['actor.keys', 'actor.get', 'actor.rows']],
+  ['objects.import', ['actor.send']],
+]);
 
 type Actions = Readonly<Record<string, OperatorAction>>;
 

@@ -44,6 +44,8 @@ export class SendLog {
   weight = 0;
   /** Set once the epoch has ended: its last view in this state, and the epoch that follows. */
   end: { readonly view: number; readonly successor: string } | undefined;
+  /** True if the hold of a restored copy has released it. A target that is still held does not take it. */
+  isOfBackup = false;
   #bytes = new Uint8Array(0);
   /** Ends with the tag of the last send. */
   #tags: number[] = [];

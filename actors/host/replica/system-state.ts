@@ -28,6 +28,8 @@ export class SystemState {
   readonly outboxes = new Map<string, SendLog[]>();
   /** Set during the hold of a restored copy: the sends from the backup, which count towards no limit. */
   held: Map<string, SendLog[]> | undefined;
+  /** The version in which the hold has found the state without a `deadline`. An upgrade may make one of old data. */
+  idleVersion: number | undefined;
   /** The number of all unconfirmed sends, and the sum of their logs' weights. */
   unconfirmed = 0;
   unconfirmedWeight = 0;
@@ -51,7 +53,7 @@ export class SystemState {
   }
 }
 
-/** The epoch of held sends that get their numbers only at their release. */
+/** The epoch of held sends that get an epoch only at their release. */
 export const unnumbered = '';
 
 /** The name of a system state in the trace, and the number of its records. It keeps both in a new incarnation. */
@@ -80,6 +82,8 @@ export interface Counter {
   time: number;
   /** Where the sends came from, oldest first. Release 0.3.0 keeps none, so digests leave them out. */
   readonly spans: Span[];
+  /** True for an epoch from the backup of a restored copy. Its sends may come after any number of later epochs. */
+  isOfBackup?: boolean;
 }
 
 /** Names the counters of a source for one of the group's shards. */

@@ -19,7 +19,7 @@ import type { Deadline } from '../../types/composing.js';
 import { GroupFull, GroupWedged } from '../../types/errors.js';
 import { groupTimeOf } from './group-time.js';
 import { later } from './relay.js';
-import { isHeld } from './hold.js';
+import { holdsDeadline } from './hold.js';
 
 /** The alarm reads the clock at least this often, in milliseconds: timers stop while a machine sleeps. */
 const pollMillis = 500;
@@ -77,8 +77,7 @@ function sendDeadline(member: LocalMember, alarm: Alarm, { message }: Deadline<u
 /** The state's own deadline. */
 function deadlineOf(member: LocalMember): Deadline<unknown> | undefined {
   const { behavior, membership, group } = member;
-  // nothing tells whether a user's deadline is from the backup
-  if (isHeld(member) && !behavior.onHold) return undefined;
+  if (holdsDeadline(member)) return undefined;
   try {
     const next = behavior.deadline?.(membership.state);
     if (next === undefined) return undefined;

@@ -38,7 +38,12 @@ export interface Bequest {
 
 /** A bequest from before a hold, as it is during that. */
 export function heldBequest(bequest: Bequest): Bequest {
-  return { ...bequest, isHeld: true, timers: bequest.timers.map(([at, ...rest]) => [timeUnder(true, at), ...rest]) };
+  return {
+    ...bequest,
+    isHeld: true,
+    timers: bequest.timers.map(([at, ...rest]) => [timeUnder(true, at), ...rest]),
+    counters: bequest.counters.map((counter) => ({ ...counter, isOfBackup: true })),
+  };
 }
 
 /** Keeps the first `width` shards, and takes what belongs to the others out of the system state. The outbox stays. */

@@ -4,18 +4,23 @@
  */
 import type { Delivery } from '../../../lib/events.js';
 import { bodyOf } from '../../codec/internal.js';
-import { blocksOf, prefixBytes } from '../../codec/send-batch.js';
 import { timeUnder } from '../../common/held.js';
 import type { LocalMember } from '../../host/host.js';
 import { unnumbered, type SystemState } from '../../host/replica/system-state.js';
-import { type SendLog, tagOf } from '../../queues/send-log.js';
+import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer } from '../../queues/timers.js';
-import { commitSend, systemStateOf } from './effects.js';
+import { systemStateOf } from './effects.js';
 import { traceTimer } from './tracing.js';
 
 /** True while this member's group is held. */
 export function isHeld(member: LocalMember | undefined): boolean {
   return member?.membership.systemState?.held !== undefined;
+}
+
+/** True if a user's `deadline` may be work from the backup. The message of a newer one could do that work too. */
+export function holdsDeadline(member: LocalMember): boolean {
+  const { systemState, version } = member.membership;
+  return isHeld(member) && !member.behavior.onHold && systemState?.idleVersion !== version;
 }
 
 /** What the log and `explain` say of a hold. */
@@ -29,8 +34,19 @@ export function takeHold(member: LocalMember, item: Delivery): void {
   const systemState = systemStateOf(member);
   moveTimers(member, begins, item);
   if (begins) holdSends(systemState);
-  else releaseSends(member, systemState, item);
+  else releaseSends(systemState, item);
+  systemState.idleVersion = begins && isIdle(member) ? member.membership.version : undefined;
   member.behavior.onHold?.(member.membership.state, begins, `${item.time}/${item.position}`);
+}
+
+/** True if the user's `deadline` finds nothing to do. */
+function isIdle({ behavior: { deadline, onHold }, membership }: LocalMember): boolean {
+  try {
+    return !onHold && deadline !== undefined && deadline(membership.state) === undefined;
+  } catch {
+    // the alarm reports it after the release
+    return false;
+  }
 }
 
 function moveTimers(member: LocalMember, begins: boolean, item: Delivery): void {
@@ -48,23 +64,24 @@ function moveTimers(member: LocalMember, begins: boolean, item: Delivery): void 
 function holdSends(systemState: SystemState): void {
   const held = (systemState.held ??= new Map<string, SendLog[]>());
   for (const [target, logs] of systemState.outboxes) held.set(target, [...(held.get(target) ?? []), ...logs]);
+  for (const counter of [...systemState.counters.values()].flat()) counter.isOfBackup = true;
   systemState.outboxes.clear();
   systemState.unconfirmed = 0;
   systemState.unconfirmedWeight = 0;
 }
 
 /** Sends keep their numbers, since a target may have taken some just before the backup. */
-function releaseSends(member: LocalMember, systemState: SystemState, { position }: Delivery): void {
-  const { held = [], outboxes } = systemState;
+function releaseSends(systemState: SystemState, { position }: Delivery): void {
+  const { held = [], outboxes, epoch, view } = systemState;
   systemState.held = undefined;
   for (const [target, logs] of held) {
-    const numbered = logs.filter(({ epoch }) => epoch !== unnumbered);
-    outboxes.set(target, [...numbered, ...(outboxes.get(target) ?? [])]);
-    for (const { count, weight } of numbered) {
-      systemState.unconfirmed += count;
-      systemState.unconfirmedWeight += weight;
+    outboxes.set(target, [...logs, ...(outboxes.get(target) ?? [])]);
+    for (const [i, log] of logs.entries()) {
+      if (log.epoch === unnumbered) log.epoch = `${epoch}/${position}/${i}`;
+      log.end ??= { view: view.id, successor: epoch };
+      log.isOfBackup = true;
+      systemState.unconfirmed += log.count;
+      systemState.unconfirmedWeight += log.weight;
     }
-    for (const payload of logs.flatMap(({ epoch, entries }) => (epoch === unnumbered ? blocksOf(entries) : [])))
-      commitSend(member, target, payload.subarray(prefixBytes), tagOf(position, 0));
   }
 }

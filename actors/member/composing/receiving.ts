@@ -145,13 +145,17 @@ export function openBatch(systemState: SystemState, { payload, from, message, vi
     for (const id of cursors.keys()) if (!view.members.some((member) => member.id === id)) cursors.delete(id);
 }
 
-function counterFor(systemState: SystemState, { source, epoch, isDurable }: BatchHeader, part: number): Counter {
+function counterFor(systemState: SystemState, header: BatchHeader, part: number): Counter {
+  const { source, epoch, isDurable, isOfBackup } = header;
   const key = counterKey({ source, part });
   const known = systemState.counters.get(key) ?? [];
   let counter = known.find((each) => each.epoch === epoch);
   if (counter) return counter;
-  counter = { source, part, epoch, isDurable, last: 0, time: 0, spans: [] };
-  systemState.counters.set(key, [...known, counter].slice(-epochsKept));
+  counter = { source, part, epoch, isDurable, last: 0, time: 0, spans: [], ...(isOfBackup && { isOfBackup }) };
+  const all = [...known, counter];
+  const stale = all.filter((each) => !each.isOfBackup).slice(0, -epochsKept);
+  const kept = all.filter((each) => !stale.includes(each));
+  systemState.counters.set(key, kept);
   if (known.length >= epochsKept) dropStaleCursors(systemState);
   return counter;
 }

@@ -74,21 +74,24 @@ function tablesOf(systemState: SystemState): Table[] {
         each.last,
         each.time,
         spansOf(each),
-        ...unlessZero(each.part),
+        ...(each.isOfBackup ? [each.part, true] : unlessZero(each.part)),
       ]),
     ],
     [Page.cursors, [...systemState.cursors].flatMap(([id, first]) => rowsOfBatch(id, first))],
     [Page.sends, rowsOfSends(logs)],
     [Page.timers, rowsOfTimers(timers.all())],
     [Page.precedents, [...systemState.precedents.values()].flat()],
-    [Page.hold, systemState.held ? [[]] : []],
+    [Page.hold, systemState.held ? [[systemState.idleVersion]] : []],
     [Page.heldSends, rowsOfSends(logsIn(systemState.held))],
   ];
 }
 
 function logsIn(outboxes: SystemState['held']) {
   return [...(outboxes ?? [])].flatMap(([target, all]) =>
-    all.map((log) => [target, log.epoch, log.confirmed, log.entries, log.end, log.tagsAfter(log.confirmed)] as const),
+    all.map(
+      (log) =>
+        [target, log.epoch, log.confirmed, log.entries, log.end, log.tagsAfter(log.confirmed), log.isOfBackup] as const,
+    ),
   );
 }
 
@@ -103,14 +106,13 @@ function unlessZero(cell: number): number[] {
   return cell === 0 ? [] : [cell];
 }
 
-function* rowsOfSends(
-  logs: readonly (readonly [string, string, number, Uint8Array, SendLog['end'], number[]])[],
-): Iterable<Row> {
-  for (const [target, epoch, confirmed, entries, end, tags] of logs) {
+function* rowsOfSends(logs: ReturnType<typeof logsIn>): Iterable<Row> {
+  for (const [target, epoch, confirmed, entries, end, tags, isOfBackup] of logs) {
     for (let from = 0, to = 0, count = 0; from < entries.length; from = to) {
       const first = count;
       for (; to < entries.length && to - from < pageBytes; count++) to += lengthBytes + lengthAt(entries, to);
-      yield [target, epoch, confirmed, entries.subarray(from, to), end?.view, end?.successor, tags.slice(first, count)];
+      const row = [target, epoch, confirmed, entries.subarray(from, to), end?.view, end?.successor];
+      yield [...row, tags.slice(first, count), ...(isOfBackup ? [true] : [])];
     }
   }
 }
@@ -204,7 +206,7 @@ const cellTests: readonly (readonly CellTest[])[] = [
   [isText, isFinite, isText, isFlag, isBytes],
   [isCount],
   [isText, isText, isText, isCount],
-  [],
+  [optional(isCount)],
   sendsTests,
 ];
 
@@ -223,17 +225,18 @@ function startOf([domain, groupId, id, epoch, made, others = 0, keptShares = 0]:
   return systemState;
 }
 
-type CounterRow = [string, string, boolean, number, number, Span[]?, number?];
-type SendsRow = [string, string, number, Uint8Array, number?, string?, number[]?];
+type CounterRow = [string, string, boolean, number, number, Span[]?, number?, unknown?];
+type SendsRow = [string, string, number, Uint8Array, number?, string?, number[]?, unknown?];
 
 /** Returns the messages that it has added. */
 function loadSends(
   outboxes: SystemState['outboxes'],
-  [target, epoch, confirmed, entries, view = 0, successor, tags]: SendsRow,
+  [target, epoch, confirmed, entries, view = 0, successor, tags, isOfBackup]: SendsRow,
 ): Uint8Array[] {
   const logs = outboxes.get(target) ?? [];
   if (logs.at(-1)?.epoch !== epoch) logs.push(new SendLog(epoch, confirmed));
   if (successor !== undefined) (logs.at(-1) as SendLog).end = { view, successor };
+  (logs.at(-1) as SendLog).isOfBackup = isOfBackup === true;
   outboxes.set(target, logs);
   const messages = blocksOf(entries).map((payload) => payload.subarray(prefixBytes));
   for (const [i, message] of messages.entries()) logs.at(-1)?.append(message, tags?.[i]);
@@ -247,9 +250,18 @@ const loaders = {
   },
   [Page.counters](
     systemState: SystemState,
-    [source, epoch, isDurable, last, time, spans = [], part = 0]: CounterRow,
+    [source, epoch, isDurable, last, time, spans = [], part = 0, isOfBackup]: CounterRow,
   ): void {
-    addCounter(systemState, { source, part, epoch, isDurable, last, time, spans });
+    addCounter(systemState, {
+      source,
+      part,
+      epoch,
+      isDurable,
+      last,
+      time,
+      spans,
+      ...(isOfBackup === true && { isOfBackup }),
+    });
   },
   [Page.cursors](
     { counters, cursors }: SystemState,
@@ -276,7 +288,8 @@ const loaders = {
       systemState.unconfirmedWeight += weightOf(message);
     }
   },
-  [Page.hold](systemState: SystemState): void {
+  [Page.hold](systemState: SystemState, [idleVersion]: [number?]): void {
+    systemState.idleVersion = idleVersion;
     systemState.held = new Map();
   },
   [Page.heldSends]({ held }: SystemState, row: SendsRow): void {

@@ -157,7 +157,8 @@ function sendBatch(batch: Batch): void {
   const { member } = channel;
   const { host, group: source, isDurable } = member;
   const { messageBytesMax } = host.options;
-  const header = { source, epoch, isDurable, floor, first, count, origin, inherited, part, more };
+  const { isOfBackup } = channel.log;
+  const header = { source, epoch, isDurable, floor, first, count, origin, inherited, part, more, isOfBackup };
   const hear = (ended: RequestEnd, reply: readonly unknown[]): void => {
     const hold = member.host.sendHolds.on(member);
     if (hold) hold.set(header, () => hear(ended, reply));

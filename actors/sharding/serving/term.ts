@@ -4,6 +4,7 @@ import { must } from '../../../lib/assert.js';
 import { sendsBytesMax, sendsMax } from '../../../lib/limits.js';
 import { outboxSharesOf } from '../../host/replica/system-state.js';
 import { addressOf } from '../../member/composing/effects.js';
+import { isHeld } from '../../member/composing/hold.js';
 import { isActor } from '../../messages/references.js';
 import type { Connection, Term } from '../layer.js';
 import { epochOf } from '../shard/splitting.js';
@@ -30,8 +31,9 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
     setMaxListeners(32, this.signal);
     this.#lastPart = must(partAt(this.state, offset), 'the part of a new term');
     const { copied } = this.#lastPart;
-    const { isHeld } = tenure;
-    this.copy = copied && { mark: copied.mark, isHeld, holds: (stamp) => isHeld && isCopied(this.#part, stamp) };
+    // the term outlives a release for a moment, and nothing may overtake the released work then
+    const holds = (stamp: number): boolean => tenure.isHeld && (!isHeld(this.member) || isCopied(this.#part, stamp));
+    this.copy = copied && { mark: copied.mark, isHeld: tenure.isHeld, holds };
   }
 
   /** The layer may go on for a moment after a split. It must not find the shard empty then. */
