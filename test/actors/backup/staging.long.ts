@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { start } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
+import type * as core from '../../../actors/index.js';
 import { backup, groups, leaveDomain, read, restore } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { feedCli, runCli } from '../../harness/commands.js';
@@ -83,6 +84,23 @@ needing(test.serial, '0.4.0')('a backup of release 0.4.0 is held, packed or not'
   });
   const { folder, confirmed } = await backupUnderLoad(t, old, library);
   for (const pack of [false, true]) await expectHeldOffice(t, await stagedFrom(t, folder, pack), confirmed);
+});
+
+needing(test.serial, '0.4.0')('release 0.4.0 refuses a copy of its own backup', async (t) => {
+  const library = await load<typeof core>('0.4.0', 'index.js');
+  const boot = (domain: string, directory: string) => {
+    const system = start(library.groups({ domain, directory, logger: rememberingLogger().logger, ...patient }));
+    t.teardown(() => library.leaveDomain(system));
+    const sum = library.spawnReplicated(system, (n: number) => n + 1, 'sum', { durable: true, initialState: 0 });
+    return library
+      .ready(sum)
+      .then(() => library.multicast(sum, 1).durable)
+      .then(() => system);
+  };
+  const [staging, folder, directory] = [freshDomain(), newFolder(t), newFolder(t)];
+  await library.backup(await boot(freshDomain(), newFolder(t)), folder);
+  await restore(folder, directory, { domain: staging });
+  await t.throwsAsync(async () => boot(staging, directory), { message: /newer format 6/ });
 });
 
 test.serial('the command line makes a copy beside its running original, shows the hold and releases it', async (t) => {
