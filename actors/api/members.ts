@@ -376,7 +376,7 @@ function explainShard({ host, group: address, route }: OutsideGroup, withGroups:
   }
   const lacking = core ? lack(core) : null;
   if (lacking !== null) waiting.unshift(`a quorum: ${lacking}`);
-  const isWedged = lacking !== null || placed?.status === 'lost';
+  const isWedged = lacking !== null || placed?.isUnheld === true;
   const status = isWedged ? 'wedged' : members.length > 0 ? 'active' : 'joining';
   const where = `shard ${shard} of '${name}' is on ${members.map(({ node }) => nameOf(node)).join(', ')}`;
   return {

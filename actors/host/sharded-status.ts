@@ -23,8 +23,8 @@ export interface ShardedStatus {
   isPacked(): boolean;
   /** Lost, short and slow shards, splits and hand-overs, in words. */
   waiting(): string[];
-  /** The same for one shard, with its place. */
-  shard(number: number): { status: ShardStatus; waiting: string[]; table: ShownTable } | undefined;
+  /** The same for one shard, with its place. It is unheld while it is lost, or waits for the right program. */
+  shard(number: number): { isUnheld: boolean; waiting: string[]; table: ShownTable } | undefined;
   /** See `LayerMonitor.transactions`. */
   transactions(): (Record<'ends' | 'reruns', Readonly<Record<string, number>>> & { locks: number }) | undefined;
   /** See `LayerMonitor.indexes`. */

@@ -23,6 +23,7 @@ import type { Codec } from '../types/props.js';
 import type { MulticastOptions, Receipt } from '../types/multicasts.js';
 import { codecName } from '../codec/values.js';
 import { codecOf, isSharded } from '../../lib/wire/capabilities.js';
+import { isOfClosedShard } from '../common/closed-shards.js';
 
 /** The greatest number of groups that an error message names. */
 const namedMax = 10;
@@ -237,8 +238,9 @@ export function dispatchFromOutside(outside: OutsideGroup, message: unknown): vo
       const number = sendRequest(outside, new Dispatched(outside, payload.length), payload, 0);
       span?.sent(`${outside.host.incarnation.id}:${number}`);
     } catch (error) {
-      if (!(error instanceof GroupFull || error instanceof NotInDomain || error instanceof ShardLost)) throw error;
-      lost(outside, error.message);
+      const isUnheld = error instanceof ShardLost || isOfClosedShard(error);
+      if (!(error instanceof GroupFull || error instanceof NotInDomain || isUnheld)) throw error;
+      lost(outside, (error as Error).message);
     }
   });
 }

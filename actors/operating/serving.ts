@@ -17,6 +17,7 @@ const impliedActions: ReadonlyMap<string, readonly string[]> = new Map([
   ['actor.rows', ['actor.get']],
   ['objects.page', ['actor.keys', 'actor.get', 'actor.rows']],
   ['objects.import', ['actor.send']],
+  ['actor.remove', ['actor.send']],
 ]);
 
 type Actions = Readonly<Record<string, OperatorAction>>;

@@ -133,8 +133,8 @@ export interface ShardedProps<State> extends VersionProps<State> {
 export interface ShardPlacement {
   readonly shard: number;
   /**
-   * `starting`: it is about to begin, or to be read from a disk. `short`: it works, with too few replicas. `moving`: a
-   * replica is on its way to another node. `lost`: no running process has it.
+   * `starting`: it is about to begin, or to be read from a disk, or waits for a program that fits it. `short`: it works,
+   * with too few replicas. `moving`: a replica is on its way to another node. `lost`: no running process has it.
    */
   readonly status: 'starting' | 'ok' | 'short' | 'moving' | 'lost';
   /** The nodes that have its state. */

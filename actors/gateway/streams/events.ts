@@ -9,6 +9,7 @@ import { inEmptyContext } from '../../common/async-context.js';
 import { unavailable } from '../problem.js';
 import type { Target } from './paths.js';
 import type { Part, Stream } from './stream.js';
+import { isOfClosedShard } from '../../common/closed-shards.js';
 
 /** While so many bytes wait for a client, its events wait at their shard. */
 const backlogBytes = 1024 * 1024;
@@ -95,9 +96,9 @@ export class EventSubscription implements Part {
     return shown === false ? undefined : this.target.jsonOf(shown === true ? event : shown);
   }
 
-  /** A lost shard may come back, so the next mark tries again. */
+  /** A lost or closed shard may come back, so the next mark tries again. */
   #end(error: unknown): void {
-    if (error instanceof ShardLost) this.stop();
+    if (error instanceof ShardLost || isOfClosedShard(error)) this.stop();
     else this.stream.fail(this.target.path, error ?? unavailable(), this);
   }
 

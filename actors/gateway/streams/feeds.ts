@@ -12,6 +12,7 @@ import { inEmptyContext } from '../../common/async-context.js';
 import type { Source } from '../exposing.js';
 import { unavailable } from '../problem.js';
 import { Frame } from './frames.js';
+import { isOfClosedShard } from '../../common/closed-shards.js';
 
 /** After a failure, a feed tries again in so many milliseconds. */
 const retryMillis = 250;
@@ -68,10 +69,11 @@ export class Feed implements Observer<unknown> {
     else this.#refresh();
   }
 
-  /** A lost shard may come back. Any other error ends the subscriptions. */
+  /** A lost or closed shard may come back. Any other error ends the subscriptions. */
   error(error: unknown): void {
     setTimeout(() => {
-      if (!(error instanceof ShardLost)) for (const watcher of [...this.#live, ...this.#joining]) watcher.fail(error);
+      if (!(error instanceof ShardLost || isOfClosedShard(error)))
+        for (const watcher of [...this.#live, ...this.#joining]) watcher.fail(error);
       if (this.#isWatched) this.#follow();
     }, retryMillis).unref();
   }

@@ -11,6 +11,7 @@ import { Questions } from '../indexes/questions.js';
 import type { ProgressReader } from '../progress/reader.js';
 import type { EffectOf } from '../replica/records.js';
 import { decodeToClient, encode, notToOverhear, type Reply, type ToClient } from './wire.js';
+import { isOfClosedShard } from '../../common/closed-shards.js';
 
 /** The answer to a roll call covers about so many open calls. */
 const openToldMax = 100;
@@ -260,7 +261,7 @@ export class ShardClient {
     this.subscriptions.end(isFault(error) ? error : undefined);
     this.#questions?.end(error, isFault(error));
     // the shard may come back with this node's answers, and keeps them until it hears from it
-    if (error instanceof ShardLost) this.#setAlarm();
+    if (error instanceof ShardLost || isOfClosedShard(error)) this.#setAlarm();
   }
 
   /** Without a reply or a cause, the call has timed out. */

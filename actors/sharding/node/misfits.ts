@@ -5,7 +5,7 @@
 import { incarnationOf, nameOf, type NodeId } from '../../../lib/ids.js';
 import { hasFolder } from '../../../lib/membership/configuration.js';
 import { send } from '../../messages/sending.js';
-import { isLost, type PlacementMessage } from '../placement/state.js';
+import { isLost, type PlacementMessage, type PlacementState } from '../placement/state.js';
 import { knownPlacement, type Sharding } from './sharding.js';
 
 /** Tells the other processes why this one cannot hold its shards. */
@@ -17,6 +17,12 @@ export function tellMisfit({ host, settings, placement }: Sharding, why: string)
   } catch {
     // it is wedged or leaving, and its own log has the cause
   }
+}
+
+/** The placement for users and operators. It also has a cause that only the domain shows. */
+export function withMisfit(sharding: Sharding, state: PlacementState): PlacementState {
+  const misfit = misfitOf(sharding, state.slots.findIndex(isLost));
+  return misfit === undefined ? state : { ...state, misfit };
 }
 
 /** Why the group that begins at this shard has no holder, if a program is the cause. */

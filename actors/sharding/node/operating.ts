@@ -24,7 +24,7 @@ import { groupsOf } from './overview.js';
 import { splitGroup } from './splits.js';
 import { timeUnder } from '../../common/held.js';
 import { Browsing } from './browsing.js';
-import { misfitOf } from './misfits.js';
+import { withMisfit } from './misfits.js';
 
 /** `actor.get` shows so many sends of an inbox. */
 const inboxShownMax = 100;
@@ -53,13 +53,10 @@ function spellGroup(sharding: Sharding, shard: number): string {
 }
 
 function listOf(sharding: Sharding): AdminActions['shards.list']['answer'] {
-  const state = knownPlacement(sharding) ?? emptyPlacement();
+  const state = withMisfit(sharding, knownPlacement(sharding) ?? emptyPlacement());
   const { nodes, replicas, shards } = placementOf(state);
   const slots = slotsByShard(state.slots);
-  const misfit = misfitOf(
-    sharding,
-    shards.findIndex(({ status }) => status === 'lost'),
-  );
+  const misfit = state.terms?.isDurable === false ? undefined : state.misfit;
   return {
     isCurrent: currentPlacement(sharding) !== undefined && sharding.placement.stream.status !== 'wedged',
     ...{ nodes, replicas, counts: countsOf(state) },

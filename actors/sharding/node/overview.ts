@@ -26,7 +26,8 @@ function counted(count: number, noun: string): string {
 }
 
 /** All groups, in the order of their shards. */
-export function groupsOf(sharding: Sharding, { slots, terms }: PlacementState): GroupOfShards[] {
+export function groupsOf(sharding: Sharding, state: PlacementState): GroupOfShards[] {
+  const { slots } = state;
   // a node with another number of shards is about to be refused
   if (slots.length !== sharding.shards.length) return [];
   return groupsIn(slots).map(([first, slot]) => {
@@ -37,7 +38,7 @@ export function groupsOf(sharding: Sharding, { slots, terms }: PlacementState): 
       group: shard.group,
       first,
       last: nextOf(slots, first) - 1,
-      status: statusOf(slot, terms?.replicas ?? 0),
+      status: statusOf(slot, state),
       holders: namesOf(slot.holders).sort(),
       coordinator: server ? nameOf(server.node) : null,
       ...(split !== undefined && { split }),

@@ -26,6 +26,7 @@ import type { Services } from '../serving/services.js';
 import { must } from '../../../lib/assert.js';
 import { isOfOtherKind, otherKind } from '../shard/kinds.js';
 import { misfitOf, tellMisfit } from './misfits.js';
+import { ofClosedShard } from '../../common/closed-shards.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
 
@@ -138,8 +139,9 @@ export class Route implements ShardRoute {
     const { end, settings } = this.sharding;
     if (end instanceof GroupRefused) return end;
     const slot = knownPlacement(this.sharding)?.slots[this.shard.head.number];
-    const misfit = end || maybeDone ? undefined : misfitOf(this.sharding, this.shard.head.number);
-    if (misfit !== undefined) return new GroupRefused(settings.name, misfit);
+    const misfit = end ? undefined : misfitOf(this.sharding, this.shard.head.number);
+    // a refusal would say that the call has had no effect
+    if (misfit !== undefined) return maybeDone ? undefined : ofClosedShard(new GroupRefused(settings.name, misfit));
     if (end || !slot || !isLost(slot)) return undefined;
     const first = this.shard.head.number;
     const range = { first, last: nextOf(knownPlacement(this.sharding)?.slots ?? [], first) - 1 };

@@ -1,6 +1,6 @@
 /** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/sharded-status.ts). */
 import { isAhead } from '../history.js';
-import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus, statusOf } from '../placement/describing.js';
+import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
 import { serverOf } from '../serving/servers.js';
 import { backlogOf } from './layer-backlog.js';
@@ -14,13 +14,13 @@ import { groupsOf, lineOf, splitOf } from './overview.js';
 import type { ShardedStatus } from '../../host/sharded-status.js';
 import { holdText, isHeld } from '../../member/composing/hold.js';
 import { unspawnedAt } from '../../host/shards/unspawned.js';
-import { misfitOf } from './misfits.js';
+import { misfitOf, withMisfit } from './misfits.js';
 
 /** The status of a node's sharded actors. */
 export function shardedStatus(sharding: Sharding): ShardedStatus {
   const known = (): PlacementState | undefined => {
     const state = knownPlacement(sharding);
-    return state?.terms && state;
+    return state?.terms && withMisfit(sharding, state);
   };
   return {
     counts() {
@@ -54,7 +54,7 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
       const slot = state?.slots[firstOf(state.slots, number)];
       if (!state || !slot) return undefined;
       return {
-        status: statusOf(slot, state.terms?.replicas ?? 0),
+        isUnheld: isLost(slot),
         waiting: troublesOf(sharding, state, number),
         table: { title: 'Shard', columns: shardColumns, rows: [...shardRows(state, [number])], total: 1 },
       };
@@ -107,9 +107,9 @@ function troublesOf(sharding: Sharding, state: PlacementState, only?: number): s
   const all = shardsByStatus(state);
   const slots = slotsByShard(state.slots);
   const isMeant = (shard: number): boolean => only === undefined || slots[shard] === slots[only];
-  const lost = all.lost.filter((shard) => isMeant(shard) && state.slots[shard]?.phase !== 'inside');
+  const lost = groupsIn(state.slots).flatMap(([first, slot]) => (isMeant(first) && isLost(slot) ? first : []));
   const starting = all.starting.filter(
-    (shard) => isMeant(shard) && !parentOf(state.slots, firstOf(state.slots, shard)),
+    (shard) => isMeant(shard) && !isLost(slots[shard] as Slot) && !parentOf(state.slots, firstOf(state.slots, shard)),
   );
   const short = all.short.filter(isMeant);
   const replicas = state.terms?.replicas ?? 0;

@@ -18,7 +18,7 @@ export function placementOf(state: PlacementState): GroupedPlacement {
   const replicas = state.terms?.replicas ?? 0;
   const shards = slotsByShard(state.slots).map((slot, shard) => ({
     shard,
-    status: statusOf(slot, replicas),
+    status: statusOf(slot, state),
     holders: namesOf(slot.holders).sort(),
     incoming: namesOf(incomingOf(slot)),
     outgoing: namesOf(slot.outgoing),
@@ -37,17 +37,18 @@ function isQuiet({ stuck, recorded }: Slot): boolean {
   return stuck.length === 0 && !recorded?.isParting;
 }
 
-/** The status of a shard. */
-export function statusOf(slot: Slot, replicas: number): ShardStatus {
-  if (slot.holders.length === 0 || slot.isGathering) return isLost(slot) ? 'lost' : 'starting';
-  if (slot.holders.length < replicas) return 'short';
+/** The status of a shard. One that waits for the right program is starting (rule U8). */
+export function statusOf(slot: Slot, { terms, misfit }: PlacementState): ShardStatus {
+  const isClosed = misfit !== undefined && terms?.isDurable === true;
+  if (slot.holders.length === 0 || slot.isGathering) return isLost(slot) && !isClosed ? 'lost' : 'starting';
+  if (slot.holders.length < (terms?.replicas ?? 0)) return 'short';
   return slot.outgoing.length > 0 ? 'moving' : 'ok';
 }
 
 /** The numbers of the shards that have each status. */
-export function shardsByStatus({ slots, terms }: PlacementState): Record<ShardStatus, number[]> {
+export function shardsByStatus(state: PlacementState): Record<ShardStatus, number[]> {
   const all: Record<ShardStatus, number[]> = { lost: [], starting: [], short: [], moving: [], ok: [] };
-  for (const [shard, slot] of slotsByShard(slots).entries()) all[statusOf(slot, terms?.replicas ?? 0)].push(shard);
+  for (const [shard, slot] of slotsByShard(state.slots).entries()) all[statusOf(slot, state)].push(shard);
   return all;
 }
 
@@ -91,14 +92,15 @@ export function tablesOf(state: PlacementState): SummaryTable[] {
 export const shardColumns = ['shard', 'status', 'holders', 'to', 'from'];
 
 /** A row for the group of each of these shards. */
-export function* shardRows({ slots, terms }: PlacementState, shards: readonly number[]): Iterable<(string | number)[]> {
+export function* shardRows(state: PlacementState, shards: readonly number[]): Iterable<(string | number)[]> {
+  const { slots } = state;
   for (const shard of shards) {
     const first = firstOf(slots, shard);
     const slot = slots[first] as Slot;
     const range = spellRange(first, nextOf(slots, first) - 1);
     const holders =
       slot.holders.length === 0 && slot.last.length > 0 ? `last on ${spelled(slot.last)}` : spelled(slot.holders);
-    yield [range, statusOf(slot, terms?.replicas ?? 0), holders, spelled(incomingOf(slot)), spelled(slot.outgoing)];
+    yield [range, statusOf(slot, state), holders, spelled(incomingOf(slot)), spelled(slot.outgoing)];
   }
 }
 

@@ -10,6 +10,7 @@ import { GroupRefused, RequestRefused } from '../../types/errors.js';
 import type { Cells, Connection } from '../layer.js';
 import type { LocalShard, Sharding } from '../node/sharding.js';
 import { isAmong, serverOf, type Server, type ServiceName } from './servers.js';
+import { ofClosedShard } from '../../common/closed-shards.js';
 
 /** A message to a node is full at about this size. */
 const frameBytes = 256 * 1024;
@@ -219,7 +220,7 @@ export class Connections {
     const known = servers?.[service] ?? new Map<LocalShard, Server | undefined>();
     if (!known.has(shard.head)) known.set(shard.head, serverOf(sharding, shard, service));
     const standstill = service === 'term' && sharding.standstillAt(known.get(shard.head)?.node ?? '');
-    if (standstill) refusal ??= new GroupRefused(sharding.settings.name, standstill);
+    if (standstill) refusal ??= ofClosedShard(new GroupRefused(sharding.settings.name, standstill));
     const error = refusal ?? sharding.end ?? host.routes.get(shard.group)?.refusal();
     const server = error ? undefined : known.get(shard.head);
     const isWanted = attempt && !error && (attempt.end.isOpen || attempt.server.node === server?.node);

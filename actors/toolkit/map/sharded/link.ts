@@ -2,7 +2,7 @@
  * The link of a sharded map. It sends each call to the shard of its key, with the results and errors that a map without
  * shards has, and follows the placement for its status.
  */
-import { find, firstValueFrom, type Observable } from 'rxjs';
+import { find, firstValueFrom, type Observable, switchMap } from 'rxjs';
 import {
   ask,
   AskFailed,
@@ -104,9 +104,13 @@ export class ShardedLink extends ToolLink<MapState> {
     return super.leave();
   }
 
-  /** Resolves when each shard that is not lost has as many replicas as it can have with this process. */
+  /** Resolves when each shard that is not lost or closed has as many replicas as it can have with this process. */
   async placed(): Promise<void> {
-    const placed = this.entries.placement.pipe(find((placement) => this.#isPlaced(placement)));
+    // only `ready` tells a shard that is about to begin from one that waits for the right program
+    const placed = this.entries.placement.pipe(
+      switchMap(async (placement) => this.#isPlaced(placement) && this.entries.ready().then(() => true)),
+      find(Boolean),
+    );
     if (!(await firstValueFrom(placed))) await this.entries.ready();
   }
 
@@ -164,7 +168,7 @@ export class ShardedLink extends ToolLink<MapState> {
     const wanted = Math.max(1, Math.min(replicas, nodes.length));
     if (this.props.replica && !nodes.includes(self.slice(0, self.lastIndexOf('#')))) return false;
     return shards.every(
-      ({ status, holders }) => status === 'lost' || holders.filter((node) => nodes.includes(node)).length >= wanted,
+      ({ holders }) => holders.length === 0 || holders.filter((node) => nodes.includes(node)).length >= wanted,
     );
   }
 

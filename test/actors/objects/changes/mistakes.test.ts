@@ -1,9 +1,11 @@
 /** Each mistake in a deploy soon gives its true cause, and the right program then finds all data. */
 import test, { type ExecutionContext } from 'ava';
-import type { Ref } from 'nact';
+import { dispatch, type Ref } from 'nact';
+import { firstValueFrom } from 'rxjs';
 import { explain, type GroupRef, multicast, read, readiness, spawnReplicated } from '../../../../actors/index.js';
 import { defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
-import { spawnSharded } from '../../../../actors/sharding/index.js';
+import { type Sharded, spawnSharded } from '../../../../actors/sharding/index.js';
+import { askingAt } from '../../operating/asking.js';
 import { domainOf } from '../scripted.js';
 import { started as withStore } from '../../store/keeping/kit.js';
 
@@ -152,6 +154,34 @@ test('an old caller of a renamed type is told that nobody spawns it', async (t) 
   const { restart, outcomeAt } = await started(t);
   await restart(objects({}, {}, 'boxes'), 'rolling');
   t.regex(await outcomeAt('z', 25_000), /does not spawn it.*storedAs: 'tills'/);
+});
+
+for (const [title, wrong, cause] of [
+  ['a lower version', objects({ version: 0 }), /is not lost.*start the newer program/],
+  ['other shards', objects({}, { shards: 2 }), /is not lost.*say shards: 1/],
+  ['a renamed type', objects({}, {}, 'boxes'), /is not lost.*storedAs/],
+] as const)
+  test(`a closed shard counts as starting, and cannot be given up: ${title}`, async (t) => {
+    const { domain, restart, outcomeAt } = await started(t);
+    await restart(wrong, 'rolling');
+    await outcomeAt('z', 25_000);
+    const all = domain.node('z').actors.all as unknown as Sharded<unknown>;
+    t.like(await domain.until(firstValueFrom(all.placement)), { shards: [{ status: 'starting' }] });
+    await t.throwsAsync(domain.until(all.giveUp(0)), { message: cause });
+    t.is(explain(all.of('k')).status, 'wedged');
+    t.notThrows(() => dispatch(all.of('k'), ['add', 1]));
+    await restart(objects(), 'crash');
+    t.is(await outcomeAt('z'), '5');
+  });
+
+test('an operator who may not send to an object may not remove it', async (t) => {
+  const domain = await domainOf(t, {
+    nodes: 1,
+    groups: { authorize: (asked) => !('operation' in asked && asked.operation?.action === 'actor.send') || 'no' },
+    spawn: objects({}, { durable: false }),
+  });
+  await domain.until(domain.node('a').actors.add(5));
+  await t.throwsAsync(askingAt(domain, 'a')('tills', 'actor.remove', { key: 'k' }), { message: /refuses actor.send/ });
 });
 
 test('a process without previous is refused beside old holders, which go on', async (t) => {

@@ -1,0 +1,13 @@
+/** Tells the `GroupRefused` of a shard that waits for the right program from that of a process which is refused for good. */
+const errors = new WeakSet<object>();
+
+/** Marks the error of such a shard. */
+export function ofClosedShard(error: Error): Error {
+  errors.add(error);
+  return error;
+}
+
+/** True for an error with that mark. Its shard may come back, as a lost one may. */
+export function isOfClosedShard(error: unknown): boolean {
+  return errors.has(error as object);
+}
