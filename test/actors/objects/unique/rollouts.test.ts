@@ -78,8 +78,9 @@ test.serial('a claim waits for a group that still has the old function', async (
   program(usual, props)(domain.node('b').system, 'b');
   // b has borrowed the old function, and so keeps it while holders are starting
   const joined = await domain.join('c');
+  program(usual, props)(joined.system, 'c');
   await domain.advance(100);
-  for (const { system, name } of [joined, domain.node('a')]) program(usual, props)(system, name);
+  program(usual, props)(domain.node('a').system, 'a');
   t.is(await set(claimant, 'x'), 'taken');
 });
 
