@@ -122,6 +122,11 @@ export class ErrorClasses implements Reviver {
   }
 }
 
+/** True for the prototype of one of JavaScript's subclasses of `Error`. */
+export function isBuiltIn(prototype: unknown): boolean {
+  return [...Object.values(builtIn), DOMException].some((each) => each.prototype === prototype);
+}
+
 /** The nearest first. */
 export function prototypesOf(value: object): object[] {
   const prototype = Reflect.getPrototypeOf(value);

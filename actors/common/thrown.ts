@@ -130,6 +130,14 @@ export function stackOf(thrown: Thrown): string {
   return [typeof code === 'string' && !own.includes(code) ? `[${code}] ${own}` : own, ...causes].join('\n');
 }
 
+/** What {@link revive} has made of `ErrorData.errors`. */
+const innerErrors = new WeakMap<Error, unknown>();
+
+/** The keys of an error's enumerable fields. The inner errors of a copy are no field, as its cause is none. */
+export function fieldKeysOf(error: Error): string[] {
+  return Object.keys(error).filter((key) => key !== 'errors' || Reflect.get(error, key) !== innerErrors.get(error));
+}
+
 /** Makes an error like the one that was thrown. It calls no constructor or setter of a user's class. */
 export function revive(thrown: Thrown, reviver?: Reviver): unknown {
   if (typeof thrown === 'string') return thrown;
@@ -140,11 +148,11 @@ export function revive(thrown: Thrown, reviver?: Reviver): unknown {
   put('name', name);
   put('stack', stack.trimEnd());
   if (cause !== undefined) put('cause', revive(cause, reviver));
-  if (errors)
-    put(
-      'errors',
-      errors.map((each) => revive(each, reviver)),
-    );
+  if (errors) {
+    const inner = errors.map((each) => revive(each, reviver));
+    innerErrors.set(error, inner);
+    put('errors', inner, true);
+  }
   for (const [key, value] of [...Object.entries(fields), ...(reviver?.fieldsOf?.(thrown) ?? [])])
     put(key, value, key !== 'message' && key !== 'cause');
   return error;

@@ -2,7 +2,7 @@
 import { InvalidOption } from '../index.js';
 import { invalid } from '../common/checks.js';
 import { type ErrorClass, type ErrorClasses, errorClassesOf } from '../common/error-classes.js';
-import { textMax } from '../common/thrown.js';
+import { fieldKeysOf, textMax } from '../common/thrown.js';
 import { jsonOf } from './json.js';
 import { Problem } from './problem.js';
 
@@ -31,7 +31,8 @@ export function refusalOf(ref: object, error: unknown, listed: Listed = []): Pro
   const isOf = ({ prototype }: ErrorClass): boolean => Object.prototype.isPrototypeOf.call(prototype, error);
   if (listed.some((each) => typeof each !== 'string' && isOf(each))) {
     // in a caller's copy, neither the stack nor a cause is enumerable
-    const fields: unknown = JSON.parse(jsonOf({ ...error }));
+    const entries = fieldKeysOf(error).map((key): [string, unknown] => [key, Reflect.get(error, key)]);
+    const fields: unknown = JSON.parse(jsonOf(Object.fromEntries(entries)));
     return new Problem('refused', message, { name, classes: classesAt(ref).namesOf(error), fields });
   }
   if (!listed.includes(error.name)) return undefined;

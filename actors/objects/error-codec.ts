@@ -1,9 +1,17 @@
 /** Lets an error travel with its class and its fields. It only adds to the short form, which every release reads. */
 import { type Environment, InvalidOption } from '../api/index.js';
 import { checkName, invalid } from '../common/checks.js';
-import { ErrorClasses, type ErrorList, prototypesOf } from '../common/error-classes.js';
+import { ErrorClasses, type ErrorList, isBuiltIn, prototypesOf } from '../common/error-classes.js';
 import { pack, type Packed, sizeOf, unpack } from '../common/packing.js';
-import { type ErrorData, type Extras, type Reviver, summaryOf, type Thrown, thrownFor } from '../common/thrown.js';
+import {
+  type ErrorData,
+  type Extras,
+  fieldKeysOf,
+  type Reviver,
+  summaryOf,
+  type Thrown,
+  thrownFor,
+} from '../common/thrown.js';
 import { CallFailed, ownClasses, ownErrors } from './errors.js';
 
 /** What the fields of an error and of its causes may take beyond the short form. */
@@ -71,10 +79,10 @@ export class ErrorCodec implements Reviver {
     return isImplied ? {} : { $classes: names };
   }
 
-  /** False for an unlisted class. Those of HTTP and database clients hold whole requests, with their credentials. */
+  /** False for JavaScript's classes and unlisted ones. HTTP and database clients put requests there, with credentials. */
   #keepsFields(error: Error): boolean {
     const prototype = Reflect.getPrototypeOf(error);
-    if (prototype === Error.prototype || this.classes.has(prototype)) return true;
+    if (this.classes.has(prototype) && !isBuiltIn(prototype)) return true;
     return copies.has(error) || this.#listedPrototypesOf(error).length > 0;
   }
 
@@ -113,7 +121,7 @@ export class ErrorCodec implements Reviver {
       Object.entries(Object.getOwnPropertyDescriptors(prototype)).flatMap(([key, field]) => (field.get ? key : [])),
     );
     const apart = error instanceof CallFailed ? ['name', 'stack', 'tookEffect'] : ['name', 'stack'];
-    const keys = new Set(['message', 'cause', ...Object.keys(error), ...getters]);
+    const keys = new Set(['message', 'cause', ...fieldKeysOf(error), ...getters]);
     return [...keys].filter((key) => !apart.includes(key) && !(key in Object.prototype));
   }
 

@@ -95,7 +95,7 @@ export interface Agreement {
   readonly agreed: ReadonlyMap<string, string>;
   /** By the ids of the holders' nodes. */
   readonly offers: ReadonlyMap<string, ReadonlyMap<string, string>>;
-  /** True for a moment after a holder has come, unless one has left lately. Others may be starting too. */
+  /** True for a second after a holder has come. Others may be starting too. */
   readonly isGathering: boolean;
   /**
    * Asks the holders to agree on an offered value that a shard has stored, since a stop of all ends their agreement. False

@@ -90,6 +90,9 @@ export interface ObjectUnderTest<
     definition: ObjectDefinition<unknown, Its, unknown>,
     methods: NoInfer<Partial<Its> & ThisType<Its>>,
   ): void;
-  /** Runs the sends among all these objects, and those that follow. If one throws, it stays, and this rejects. */
+  /**
+   * Runs the sends among all these objects, and those that follow. One that throws stays, with its sender's later sends to
+   * that object. The others run, and then this rejects with the first error.
+   */
   deliver(this: void): Promise<void>;
 }

@@ -11,6 +11,13 @@ import { type Peer, Peers } from './object-peers.js';
 /** So many sends in one delivery count as an endless loop. */
 const sendsMax = 20_000;
 
+/** A committed send. Those between the same two objects run in order. */
+interface Letter {
+  readonly sender: object;
+  readonly target: Peer;
+  readonly run: () => Promise<unknown>;
+}
+
 /** The ref to an object under test. Its methods are its own properties. */
 export class TestRef {
   constructor(readonly key: string) {}
@@ -30,7 +37,7 @@ export class World implements Directory {
   hasNamed = false;
   readonly #types = new Map<Code, Peers>();
   readonly #byRef = new Map<unknown, Peer>();
-  readonly #letters: (() => Promise<unknown>)[] = [];
+  readonly #letters: Letter[] = [];
 
   constructor(private readonly make: (world: World, peers: Peers, key: string, options: object) => Peer) {}
 
@@ -78,19 +85,24 @@ export class World implements Directory {
   }
 
   /** Keeps a committed send for {@link deliver}, if its target is here. */
-  post(to: unknown, message: unknown): void {
+  post(sender: object, to: unknown, message: unknown): void {
     const target = this.#byRef.get(to);
-    if (target) this.#letters.push(target.letterOf(message));
+    if (target) this.#letters.push({ sender, target, run: target.letterOf(message) });
   }
 
   /** See `ObjectUnderTest.deliver`. */
   async deliver(): Promise<void> {
+    const failures: (Letter & { readonly error: unknown })[] = [];
+    const isFree = ({ sender, target }: Letter): boolean =>
+      !failures.some((each) => each.sender === sender && each.target === target);
     for (let count = 0; count < sendsMax; count++) {
-      const letter = this.#letters.shift();
+      const letter = this.#letters.find(isFree);
+      if (!letter && failures[0]) throw failures[0].error;
       if (!letter) return;
-      await letter().catch((error: unknown) => {
+      this.#letters.splice(this.#letters.indexOf(letter), 1);
+      await letter.run().catch((error: unknown) => {
         this.#letters.unshift(letter);
-        throw error;
+        failures.push({ ...letter, error });
       });
     }
     throw new Misused(`sends keep causing sends, ${sendsMax} so far`);

@@ -133,7 +133,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
         const sent = unpack(codec, effect.message) as Control | undefined;
         const send = { to: refs[Number(effect.group)], message: sent?.$object === 'send' ? sent.call : sent };
         sends.push(send);
-        world.post(send.to, send.message);
+        world.post(party, send.to, send.message);
       }
     },
   };

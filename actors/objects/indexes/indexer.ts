@@ -13,7 +13,7 @@ import type { Audit } from '../unique/audit.js';
 import { isUnchecked } from '../unique/values.js';
 import { Build, type Builds } from './build.js';
 import { type Catalog, catalogIn, failedTag, separator, type Stamps } from './entries.js';
-import { stampsInForce } from './in-force.js';
+import { lendersOf, stampsInForce } from './in-force.js';
 import { IndexSet } from './index-set.js';
 import { whyHeld } from './intents.js';
 import type { LiveRanges } from './live-ranges.js';
@@ -138,11 +138,22 @@ export class Indexer {
     if (this.catalog?.isInDoubt) this.audit.add(this);
     const known = new Map(this.catalog?.stamps);
     const changed = set.indexes.filter(({ name, stamp }) => known.get(name) !== stamp).map(({ name }) => name);
+    // a new one may be the one that ends, under another name
+    const mayBeRenamed = [...known].some(([name, stamp]) => stamp.endsWith(uniqueTag) && this.#isEnding(set, name));
     const shifted = set.unique
-      .filter(({ name, digest }) => known.get(name)?.endsWith(uniqueTag) && !known.get(name)?.startsWith(digest))
+      .filter(({ name, digest }) =>
+        known.get(name)?.endsWith(uniqueTag) ? !known.get(name)?.startsWith(digest) : mayBeRenamed,
+      )
       .map(({ name }) => name);
     if (changed.length > 0 || known.size > set.indexes.length) this.#distrust(set, changed, shifted);
     this.#rebuild(set);
+  }
+
+  /** True if a unique index is out of force, or stays only because its holder may yet come (rule IX12). */
+  #isEnding({ unique }: IndexSet, name: string): boolean {
+    const index = unique.find((each) => each.name === name);
+    if (!index) return true;
+    return this.#agreement !== undefined && lendersOf(this.#agreement, this.coordinator.version, index).length === 0;
   }
 
   /** Builds an index again whose function has changed behind its stamp. Other shards' samples may have missed that. */

@@ -14,12 +14,12 @@ export function whyLookupWaits(indexers: readonly Indexer[], { name, digest }: Q
   for (const each of indexers) {
     const { env } = each.coordinator;
     const index = each.set?.unique.find((own) => own.name === name);
-    if (!index) continue;
+    if (!index) return 'is not in force in all groups: try again later';
     if (index.stamp !== digest) return 'has a group that has yet to change its function: try again later';
     if (each.isBuilt(name)) continue;
     const { obstacle } = each;
     if (obstacle !== undefined) return obstacle;
-    if (each.catalog?.shifted?.includes(name)) return 'is being built for a changed function: try again later';
+    if (each.catalog?.shifted?.includes(name)) return 'is being built for a changed function or name: try again later';
     if (!each.hasSampled || env.elapsed() < each.since + graceMillis) return 'is still being built: try again later';
   }
   return undefined;

@@ -20,7 +20,7 @@ export function agreementReader(sharding: Sharding): () => Agreement | undefined
     const state = knownPlacement(sharding);
     if (!state?.agreed || !sharding.settings.isHost) return undefined;
     const { agreed, hosts } = state;
-    const isGathering = state.calmAt !== null && !state.isRestarting;
+    const isGathering = state.gatheredAt !== undefined;
     const own = sharding.settings.layer?.offer?.();
     if (last?.agreed === agreed && last.isGathering === isGathering && lastOffer === own) return last;
     const offers = new Map([...hosts].flatMap(([node, { offer }]) => (offer ? [[node, offer] as const] : [])));

@@ -24,7 +24,7 @@ import { absorbStrays, followRange, takeCleared } from './splits.js';
 import { carve } from './table.js';
 import { timeVacancies, vacanciesDue, vacate } from './vacancies.js';
 
-/** Processes that start together get their shards in one go: balance waits this long for more. In milliseconds. */
+/** Processes may start together, so balance and the agreement wait this long for more. In milliseconds. */
 const gatherMillis = 1000;
 
 const kinds: readonly unknown[] = [
@@ -53,7 +53,7 @@ export function applyToPlacement(
   switch (message.kind) {
     case 'report':
       // a node sends what its last incarnation has left unsent
-      if (message.node === ctx.from.id && message.clearings === state.clearings) takeReport(state, message);
+      if (message.node === ctx.from.id && message.clearings === state.clearings) takeReport(state, message, ctx.time);
       break;
     case 'give-up': {
       const slot = state.slots[message.shard];
@@ -77,6 +77,7 @@ export function applyToPlacement(
       assertNever(message);
   }
   if (state.misfit !== undefined && state.terms && state.slots.every(isHeld)) delete state.misfit;
+  if (ctx.time >= (state.gatheredAt ?? Infinity)) delete state.gatheredAt;
   keepCalm(state, ctx.time);
   timeVacancies(state, ctx.time);
   plan(state);
@@ -112,7 +113,7 @@ export function takeMembers(state: PlacementState, members: ReadonlySet<string>)
 
 /** When the placement needs a tick; infinity if never. */
 export function tickDue(state: PlacementState): number {
-  return Math.min(state.calmAt ?? Infinity, vacanciesDue(state));
+  return Math.min(state.calmAt ?? Infinity, state.gatheredAt ?? Infinity, vacanciesDue(state));
 }
 
 /** The props of the placement, apart from those that depend on the node. */
@@ -135,12 +136,13 @@ export function agrees(terms: Terms | undefined, own: Pick<Terms, 'shards' | 'is
   return terms === undefined || (terms.shards === own.shards && terms.isDurable === own.isDurable);
 }
 
-function takeReport(state: PlacementState, report: Report): void {
+function takeReport(state: PlacementState, report: Report, time: number): void {
   const { node, hello, offer, isLeaving, logs, shards, intact, isBulky } = report;
   if (hello && agrees(state.terms, hello.terms)) admit(state, node, hello);
   const host = state.hosts.get(node);
   if (!host) return;
   if (offer) {
+    if (!host.offer) state.gatheredAt = time + gatherMillis;
     host.offer = offer;
     agree(state);
   }

@@ -80,6 +80,8 @@ export interface PlacementState {
   /** See agreeing.ts. */
   agreed?: ReadonlyMap<string, string>;
   recalled?: readonly string[];
+  /** Until then the agreement expects further hosts. Absent afterwards. */
+  gatheredAt?: number;
   /** Why a host has gone whose disk may be needed: see node/misfits.ts. Release 0.4.0 ignores it, so no plan depends on it. */
   misfit?: string;
   /** Only for people: see busy-keys.ts. */

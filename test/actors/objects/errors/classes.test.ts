@@ -1,11 +1,13 @@
 /** An error has the same class and fields wherever its method has run, and however it has come. */
 import test from 'ava';
 import { defaultCodec } from '../../../../actors/codec/codec.js';
+import { errorClassesOf } from '../../../../actors/common/error-classes.js';
 import { thrownOf } from '../../../../actors/common/thrown.js';
+import { refusalOf } from '../../../../actors/gateway/refusals.js';
 import * as core from '../../../../actors/index.js';
 import { anyRefs } from '../../../../actors/messages/references.js';
 import { ErrorCodec } from '../../../../actors/objects/error-codec.js';
-import { errorOf } from '../../../../actors/objects/errors.js';
+import { errorOf, ownClasses } from '../../../../actors/objects/errors.js';
 import * as objects from '../../../../actors/objects/index.js';
 import { testObject } from '../../../../actors/testkit/index.js';
 import * as toolkit from '../../../../actors/toolkit/index.js';
@@ -159,5 +161,16 @@ test("a client library's error takes its request nowhere, also as a cause", asyn
   const outer = await copyOf(new local.Declined('no', { cause: new RequestError() }));
   for (const copy of [await copyOf(new RequestError()), outer.cause as Error])
     t.deepEqual({ ...copy }, { status: 502 });
-  t.like(await copyOf(Object.assign(new Error(), { skus: ['tea'] })), { skus: ['tea'] });
+  for (const plain of [new Error(), new TypeError()])
+    t.deepEqual({ ...(await copyOf(Object.assign(plain, { ...new RequestError() }))) }, { status: 502 });
+});
+
+test('inner errors are enumerable, but no page gets them', async (t) => {
+  const { ref } = testObject(shopWith(local));
+  const type = { [errorClassesOf]: () => ownClasses };
+  const copy = await copyOf(new AggregateError(['secret']));
+  for (const each of [copy, await caught(ref.act(throwing(() => copy)))]) {
+    t.deepEqual({ ...each }, { errors: ['secret'] });
+    t.regex(JSON.stringify(refusalOf(type, each, [AggregateError])), /"fields":{}/);
+  }
 });

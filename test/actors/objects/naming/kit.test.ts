@@ -68,3 +68,31 @@ test('objects of two types with one key have different ids', async (t) => {
   const ann = testObject(payer, { key: 'ann' });
   t.not(await ann.ref.charge(), await ann.other({ ...payer }, 'ann').ref.charge());
 });
+
+test('a send that throws holds up only the later ones of its sender to its target', async (t) => {
+  let isBroken = true;
+  const box = defineObject({
+    state: (): string[] => [],
+    methods: {
+      put(ctx, text: string): void {
+        if (isBroken && text === 'bad') throw new Error('broken');
+        ctx.state.push(text);
+      },
+    },
+  });
+  const sender = defineObject({
+    state: () => 0,
+    methods: { post: (ctx, key: string, text: string) => void ctx.send(ctx.objects(box).of(key)).put(text) },
+  });
+  const first = testObject(sender);
+  const boxes = () => ['a', 'b'].map((key) => first.other(box, key).state.join());
+  await first.ref.post('a', 'bad');
+  await first.ref.post('a', 'later');
+  await first.ref.post('b', 'beside');
+  await first.other(sender, 'second').ref.post('a', 'other');
+  await t.throwsAsync(first.deliver(), { message: 'broken' });
+  t.deepEqual(boxes(), ['other', 'beside']);
+  isBroken = false;
+  await first.deliver();
+  t.deepEqual(boxes(), ['other,bad,later', 'beside']);
+});

@@ -1,7 +1,7 @@
 /** Holders whose programs have different indexes. */
 import test from 'ava';
-import { nodes } from '../scripted.js';
-import { program, started, usual, type Variant } from './kit.js';
+import { nodes, upTo } from '../scripted.js';
+import { program, started, usual, type Variant, verdictOf } from './kit.js';
 import { checkRollouts } from './rollouts.js';
 
 const none: Variant = {};
@@ -116,3 +116,72 @@ for (const [what, other] of Object.entries({ 'no index': none, 'another function
     t.is(await listed(), 'ann:x');
     t.regex(explained(), /'email' of 'users' is in force with a function that is missing at 1 of 2/);
   });
+
+for (const hasDeparture of [false, true])
+  test.serial(`a start waits for holders ${hasDeparture ? 'after one has gone' : 'if balance does not'}`, async (t) => {
+    const props = { durable: true, shards: 1, replicas: 1, ...(!hasDeparture && { rebalanceAfter: 0 }) };
+    let isMixed = false;
+    const { domain, set, listed } = await started(t, props, {
+      nodes: ['a'],
+      spawn: (system, name) => program(isMixed && name !== 'c' ? none : usual, props)(system, name),
+    });
+    await set('ann', 'x');
+    await listed();
+    isMixed = true;
+    domain.crash('a');
+    await domain.join('a');
+    if (hasDeparture) {
+      await domain.join('b');
+      await domain.advance(100);
+      await domain.leave('b');
+    }
+    await domain.advance(200);
+    await domain.join('c');
+    t.is(await set('bob', 'x'), 'taken');
+  });
+
+const renamed: Variant = { unique: { address: ({ email }) => email } };
+
+for (const isStarting of [false, true])
+  test.serial(`a renamed index binds through a long build${isStarting ? ' while holders start' : ''}`, async (t) => {
+    const props = { shards: 1, replicas: 1, durable: true };
+    const { domain, of, set, verdicts } = await started(t, props, { nodes: 1, groups: { reload: true } }, exact);
+    await verdicts(...upTo(1500).map((n) => of(`k${n}`).set()));
+    await set('zoe', 'x');
+    if (isStarting) await domain.join('b');
+    await domain.advance(100);
+    domain.disk('a').syncDelay = [400, 400];
+    for (const { system, name } of domain.nodes) {
+      program(renamed, props)(system, name);
+      await domain.advance(100);
+    }
+    t.is(await set('bob', 'x'), 'taken');
+  });
+
+test.serial('a renamed index binds while one group hears of it before another', async (t) => {
+  const props = { replicas: 1 };
+  const options = { nodes: 3, groups: { reload: true } };
+  const { domain, set, ways, verdicts, split, findAt } = await started(t, props, options, exact);
+  await split();
+  await domain.advance(2000);
+  await set(await findAt('b'), 'x');
+  domain.network.loss = 0.2;
+  for (const round of upTo(12)) {
+    const calls = ways.map((way, at) => verdictOf(way(`rival ${round} ${at}`, 'x')));
+    await domain.advance(round);
+    for (const { system, name } of domain.nodes) program(round % 2 ? renamed : exact, props)(system, name);
+    t.is(await verdicts(ways[0](`late ${round}`, 'x')), 'taken');
+    t.deepEqual(await domain.until(Promise.all(calls)), ['taken', 'taken', 'taken']);
+  }
+});
+
+test.serial('a dropped index that fails for a new state stops its queries, and no call', async (t) => {
+  const strict: Variant = { indexes: { email: ({ email }) => email!.toLowerCase() } };
+  const options = { nodes: ['a', 'b', 'z'], groups: { reload: true } };
+  const { domain, set, plain, listed } = await started(t, { shards: 1 }, options, strict);
+  await set('ann', 'x');
+  const coordinator = String(await domain.until(plain('ann', (_, { node }) => node)));
+  program(none, { shards: 1 })(domain.node(coordinator).system, coordinator);
+  t.is(await set('ann'), 'ok');
+  await t.throwsAsync(listed(), { code: 'unknown', message: /another holder has failed for users.of\('ann'\)/ });
+});
