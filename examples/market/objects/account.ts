@@ -6,7 +6,7 @@ import { payments } from '../payments.js';
 import { departure } from './departure.js';
 import { wallet } from './wallet.js';
 
-interface Account {
+export interface Account {
   email?: string;
   password?: Hashed;
   /** How the last payment stands. */
