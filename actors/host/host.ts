@@ -120,8 +120,6 @@ export interface Host {
   keys: HeldKeys | undefined;
   /** Set once the node has opened its folder, if it has a directory. */
   disk: Disk | undefined;
-  /** The folder of a guest, which does not use it. */
-  spareDisk?: Disk | undefined;
   readonly role: Role;
   /** Set if the node stops because its disk has failed. All its members end with this error. */
   diskFailure?: Error;

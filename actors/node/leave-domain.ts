@@ -70,7 +70,7 @@ export function endHost(host: Host, error: Error | undefined): void {
   host.ready.reject(error ?? new NotAMember(host.options.domain, why));
   host.domain.complete();
   host.notes.close();
-  const { transport, next, disk = host.spareDisk } = host;
+  const { transport, next, disk } = host;
   // the folder stays locked until all logs are synced and closed
   const journals = Promise.all([...(disk?.journals.values() ?? [])].map((journal) => journal.close()));
   const stores = journals.then(() => disk?.stores.close());

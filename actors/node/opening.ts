@@ -6,7 +6,7 @@ import type { Transport, TransportHandlers } from '../../transport/transport.js'
 import { type Host, tell } from '../host/host.js';
 import { holdKeys } from '../host/options/keys.js';
 import { InvalidOption } from '../types/errors.js';
-import { chooseRole } from './guest.js';
+import { watchForVotingCaller } from './voting-caller.js';
 import { streamDown, take } from './input.js';
 import { endHost } from './leave-domain.js';
 import { restart } from './restart.js';
@@ -49,7 +49,7 @@ export async function openHost(host: Host): Promise<void> {
     host.transport = transport;
     host.phase = 'running';
     host.log.info(`${host.incarnation.id} opens domain '${host.options.domain}': ${transport.description}`);
-    chooseRole(host);
+    watchForVotingCaller(host);
     keepPidFile(host);
     startCore(host);
     inheritVotes(host);

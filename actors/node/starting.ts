@@ -3,7 +3,7 @@ import { nodeId } from '../../lib/ids.js';
 import { encryptedSectionBytes } from '../../lib/keying/group-keys.js';
 import type { Forced } from '../../lib/membership/outputs.js';
 import { bareIdMark } from '../../lib/membership/deaths.js';
-import { withTimes, withoutFolder, asReturning } from '../../lib/wire/capabilities.js';
+import { withTimes, asReturning } from '../../lib/wire/capabilities.js';
 import { createNode, defaults } from '../../lib/node/node.js';
 import type { FormerNode } from '../../lib/state/options.js';
 import { KeyPair } from '../../transport/encryption/key-agreement.js';
@@ -61,8 +61,6 @@ export function startCore(host: Host, former?: FormerNode): void {
   host.wall = runtime.wall() - runtime.now();
   host.slept = runtime.slept();
   const share = Math.floor(transport.receiveBufferBytes * windowShare);
-  const { isGuest } = host.role;
-  const metadata = isGuest ? withoutFolder(options.metadata) : options.metadata;
   incarnation.core = createNode(
     {
       ...options,
@@ -74,8 +72,7 @@ export function startCore(host: Host, former?: FormerNode): void {
       bootstraps: incarnation.forced === 'found',
       process: runtime.process,
       isLocal: transport.isLocal,
-      metadata: withTimes(former ? asReturning(metadata) : metadata, options),
-      weight: isGuest ? 0 : options.weight,
+      metadata: withTimes(former ? asReturning(options.metadata) : options.metadata, options),
       former,
       publicKey: rekeying?.keyPair.publicKey ?? '',
       versions: defaults.versions,

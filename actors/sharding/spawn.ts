@@ -95,7 +95,7 @@ export function spawnSharded<State, Msg, Answer = unknown>(
     return state;
   };
   const ref = spawnReplicated(parent, apply, name, { ...placementProps, summary: tablesOf, waitForHolders });
-  host.role.noteSpawn(name, settings.isHost);
+  host.role.noteSpawn(settings.isHost);
   const placement = memberOf(ref);
   const sharding = createSharding(placement, settings, props);
   const properties = Object.entries(handleOf(sharding)).map(([key, value]) => [key, { value }] as const);

@@ -113,11 +113,6 @@ export function asReturning(metadata: string): string {
   return metadata.replace(traitsPattern, () => traitsMark({ voters, isReturning: true }, release));
 }
 
-/** The metadata of a node that leaves its folder unused. */
-export function withoutFolder(metadata: string): string {
-  return metadata.endsWith(folderMark) ? metadata.slice(0, -folderMark.length) + laterMark : metadata;
-}
-
 /** A node, as far as it has capabilities. */
 interface Capable {
   readonly capabilities: Capabilities;

@@ -105,8 +105,7 @@ export function resolveOptions(options: GroupsOptions) {
     directory: optional('directory', options.directory, isPath, "the path of a folder, such as '/srv/shop/data'"),
     minimumNodes: count('minimumNodes', options.minimumNodes ?? defaults.minimumNodes, 1, nodesMax),
     weight: weightOption(options.weights, name),
-    /** A node with a name is meant to stay. A guest has to rejoin to get a vote. */
-    mayBeGuest: options.name === undefined && options.rejoin !== false,
+    isNamed: options.name !== undefined,
     /** True if the node is a voter only because it has no option `weights`. */
     votesByDefault: voters > 0 && options.weights === undefined,
     minimumWeight: halves('minimumWeight', options.minimumWeight ?? defaults.minimumWeight),

@@ -22,7 +22,7 @@ import { isRunning } from '../meeting.js';
 import { end, isOutside } from '../phase.js';
 import { absentFrom, canGoOn, canRecover, keepsWeight, votersOf } from '../quorum.js';
 import { holdersOf, holdsOnlyPlacements, releaseOf, seatsOf } from '../roster.js';
-import { seating } from '../seating.js';
+import { seating, sparingSeat } from '../seating.js';
 import { exclusionOf, nodeOf, wayTo } from '../configuration.js';
 import type { Change, ConfigChange, Config, Seat } from '../configuration.js';
 import { takeConfigSnapshot } from './answering.js';
@@ -167,11 +167,13 @@ function replacing(m: Control, recovered: RecoveredState, config: Config, now: M
   const releases = [...ended, ...callers].map(({ id }) => releaseOf(id));
   const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
   if (changes.length === 0 || !canGoOn(config, draft.nodes) || !keepsWeight(config, draft.nodes)) return null;
-  const inherited = new Map(answers.map(({ who, incarnations }) => [who.incarnation, incarnations]));
+  const configChange = { number: draft.number, changes };
   // the round may need the vote of a process that could not read a seat (Q10)
-  const isMixed = answers.some(({ who }) => isFormerNode(who));
-  const seats = isMixed ? [] : seating(m, config, changes, (joiner) => inherited.get(joiner));
-  return { number: draft.number, changes: [...changes, ...seats] };
+  const isMixed = [...config.nodes, ...answers.map(({ who }) => who)].some(isFormerNode);
+  if (isMixed) return m.ledger.groupRecords.size > 0 ? configChange : sparingSeat(config, configChange, taken);
+  const inherited = new Map(answers.map(({ who, incarnations }) => [who.incarnation, incarnations]));
+  const seats = seating(m, config, changes, (joiner) => inherited.get(joiner));
+  return { ...configChange, changes: [...changes, ...seats] };
 }
 
 /** The incarnations whose folders other processes have taken over. */

@@ -1,4 +1,4 @@
-/** Mutants of who gets which seat: rules Q9 to Q11, and H6. */
+/** Mutants of who gets which seat: rules Q9, Q10 and H6. */
 import type { Mutant } from './list.js';
 
 export const seatMutants: readonly Mutant[] = [
@@ -7,8 +7,8 @@ export const seatMutants: readonly Mutant[] = [
     rule: 'Q9',
     why: 'The absent voter loses its vote.',
     file: 'membership/restart/recovery-round.js',
-    find: 'isMixed ? []',
-    replace: 'hit() ? []',
+    find: '...changes, ...seats',
+    replace: '...changes, ...(hit() ? [] : seats)',
     foundBy: 'verification/history/seats',
     title: 'Q9: several',
   },
@@ -83,14 +83,14 @@ export const seatMutants: readonly Mutant[] = [
     title: 'Q10: release',
   },
   {
-    name: 'a script takes a seat',
-    rule: 'Q11',
-    why: 'The server that is down loses its vote.',
-    file: '../actors/node/starting.js',
-    find: 'isGuest ? 0',
-    replace: 'isGuest && !hit() ? 0',
-    foundBy: 'actors/guests',
-    title: 'a script takes',
+    name: 'a recovery round spares no seat after release 0.4.0',
+    rule: 'Q10',
+    why: 'The silent voter loses its vote in an upgrade.',
+    file: 'membership/restart/recovery-round.js',
+    find: 'if (isMixed)',
+    replace: 'if (isMixed && !hit())',
+    foundBy: 'verification/history/seats',
+    title: 'Q10: a silent voter',
   },
   {
     name: 'a script without a seat stays a holder',
@@ -99,7 +99,7 @@ export const seatMutants: readonly Mutant[] = [
     file: 'membership/roster.js',
     find: 'held.length > 0',
     replace: '!hit()',
-    foundBy: 'actors/guests',
+    foundBy: 'actors/scripts',
     title: 'servers restart their objects in memory',
   },
 ];

@@ -1,4 +1,4 @@
-/** Scripts that have the options of their servers, and say `replica: false`. */
+/** Processes that say `replica: false` among stated voters: scripts without a vote, and web processes with one. */
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
 import { multicast, read, ready, spawnReplicated } from '../../actors/index.js';
@@ -14,7 +14,10 @@ const counter = defineObject({ state: () => ({ n: 0 }), methods: { add: ({ state
 const unnamed = undefined as never;
 
 async function shop(t: ExecutionContext, durable = true) {
-  const groups = { voters: 3, directory: 'data', weights: undefined as number | undefined };
+  const groups: { voters: number; directory: string | undefined; weights?: number | undefined } = {
+    voters: 3,
+    directory: 'data',
+  };
   let replica = true;
   const domain = await testDomain({
     groups,
@@ -24,19 +27,23 @@ async function shop(t: ExecutionContext, durable = true) {
   const add = (machine: string) => domain.until(domain.node(machine).actors.of('k').add());
   await add('a');
   await domain.advance(1000);
-  const script = (machine: string, name: string = unnamed) => {
+  let port = 1;
+  const caller = (machine: string, options: Partial<typeof groups> = {}) => {
     replica = false;
-    const node = domain.startApart(machine, name, { port: 2 });
+    Object.assign(groups, options);
+    const node = domain.startApart(machine, unnamed, { port: ++port });
+    Object.assign(groups, { directory: 'data', weights: undefined });
     replica = true;
     return node;
   };
+  const script = (machine: string) => caller(machine, { weights: 0, directory: undefined });
   /** The voters, and the vacant seats. */
   const seats = (): string => {
     const config = hostOf(domain.node('a').system).domain.value!;
     const names = [votingIn(config), config.roster!.vacant].map((some) => some.map(({ id }) => nameOf(id)).sort());
     return names.join(' | ');
   };
-  return { domain, groups, add, script, seats };
+  return { domain, caller, add, script, seats };
 }
 
 test('a script takes neither the seat nor the folder of a server that is down', async (t) => {
@@ -50,7 +57,7 @@ test('a script takes neither the seat nor the folder of a server that is down', 
     domain.crash('c');
   }
   domain.crash('b');
-  domain.startApart('c', 'new-c', { port: 3 });
+  domain.startApart('c', 'new-c', { port: 9 });
   await domain.advance(5000);
   t.is(await add('c'), 4);
 });
@@ -82,18 +89,32 @@ for (const durable of [true, false]) {
   }
 }
 
-test('a caller votes if it has a weight or a name', async (t) => {
-  const { domain, groups, add, script, seats } = await shop(t);
-  for (const weights of [1, undefined]) {
-    await domain.leave('c');
-    groups.weights = weights;
-    const { system } = script('c', weights ? unnamed : 'witness');
-    await add('c');
-    t.is(seats(), `${['a', 'b', hostOf(system).options.name].sort().join()} | `);
+for (const directory of ['data', undefined]) {
+  test(`Q11: a web process ${directory ? 'with' : 'without'} a directory is the third voter, also after a restart`, async (t) => {
+    const { domain, add, caller } = await shop(t);
+    for (const n of [2, 3]) {
+      await domain.leave('c');
+      caller('c', { directory });
+      t.is(await add('c'), n);
+      await domain.advance(3000);
+    }
+    domain.crash('b');
+    t.is(await add('c'), 4);
+  });
+}
+
+test('Q11: only a caller without a weight is told the remedy', async (t) => {
+  const { domain, add, caller } = await shop(t);
+  for (const weights of [0, 1, undefined]) {
+    caller('x', { weights });
+    await add('x');
+    await domain.leave('x');
+    const warnings = domain.log.filter((line) => /warn.*only calls.*weights: 0 and no directory/.test(line));
+    t.is(warnings.length, weights === undefined ? 1 : 0);
   }
 });
 
-test('a script that spawns too late to go without a vote is told the remedy', async (t) => {
+test('a script that spawns late is told the remedy too', async (t) => {
   const domain = await testDomain({ groups: { voters: 3 }, spawn: () => undefined });
   const { system } = domain.startApart('x', unnamed);
   await domain.until(ready(system));
@@ -103,7 +124,7 @@ test('a script that spawns too late to go without a vote is told the remedy', as
   domain.stop();
 });
 
-test('servers that begin as callers vote once they hold a replica', async (t) => {
+test('Q11: three callers are the voters, at the first boot and after a restart', async (t) => {
   const domain = await testDomain({
     groups: { voters: 3, directory: 'data' },
     nodes: 1,
@@ -115,7 +136,7 @@ test('servers that begin as callers vote once they hold a replica', async (t) =>
     for (const { system } of nodes) sharedMap(system, 'flags', { replica: false });
     await domain.until(Promise.all(nodes.map(({ system }) => ready(system))));
     await domain.advance(12_000);
-    t.regex(domain.log.join('\n'), /warn.*too few voters.*weights: 1/);
+    for (const { system } of nodes) t.is(votingIn(hostOf(system).domain.value!).length, 3);
     const sums = nodes.map(({ system }) =>
       spawnReplicated(system, (sum: number, n: number) => sum + n, 'sum', { initialState: 0, durable: true }),
     );
