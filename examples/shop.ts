@@ -8,7 +8,9 @@
  *
  * A copy of this program also needs shop.html, and the package `express`.
  */
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
 import express from 'express';
 import { start } from 'nact';
 import { groups, leaveDomain } from 'nact-groups';
@@ -48,5 +50,9 @@ app.get('/news', (_req, res) => {
 });
 
 await Promise.all([carts, limit, news, orders].map((tool) => tool.ready()));
-app.listen(Number(PORT), '127.0.0.1').on('listening', () => console.log(`http://127.0.0.1:${PORT}/`));
-process.once('SIGTERM', () => void leaveDomain(system).then(() => process.exit()));
+const server = app.listen(Number(PORT), '127.0.0.1');
+server.on('listening', () => console.log(`http://127.0.0.1:${PORT}/`));
+await once(process, 'SIGTERM');
+await Promise.race([once(server.close(), 'close'), setTimeout(1000)]);
+await leaveDomain(system);
+process.exit();

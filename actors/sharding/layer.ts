@@ -56,7 +56,9 @@ export interface Term<State, Shared, Commit> {
    * Set in a copy that was restored under another domain name. Commits get its mark as `ctx.copyMark`. While it `isHeld`,
    * no work from the backup may begin, and `holds` is true for the stamps of that work. A release ends the term.
    */
-  readonly copy?: { readonly mark: string; readonly isHeld: boolean; holds(stamp: number): boolean } | undefined;
+  readonly copy?:
+    | { readonly mark: string; readonly isHeld: boolean; readonly holds: (stamp: number) => boolean }
+    | undefined;
   /** The version that the shard runs. */
   readonly version: number;
   /** What the shard's keys share, as far as this replica has applied it. Do not change it. */

@@ -98,11 +98,16 @@ test.serial(
   },
 );
 
-/** A server whose clients have answers that do not end, and WebSockets. */
-const server = (port: number) => `const server = createServer((request, response) => {
+/** A server with a gateway. Its clients have answers that do not end, and WebSockets. */
+const server = (port: number) => `import { once } from 'node:events';
+import { expose, gateway } from 'nact-groups/gateway';
+import { sharedMap } from 'nact-groups/toolkit';
+const prices = expose(sharedMap(system, 'prices'), { watch: (price) => price });
+const api = gateway(system, { authenticate: 'public', expose: { prices } });
+const server = createServer((request, response) => api(request, response, () => {
   response.write('x');
   if (request.url === '/healthz') response.end();
-});
+}));
 server.on('upgrade', (_, socket) => {
   socket.on('error', () => undefined);
   socket.write('HTTP/1.1 101 Switching Protocols\\r\\nConnection: Upgrade\\r\\nUpgrade: websocket\\r\\n\\r\\n');
@@ -112,7 +117,7 @@ server.listen(${port}, '127.0.0.1');
 
 test.serial('a server that ends as the guide shows does so with clients connected', async (t) => {
   const port = await freePort();
-  const program = runGuide(t, 'running', /```ts\n(for \(const signal[^]*?)```/, (code) => `${server(port)}${code}`);
+  const program = runGuide(t, 'running', /\n(for \(const signal[^]*?)```/, (code) => `${server(port)}${code}`);
   await shows(program, 'runs');
   await occupy(t, port);
   await once(held(t, port, `${head('GET /')}Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n`), 'data');

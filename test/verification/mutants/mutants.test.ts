@@ -23,7 +23,7 @@ for (const mutant of all) {
 }
 
 test('each mutant breaks a rule in docs/internals, and no two have one name', (t) => {
-  const pages = ['protocol', 'transactions', 'indexes', 'unique'].map((page) =>
+  const pages = ['protocol', 'transactions', 'indexes', 'unique', 'errors'].map((page) =>
     readFileSync(new URL(`../../../../docs/internals/${page}.md`, import.meta.url), 'utf8'),
   );
   const stated = new Set([...pages.join('\n').matchAll(/^- \*\*([A-Z]+\d+)\.\*\*/gm)].map(([, rule]) => rule));
