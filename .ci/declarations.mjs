@@ -208,6 +208,9 @@ export function writeDeclarations(files) {
   for (const each of [folder, draft]) rmSync(each, { recursive: true, force: true });
   mkdirSync(draft);
   for (const home of new Set([...modules.values()].map((each) => each.home)))
-    writeFileSync(`${draft}/${home}.d.ts`, textAt(home));
+    writeFileSync(
+      `${draft}/${home}.d.ts`,
+      textAt(home).replace(/^( {4})+/gm, (spaces) => '\t'.repeat(spaces.length / 4)),
+    );
   renameSync(draft, folder);
 }

@@ -16,6 +16,7 @@ import { build } from 'rolldown';
 import { clientFrom, nodeEntryFrom } from './client.mjs';
 import { compact } from './compact.mjs';
 import { companionsOf, lazyImport, reach } from './companions.mjs';
+import { minified } from './minified.mjs';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const compiled = path.resolve('dist/modules');
@@ -39,6 +40,9 @@ const twice = ['actors/disk/engine.js', 'actors/disk/task-queue.js'];
 const forBrowsers = ['actors/inspector/page/overview.js'];
 /** Starts the processes that are measured. So it may load the commands of all benchmarks at once. */
 const conductor = 'bench/main.js';
+
+/** No user's program imports these joined files, so they are minified. */
+const minifiedName = /^(bench|actors\/cli|actors\/inspector\/page)\/.*-joined\.js$/;
 
 const textOf = (file) => readFileSync(file, 'utf8');
 
@@ -157,7 +161,8 @@ function writeModule(name, text) {
     if (names.every(({ as, there }) => as === there)) return direct;
     return `${direct}.then((all) => ({ ${names.map(({ as, there }) => `${as}: all.${there}`).join(', ')} }))`;
   });
-  write(name, hasMaps ? code : compact(code));
+  const shrink = minifiedName.test(name) ? minified : compact;
+  write(name, hasMaps ? code : shrink(code));
 }
 
 /** A module's text, with imports straight from `joined.js`. That spares Node.js and the package the files between. */
