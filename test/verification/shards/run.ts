@@ -1,6 +1,8 @@
 /** Plays one seed: a random program of keyed actors, under faults. */
 import { inspect } from 'node:util';
+import { hostOf } from '../../../actors/host/registry.js';
 import { read } from '../../../actors/index.js';
+import { lostShard } from '../../../actors/testkit/convergence.js';
 import { parseShardGroup } from '../../../lib/shard-names.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { between, createRandom, fork } from '../../../transport/simulation/random.js';
@@ -43,6 +45,9 @@ async function judge(world: World): Promise<string | undefined> {
   await world.conductor?.finish();
   const books = await booksAtRest(world, keyed);
   await domain.expectConverged().catch(unlessPlanned);
+  // the report of a planned throw hides that of a loss
+  const loss = lostShard(domain.nodes.map(({ system }) => hostOf(system)));
+  if (loss) throw loss;
   const { antecedents, excused } = domain.check();
   for (const {
     sentence,
