@@ -6,7 +6,7 @@ import { lostShard } from '../../../actors/testkit/convergence.js';
 import { parseShardGroup } from '../../../lib/shard-names.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { between, createRandom, fork } from '../../../transport/simulation/random.js';
-import { unlessPlanned } from '../ticking/metronome.js';
+import { planned, unlessPlanned } from '../ticking/metronome.js';
 import { type Books, hub, type Keyed, lastingKeys } from './actor.js';
 import { storm } from './faults.js';
 import { faultInSends } from './oracle.js';
@@ -71,7 +71,9 @@ async function judge(world: World): Promise<string | undefined> {
   const keys = await domain.until(keysOf(keyed));
   const undead = traffic.removed.find((key) => keys.includes(key) && !broken.has(keyed.shardOf(key)));
   if (undead !== undefined) return `${undead} was removed, and is there`;
-  const complaint = domain.log.find((line) =>
+  // a replay must leave out what has thrown the first time, and says so
+  const unplanned = domain.log.filter((line) => !line.includes(`of its log, as its function threw: Error: ${planned}`));
+  const complaint = unplanned.find((line) =>
     /a bug|TypeError|EffectRefused|cannot be understood|cannot be decoded|differs? at|leaves out/.test(line),
   );
   return traffic.faults[0] ?? faultInSends(intact) ?? complaint;
