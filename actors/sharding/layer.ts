@@ -57,7 +57,14 @@ export interface Term<State, Shared, Commit> {
    * no work from the backup may begin, and `holds` is true for the stamps of that work. A release ends the term.
    */
   readonly copy?:
-    | { readonly mark: string; readonly isHeld: boolean; readonly holds: (stamp: number) => boolean }
+    | {
+        /** Names the copy. */
+        readonly mark: string;
+        /** True until an operator releases the backup's work. */
+        readonly isHeld: boolean;
+        /** True if work with this stamp must wait for the release. */
+        holds(stamp: number): boolean;
+      }
     | undefined;
   /** The version that the shard runs. */
   readonly version: number;
