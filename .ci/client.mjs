@@ -18,7 +18,8 @@ function withFunctionsLast(code) {
   const sorted = parseAst(code).body.toSorted(
     (one, other) => rankOf(one) - rankOf(other) || lengthOf(other) - lengthOf(one),
   );
-  return `${sorted.map(({ start, end }) => code.slice(start, end)).join('')}\n`;
+  // Node.js prints the line of an uncaught error, and the loader for Jest needs the exports on a line of their own
+  return `${sorted.map(({ start, end }) => code.slice(start, end)).join('\n')}\n`;
 }
 
 /**
@@ -54,18 +55,12 @@ export async function clientFrom(entry) {
     target: 'es2022',
     minifyIdentifiers: true,
     minifyWhitespace: true,
-    // Node.js prints the line of an uncaught error
-    lineLimit: 2000,
   };
   const mangleProps = new RegExp(`^(${internal.trim().split(/\s+/).join('|')})$`);
   const first = await transform(output[0].code, { ...options, mangleProps });
   // short names are made of the most frequent letters, which the first pass changes
   const { code } = await transform(withLeanClasses(first.code), options);
-  // the loader for Jest needs the exports on a line of their own
-  return withFunctionsLast(code).replace(
-    /export\s*\{([^}]*)\};\s*$/,
-    (_, names) => `\nexport {${names.replace(/\s+/g, ' ')}};\n`,
-  );
+  return withFunctionsLast(code).replace('\nexport{', '\nexport {');
 }
 
 /** The text of the entry for Node.js, which imports nothing but that client. */

@@ -4,6 +4,12 @@
 export const patienceMillis = 12_000;
 /** Where heartbeats come, a try may be silent for so many of them. */
 export const beatsMax = 1.6;
+/** A gateway begins its answer 750 ms after `allow` at the latest. So long a client waits while it suspects a freeze. */
+export const shortMillis = 1200;
+/** A silence may last so many times as long as answers have lately taken. */
+export const slack = 2.5;
+/** A refused subscription stays so for this long, or a component would ask again as it shows the error. In milliseconds. */
+export const refusalMillis = 1000;
 /** The longest pause before the first repetition, and before any. */
 const firstPauseMillis = 400;
 const lastPauseMillis = 2000;
@@ -11,6 +17,11 @@ const lastPauseMillis = 2000;
 const secondLookMillis = 50;
 
 type Timer = ReturnType<typeof setTimeout> | undefined;
+
+/** In a long hidden tab, Chromium runs a chain of timers only once a minute. A task of another kind breaks the chain. */
+function unchained(run: () => unknown): unknown {
+  return (globalThis as { scheduler?: { postTask?(task: typeof run): object } }).scheduler?.postTask?.(run) ?? run();
+}
 
 /** An attempt that ends with any of some signals, at a deadline, or after a silence. */
 export class Attempt {
@@ -38,7 +49,9 @@ export class Attempt {
     const look = (wasLate: boolean): void => {
       const left = this.#heardAt + silence() - performance.now();
       if (this.isOver || (wasLate && left <= 0)) return this.end();
-      this.#watchdog = setTimeout(look, left > 0 ? Math.min(left, patienceMillis) : secondLookMillis, left <= 0);
+      const next = (): unknown => this.#watchdog === timer && look(left <= 0);
+      const timer = setTimeout(unchained, left > 0 ? Math.min(left, patienceMillis) : secondLookMillis, next);
+      this.#watchdog = timer;
     };
     clearTimeout(this.#watchdog);
     this.hear();
@@ -54,6 +67,7 @@ export class Attempt {
   release(): void {
     clearTimeout(this.#deadline);
     clearTimeout(this.#watchdog);
+    this.#watchdog = undefined;
     for (const each of this.others) each?.removeEventListener('abort', this.end);
   }
 

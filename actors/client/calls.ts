@@ -21,8 +21,6 @@ interface Call extends Question {
   cursor?: string | undefined;
 }
 
-const page = globalThis as Partial<EventTarget>;
-
 type Outcome = { readonly value?: unknown; readonly problem?: Problem };
 
 /** The calls and reads of one client. */
@@ -121,7 +119,7 @@ export class Calls {
           if (ride) attempt.end();
           attempt.release();
           loss?.removeEventListener('abort', attempt.end);
-          page.removeEventListener?.('pagehide', attempt.end);
+          (globalThis as Partial<EventTarget>).removeEventListener?.('pagehide', attempt.end);
         }
         mayHaveTakenEffect ||= call.author !== undefined && own !== undefined && (problem?.mayHaveTakenEffect ?? true);
         // the owner of an expired token may be unknown
@@ -171,7 +169,7 @@ export class Calls {
     if (response.ok && hasType(response, 'application/json')) return { value: await response.json() };
     if (!hasType(response, 'text/event-stream')) return { problem: await problemIn(response) };
     // a page in the back/forward cache would keep the connection
-    page.addEventListener?.('pagehide', attempt.end);
+    (globalThis as Partial<EventTarget>).addEventListener?.('pagehide', attempt.end);
     let outcome: Outcome | undefined;
     let isRiding = false;
     const take = ({ event, id, data }: ServerEvent): void => {

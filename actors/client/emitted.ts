@@ -21,8 +21,7 @@ export function emitted<Event>(
   const place = placeOf(ref);
   if (typeof next !== 'function') throw new TypeError(`emitted needs a function, not ${String(next)}`);
   let hasStarted = false;
-  const take = (given: unknown): void => {
-    const item = given as Heard<Json<Event>>;
+  const take = (item: Heard<Json<Event>>): void => {
     // the store holds the last item, and each stream begins with a start
     if (hasStarted) return void (item.kind !== 'start' && next(item));
     hasStarted = true;

@@ -16,7 +16,7 @@ export interface Tap {
   /** Options for `fetch`. */
   readonly init: object;
   /** Once the body has given all that it got, `reader` gets the further pieces. */
-  noteRead(chunk: Chunk, reader: (chunk: Chunk) => void): void;
+  read(chunk: Chunk, reader: (chunk: Chunk) => void): void;
 }
 
 /** The key of the global function that makes taps, where there is one. */
@@ -69,6 +69,6 @@ export async function readEvents(
   };
   for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
     read(chunk.value);
-    tap?.noteRead(chunk.value, read);
+    tap?.read(chunk.value, read);
   }
 }

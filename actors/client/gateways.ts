@@ -1,5 +1,5 @@
 /** Sends single requests to a client's gateways, with the program's headers. */
-import { type Attempt, patienceMillis, untilAbort } from './attempt.js';
+import { type Attempt, patienceMillis, shortMillis, slack, untilAbort } from './attempt.js';
 import { GatewayError, type Problem } from './errors.js';
 import { type Credentials, type Identity, identityIn } from './identity.js';
 import { randomId } from './serials.js';
@@ -8,8 +8,6 @@ import type { ClientOptions } from './types.js';
 /** Even a poor network sends so many bytes in a millisecond. */
 const bytesPerMilli = 10;
 
-/** A gateway begins its answer 750 ms after `allow` at the latest. So long a client waits while it suspects a freeze. */
-const shortMillis = 1200;
 /** A sign of failure counts for so long: a load balancer goes on picking a frozen server. */
 const suspicionMillis = 60_000;
 /** After so many silent tries in a row, one gets much longer. */
@@ -18,8 +16,6 @@ const shortTries = 5;
 const probeMillis = 450;
 /** More for one request would burden a slow middleware. */
 const probesMax = 4;
-/** A silence may last so many times as long as answers have lately taken. */
-const slack = 2.5;
 
 /** A request. With a body it is a POST. */
 export interface Question {
@@ -66,7 +62,7 @@ export class Gateways {
   async credentials(signal: AbortSignal): Promise<Credentials> {
     let own: Credentials;
     try {
-      own = recordOf(await Promise.race([Promise.resolve(this.#headers()), untilAbort(signal)]));
+      own = recordOf(await Promise.race([this.#headers(), untilAbort(signal)]));
     } catch (cause) {
       throw new GatewayError({ code: 'headers', detail: `the option headers has failed: ${String(cause)}` }, { cause });
     }
@@ -85,7 +81,7 @@ export class Gateways {
     }
   }
 
-  #headers(): object | undefined {
+  #headers(): Promise<object> | object | undefined {
     const { headers } = this.options;
     const own = typeof headers === 'function' ? headers() : headers;
     this.#hasAsyncHeaders = own instanceof Promise;

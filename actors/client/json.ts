@@ -12,7 +12,7 @@ export function bodyOf(all: readonly unknown[]): string {
 /** Writes in the gateway's way what JSON would lose. */
 function plain(this: Record<string, unknown>, name: string, part: unknown): unknown {
   let original = this[name];
-  if (typeof part === 'number' && !Number.isFinite(part) && !hasWarned) {
+  if (typeof part === 'number' && !isFinite(part) && !hasWarned) {
     hasWarned = true;
     console.warn(`an argument has ${part}, which JSON lacks: the gateway gets null`);
   }

@@ -126,10 +126,13 @@ export class Line {
   }
 
   #listen(isOn: boolean): void {
-    const page = globalThis as Partial<EventTarget>;
     // the last two are the document's, and reach the window only on their way down
     for (const type of ['pagehide', 'pageshow', 'freeze', 'resume'])
-      page[isOn ? 'addEventListener' : 'removeEventListener']?.(type, this.#noteSleep, true);
+      (globalThis as Partial<EventTarget>)[isOn ? 'addEventListener' : 'removeEventListener']?.(
+        type,
+        this.#noteSleep,
+        true,
+      );
   }
 
   readonly #noteSleep = ({ type }: Event): void => {

@@ -35,8 +35,7 @@ export function presence<Types extends Record<'input' | 'value' | 'user', unknow
 }
 
 function argumentOf(value: unknown): string {
-  version += 1;
-  return `${version}.${encodeURIComponent(bodyOf([value]))}`;
+  return `${++version}.${encodeURIComponent(bodyOf([value]))}`;
 }
 
 /** One request is under way at a time. Of the values that wait for it, only the last is sent. */

@@ -22,8 +22,7 @@ export function bodyOfRide(id: string, signal: AbortSignal): ReadableStream<Chun
   const channel = new BroadcastChannel(id);
   return new ReadableStream<Chunk>({
     start(body) {
-      channel.onmessage = (message) => {
-        const { data } = message as { data: string | null };
+      channel.onmessage = ({ data }: { data: string | null }) => {
         if (data === null) return body.close();
         body.enqueue(data);
         channel.postMessage(true);

@@ -3,14 +3,12 @@
  *
  * Invariant: a listener gets no value from a stream that may belong to an earlier user. Streams are numbered for this.
  */
+import { refusalMillis } from './attempt.js';
 import type { Live } from './types.js';
 
 type Observer<Value> = { next?(value: Value): void; error?: ((error: unknown) => void) | undefined; complete?(): void };
 
 type Listener<Value> = (value: Value | undefined) => void;
-
-/** A refused subscription stays so for this long, or a component would ask again as it shows the error. In milliseconds. */
-const refusalMillis = 1000;
 
 /** Runs a listener. Its error must not end the stream of all others, so it is thrown apart. */
 function guarded(listener: () => void): void {

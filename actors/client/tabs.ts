@@ -23,6 +23,10 @@ interface Seat {
   address?: string | undefined;
 }
 
+function hasExpired(seat: Seat | undefined): boolean | undefined {
+  return seat && seat.until <= Date.now();
+}
+
 /** One client's part in that. */
 export class Tabs {
   readonly #channel: InstanceType<typeof BroadcastChannel>;
@@ -44,8 +48,7 @@ export class Tabs {
     onFailure?: () => void,
   ) {
     this.#channel = new BroadcastChannel(`nact-groups ${new URL(url).origin}`);
-    this.#channel.onmessage = (message) => {
-      const { data } = message as { data: Seat | null };
+    this.#channel.onmessage = ({ data }: { data: Seat | null }) => {
       if (data) this.#take(data);
       else onFailure?.();
     };
@@ -63,9 +66,9 @@ export class Tabs {
       if (this.#carrier) return this.#carrier.address;
       this.announce();
       await new Promise<void>((resolve) => {
-        // a hidden tab's timer may take a second, so a claim that has lost does not wait for it
+        // a hidden tab's timer may take a minute, so the others' messages end the wait too
         this.onLoss = resolve;
-        this.#wake = this.#own ? undefined : resolve;
+        this.#wake = resolve;
         setTimeout(resolve, this.#own ? claimMillis : lookMillis);
       });
     }
@@ -103,7 +106,7 @@ export class Tabs {
   /** The seats to which this client must yield. */
   #carriers(): Seat[] {
     const { since = Infinity } = this.#own ?? {};
-    const older = [...this.#seats.values()].filter((seat) => seat.until > Date.now() && seat.since < since);
+    const older = [...this.#seats.values()].filter((seat) => !hasExpired(seat) && seat.since < since);
     return older.length < seatsMax ? [] : older.filter(({ url }) => url === this.url);
   }
 
@@ -112,10 +115,15 @@ export class Tabs {
     const isChanged = known?.address !== seat.address;
     if (isChanged || !seat.until) this.#seats.delete(seat.since);
     if (seat.until) this.#seats.set(seat.since, seat);
-    if (this.#own ? this.#carriers().length > 0 : isChanged && seat.since === this.#carrier?.since) this.onLoss?.();
+    if (seat.since === this.#carrier?.since) {
+      this.#carrier = seat;
+      this.rider?.hear();
+    }
+    // a carrier that has crashed says nothing, so its riders also look when another stream changes
+    if (this.#own ? this.#carriers().length > 0 : isChanged && (seat === this.#carrier || hasExpired(this.#carrier)))
+      this.onLoss?.();
     // if the losers answered too, the messages would grow with the square of the tabs
     else if (seat.until && !known) this.announce(this.#own?.address, this.#own?.until);
-    if (seat.since === this.#carrier?.since) this.rider?.hear();
-    this.#wake?.();
+    if (!this.#own || hasExpired(this.#own)) this.#wake?.();
   }
 }

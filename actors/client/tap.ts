@@ -43,7 +43,7 @@ export function tapOfUndici(): Tap | undefined {
   };
   return {
     init: { dispatcher: { dispatch } },
-    noteRead(chunk, reader) {
+    read(chunk, reader) {
       unread -= chunk.length;
       // a compressed body gives other bytes than it gets
       if (unread !== 0 || last.at(-1) !== lineFeed || !Buffer.from(chunk).subarray(-last.length).equals(last)) return;

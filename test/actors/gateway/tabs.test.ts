@@ -107,6 +107,24 @@ test.serial('a rider learns at once that its carrier has gone', async (t) => {
   await settle();
 });
 
+test.serial('a rider without timers leaves a crashed carrier and takes a seat, as the others speak', async (t) => {
+  const [one, two] = (await seated('one', 'two')) as [Tabs, Tabs];
+  watching();
+  await pass(100);
+  requests[0]?.answer(new Response(null, { status: 204 }));
+  one.announce('one', Date.now() + 1000);
+  await settle();
+  [...channels][0]?.close();
+  let now = Date.now();
+  mock.method(Date, 'now', () => now);
+  for (let second = 0; second < 4; second++) {
+    now += 1000;
+    two.announce('renewed');
+    await settle();
+  }
+  t.true(requests[1]?.query.has('carry'));
+});
+
 test.serial('no tab rides to another gateway of the host', async (t) => {
   await seated('one', 'two');
   const [via] = await Promise.all([new Tabs(`${url}-2`).choose(never), pass(25)]);

@@ -9,6 +9,9 @@ import { startNginx } from '../network.js';
 import { Servers } from '../servers.js';
 import { type Notes, wordsInPoem } from './page.js';
 
+/** A tab counts as long hidden after a second, not after minutes. Its chained timers then fire once a minute. */
+const longHidden = '--enable-features=IntensiveWakeUpThrottling:grace_period_seconds/1';
+
 /** Whether a tab has a stream of its own. */
 export type Role = 'carry' | 'ride';
 
@@ -33,7 +36,7 @@ export class Chat {
     readonly servers: Servers,
     private readonly setup: Setup,
   ) {
-    this.open = startChromium(t);
+    this.open = startChromium(t, longHidden);
   }
 
   static async start(t: ExecutionContext, setup: Setup = {}): Promise<Chat> {
