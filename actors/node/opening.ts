@@ -6,7 +6,6 @@ import type { Transport, TransportHandlers } from '../../transport/transport.js'
 import { type Host, tell } from '../host/host.js';
 import { holdKeys } from '../host/options/keys.js';
 import { InvalidOption } from '../types/errors.js';
-import { watchForVotingCaller } from './voting-caller.js';
 import { streamDown, take } from './input.js';
 import { endHost } from './leave-domain.js';
 import { restart } from './restart.js';
@@ -49,7 +48,6 @@ export async function openHost(host: Host): Promise<void> {
     host.transport = transport;
     host.phase = 'running';
     host.log.info(`${host.incarnation.id} opens domain '${host.options.domain}': ${transport.description}`);
-    watchForVotingCaller(host);
     keepPidFile(host);
     startCore(host);
     inheritVotes(host);

@@ -4,10 +4,12 @@ import { type Config, hasFolder } from '../../lib/membership/configuration.js';
 import { votingIn, votersOf } from '../../lib/membership/quorum.js';
 import { escapeName } from '../disk/names.js';
 import type { Host } from '../host/host.js';
+import { watchForVotingCaller } from './voting-caller.js';
 
 /** Looks at a new configuration of the domain. `before` is the last one, if this process has had one. */
 export function warnOfSetup(host: Host, config: Config, before: Config | undefined): void {
   if (before === undefined && config.number === 1) warnOfSilentSeeds(host);
+  if (before === undefined) watchForVotingCaller(host, config);
   if (config.nodes !== before?.nodes) warnOfVoters(host, config, before);
   if (config.rules.quorum === 'verified-deaths') warnOfOtherDirectories(host, config, before);
 }

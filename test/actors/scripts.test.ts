@@ -1,7 +1,8 @@
 /** Processes that say `replica: false` among stated voters: scripts without a vote, and web processes with one. */
+import { inspect } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
-import { multicast, read, ready, spawnReplicated } from '../../actors/index.js';
+import { multicast, read, ready, spawnReplicated, type GroupsOptions } from '../../actors/index.js';
 import { defineObject, spawnObjects } from '../../actors/objects/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { sharedMap } from '../../actors/toolkit/index.js';
@@ -113,6 +114,34 @@ test('Q11: only a caller without a weight is told the remedy', async (t) => {
     t.is(warnings.length, weights === undefined ? 1 : 0);
   }
 });
+
+const setups: [servers: Partial<GroupsOptions>, script: Partial<GroupsOptions>, advice?: RegExp][] = [
+  [{}, {}, /give all nodes voters/],
+  [{}, { weights: 0 }, /give all nodes voters/],
+  [{}, { weights: 1 }],
+  [{ quorum: 'verified-deaths' }, {}],
+  [{ voters: 1 }, { voters: undefined }, /may take the vote/],
+  [{ voters: 1 }, { voters: undefined, weights: 0 }],
+  [{ voters: 1, weights: { a: 1 } }, {}, /may take the vote/],
+];
+
+for (const [servers, script, advice] of setups) {
+  test(`Q11: beside ${inspect(servers)}, a caller with ${inspect(script)} is ${advice ? '' : 'not '}told`, async (t) => {
+    const groups = { ...servers };
+    const domain = await testDomain({
+      nodes: 1,
+      groups,
+      spawn: (system, name) => sharedMap(system, 'flags', name === 'a' ? {} : { replica: false }),
+    });
+    t.teardown(() => domain.stop());
+    Object.assign(groups, script);
+    await domain.join('x');
+    await domain.advance(500);
+    const told = domain.log.filter((line) => line.includes('only calls'));
+    t.is(told.length, advice ? 1 : 0);
+    if (advice) t.regex(told.join(), advice);
+  });
+}
 
 test('a script that spawns late is told the remedy too', async (t) => {
   const domain = await testDomain({ groups: { voters: 3 }, spawn: () => undefined });

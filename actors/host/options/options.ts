@@ -106,8 +106,8 @@ export function resolveOptions(options: GroupsOptions) {
     minimumNodes: count('minimumNodes', options.minimumNodes ?? defaults.minimumNodes, 1, nodesMax),
     weight: weightOption(options.weights, name),
     isNamed: options.name !== undefined,
-    /** True if the node is a voter only because it has no option `weights`. */
-    votesByDefault: voters > 0 && options.weights === undefined,
+    /** False if the node has its weight only by default. */
+    statesWeight: typeof options.weights === 'number' || Object.hasOwn(options.weights ?? {}, name),
     minimumWeight: halves('minimumWeight', options.minimumWeight ?? defaults.minimumWeight),
     quorum: quorum ?? (voters > 0 ? 'majority' : undefined),
     logger: literalLogger(loggerOption(options.logger)),
