@@ -141,9 +141,14 @@ export class Voters {
   async #expectWrites(): Promise<void> {
     const running = [...this.#running.values()];
     const names = running.map(({ name }) => name).sort();
-    const isComplete = (event: Event) => isConfig(event) && String((event['names'] as string[]).toSorted()) === String(names);
+    const isComplete = (event: Event) =>
+      isConfig(event) && String((event['names'] as string[]).toSorted()) === String(names);
     for (const each of running) {
-      await each.event(isComplete, `configuration of ${names.join()}`, Math.max(0, each.events.findLastIndex(isConfig)));
+      await each.event(
+        isComplete,
+        `configuration of ${names.join()}`,
+        Math.max(0, each.events.findLastIndex(isConfig)),
+      );
     }
     const next = (each: EventProcess) => each.event(isWrite, 'write', each.events.length);
     await Promise.all(running.map((each) => next(each).then(() => next(each))));
