@@ -12,15 +12,16 @@ import { throwEchoes, throwGarbage } from './garbage.js';
 import { run } from '../../harness/commands.js';
 import { cli, type Stage } from '../../harness/stage.js';
 import { assembleTable, differentStates, type TableCrew } from './table-crew.js';
-import { timeout } from './references.js';
+import { bareStart } from './references.js';
 import { most, rounded, sameness, type Report, type Trial } from './trial.js';
 import { freshDomain } from '../../harness/waiting.js';
 
 const commandMillisMax = 20_000;
 const warmUpMillis = 500;
+const pollMillis = 200;
 const mebibyte = 1024 * 1024;
-/** Between deliveries at a member under load. */
-const pauseTimeoutsMax = 1;
+/** Between deliveries, in times a bare start. Traffic that waits for a silent connection or a timeout exceeds it. */
+const pauseTimesMax = 10;
 /** Of what is thrown; the rest may be lost where sockets overflow. */
 const countedShareMin = 0.9;
 
@@ -91,8 +92,8 @@ async function underLoad(stage: Stage): Promise<TableCrew> {
 async function undisturbed(crew: TableCrew, report: Report, title: string): Promise<void> {
   const stretches = await Promise.all(crew.nodes.map((node) => node.call('stretch', null)));
   const pauses = stretches.map(({ pause }) => pause);
-  report.within(`${title}: longest pause of the traffic`, most(pauses), pauseTimeoutsMax, timeout);
   const sent = await Promise.all(crew.nodes.map((node) => node.call('unload', null)));
+  report.within(`${title}: longest pause of the traffic`, most(pauses), pauseTimesMax, await bareStart());
   const failed = sent.reduce((sum, each) => sum + each.failed, 0);
   report.atMost(`${title}: multicasts that failed`, failed, 0, '', `of ${sent.reduce((sum, s) => sum + s.sent, 0)}`);
   const looks = await Promise.all(crew.nodes.map((node) => node.call('look', null)));
@@ -138,8 +139,12 @@ export async function garbage(stage: Stage, report: Report, count: number): Prom
   const before = await countDropped();
   const target = { multicast: domainMulticast(crew.domain), nodes: addresses };
   const thrown = await throwGarbage(stage, target, count);
-  await sleep(200);
-  const counted = (await countDropped()) - before;
+  // a member may still be reading its sockets
+  let counted = 0;
+  for (let last = -1; counted > last; counted = (await countDropped()) - before) {
+    last = counted;
+    await sleep(pollMillis);
+  }
   const expected = thrown.multicasts * crew.nodes.length + thrown.unicasts;
   const echoes = await throwEchoes(stage, target, Math.ceil(count / 10));
   await undisturbed(crew, report, 'garbage');

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Event } from '../../harness/event-process.js';
 import { isViewOf, startMember, type MemberProcess } from '../../harness/member-process.js';
 import { type Stage } from '../../harness/stage.js';
-import { timeout } from './references.js';
+import { bareStart } from './references.js';
 import { medianOf, most, spread, type Report, type Trial } from './trial.js';
 import { freshDomain, monotonic } from '../../harness/waiting.js';
 
@@ -18,18 +18,20 @@ const names = ['a', 'b', 'c', 'd', 'e'];
 /** Times a bare notice and a leave. A wait for a heartbeat or a retransmission exceeds it. */
 const medianTimesMax = 1.5;
 const longestTimesMax = 5 * medianTimesMax;
-/** A timer in each view change would slow the reference too. */
-const leaveTimeoutsMax = 0.04;
+/** Times a bare start. A timer in each view change would slow kills and leaves alike, and shows only here. */
+const leaveTimesMax = 0.75;
 /** Between a full view and the next kill: nothing of the join is under way any more. */
 const quietMillis = 300;
 
-/** In milliseconds from the signal. */
+/** In milliseconds. */
 interface Times {
-  /** To the new view at the last survivor. */
+  /** From the signal to the new view at the last survivor. */
   readonly kills: number[];
   readonly leaves: number[];
-  /** To the end of a killed process's output. */
+  /** From the signal to the end of a killed process's output. */
   readonly notices: number[];
+  /** A bare start before each leave. */
+  readonly starts: number[];
 }
 
 /** Kills each rank in turn, so many times, and lets as many members leave. */
@@ -39,9 +41,11 @@ async function killInTurn(stage: Stage, kills: number, load: readonly string[], 
   const members = new Map<string, MemberProcess>(names.map((name) => [name, start(name)]));
   await Promise.all([...members.values()].map((each) => each.event(isViewOf(names), 'full view')));
   for (const member of members.values()) load.forEach((line) => member.command(line));
-  const times: Times = { kills: [], notices: [], leaves: [] };
+  const times: Times = { kills: [], notices: [], leaves: [], starts: [] };
   for (let round = 0; round < 2 * kills; round++) {
+    const isKill = round % 2 === 0;
     await sleep(quietMillis);
+    if (!isKill) times.starts.push((await bareStart(1)).millis);
     const any = [...members.values()][0] as MemberProcess;
     const view = any.events.findLast(({ event }) => event === 'view') as Event;
     const victim = (view['members'] as string[])[(round >> 1) % names.length] as string;
@@ -49,7 +53,6 @@ async function killInTurn(stage: Stage, kills: number, load: readonly string[], 
     const marks = survivors.map(({ events }) => events.length);
     const rest = isViewOf(survivors.map(({ name }) => name));
     const { child, exited } = members.get(victim) as MemberProcess;
-    const isKill = round % 2 === 0;
     const closed = once(child.stdout!, 'end').then(monotonic);
     const from = monotonic();
     child.kill(isKill ? 'SIGKILL' : 'SIGTERM');
@@ -76,9 +79,10 @@ function lastIndex({ events }: MemberProcess): number {
 }
 
 /** Holds the times against the bars. */
-function judge(report: Report, what: string, { kills, leaves, notices }: Times): void {
+function judge(report: Report, what: string, { kills, leaves, notices, starts }: Times): void {
   report.measure(`${what}: bare notice`, `${spread(notices)} ms`);
-  report.within(`${what}: quickest leave`, Math.min(...leaves), leaveTimeoutsMax, timeout, spread(leaves));
+  const start = { name: 'the quickest bare start', millis: Math.min(...starts) };
+  report.within(`${what}: quickest leave`, Math.min(...leaves), leaveTimesMax, start, spread(leaves));
   const bare = { name: 'a bare notice and a leave', millis: medianOf(notices) + medianOf(leaves) };
   report.within(`${what}: median`, medianOf(kills), medianTimesMax, bare);
   report.within(`${what}: longest`, most(kills), longestTimesMax, bare, spread(kills));

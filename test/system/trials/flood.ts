@@ -8,21 +8,20 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { defaults } from '../../../lib/state/options.js';
 import { domainMulticast } from '../../../transport/addresses.js';
 import type { FloodAssignment, Flooder } from './flooder.js';
 import type { FloodNode, FloodNodeAssignment } from './flood-node.js';
 import { startRemote, type Remote } from '../../harness/remote.js';
 import { type Stage } from '../../harness/stage.js';
+import { bareStart } from './references.js';
 import { medianOf, most, rounded, sameness, spread, type Report, type Trial } from './trial.js';
 import { freshDomain } from '../../harness/waiting.js';
 
 const names = ['a', 'b', 'c'] as const;
 const perSecond = 10_000;
 const shareMin = 0.8;
-/** Times the longest stall without a flood. One below a quarter of a heartbeat is chance, and counts as that much. */
+/** Times the longest stall without a flood. One below half a bare start is chance, and counts as that much. */
 const stallTimesMax = 2;
-const stallMillisMin = defaults.heartbeat / 4;
 const grownBytesMax = 64 * 1024 * 1024;
 /** Of what was sent; what is lost where sockets are full is not the members' to count. */
 const countedShareMin = 0.5;
@@ -99,6 +98,8 @@ export async function floodUnderLoad(
   { stretches, millis }: Effort,
   key: string | null,
 ): Promise<void> {
+  // before the members take all processors
+  const stallMillisMin = (await bareStart()).millis / 2;
   const domain = freshDomain();
   const nodes: Remote<FloodNode>[] = [];
   for (const name of names) {

@@ -3,15 +3,16 @@
  *
  * Five `nact-groups member` processes, each sending 200 multicasts a second of 256 B, half in total and half in fifo
  * order. In each round one is killed with SIGKILL, every rank in turn, and restarted. Survivors must have the new view
- * within two timeouts, the restarted member the state; in the end all digests are equal, and `check` finds in the traces
+ * soon, the restarted member the state; in the end all digests are equal, and `check` finds in the traces
  * of all incarnations no property violated.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkTraces, conclude, killOne, startAll, type Times } from './churn.js';
-import { timeout } from './references.js';
+import { bareStart } from './references.js';
 import { most, sameness, spread, type Trial } from './trial.js';
 
-const viewTimeoutsMax = 2;
+/** Times a bare start. A flush under load that hangs until the failure detector's timeout exceeds it. */
+const viewTimesMax = 20;
 const load = ['send 10000000 --size 256 --order total --rate 100', 'send 10000000 --size 256 --order fifo --rate 100'];
 /** Load between a restart and the next kill. */
 const quietMillis = 1500;
@@ -22,13 +23,14 @@ export const kills: Trial = {
   shows: 'five members under load are killed and restarted in turn without a violation',
   async run(stage, report, length) {
     const rounds = length === 'long' ? 10 : 3;
+    const bare = await bareStart();
     const { start, members } = await startAll(stage, load);
     const times: Times = { views: [], joined: [], active: [], state: [] };
     for (let round = 0; round < rounds; round++) {
       await sleep(quietMillis);
       await killOne(start, members, round, times, load);
     }
-    report.within('new view at survivors', most(times.views), viewTimeoutsMax, timeout, spread(times.views));
+    report.within('new view at survivors', most(times.views), viewTimesMax, bare, spread(times.views));
     report.measure('restarted: full view everywhere', `${spread(times.joined)} ms from its start`);
     report.measure('restarted: active', `${spread(times.active)} ms from its start`);
     report.must('restarted: has the state', times.state.length === rounds, `${spread(times.state)} ms from its start`);

@@ -7,12 +7,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addNode, agreed, assemble, killNode } from './many-crew.js';
 import { type Stage } from '../../harness/stage.js';
-import { timeout } from './references.js';
+import { bareStart } from './references.js';
 import { most, sameness, spread, type Report, type Trial } from './trial.js';
 import { monotonic } from '../../harness/waiting.js';
 
-/** From the kill to the last view at the last survivor. */
-const viewsTimeoutsMax = 2;
+/**
+ * From the kill to the last view at the last survivor, in times a bare start. Groups that change their views one after
+ * the other exceed it.
+ */
+const viewsTimesMax = 15;
 
 /** One crash among many groups. */
 export interface Crash {
@@ -23,6 +26,7 @@ export interface Crash {
 
 /** Crashes one after the other, each made good by a new node. */
 export async function crashes(stage: Stage, report: Report, groups: number, list: readonly Crash[]): Promise<void> {
+  const start = await bareStart();
   const from = monotonic();
   const crew = await assemble(stage, ['a', 'b', 'c', 'd'], groups);
   report.measure(`four nodes started, in ${groups} groups`, `${(monotonic() - from).toFixed(0)} ms`);
@@ -33,7 +37,7 @@ export async function crashes(stage: Stage, report: Report, groups: number, list
     const title = `kill of the ${who}, ${rate === 0 ? 'idle' : `${rate * 4} multicasts/s`}`;
     const lasts = survivors.map(({ last }) => last - at);
     report.measure(`${title}: first view`, `${Math.min(...survivors.map(({ first }) => first - at)).toFixed(0)} ms`);
-    report.within(`${title}: all ${groups} views everywhere`, most(lasts), viewsTimeoutsMax, timeout, spread(lasts));
+    report.within(`${title}: all ${groups} views everywhere`, most(lasts), viewsTimesMax, start, spread(lasts));
     const back = monotonic();
     addNode(stage, crew, `e${i}`);
     const all = await agreed(
@@ -57,10 +61,10 @@ export async function crashes(stage: Stage, report: Report, groups: number, list
   }
 }
 
-/** All 200 views at all survivors within two timeouts. */
+/** Crashes among 200 groups. */
 export const manyViews: Trial = {
   name: 'many-views',
-  shows: 'the crash of a node changes the views of all 200 groups at all survivors within two timeouts',
+  shows: 'the crash of a node changes the views of all 200 groups at all survivors together',
   run: (stage, report, length) =>
     crashes(stage, report, 200, [
       { who: 'youngest', rate: 0 },

@@ -1,13 +1,26 @@
 /** What times are held against, so that no bar states the speed of some machine. */
-import { defaults } from '../../../lib/state/options.js';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import { startRemote } from '../../harness/remote.js';
 import type { Stage } from '../../harness/stage.js';
 import type { BareNode } from './bare-node.js';
 import type { Variant } from './table.js';
-import type { Reference } from './trial.js';
+import { medianOf, type Reference } from './trial.js';
 
-/** The failure detector's timeout, which all trials leave at its default. */
-export const timeout: Reference = { name: 'the timeout', millis: defaults.timeout };
+/**
+ * Runs Node.js with an empty program so many times, and gives the median. That is a fixed piece of work without the
+ * library: it grows on a slow or busy machine, and with no change of ours, unless members are busy meanwhile.
+ */
+export async function bareStart(count = 5): Promise<Reference> {
+  const times: number[] = [];
+  while (times.length < count) {
+    const from = performance.now();
+    // variables such as NODE_OPTIONS would add work
+    await promisify(execFile)(process.execPath, ['--eval', ''], { env: {} });
+    times.push(performance.now() - from);
+  }
+  return { name: 'a bare start', millis: medianOf(times) };
+}
 
 /**
  * Moves a table from one process to a new one, and gives the time without and with that one's start. It shares no code

@@ -9,13 +9,14 @@ import type { Stretch } from './meter.js';
 import { type Stage } from '../../harness/stage.js';
 import { addTableNode, assembleTable, differentStates, type Pace, type TableCrew } from './table-crew.js';
 import type { Variant } from './table.js';
-import { bareTransfer, timeout } from './references.js';
+import { bareStart, bareTransfer } from './references.js';
 import { most, rounded, sameness, type Report, type Trial } from './trial.js';
 import { monotonic } from '../../harness/waiting.js';
 
 /** Times a bare start and transfer. A joiner also loads the library, finds the domain and catches up. */
 const arriveTimesMax = 20;
-const pauseTimeoutsMax = 1;
+/** Times a bare start. A group that stands still until the joiner has its 50 MB exceeds it. */
+const pauseTimesMax = 15;
 /** Of the whole group. */
 const multicastsPerSecond = 500;
 const changeBytes = 100;
@@ -23,6 +24,7 @@ const beforeMillis = 3000;
 
 /** One transfer under load. */
 export async function transferOnce(stage: Stage, report: Report, title: string, variant: Variant): Promise<void> {
+  const start = await bareStart();
   const crew = await assembleTable(stage, variant, ['a', 'b', 'c']);
   const members = [...crew.nodes];
   const stretches = () => Promise.all(crew.nodes.map((node) => node.call('stretch', null)));
@@ -52,7 +54,7 @@ export async function transferOnce(stage: Stage, report: Report, title: string, 
       `ready to state ${rounded((arrival.activeAt - arrival.readyAt) / 1000)} s; ` +
       `${delivered} delivered meanwhile`,
   );
-  report.within(`${title}: longest pause at the members`, pauseOf(during), pauseTimeoutsMax, timeout, detail(before));
+  report.within(`${title}: longest pause at the members`, pauseOf(during), pauseTimesMax, start, detail(before));
   report.measure(
     `${title}: stalls of the event loop`,
     `donor ${rounded(stall)} ms, joiner ${rounded(atJoiner.stall)} ms; before ${rounded(stallOf(before))} ms, ` +
@@ -164,7 +166,7 @@ export async function slowJoiner(stage: Stage, report: Report, variant: Variant)
 /** 50 MB under load, 100 MB at full speed, and 200 MB in pieces. */
 export const transfer: Trial = {
   name: 'transfer',
-  shows: '50 MB of state reach a joiner under 500 multicasts/s, without a pause of a timeout or a suspicion',
+  shows: '50 MB of state reach a joiner under 500 multicasts/s, without a long pause or a suspicion',
   async run(stage, report, length) {
     const variants: [string, Variant][] = [
       ['500,000 x 100 B in 1000 Maps', { kind: 'buckets', entries: 500_000, bytes: 100 }],

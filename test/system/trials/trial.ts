@@ -31,7 +31,7 @@ export interface Figure {
   readonly load: number;
 }
 
-/** A time that this run has measured or configured. */
+/** A time that this run has measured. */
 export interface Reference {
   readonly name: string;
   readonly millis: number;

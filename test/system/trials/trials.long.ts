@@ -26,7 +26,7 @@ async function hold(
   t.true(figures.some(({ bar }) => bar !== ''));
 }
 
-test.serial('200 groups change their views within 2 s of a crash', (t) =>
+test.serial('200 groups change their views soon after a crash', (t) =>
   hold(t, 'many-views', (stage, report) => crashes(stage, report, 200, [{ who: 'oldest', rate: 0 }])),
 );
 
