@@ -54,7 +54,7 @@ async function placementOf(context: CommandContext, name: string) {
   try {
     const listed = await context.ask(name, 'shards.list', null);
     if (listed.misfit !== undefined)
-      process.stderr.write(`${printable(`warning: give up no shard of '${name}', since ${listed.misfit}`)}\n`);
+      process.stderr.write(`${printable(`warning: shards of '${name}' are closed, since ${listed.misfit}`)}\n`);
     return { ...listed, groups: listed.groups ?? groupForEach(name, listed.shards) };
   } catch (error) {
     if (!(error instanceof RequestFailed) || error.code !== 'missing') throw error;

@@ -62,8 +62,6 @@ export interface ShardRoute {
   failure(maybeDone: boolean): Error | undefined;
   /** Why this program must not go on with a state that it has read from a log. */
   objectionTo(state: unknown): string | undefined;
-  /** Tells the other processes why this program cannot use its log. */
-  tellMisfit(why: string): void;
   /** True if this node's member of the shard has the state that counts. */
   isOpen(): boolean;
   /** True if the placement knows of a state of the shard, so that no initial state can replace it. */
@@ -115,4 +113,16 @@ export function groupHolding({ routes, incarnation }: Whereabouts, address: stri
 /** True if a member has a state of a shard that must not count: it lets no request in, fires no timer and sends nothing. */
 export function isFenced(member: { host: { routes: ReadonlyMap<string, ShardRoute> }; group: string }): boolean {
   return member.host.routes.get(member.group)?.isOpen() === false;
+}
+
+/** What a node tells a placement of the logs that it does not use: see member/durable/idle-logs.ts. */
+export interface IdleLogs {
+  /** The cause and its remedy. */
+  readonly why: string;
+  /** True if its program has tried and does not fit, so that waiting is of no use. */
+  readonly isMisfit: boolean;
+  /** The lineage in which the views count. */
+  readonly domain: string;
+  /** The last view of each log; 0 if that is forgotten, or was in another lineage. */
+  readonly logs: readonly (readonly [shard: number, view: number])[];
 }

@@ -13,6 +13,8 @@ export type ShardCounts = Record<ShardStatus, number>;
 
 /** What one node knows of the sharded actors of one name. */
 export interface ShardedStatus {
+  /** False if the node only calls them. */
+  readonly isHost: boolean;
   /** Undefined until the node knows the placement. */
   counts(): ShardCounts | undefined;
   /** Shards, groups and status in one line; undefined until then too. */

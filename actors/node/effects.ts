@@ -28,6 +28,8 @@ import { warnOfSetup } from './setup-warnings.js';
 import { keepVotes } from './folder.js';
 import { isWritten } from '../host/logging/logging.js';
 import { watchUnspawned } from '../host/shards/unspawned.js';
+import { isOfClosedShard } from '../common/closed-shards.js';
+import { watchIdleLogs } from '../member/durable/idle-logs.js';
 
 /** Stops early if an effect ends this incarnation of the node, because the rest belong to that incarnation. */
 export function perform(host: Host, effects: readonly Effect[]): void {
@@ -89,6 +91,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'trace':
         break;
       case 'log':
+        if (effect.level === 'warn' && isClosed(host, effect.fields.group)) break;
         // a warning about packets that somebody sent could come with every packet, so its number is limited
         if (effect.level === 'warn' && 'from' in effect.fields)
           host.notes.note('warn', effect.message, effect.message, effect.fields);
@@ -102,6 +105,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         transport.setNodes(config.nodes.map(({ address }) => address));
         warnOfSetup(host, config, host.domain.value);
         watchUnspawned(host);
+        watchIdleLogs(host);
         followDeletions(host, config, host.domain.value);
         forgetRanges(host.incarnation.requests, config.groups);
         reviewLanes(host);
@@ -174,4 +178,9 @@ function refuse(host: Host, group: string, why: string): void {
   host.log.error(error.message, { group });
   setRecent(host.refusals, group, error.message, groupsLeftMax);
   finish(member, error);
+}
+
+/** The core would advise to force such a shard on without its log. Its placement logs the true cause (rule U8). */
+function isClosed({ routes }: Host, group: unknown): boolean {
+  return typeof group === 'string' && isOfClosedShard(routes.get(group)?.failure(false));
 }

@@ -32,7 +32,6 @@ import {
 } from './node/sharding.js';
 import { takeSlowCall, timed } from './node/slow-keys.js';
 import { shardedStatus } from './node/status.js';
-import { withMisfit } from './node/misfits.js';
 import { giveUp, handOver, untilReady } from './node/waiting.js';
 import { applyToPlacement, misdirected, placementProps } from './placement/actor.js';
 import { placementOf, tablesOf } from './placement/describing.js';
@@ -231,7 +230,7 @@ function handleOf(sharding: Sharding): Omit<SpawnedSharded<unknown>, keyof Group
         (a, b) => a === b,
         () => momentOf(sharding.placement),
       ),
-      map((state) => placementOf(withMisfit(sharding, state as NonNullable<typeof state>))),
+      map((state) => placementOf(state as NonNullable<typeof state>)),
       distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)),
     ),
     async count() {

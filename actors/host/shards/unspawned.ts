@@ -1,7 +1,7 @@
 /** Finds the types whose shards are on disk, although no process spawns them. A renamed type looks like that. */
 import { placedShard, storedShard } from '../../../lib/membership/shards.js';
 import type { Config } from '../../../lib/membership/configuration.js';
-import { shardAt } from '../../../lib/shard-names.js';
+import { ownerOfGroup, shardAt } from '../../../lib/shard-names.js';
 import type { Host } from '../host.js';
 
 /** A program gets so many milliseconds for its spawns. */
@@ -22,8 +22,10 @@ export function unspawnedIn(entries: ReadonlySet<string>, groups: Config['groups
     });
 }
 
-function unspawnedNow({ incarnation, domain }: Host): string[] {
-  return unspawnedIn(new Set(incarnation.core?.membership.ledger.groupRecords.keys()), domain.value?.groups);
+/** A program that is refused does spawn its type, so it gets no advice to delete that. */
+function unspawnedNow({ incarnation, domain, refusals }: Host): string[] {
+  const entries = [...(incarnation.core?.membership.ledger.groupRecords.keys() ?? [])];
+  return unspawnedIn(new Set(entries.filter((entry) => !refusals.has(ownerOfGroup(entry)))), domain.value?.groups);
 }
 
 /** Call it after each change of the domain. It logs a type that two looks in a row have missed. */

@@ -5,6 +5,7 @@ import type { LocalMember } from '../../host/host.js';
 import { failRest } from '../../queues/receipts.js';
 import { advance, beginLeave, beginRejoin } from '../lifecycle.js';
 import { DiskFailed } from '../../types/disk-failed.js';
+import { tellStop } from './idle-logs.js';
 
 /** Leaves the group, so that the others can confirm again, and fetches the state anew. A lone member stops its node. */
 export function giveUpLog(member: LocalMember, failure: unknown): void {
@@ -37,6 +38,6 @@ export function stopNode(member: LocalMember, error: Error): void {
 
 /** As {@link stopNode}, for a sound log that needs another program. */
 export function refuseLog(member: LocalMember, path: string, why: string): void {
-  member.host.routes.get(member.group)?.tellMisfit(why);
+  tellStop(member.host, `'${member.group}': ${why}`);
   stopNode(member, new DiskFailed(path, why));
 }

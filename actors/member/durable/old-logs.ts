@@ -99,7 +99,7 @@ function refuseOtherCodec(member: LocalMember, { old }: Journal): boolean {
   const other = [...old.values()].find(({ found, cursor }) => found.copy !== null && cursor.codec !== name);
   if (!other) return false;
   const why = `its messages use the codec '${other.cursor.codec}', not '${name}': give the actor that codec, or another name`;
-  stopNode(member, new DiskFailed(other.file.path, why));
+  refuseLog(member, other.file.path, why);
   return true;
 }
 

@@ -24,7 +24,7 @@ import { groupsOf } from './overview.js';
 import { splitGroup } from './splits.js';
 import { timeUnder } from '../../common/held.js';
 import { Browsing } from './browsing.js';
-import { withMisfit } from './misfits.js';
+import { whyClosed } from '../placement/closing.js';
 
 /** `actor.get` shows so many sends of an inbox. */
 const inboxShownMax = 100;
@@ -53,10 +53,10 @@ function spellGroup(sharding: Sharding, shard: number): string {
 }
 
 function listOf(sharding: Sharding): AdminActions['shards.list']['answer'] {
-  const state = withMisfit(sharding, knownPlacement(sharding) ?? emptyPlacement());
+  const state = knownPlacement(sharding) ?? emptyPlacement();
   const { nodes, replicas, shards } = placementOf(state);
   const slots = slotsByShard(state.slots);
-  const misfit = state.terms?.isDurable === false ? undefined : state.misfit;
+  const misfit = sharding.shards.map(({ number }) => whyClosed(state, number)).find(Boolean);
   return {
     isCurrent: currentPlacement(sharding) !== undefined && sharding.placement.stream.status !== 'wedged',
     ...{ nodes, replicas, counts: countsOf(state) },

@@ -24,7 +24,8 @@ import { currentPlacement, historyOf, isOnDisk, type LocalShard, type Sharding }
 import { lackOf } from '../../host/callbacks/versioning.js';
 import { Splits } from './splits.js';
 import { otherKind } from '../shard/kinds.js';
-import { tellMisfit } from './misfits.js';
+import { tellRefusal } from '../../member/durable/idle-logs.js';
+import { sightingsOf } from '../placement/closing.js';
 
 /** Calls to a lost shard wait this long before they fail: a node may be just about to report it. In milliseconds. */
 const graceMillis = 2000;
@@ -129,11 +130,11 @@ export class Reconciler {
   }
 
   #refuse(why: string): void {
-    const { host, placement, shards } = this.sharding;
+    const { host, placement, settings, shards } = this.sharding;
     const error = new GroupRefused(placement.group, why);
     placement.log.error(error.message);
     host.refusals.set(placement.group, error.message);
-    tellMisfit(this.sharding, why);
+    if (settings.isHost) tellRefusal(host, settings.name, why);
     this.#end(error);
     for (const shard of shards) {
       shard.isRefusing = true;
@@ -191,22 +192,25 @@ function disagreement({ host, settings }: Sharding, { terms, hosts }: PlacementS
 }
 
 /** Makes calls fail when a shard has been lost for a while (rule Z6), and work again when it is back. */
-function watchLoss(sharding: Sharding, shard: LocalShard, { slots, misfit }: PlacementState): void {
+function watchLoss(sharding: Sharding, shard: LocalShard, state: PlacementState): void {
   const { host } = sharding;
-  const slot = slots[shard.number];
-  if (slot ? !isLost(slot) : misfit === undefined) {
+  const slot = state.slots[shard.number];
+  const sightings = sightingsOf(state, slot);
+  const hasMisfit = sightings.some(({ isMisfit }) => isMisfit);
+  if (slot ? !isLost(slot) : !hasMisfit) {
     shard.lostSince = undefined;
     shard.isRefusing = false;
     return;
   }
   // a placement that has seen no holder of the shard has begun after it
-  const isCertain = misfit !== undefined || (slot?.last.length !== 0 && !isOnDisk(sharding));
+  const isCertain = hasMisfit || (slot?.last.length !== 0 && !isOnDisk(sharding));
   const grace = isCertain ? graceMillis : restartGraceMillis;
   const left = (shard.lostSince ??= host.runtime.now()) + grace - host.runtime.now();
   if (left > 0) return sharding.wake(left);
-  if (shard.isRefusing) return;
-  shard.isRefusing = true;
+  const absence = sightings.length > 0 ? 'closed' : 'lost';
+  if (shard.isRefusing && shard.absence === absence) return;
+  Object.assign(shard, { isRefusing: true, absence });
   const why = host.routes.get(shard.group)?.failure(false)?.message ?? '';
-  host.notes.note('error', `lost shard ${sharding.settings.name}`, why, { group: shard.group });
+  host.notes.note('error', `${absence} shard ${sharding.settings.name}`, why, { group: shard.group });
   tell(host, { kind: 'abandon', group: shard.group, why });
 }

@@ -25,7 +25,7 @@ import { decodeValue } from '../../codec/values.js';
 import type { Services } from '../serving/services.js';
 import { must } from '../../../lib/assert.js';
 import { isOfOtherKind, otherKind } from '../shard/kinds.js';
-import { misfitOf, tellMisfit } from './misfits.js';
+import { whyClosed } from '../placement/closing.js';
 import { ofClosedShard } from '../../common/closed-shards.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
@@ -139,9 +139,9 @@ export class Route implements ShardRoute {
     const { end, settings } = this.sharding;
     if (end instanceof GroupRefused) return end;
     const slot = knownPlacement(this.sharding)?.slots[this.shard.head.number];
-    const misfit = end ? undefined : misfitOf(this.sharding, this.shard.head.number);
+    const why = end ? undefined : whyClosed(knownPlacement(this.sharding), this.shard.head.number);
     // a refusal would say that the call has had no effect
-    if (misfit !== undefined) return maybeDone ? undefined : ofClosedShard(new GroupRefused(settings.name, misfit));
+    if (why !== undefined) return maybeDone ? undefined : ofClosedShard(new GroupRefused(settings.name, why));
     if (end || !slot || !isLost(slot)) return undefined;
     const first = this.shard.head.number;
     const range = { first, last: nextOf(knownPlacement(this.sharding)?.slots ?? [], first) - 1 };
@@ -158,10 +158,6 @@ export class Route implements ShardRoute {
   objectionTo(state: unknown): string | undefined {
     const { settings } = this.sharding;
     return isOfOtherKind(settings, state as ShardState) ? otherKind(settings.layer !== undefined) : undefined;
-  }
-
-  tellMisfit(why: string): void {
-    tellMisfit(this.sharding, why);
   }
 
   purge(): boolean {

@@ -99,6 +99,8 @@ export class LocalShard {
   /** Since when the placement says that the shard is lost, and whether calls fail for that. */
   lostSince: number | undefined;
   isRefusing = false;
+  /** What the log has last said of it. */
+  absence?: 'closed' | 'lost';
   /** What a layer keeps in the group, and until when that figure will do. */
   totals?: { readonly until: number; readonly totals: ReturnType<LayerMonitor['totals']> } | undefined;
   /** The call that awaits something, with the time that it had taken when it was last noted as slow. */

@@ -1,4 +1,5 @@
 /** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/sharded-status.ts). */
+import { listsBy } from '../../../lib/lists.js';
 import { isAhead } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
@@ -14,15 +15,16 @@ import { groupsOf, lineOf, splitOf } from './overview.js';
 import type { ShardedStatus } from '../../host/sharded-status.js';
 import { holdText, isHeld } from '../../member/composing/hold.js';
 import { unspawnedAt } from '../../host/shards/unspawned.js';
-import { misfitOf, withMisfit } from './misfits.js';
+import { whyClosed } from '../placement/closing.js';
 
 /** The status of a node's sharded actors. */
 export function shardedStatus(sharding: Sharding): ShardedStatus {
   const known = (): PlacementState | undefined => {
     const state = knownPlacement(sharding);
-    return state?.terms && withMisfit(sharding, state);
+    return state?.terms && state;
   };
   return {
+    isHost: sharding.settings.isHost,
     counts() {
       const state = known();
       return state && countsOf(state);
@@ -46,7 +48,7 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
           ...backlogsOf(sharding, state),
           ...unspawnedAt(sharding.host),
         ];
-      const why = misfitOf(sharding, 0) ?? 'start one without replica: false';
+      const why = whyClosed(knownPlacement(sharding), 0) ?? 'start one without replica: false';
       return knownPlacement(sharding) ? [`no process holds shards yet: ${why}`] : [];
     },
     shard(number) {
@@ -84,17 +86,25 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   // the parent of a group that gathers still has its copies
   const isShort = (slot: Slot): boolean =>
     !isLost(slot) && !slot.isGathering && slot.holders.filter((node) => active.has(node)).length < wanted;
-  const [short, lost] = [linesOf(isShort, 'short of a copy'), linesOf(isLost, absenceIn(sharding, state))];
+  const short = linesOf(isShort, 'short of a copy');
+  const unheld = groupsIn(state.slots).flatMap(([first, slot]) => (isLost(slot) ? first : []));
+  const lost = absencesOf(state, unheld).map((line) => `'${name}': ${line}`);
   short.push(...sharding.heads.flatMap(({ clash }) => clash?.message ?? []));
   if (sharding.heads.some((shard) => lacksCode(sharding, shard)))
     short.push(`'${name}': ${sharding.standstillAt(sharding.host.incarnation.id) ?? 'its version has yet to switch'}`);
   return isHost ? { awaited: short, others: lost } : { awaited: [], others: [...short, ...lost] };
 }
 
-/** What the shards without a holder are. */
-function absenceIn(sharding: Sharding, { slots }: PlacementState): string {
-  const misfit = misfitOf(sharding, slots.findIndex(isLost));
-  return misfit === undefined ? 'lost' : `closed, since ${misfit}`;
+/** A line for those of these groups that are lost, and one for each cause that closes others. */
+function absencesOf(state: PlacementState, firsts: readonly number[], suffix = ''): string[] {
+  return Array.from(
+    listsBy(firsts, (first) => whyClosed(state, first)),
+    ([why, some]) => {
+      const shards = some.flatMap((first) => shardsFrom(state.slots, first));
+      const what = why === undefined ? `lost${suffix}` : `closed${suffix}, since ${why}`;
+      return `${shardsThat(state.slots, shards, 'is', 'are')} ${what}`;
+    },
+  );
 }
 
 /** The nodes that are getting one of these shards. */
@@ -114,11 +124,7 @@ function troublesOf(sharding: Sharding, state: PlacementState, only?: number): s
   const short = all.short.filter(isMeant);
   const replicas = state.terms?.replicas ?? 0;
   const lines = lost.slice(0, namedMax).map((first) => lossOf(sharding, state, first));
-  const unnamed = lost.slice(namedMax).flatMap((first) => shardsFrom(state.slots, first));
-  if (unnamed.length > 0)
-    lines.push(
-      `${shardsThat(state.slots, unnamed, 'is', 'are')} ${misfitOf(sharding, lost[0] ?? 0) ? 'closed' : 'lost'} too`,
-    );
+  lines.push(...absencesOf(state, lost.slice(namedMax), ' too'));
   const splits = groupsIn(state.slots).flatMap(
     ([first]) => (isMeant(nextOf(state.slots, first)) && splitOf(state.slots, first)) || [],
   );
@@ -153,8 +159,8 @@ function waitsInLayer({ shards, settings }: Sharding, isMeant: (shard: number) =
 function lossOf(sharding: Sharding, state: PlacementState, first: number): string {
   const { name } = sharding.settings;
   const shards = shardsFrom(state.slots, first);
-  const misfit = misfitOf(sharding, first);
-  if (misfit !== undefined) return `${shardsThat(state.slots, shards, 'is', 'are')} closed, since ${misfit}`;
+  const why = whyClosed(state, first);
+  if (why !== undefined) return `${shardsThat(state.slots, shards, 'is', 'are')} closed, since ${why}`;
   const isOne = shards.length === 1;
   const last = namesOf((state.slots[first] as Slot).last).sort();
   const where = last.length > 0 ? `; ${isOne ? 'it was' : 'they were'} last on ${last.join(', ')}` : '';

@@ -10,7 +10,7 @@ import { InvalidOption } from '../../types/errors.js';
 import { placementOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isLost, type PlacementMessage, type PlacementState } from '../placement/state.js';
 import { checkedShard, currentPlacement, knownPlacement, type LocalShard, type Sharding, until } from './sharding.js';
-import { misfitOf } from './misfits.js';
+import { whyClosed } from '../placement/closing.js';
 import { groupsIn } from '../placement/table.js';
 import { isVacant } from '../placement/vacancies.js';
 
@@ -115,9 +115,9 @@ export async function giveUp(sharding: Sharding, number: number): Promise<void> 
   const { status = 'starting', holders = [] } = shards[number] ?? {};
   const what = `shard ${number} of '${settings.name}'`;
   const where = holders.length > 0 ? `it is on ${holders.join(', ')}` : 'it is starting';
-  const misfit = misfitOf(sharding, named.head.number);
-  const remedy = 'If its disks are gone too, start the right program first';
-  if (misfit !== undefined) throw new InvalidOption(`${what} is not lost, but ${misfit}. ${remedy}`);
+  const why = whyClosed(knownPlacement(sharding), named.head.number);
+  const remedy = "If that disk is gone, start the right program under that node's name, or run it for ten minutes";
+  if (why !== undefined) throw new InvalidOption(`${what} is not lost, but ${why}. ${remedy}`);
   // a program may give up each of the shards that it has found lost
   const { isGivenUp } = named;
   named.isGivenUp = false;

@@ -1,13 +1,16 @@
 /** The function and the props of the placement. They take in what has happened, and planning.ts draws the consequences. */
 import { inspect } from 'node:util';
-import { assertNever } from '../../../lib/assert.js';
+import { assertNever, must } from '../../../lib/assert.js';
 import { asPlacement } from '../../host/shard-route.js';
+import { memberOfCall } from '../../member/context.js';
 import type { Context } from '../../types/context.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { ReplicatedProps } from '../../types/props.js';
+import type { View } from '../../types/views.js';
 import { continues, type History, isInEpoch, recordOf } from '../history.js';
 import { agree, recall } from './agreeing.js';
 import { withReport } from './busy-keys.js';
+import { forgetSightings, sightingsDue, takeLeave, takeSighting, timeSightings } from './closing.js';
 import { plan } from './planning.js';
 import {
   emptyPlacement,
@@ -71,12 +74,12 @@ export function applyToPlacement(
       state.busy = withReport(state, ctx.from.id, message);
       return state;
     case 'tick':
-      if (typeof message.misfit === 'string') state.misfit = message.misfit;
+      if (message.idle) takeSighting(state, ctx.from.id, message.idle);
       break;
     default:
       assertNever(message);
   }
-  if (state.misfit !== undefined && state.terms && state.slots.every(isHeld)) delete state.misfit;
+  timeSightings(state, ctx.time);
   if (ctx.time >= (state.gatheredAt ?? Infinity)) delete state.gatheredAt;
   keepCalm(state, ctx.time);
   timeVacancies(state, ctx.time);
@@ -84,8 +87,13 @@ export function applyToPlacement(
   return state;
 }
 
-function isHeld({ phase, holders }: Slot): boolean {
-  return phase === 'inside' || holders.length > 0;
+function takeView(before: PlacementState, { members, joined, left }: View, ctx: Context): PlacementState {
+  // a node that has left and joined again in one view change has the same id, and nothing else of its last part
+  const stayed = members.flatMap(({ id }) => (joined.some((each) => each.id === id) ? [] : [id]));
+  const state = takeMembers(before, new Set(stayed));
+  const { domain } = must(memberOfCall(ctx).membership.viewInfo, 'the view of a call');
+  for (const { id, cause } of left) if (cause === 'left') takeLeave(state, id, domain);
+  return state;
 }
 
 /** Takes a view of the placement's group, by the ids of the members that were there before. */
@@ -113,16 +121,14 @@ export function takeMembers(state: PlacementState, members: ReadonlySet<string>)
 
 /** When the placement needs a tick; infinity if never. */
 export function tickDue(state: PlacementState): number {
-  return Math.min(state.calmAt ?? Infinity, state.gatheredAt ?? Infinity, vacanciesDue(state));
+  return Math.min(state.calmAt ?? Infinity, state.gatheredAt ?? Infinity, vacanciesDue(state), sightingsDue(state));
 }
 
 /** The props of the placement, apart from those that depend on the node. */
 export const placementProps: ReplicatedProps<PlacementState, PlacementMessage> & { [asPlacement]: true } = {
   [asPlacement]: true,
   initialStateFunc: emptyPlacement,
-  // a node that has left and joined again in one view change has the same id, and nothing else of its last part
-  onView: (state, { members, joined }) =>
-    takeMembers(state, new Set(members.flatMap(({ id }) => (joined.some((each) => each.id === id) ? [] : [id])))),
+  onView: takeView,
   deadline: (state) => (tickDue(state) === Infinity ? undefined : { at: tickDue(state), message: { kind: 'tick' } }),
   // the hosts' reports bring all of it back
   isEmpty: () => true,
@@ -182,7 +188,7 @@ function admit(state: PlacementState, node: string, hello: NonNullable<Report['h
   }
   for (const first of table?.firsts ?? []) carve(state.slots, first);
   state.terms = terms;
-  delete state.misfit;
+  forgetSightings(state, node);
   state.hosts.set(node, { zone, machine, isLeaving: false, isCache: !terms.waitsForHolders, logs: [] });
   for (const shard of begun) markBegun(state.slots[shard]);
   disturb(state, false);

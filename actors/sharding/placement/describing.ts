@@ -3,6 +3,7 @@ import { type NodeId, nameOf } from '../../../lib/ids.js';
 import type { SummaryTable } from '../../types/summary.js';
 import type { GroupedPlacement } from '../types.js';
 import { busyKeysOf } from './busy-keys.js';
+import { sightingsOf } from './closing.js';
 import { activeHosts, incomingOf, isLost, type PlacementState, type Slot } from './state.js';
 import { firstOf, groupsIn, nextOf, slotsByShard } from './table.js';
 import { spellRange } from './ranges.js';
@@ -38,10 +39,10 @@ function isQuiet({ stuck, recorded }: Slot): boolean {
 }
 
 /** The status of a shard. One that waits for the right program is starting (rule U8). */
-export function statusOf(slot: Slot, { terms, misfit }: PlacementState): ShardStatus {
-  const isClosed = misfit !== undefined && terms?.isDurable === true;
-  if (slot.holders.length === 0 || slot.isGathering) return isLost(slot) && !isClosed ? 'lost' : 'starting';
-  if (slot.holders.length < (terms?.replicas ?? 0)) return 'short';
+export function statusOf(slot: Slot, state: PlacementState): ShardStatus {
+  if (slot.holders.length === 0 || slot.isGathering)
+    return isLost(slot) && sightingsOf(state, slot).length === 0 ? 'lost' : 'starting';
+  if (slot.holders.length < (state.terms?.replicas ?? 0)) return 'short';
   return slot.outgoing.length > 0 ? 'moving' : 'ok';
 }
 

@@ -2,6 +2,7 @@
  * The placement: a replicated actor in memory, of which every process with these sharded actors is a member. Its state
  * says which node shall hold which shard, and which does. Nodes are given by their ids.
  */
+import type { IdleLogs } from '../../host/shard-route.js';
 import type { History, Recorded } from '../history.js';
 import type { BusyKey, BusyReport } from './busy-keys.js';
 
@@ -57,6 +58,13 @@ export interface Slot {
   vacantUntil?: number;
 }
 
+/** Idle logs in the directory of one node: see closing.ts. */
+export interface Sighting extends IdleLogs {
+  readonly node: string;
+  /** Its end, while hosts run. */
+  until?: number | undefined;
+}
+
 /** The state of the placement. */
 export interface PlacementState {
   /** Undefined until the first host has reported. */
@@ -82,8 +90,8 @@ export interface PlacementState {
   recalled?: readonly string[];
   /** Until then the agreement expects further hosts. Absent afterwards. */
   gatheredAt?: number;
-  /** Why a host has gone whose disk may be needed: see node/misfits.ts. Release 0.4.0 ignores it, so no plan depends on it. */
-  misfit?: string;
+  /** The latest first. */
+  sightings?: Sighting[];
   /** Only for people: see busy-keys.ts. */
   busy?: readonly BusyKey[];
 }
@@ -132,7 +140,7 @@ export type PlacementMessage =
   | Report
   | BusyReport
   | { readonly kind: 'recall'; readonly name: string; readonly value: string }
-  | { readonly kind: 'tick'; readonly slow?: readonly SlowCall[]; readonly misfit?: string }
+  | { readonly kind: 'tick'; readonly slow?: readonly SlowCall[]; readonly idle?: IdleLogs }
   | { readonly kind: 'cleared'; readonly shard: number; readonly node: string }
   | { readonly kind: 'give-up'; readonly shard: number };
 

@@ -1,0 +1,78 @@
+/**
+ * A durable shard without a holder is *closed*, not lost, while its log is known to lie idle on a disk (rule U8). The
+ * placement has a *sighting* for each such disk: from a node that finds logs there, or of a last holder that has left.
+ *
+ * Invariant: no plan depends on sightings, since release 0.4.0 ignores them.
+ */
+import { nameOf, type NodeId } from '../../../lib/ids.js';
+import { entryOf } from '../../../lib/lists.js';
+import type { IdleLogs } from '../../host/shard-route.js';
+import { isLost, type PlacementState, type Sighting, type Slot } from './state.js';
+
+/** While hosts run, a sighting counts for so many milliseconds. That outlasts a supervisor's pause between restarts. */
+const sightingMillis = 600_000;
+/** A process that keeps failing may have a new name each time. */
+const sightingsMax = 256;
+const causesMax = 3;
+
+/** Takes what a node says of its directory, in place of what it has said before. */
+export function takeSighting(state: PlacementState, node: string, idle: IdleLogs): void {
+  // it may have spawned the actors since its look
+  const counts = idle.isMisfit || (idle.logs.length > 0 && !state.hosts.has(node));
+  const others = state.sightings?.filter((each) => each.node !== node) ?? [];
+  state.sightings = (counts ? [{ ...idle, node }, ...others] : others).slice(0, sightingsMax);
+}
+
+/** A last holder that leaves in order has its logs then, even if the next program there never reaches the domain. */
+export function takeLeave(state: PlacementState, node: string, domain: string): void {
+  if (!state.terms?.isDurable || state.sightings?.some((each) => each.node === node)) return;
+  const logs = state.slots.flatMap(({ last, recorded }, shard) =>
+    recorded && last.includes(node) ? [[shard, recorded.point[1]] as const] : [],
+  );
+  const why = `${nameOf(node)} has left with the data: start a process with its directory, and read its log if it fails`;
+  if (logs.length > 0) takeSighting(state, node, { why, isMisfit: false, domain, logs });
+}
+
+/** A host searches its directory itself, so what was seen under its name counts no more. */
+export function forgetSightings(state: PlacementState, host: string): void {
+  state.sightings &&= state.sightings.filter(({ node }) => nameOf(node as NodeId) !== nameOf(host as NodeId));
+}
+
+/** Gives new sightings their time, and drops those that are outdated or whose time is up. */
+export function timeSightings(state: PlacementState, time: number): void {
+  const { sightings, terms, slots, hosts } = state;
+  if (!sightings || !terms) return;
+  for (const each of sightings) each.until = hosts.size > 0 ? (each.until ?? time + sightingMillis) : undefined;
+  state.sightings = sightings.filter(
+    (each) => time < (each.until ?? Infinity) && each.logs.some(([shard, view]) => isLatest(each, view, slots[shard])),
+  );
+  if (state.sightings.length === 0) delete state.sightings;
+}
+
+/** When {@link timeSightings} next has work; infinity if never. */
+export function sightingsDue({ sightings = [] }: PlacementState): number {
+  return Math.min(...sightings.map(({ until = Infinity }) => until));
+}
+
+/** False if the shard is known to have gone on after a log's last view. Views of two lineages cannot be compared. */
+function isLatest({ domain }: Sighting, view: number, slot: Slot | undefined): boolean {
+  const [epoch = '', recorded = 0] = slot?.recorded?.point ?? [];
+  return view >= recorded || !epoch.startsWith(`${domain}/`);
+}
+
+/** The sightings that close a group. Until a host has reported there are no slots, and all count. */
+export function sightingsOf({ sightings = [], slots, terms }: PlacementState, slot: Slot | undefined): Sighting[] {
+  if (!terms) return sightings;
+  if (!terms.isDurable || !slot || !isLost(slot)) return [];
+  return sightings.filter((each) =>
+    each.logs.some(([shard, view]) => slots[shard] === slot && isLatest(each, view, slot)),
+  );
+}
+
+/** Why the group that begins at this shard is closed, by the last word of each node; undefined if it is not. */
+export function whyClosed(state: PlacementState | undefined, first: number): string | undefined {
+  const causes = new Map<string, string>();
+  for (const { node, why } of state ? sightingsOf(state, state.slots[first]) : [])
+    entryOf(causes, nameOf(node as NodeId), () => why);
+  return causes.size > 0 ? [...causes.values()].slice(0, causesMax).join('. Also, ') : undefined;
+}

@@ -1,0 +1,172 @@
+/** A shard whose log lies idle on a disk is closed, wherever one looks. Only the others are lost. */
+import test, { type ExecutionContext } from 'ava';
+import type { Ref } from 'nact';
+import { firstValueFrom } from 'rxjs';
+import { memberOf } from '../../../../actors/host/registry.js';
+import { explain, readiness } from '../../../../actors/index.js';
+import { defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
+import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
+import { askingAt } from '../../operating/asking.js';
+import { domainOf } from '../scripted.js';
+
+const till = defineObject({
+  version: 1,
+  state: () => ({ sum: 0, text: '' }),
+  methods: {
+    add(ctx, n: number, length: number) {
+      ctx.state.text = 'x'.repeat(length);
+      return (ctx.state.sum += n);
+    },
+  },
+});
+
+type Program = (system: Ref<never>) => ReturnType<ReturnType<typeof tills>>;
+
+function tills(props: ObjectProps = {}, name = 'tills', version = 1) {
+  return (system: Ref<never>) =>
+    spawnObjects(system, { ...till, version }, name, { durable: true, shards: 1, ...props });
+}
+
+const renamed = tills({}, 'boxes');
+/** Calls wait for less than this before they fail, in milliseconds. */
+const graceMillis = 21_000;
+
+/** The holders have a sum of 5. The node `z` only calls, and outlives them. */
+async function started(t: ExecutionContext, holders = ['a'], right: Program = tills()) {
+  const programs = new Map<string, Program>([['z', tills({ replica: false })]]);
+  const domain = await domainOf(t, {
+    nodes: ['z', ...holders],
+    groups: { directory: 'data', limits: { cacheBytesMax: 64 * 1024 } },
+    spawn: (system, node) => (programs.get(node) ?? right)(system),
+  });
+  const { actors: all, system } = domain.node('z');
+  await domain.until(all.of('k').add(5, 30_000));
+  await domain.advance(1500);
+  const outcome = () => domain.until(all.of('k').add(0, 0).then(String, String));
+  /** The status must be the same in all views. Returns the texts that an operator sees. */
+  async function expectStatus(status: 'starting' | 'lost'): Promise<string[]> {
+    await domain.advance(graceMillis);
+    const texts = [await outcome(), readiness(system).reasons.join(), explain(all).waiting.join()];
+    const listed = await askingAt(domain, 'z')('tills', 'shards.list', null);
+    t.like(listed, { shards: [{ status }], groups: [{ status }], counts: { [status]: 1 } });
+    t.like(await domain.until(firstValueFrom(all.placement)), { shards: [{ status }] });
+    t.like(memberOf(all).sharded?.counts(), { [status]: 1 }, 'the source of the metrics');
+    t.is(explain(all).summary?.[1]?.rows[0]?.[1], status);
+    t.false(readiness(system).isSafe);
+    return [...texts, JSON.stringify(listed), domain.log.join('\n')];
+  }
+  return {
+    domain,
+    outcome,
+    async start(this: void, node: string, program = right) {
+      programs.set(node, program);
+      domain.start(node);
+      await domain.advance(1500);
+    },
+    async expectClosed(this: void, cause: RegExp) {
+      for (const text of await expectStatus('starting')) {
+        t.regex(text, cause);
+        t.notRegex(text, /no replica|(is|are) lost|give-up|group delete tills|nact-groups force|forceOn/);
+      }
+      await t.throwsAsync(domain.until(all.giveUp(0)), { message: /is not lost/ });
+    },
+    async expectLost(this: void) {
+      for (const text of await expectStatus('lost')) t.regex(text, /no replica|is lost|"status":"lost"/);
+      await domain.until(all.giveUp(0));
+      t.is(await outcome(), '0');
+    },
+  };
+}
+
+for (const [title, wrong, cause] of [
+  ['a lower version', tills({}, 'tills', 0), /at a .*start the newer program/],
+  ['other shards', tills({ shards: 2 }), /at a .*say shards: 1/],
+  ['a renamed type', renamed, /at a .*storedAs: 'tills'/],
+  ['replica: false', tills({ replica: false }), /at a .*replica: false/],
+] as const)
+  test(`a shard stays closed when a host without its log comes: ${title}`, async (t) => {
+    const { domain, start, expectClosed, outcome } = await started(t);
+    domain.crash('a');
+    await start('a', wrong);
+    await start('c');
+    await expectClosed(cause);
+    if (domain.nodes.some(({ name }) => name === 'a')) domain.crash('a');
+    await start('a');
+    t.is(await outcome(), '5');
+  });
+
+test('the causes of two nodes are both named', async (t) => {
+  const { domain, start, expectClosed } = await started(t, ['a', 'b']);
+  for (const node of 'ab') domain.crash(node);
+  await start('a', tills({ shards: 2 }));
+  await start('b', tills({ durable: false }));
+  await expectClosed(/^(?=.*at a .*say shards: 1)(?=.*at b .*say durable: true)/m);
+});
+
+test('a shard is closed while a host with an outdated log waits for it', async (t) => {
+  const { domain, start, expectClosed } = await started(t, ['a', 'b']);
+  await domain.leave('b');
+  await domain.advance(500);
+  domain.crash('a');
+  await start('a', renamed);
+  await start('b');
+  await expectClosed(/at a .*storedAs/);
+});
+
+test('a node that stops for one type closes the shards of its others', async (t) => {
+  const both: Program = (system) => renamed(system) && tills()(system);
+  const { domain, start, expectClosed } = await started(t, ['a'], both);
+  domain.crash('a');
+  await start('a', tills({}, 'boxes', 0));
+  await expectClosed(/at a .*boxes.*start the newer program/);
+});
+
+test('a shard is closed if the next program lacks the storage engine, and never joins', async (t) => {
+  const { domain, start, expectClosed, outcome } = await started(t);
+  const disk = domain.disk('a') as SimulatedDisk;
+  await domain.leave('a');
+  disk.hasEngine = false;
+  await start('a');
+  await start('c');
+  await expectClosed(/a has left with the data/);
+  disk.hasEngine = true;
+  await start('a');
+  t.is(await outcome(), '5');
+});
+
+test('a shard is closed for as long as the node with its log runs, and lost ten minutes later', async (t) => {
+  const { domain, start, expectClosed, expectLost } = await started(t);
+  domain.crash('a');
+  await start('a', tills({ replica: false }));
+  await start('c');
+  await domain.advance(630_000);
+  await expectClosed(/replica: false/);
+  domain.crash('a');
+  await domain.advance(600_000);
+  await expectLost();
+});
+
+test('a shard is lost if its holder returns without the log', async (t) => {
+  const { domain, start, expectLost } = await started(t);
+  await domain.leave('a');
+  domain.disk('a').wipe();
+  await start('a');
+  await expectLost();
+});
+
+test('mistakes at nodes with an outdated log or none hide no lost shard', async (t) => {
+  const { domain, start, expectLost } = await started(t, ['a', 'b']);
+  await domain.leave('b');
+  await start('b', renamed);
+  domain.crash('a');
+  await start('c');
+  await start('d', tills({ shards: 2 }));
+  await expectLost();
+});
+
+test('a shard in memory is lost with its last holder, however that ends', async (t) => {
+  const { domain, start, expectLost } = await started(t, ['a'], tills({ durable: false }));
+  await domain.leave('a');
+  await start('a');
+  await expectLost();
+});
