@@ -221,11 +221,12 @@ export type TraceRecord = {
     })
   /**
    * `confirmed`: the replica forgets the sends to `to` up to number `n`. `held`: it transmits them, and has to wait
-   * before it tries again. `moving`: that has ended.
+   * before it tries again. `moving`: that has ended. `set-aside`: they are from the backup of a copy under another domain
+   * name, and new sends pass them until they are `released`.
    */
   | (CallPlace & {
       readonly e: 'outbox';
-      readonly op: 'confirmed' | 'held' | 'moving';
+      readonly op: 'confirmed' | 'held' | 'moving' | 'set-aside' | 'released';
       readonly to: string;
       readonly f: string;
       readonly n: number;

@@ -10,11 +10,16 @@ import { unnumbered, type SystemState } from '../../host/replica/system-state.js
 import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer } from '../../queues/timers.js';
 import { systemStateOf } from './effects.js';
-import { traceTimer } from './tracing.js';
+import { traceHold, traceTimer } from './tracing.js';
 
 /** True while this member's group is held. */
 export function isHeld(member: LocalMember | undefined): boolean {
   return member?.membership.systemState?.held !== undefined;
+}
+
+/** The number of a group's outgoing sends that are held. */
+export function heldSendsIn(systemState: SystemState | undefined): number {
+  return [...(systemState?.held?.values() ?? [])].flat().reduce((sum, log) => sum + log.count, 0);
 }
 
 /** True if a user's `deadline` may be work from the backup. The message of a newer one could do that work too. */
@@ -33,8 +38,11 @@ export function takeHold(member: LocalMember, item: Delivery): void {
   if (item.request !== null || (!begins && !isHeld(member))) return;
   const systemState = systemStateOf(member);
   moveTimers(member, begins, item);
+  // a release numbers some sends, so they are traced afterwards
+  const moved = [...((begins ? systemState.outboxes : systemState.held) ?? [])];
   if (begins) holdSends(systemState);
   else releaseSends(systemState, item);
+  for (const [to, logs] of moved) for (const log of logs) traceHold(member, begins, to, log, item);
   systemState.idleVersion = begins && isIdle(member) ? member.membership.version : undefined;
   member.behavior.onHold?.(member.membership.state, begins, `${item.time}/${item.position}`);
 }

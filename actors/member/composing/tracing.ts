@@ -84,6 +84,12 @@ export function traceOutbox(
   member.host.incarnation.trace?.record({ e: 'outbox', ...placeOf(member), op, to, f: epoch, n: confirmed });
 }
 
+/** Notes that the hold of a restored copy begins or ends for the sends of a log. */
+export function traceHold(member: LocalMember, begins: boolean, to: string, log: SendLog, item: Delivery): void {
+  const op = begins ? 'set-aside' : 'released';
+  member.host.incarnation.trace?.record({ e: 'outbox', ...placeOf(member, item), op, to, f: log.epoch, n: log.last });
+}
+
 /** Notes that the member's system state has taken a view. */
 export function traceEntered(member: LocalMember, view: ViewInfo): void {
   const prev = view.previous === null ? null : String(view.previous);

@@ -31,6 +31,20 @@ interface Stream {
   after: Posted | null;
   /** The last sends of the source's ancestors to the target, as of their splits. */
   precedents: readonly Posted[];
+  /** For each stream that a hold has released, the first number of this one that was posted afterwards. */
+  readonly behind: Map<Stream, number>;
+}
+
+/** What the next sends of a state have to follow. */
+class Order {
+  /** By target: its own last send, and those of its ancestors. */
+  readonly latest = new Map<string, Posted>();
+  readonly precedents = new Map<string, Posted[]>();
+  /** The last sends that a hold has taken out of `latest`, and those of them that it has released. */
+  readonly aside = new Map<Stream, Posted>();
+  readonly released = new Map<Stream, Posted>();
+
+  constructor(public isKnown: boolean) {}
 }
 
 /** What a state has posted and taken. */
@@ -38,6 +52,8 @@ class Mail {
   /** The last send of each stream. */
   readonly posted = new Map<Stream, Posted>();
   readonly confirmed = new Map<Stream, number>();
+  /** The streams that wait for the release of a hold. */
+  readonly aside = new Set<Stream>();
   readonly taken = new Map<Stream, Taken>();
   /** The streams of which the state has taken a successor, with a send of that. */
   readonly closed = new Map<Stream, Taken>();
@@ -71,7 +87,8 @@ interface Judging {
  * SEND: a state of the target takes a send at most once, in order, with the content that was posted, and at the same
  * position in all replicas. The source keeps the cause of a send that was taken, and forgets no send that was not. At
  * the end of a quiesced run a send waits only if its target is absent or holds it up. A split changes none of
- * this for a shard, and the sends of a new group follow those that its ancestors made before.
+ * this for a shard, and the sends of a new group follow those that its ancestors made before. In a restored copy, only
+ * the sends that are made during the hold may pass those that it has set aside.
  *
  * A group that has lost a part of its history may lack causes, and sends that it once took. Only those from before
  * the loss are excused, and the finding names each.
@@ -101,6 +118,8 @@ export function send(found: Finding, copies: Copies): void {
       else if (step.e === 'split') mail.split = step;
       else if (step.e === 'posted') post(judging, mail, step);
       else if (step.e === 'outbox' && step.op === 'confirmed') forget(judging, mail, step);
+      else if (step.e === 'outbox' && step.op === 'set-aside') mail.aside.add(streamOf(judging, step));
+      else if (step.e === 'outbox' && step.op === 'released') mail.aside.delete(streamOf(judging, step));
       else if (step.e === 'taken') {
         agreement.place(step);
         checkSplits(judging, mail, step);
@@ -122,22 +141,40 @@ export function send(found: Finding, copies: Copies): void {
 
 /** Finds what comes before each stream. A pass of its own, because a target may be followed before its source. */
 function orderStreams(judging: Judging): void {
-  followSplits(judging.copies, {
-    begin: (isKnown) => ({ isKnown, latest: new Map<string, Posted>(), precedents: new Map<string, Posted[]>() }),
+  followSplits<Order>(judging.copies, {
+    begin: (isKnown) => new Order(isKnown),
     inherit({ precedents }, parent) {
       for (const [to, all] of parent?.precedents ?? []) precedents.set(to, all);
-      for (const [to, last] of parent?.latest ?? []) precedents.set(to, [...(precedents.get(to) ?? []), last]);
+      for (const last of parent ? [...parent.latest.values(), ...parent.released.values()] : [])
+        precedents.set(last.to, [...(precedents.get(last.to) ?? []), last]);
     },
-    step({ latest, precedents }, step) {
+    step(order, step) {
+      if (step.e === 'outbox') followHold(judging, order, step);
       if (step.e !== 'posted') return;
+      const { latest, precedents, released } = order;
+      const stream = streamOf(judging, step);
       if (step.n === 1) {
-        const stream = streamOf(judging, step);
         stream.after ??= latest.get(step.to) ?? null;
         stream.precedents = precedents.get(step.to) ?? stream.precedents;
       }
+      for (const [earlier, { to }] of released)
+        if (to === step.to && !stream.behind.has(earlier)) stream.behind.set(earlier, step.n);
       latest.set(step.to, step);
     },
   });
+}
+
+/** A stream that is set aside precedes no new send until its release. */
+function followHold(judging: Judging, { latest, aside, released }: Order, step: Of<'outbox'>): void {
+  const stream = streamOf(judging, step);
+  const last = latest.get(step.to);
+  const held = aside.get(stream);
+  if (step.op === 'released' && held) released.set(stream, held);
+  if (step.op !== 'set-aside') return;
+  released.delete(stream);
+  if (!last || streamOf(judging, last) !== stream) return;
+  aside.set(stream, last);
+  latest.delete(step.to);
 }
 
 /** A new group has taken what its parent had. The entries of the shards that stay behind do no harm. */
@@ -172,7 +209,15 @@ function targetOf({ to, g }: Taken): string {
 function streamOf({ streams }: Judging, step: Posted | Taken | Of<'outbox'>): Stream {
   const [source, target] = step.e === 'taken' ? [step.from, targetOf(step)] : [step.g, step.to];
   return entryOf(streams, keyOf(source, target, step.f.split(forkMark)[0]!), () => {
-    return { source, posted: new Map(), taken: new Map(), first: Infinity, after: null, precedents: [] };
+    return {
+      source,
+      posted: new Map(),
+      taken: new Map(),
+      first: Infinity,
+      after: null,
+      precedents: [],
+      behind: new Map(),
+    };
   });
 }
 
@@ -256,6 +301,7 @@ function take(judging: Judging, mail: Mail, step: Taken): void {
   if (later && !isExcused(judging, streamOf(judging, later).posted.get(later.n)))
     violate(found, `${nameOf(step)} is taken after a send of a later epoch`, later, step);
   if (stream.after && !before) mail.closed.set(streamOf(judging, stream.after), step);
+  for (const [earlier, first] of stream.behind) if (step.n >= first) mail.closed.set(earlier, step);
   if (step.n > last) mail.taken.set(stream, step);
 }
 
@@ -313,6 +359,7 @@ function checkCausesKept(judging: Judging, mail: Mail, end: Step): void {
 function checkNothingWaits(judging: Judging, mail: Mail): void {
   const busy = new Set<string>();
   for (const [stream, last] of mail.isKnown ? mail.posted : []) {
+    if (mail.aside.has(stream)) continue;
     // an epoch leaves a moment after the one before it is confirmed
     if (busy.has(last.to) || mail.confirmed.get(stream) === last.n) continue;
     busy.add(last.to);

@@ -41,8 +41,8 @@ async function restart(domain: TestDomain<unknown>): Promise<void> {
   await domain.advance(2000);
 }
 
-/** The target has the first send, which its source does not know yet. The later ones have not left. */
-async function copyInFlight(t: ExecutionContext, later = ['second']) {
+/** The target has the first send, which its source does not know yet. The second has not left. */
+async function copyInFlight(t: ExecutionContext) {
   const live = await testDomain({ nodes: 1, groups: { directory: 'data' }, spawn: (system) => spawnPair(system) });
   await live.expectConverged();
   const source = live.node('a').actors;
@@ -53,9 +53,9 @@ async function copyInFlight(t: ExecutionContext, later = ['second']) {
   membership.relay.isDelaying = true;
   await live.advance(500);
   membership.relay.marker = Infinity;
-  for (const what of later) dispatch(source, what);
+  dispatch(source, 'second');
   await live.advance(100);
-  t.is(membership.systemState?.unconfirmed, 1 + later.length);
+  t.is(membership.systemState?.unconfirmed, 2);
   const done: string[] = [];
   const directory = await stagedFrom(t, await lastBackup(t, live));
   const copy = await startRestored(t, [directory], (system) => spawnPair(system, done));
@@ -86,7 +86,7 @@ test.serial('sends keep their order if all is released at once', async (t) => {
 });
 
 test.serial('a send that was under way runs once after many restarts of the copy', async (t) => {
-  const { copy, done } = await copyInFlight(t, []);
+  const { copy, done } = await copyInFlight(t);
   await askingAt(copy, 'a')('boxes+0of1', 'hold.release', null);
   await copy.advance(2000);
   const fresh = Array.from({ length: epochsKept + 1 }, (_, n) => `new ${n}`);
@@ -97,7 +97,21 @@ test.serial('a send that was under way runs once after many restarts of the copy
   }
   await release(copy);
   await copy.advance(1000);
-  t.deepEqual(done, ['first', ...fresh]);
+  t.deepEqual(done, ['first', ...fresh, 'second']);
+});
+
+test.serial('only the sends that are made during the hold pass those from the backup', async (t) => {
+  const { copy, done } = await copyInFlight(t);
+  dispatch(copy.node('a').actors, 'during');
+  await copy.expectConverged();
+  await askingAt(copy, 'a')('source', 'hold.release', null);
+  dispatch(copy.node('a').actors, 'after');
+  await copy.advance(1000);
+  t.deepEqual(done, ['during']);
+  await release(copy);
+  await copy.advance(3000);
+  await copy.expectConverged();
+  t.deepEqual(done, ['during', 'first', 'second', 'after']);
 });
 
 test('a group that was split off waits for the held sends of its ancestor', (t) => {

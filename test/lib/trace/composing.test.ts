@@ -261,6 +261,33 @@ test('a later epoch overtakes', breaks, /after a send of a later epoch/, (at) =>
   target.take(1).take(1, 2, 'new', 'g').take(2, 3);
 });
 
+/** The three sends are from a backup, and one more is made during the hold. */
+function heldPair(at: Parameters<Story>[0]) {
+  const { source, target } = pair(at);
+  return { source: source.outbox('set-aside', 3).post(1, 'during', 'g'), target };
+}
+
+function releasedPair(at: Parameters<Story>[0]): Replica {
+  const { source, target } = heldPair(at);
+  source.outbox('released', 3).post(2, 'after', 'g');
+  return target.take(1).take(1, 2, 'during', 'g');
+}
+
+test('a send during a hold overtakes', holds, (at) => releasedPair(at).take(2, 3).take(3, 4).take(2, 5, 'after', 'g'));
+test('a send after the release overtakes', breaks, /later epoch/, (at) =>
+  releasedPair(at).take(2, 3, 'after', 'g').take(2, 4),
+);
+test('a released send twice', breaks, /twice/, (at) => releasedPair(at).take(1, 3));
+test('released sends out of order', breaks, /left out/, (at) => releasedPair(at).take(3));
+test('a released send that never comes', breaks, /send 3 .* never taken/, releasedPair, ['a', 'b']);
+test('sends that stay aside', holds, (at) => heldPair(at).target.take(1, 1, 'during', 'g'), ['a', 'b']);
+test('a send during a hold that never comes', breaks, /send 1 .* never taken/, heldPair, ['a', 'b']);
+test('an epoch from before the hold overtakes', breaks, /later epoch/, (at) => {
+  const { source, target } = pair(at);
+  source.post(1, 'old', 'g').outbox('set-aside', 3);
+  target.take(1, 1, 'old', 'g').take(1, 2);
+});
+
 test('a send that never comes', breaks, /send 3 .* never taken/, (at) => pair(at).target.take(1).take(2), ['a', 'b']);
 test('a send on its way', holds, (at) => pair(at).target.take(1));
 test('a send to an absent target', holds, pair, ['a']);
