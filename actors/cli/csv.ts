@@ -24,23 +24,43 @@ const converted = [
 /** A comma goes with a decimal point, and a semicolon with a decimal comma. */
 export type Separator = ',' | ';';
 
+/**
+ * A spreadsheet that expects another separator misses the quotes. It begins a cell behind its own separator or a line
+ * break. These find the start of a formula there, with the apostrophes that it already has. LibreOffice skips NUL.
+ */
+const innerFormulas = {
+  ',': /([;\t\r\n][ "\0]*)('*[=+@＝＋－＠-])/g,
+  ';': /([,\t\r\n][ "\0]*)('*[=+@＝＋－＠-])/g,
+};
+/** A string in JSON, with the comma before it. */
+const jsonStrings = /,?"[^"\\]*(?:\\.[^"\\]*)*"/g;
+
 function quoted(text: string): string {
   return `"${text.replaceAll('"', '""')}"`;
 }
 
-/** Quotes alone keep nothing from being converted. A program gets the text back by dropping one leading apostrophe. */
-function textCell(text: string): string {
+/** Quotes alone keep nothing from being converted. A program gets the text back by dropping the added apostrophes. */
+function textCell(text: string, separator: Separator): string {
   const isSafe = /^(?:\p{L}|$)/u.test(text) && !converted.some((form) => form.test(text));
-  return quoted(isSafe ? text : `'${text}`);
+  return quoted((isSafe ? text : `'${text}`).replace(innerFormulas[separator], "$1'$2"));
+}
+
+/** JSON has escapes, so its value stays the same. */
+function jsonCell(value: unknown, separator: Separator): string {
+  const escape = (_: string, before: string, start: string): string =>
+    `${before}\\u${start.charCodeAt(0).toString(16).padStart(4, '0')}${start.slice(1)}`;
+  return quoted(jsonOf(value).replace(jsonStrings, (text) => text.replace(innerFormulas[separator], escape)));
 }
 
 function cellOf(value: unknown, separator: Separator): string {
   if (value === undefined || value === null) return '';
-  if (typeof value === 'string') return textCell(value);
+  if (typeof value === 'string') return textCell(value, separator);
   if (typeof value === 'boolean') return String(value);
-  if (typeof value === 'bigint') return -exactMax < value && value < exactMax ? String(value) : textCell(String(value));
-  if (typeof value !== 'number') return quoted((value instanceof Date && value.toJSON()) || jsonOf(value));
-  if (!Number.isFinite(value)) return textCell(String(value));
+  if (typeof value === 'bigint')
+    return -exactMax < value && value < exactMax ? String(value) : textCell(String(value), separator);
+  if (value instanceof Date && value.toJSON()) return quoted(value.toJSON());
+  if (typeof value !== 'number') return jsonCell(value, separator);
+  if (!Number.isFinite(value)) return textCell(String(value), separator);
   return separator === ';' ? String(value).replace('.', ',') : String(value);
 }
 
@@ -80,7 +100,7 @@ export async function* csvOf(
   try {
     for await (const rows of pages) await spool.add(Buffer.from(JSON.stringify(rows.map(lineOf))));
     // without the byte order mark, Excel does not take the file for UTF-8
-    yield `\ufeff${Array.from(columns.keys(), textCell).join(separator)}\r\n`;
+    yield `\ufeff${Array.from(columns.keys(), (head) => textCell(head, separator)).join(separator)}\r\n`;
     for await (const block of spool) {
       const lines = JSON.parse(new TextDecoder().decode(block)) as ReturnType<typeof lineOf>[];
       yield lines.map(([text, width]) => `${text}${separator.repeat(columns.size - width)}\r\n`).join('');

@@ -49,12 +49,32 @@ test('a wrong line is refused with its number and its cause', (t) => {
 });
 
 test('CSV keeps text as text, in cells and in heads', async (t) => {
-  const formulas = ['=1+1', '+49 30', '-2', '@SUM(A1)', '\t=1', '\r=1', ' =1', '＝1', "'a", '#N/A'];
+  const formulas = ['=1+1', '+49 30', '-2', '@SUM(A1)', ' =1', '＝1', "'a", '#N/A'];
   const values = ['007', '1e5', '2024-01-02', '1/2', '(5)', '$5', '.5', 'TRUE', 'MAR1', 'Jan 2, 2024', 'EUR 5'];
   for (const text of [...formulas, ...values])
     t.is(await tableOf([{ [text]: text }]), `\ufeff"key","'${text}"\r\n0,"'${text}"\r\n`);
+  for (const space of '\t\r')
+    t.is(await tableOf([{ [`${space}=1`]: `${space}=1` }]), `\ufeff"key","'${space}'=1"\r\n0,"'${space}'=1"\r\n`);
   for (const text of ['Köln', '東京', 'two\nlines, too', 'order-17', 'Mary', ''])
     t.is(await tableOf([text]), `\ufeff"key","state"\r\n0,"${text}"\r\n`);
+});
+
+test('CSV has no formula for a spreadsheet that expects another separator', async (t) => {
+  for (const [own, other] of [
+    [',', ';'],
+    [';', ','],
+  ] as const) {
+    const texts = [other, '\t', '\n', '\r'].flatMap((end) =>
+      ['=1', '+A1', '-A1', '@A1', ' =1', '"=1', '\0=1'].map((formula) => `a${end}${formula}${other}`),
+    );
+    const table = await tableOf([...texts, ...texts.map((text) => ({ [text]: [text, '=1'] }))], own);
+    for (const cell of table.split(new RegExp(`[${other}\t\r\n]`)))
+      t.notRegex(cell.replaceAll('\0', ''), /^[ "]*[=+@-]/);
+    const nested = [1, -2, '=1', "a;'=1,'=1", '\\', ...texts];
+    const [, line] = (await tableOf([nested], own)).split('\r\n');
+    t.deepEqual(JSON.parse(line!.slice(3, -1).replaceAll('""', '"')), nested);
+  }
+  t.is(await tableOf(["a;=1;'=2; 'b',-3"]), `\ufeff"key","state"\r\n0,"a;'=1;''=2; 'b',-3"\r\n`);
 });
 
 test('CSV has a column for each field, and keeps numbers as numbers', async (t) => {
