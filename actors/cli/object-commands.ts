@@ -12,13 +12,15 @@ defaults. Failed messages, events, unfinished calls and sends that are still und
 In a running domain each line is of its own moment. For one moment, export a backup.
 
 CSV has the states, or the rows of one collection, with a column for each field. Text that a spreadsheet might take for a
-formula, a number or a date begins with an apostrophe.`;
+formula, a number or a date begins with an apostrophe. So does a formula behind a line break or another separator.`;
 
 const importHelp = `
 Each line is one object, as export writes it: {"key":"ann","version":0,"state":{}}. Older versions are upgraded.
 A wrong line stops the command before it writes anything. An object whose unique value is taken is named and left out.
 
-Each object appears whole, but the import is not atomic. You can repeat it. Timers whose time is up run at once.`;
+Each object appears whole, but the import is not atomic. You can repeat it. Timers and sends are paused until an import
+has written or kept all objects of its file. Then those whose time is up run at once. For types that call each other,
+first import each file with --paused, and then each with --start.`;
 
 /** Adds the arguments and flags of `export` to a command. */
 export function withExportFlags(command: Command): Command {
@@ -44,6 +46,13 @@ export function withImportFlags(command: Command): Command {
     .option('--overwrite', 'replace existing objects, with all their rows and timers (default: keep them)')
     .option('--no-timers', "leave out the file's timers")
     .addOption(new Option('--sends <ACTION>', "what to do with the file's waiting sends").choices(['deliver', 'drop']))
+    .option('--paused', 'start no timers and sends yet')
+    .addOption(
+      new Option('--start', "write nothing, but start the paused timers and sends of the file's objects").conflicts([
+        'paused',
+        'overwrite',
+      ]),
+    )
     .option('--dry-run', 'only check the file')
     .addHelpText('after', importHelp);
 }

@@ -1,4 +1,4 @@
-/** `nact-groups import`: lets a node check a whole file of objects, and then write them. */
+/** `nact-groups import`: lets a node check a whole file of objects, write them, and then start their timers and sends. */
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { PartOutcome } from '../common/object-records.js';
@@ -7,7 +7,7 @@ import { decodeShown, encodeShown } from '../operating/values.js';
 import { type LinePart, PartMaker, type PendingFlags } from './import-parts.js';
 import { isNotOffered } from './object-sources.js';
 import type { CommandContext, OperatorFlags } from './operating.js';
-import { counted, errorText } from './output.js';
+import { counted, errorText, warn } from './output.js';
 import { shardsOf } from './shard-commands.js';
 import { Spool } from './spool.js';
 import { printable } from './terminal.js';
@@ -15,10 +15,14 @@ import { LineFault, linesOf } from './text-lines.js';
 
 /** So many calls of an import are under way at a time. */
 const partsMax = 500;
+/** What the keys of objects with timers or sends may take in memory. */
+const pendingBytesMax = 8 * 1024 * 1024;
 
 /** The options of the command. */
 export interface ImportFlags extends OperatorFlags, PendingFlags {
   readonly overwrite?: boolean;
+  readonly paused?: boolean;
+  readonly start?: boolean;
 }
 
 /** One run of the command. `name` is that of the file in errors. */
@@ -28,6 +32,8 @@ interface Job {
   readonly file: string;
   readonly name: string;
   readonly spool: Spool;
+  /** Batches with only the keys of the objects that have timers or sends. */
+  readonly pending: Spool;
 }
 
 type Tally = Record<'created' | 'replaced' | 'kept' | 'refused' | 'timers' | 'sends', number>;
@@ -35,7 +41,8 @@ type Tally = Record<'created' | 'replaced' | 'kept' | 'refused' | 'timers' | 'se
 /** Throws unless each object of the file is written or kept. */
 export async function importObjects(context: CommandContext, type: string, file: string): Promise<void> {
   await shardsOf(context, type);
-  const job = { context, type, file, name: file === '-' ? 'standard input' : file, spool: new Spool() };
+  const name = file === '-' ? 'standard input' : file;
+  const job: Job = { context, type, file, name, spool: new Spool(), pending: new Spool(pendingBytesMax) };
   try {
     const objects = await check(job).catch((error: Error) => {
       // a read that fails does not name its file
@@ -50,24 +57,40 @@ export async function importObjects(context: CommandContext, type: string, file:
         type,
         objects,
       });
-    const tally = await write(job, objects);
-    await context.say(reportOf(type, tally), { event: 'imported', type, ...tally });
-    if (tally.refused > 0)
-      throw new Error(
-        `'${type}' has refused ${counted(tally.refused, 'object')}: mend the cause, and repeat the import`,
-      );
+    if (!job.context.flags.start) return await writeAndStart(job, objects);
+    const started = await start(job);
+    await context.say(startedText(started), { event: 'started', type, started });
   } finally {
     await job.spool.close();
+    await job.pending.close();
   }
 }
 
-function reportOf(type: string, { created, replaced, kept, timers, sends }: Tally): string {
+async function writeAndStart(job: Job, objects: number): Promise<void> {
+  const { context, type } = job;
+  const tally = await write(job, objects);
+  // a timer might create a refused object, which the repetition would keep
+  const isPaused = context.flags.paused === true || tally.refused > 0;
+  const started = isPaused ? 0 : await start(job);
+  await context.say(reportOf(type, tally, started), { event: 'imported', type, ...tally, started });
+  if (isPaused && !job.pending.isEmpty)
+    warn('imported timers and sends stay paused: once all objects are there, repeat the import with --start');
+  if (tally.refused > 0)
+    throw new Error(`'${type}' has refused ${counted(tally.refused, 'object')}: mend the cause, and repeat the import`);
+}
+
+function startedText(started: number): string {
+  return `Started the timers and sends of ${counted(started, 'object')}.`;
+}
+
+function reportOf(type: string, { created, replaced, kept, timers, sends }: Tally, started: number): string {
   const sentences = [
     `Imported ${counted(created + replaced, 'object')} into '${type}'.`,
     replaced > 0 && `Replaced ${replaced}.`,
     timers > 0 && `Set ${counted(timers, 'timer')}.`,
     sends > 0 && `Made ${counted(sends, 'send')}.`,
     kept > 0 && `Kept ${counted(kept, 'existing object')}, which --overwrite would replace.`,
+    kept > 0 && started > 0 && startedText(started),
   ];
   return sentences.filter(Boolean).join(' ');
 }
@@ -88,9 +111,9 @@ async function* batchesIn({ context, file, name }: Job, bytesMax: number): Async
   if (batch.length > 0) yield batch;
 }
 
-/** Fills the spool. Returns the number of objects. */
+/** Fills the spools. Returns the number of objects. */
 async function check(job: Job): Promise<number> {
-  const { context, type, name, spool } = job;
+  const { context, type, name, spool, pending } = job;
   const { bytesMax } = await context.ask(type, 'objects.check', { parts: [] });
   let objects = 0;
   for await (const batch of batchesIn(job, bytesMax)) {
@@ -99,6 +122,8 @@ async function check(job: Job): Promise<number> {
     if (fault) throw new LineFault(name, (batch[fault.at] as LinePart).line, fault.why);
     objects += parts.filter(({ hasMore }) => !hasMore).length;
     await spool.add(encodeShown(batch));
+    const keys = parts.filter(({ timers, sends }) => timers.length + sends.length > 0).map(({ key }) => key);
+    if (keys.length > 0) await pending.add(encodeShown(keys));
   }
   return objects;
 }
@@ -109,7 +134,7 @@ async function write({ context, type, name, spool }: Job, objects: number): Prom
   /** The last object with an outcome. Its further parts do not count. */
   let ended: string | undefined;
   function note({ line, part }: LinePart, outcome: PartOutcome): void {
-    if (outcome === 'drafted' || part.key === ended) return;
+    if (outcome === 'drafted' || outcome === 'started' || part.key === ended) return;
     ended = part.key;
     if (typeof outcome === 'object') {
       const { message } = new LineFault(name, line, outcome.why);
@@ -129,12 +154,33 @@ async function write({ context, type, name, spool }: Job, objects: number): Prom
       for (const [at, outcome] of outcomes.entries()) note(batch[at] as LinePart, outcome);
     }
   } catch (error) {
-    if (!(error instanceof RequestFailed)) throw error;
     const done = `${tally.created + tally.replaced + tally.kept} of ${counted(objects, 'object')}`;
-    throw new RequestFailed(
-      error.code,
-      `the import has stopped after ${done}, and you can repeat it: ${error.message}`,
-    );
+    throw stopped(error, `after ${done}; repeat it, which also starts their timers and sends`);
   }
   return tally;
+}
+
+/** Returns the number of objects whose timers or sends were paused. */
+async function start({ context, type, pending }: Job): Promise<number> {
+  const terms = { id: randomUUID(), overwrites: false, starts: true };
+  const empty = { rows: [], timers: [], sends: [], hasMore: false, number: 0 };
+  let started = 0;
+  try {
+    for await (const block of pending) {
+      const parts = (decodeShown(block) as string[]).map((key) => ({ ...empty, key }));
+      for (const outcome of await context.ask(type, 'objects.import', { ...terms, parts })) {
+        if (typeof outcome === 'object')
+          throw new RequestFailed(outcome.isPassing ? 'uncertain' : 'failed', outcome.why);
+        if (outcome === 'started') started += 1;
+      }
+    }
+  } catch (error) {
+    throw stopped(error, 'after writing all objects; repeat it with --start for their timers and sends');
+  }
+  return started;
+}
+
+function stopped(error: unknown, when: string): unknown {
+  if (!(error instanceof RequestFailed)) return error;
+  return new RequestFailed(error.code, `the import has stopped ${when}: ${error.message}`);
 }

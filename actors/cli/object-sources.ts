@@ -20,11 +20,14 @@ export function isNotOffered(error: unknown): error is RequestFailed {
 /** Any holder can give any page. So while a shard moves, splits or loses a holder, it asks again for the time of `--wait`. */
 export async function* inDomain(context: CommandContext, name: string): Source {
   let placed = await shardsOf(context, name);
+  let held = 0;
   async function pageOf(shard: number, query: PageQuery): Promise<ObjectPage> {
     const args = { ...query, shard, mustBeCurrent: true };
     for (let end: number | undefined; ; placed = await shardsOf(context, name)) {
       try {
-        return await placed.at(shard, (group) => context.ask(group, 'objects.page', args));
+        const page = await placed.at(shard, (group) => context.ask(group, 'objects.page', args));
+        if (!page.next) held += page.held ?? 0;
+        return page;
       } catch (error) {
         end ??= Date.now() + context.flags.wait * 1000;
         const mayPass = error instanceof RequestFailed && (error.code === 'missing' || error.code === 'silent');
@@ -35,6 +38,8 @@ export async function* inDomain(context: CommandContext, name: string): Source {
     }
   }
   for (const { shard } of placed.shards) yield (query) => pageOf(shard, query);
+  if (held > 0)
+    warn(`these objects have made ${counted(held, 'held send')}, which no export has: see nact-groups hold show`);
 }
 
 /** It needs no node, and changes no file. */
@@ -43,7 +48,8 @@ export async function* inBackup(directory: string, name: string): Source {
   const backup = new BackupObjects(directory);
   yield* backup.shardsOf(name);
   const { sends, inDoubt } = backup.open;
-  if (sends > 0) warn(`these objects had ${counted(sends, 'send')} under way, which only a restore is sure to deliver`);
+  if (sends > 0)
+    warn(`these objects had ${counted(sends, 'send')} under way or held, which only a restore is sure to deliver`);
   if (inDoubt > 0)
     warn(
       `${counted(inDoubt, 'object')} may lack a transaction, since the backup is without the type that has begun it`,

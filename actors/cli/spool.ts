@@ -14,6 +14,10 @@ export class Spool {
 
   constructor(private readonly memoryBytesMax = 64 * 1024 * 1024) {}
 
+  get isEmpty(): boolean {
+    return this.#bytes === 0;
+  }
+
   async add(block: Uint8Array): Promise<void> {
     this.#bytes += block.length;
     if (this.#bytes <= this.memoryBytesMax) return void this.#inMemory.push(block);

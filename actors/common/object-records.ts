@@ -47,6 +47,8 @@ export interface ObjectPage {
   readonly next: PageStart | null;
   /** The number of the shard's failed sends and timers. */
   readonly failed: number;
+  /** In the first shard of a group: the number of the group's outgoing sends that a restored copy holds. */
+  readonly held?: number;
 }
 
 /**
@@ -61,11 +63,13 @@ export interface ImportPart extends ObjectRecord {
 export interface ImportBatch {
   readonly id: string;
   readonly overwrites: boolean;
+  /** Writes no part, but ends the pause of the timers and sends at their keys. */
+  readonly starts?: boolean;
   readonly parts: readonly ImportPart[];
 }
 
 /** What has become of a part. One that `isPassing` has failed for no fault of its own, and may yet commit. */
-export type PartOutcome = 'created' | 'replaced' | 'kept' | 'drafted' | { why: string; isPassing: boolean };
+export type PartOutcome = 'created' | 'replaced' | 'kept' | 'drafted' | 'started' | { why: string; isPassing: boolean };
 
 /** The first part that the type cannot take, and the most that one commit may have. */
 export interface ImportCheck {

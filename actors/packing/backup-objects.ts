@@ -4,6 +4,7 @@ import { rangesOf, type ShardRange } from '../../lib/shard-names.js';
 import { defaultCodec } from '../codec/codec.js';
 import type { ObjectPage, PageQuery } from '../common/object-records.js';
 import type { Packed } from '../common/packing.js';
+import { heldSendsIn } from '../member/composing/hold.js';
 import { type Attempt, type Decision, isSamePlace, noIntent, type Place } from '../objects/atomic/records.js';
 import { effectsUpTo } from '../objects/atomic/replica.js';
 import { objectPage, type ShardData } from '../objects/porting/paging.js';
@@ -69,7 +70,8 @@ export class BackupObjects {
     });
     if (!kind.layer || (state.isWritten && !state.term && !kind.isProven)) throw foreign;
     const parts = [...partsOf(state), ...(state.parting?.parts ?? [])].slice(0, last - shard + 1);
-    return { parts, store: new TabletStore(codec, logs.tablets), unconfirmed: systemState.unconfirmed };
+    const unconfirmed = systemState.unconfirmed + heldSendsIn(systemState);
+    return { parts, store: new TabletStore(codec, logs.tablets), unconfirmed };
   }
 
   /** Applies the intents of the transactions that have committed (rule Y9). */

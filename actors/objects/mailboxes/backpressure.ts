@@ -113,6 +113,8 @@ export class Backpressure {
 
   /** Of all obstacles, only this one needs rows that are not resident. */
   hasTooManyTimers({ key, origin, effects }: Run): boolean {
+    // an import replaces timers, and has counted its own
+    if (origin.isImport) return false;
     const { timers } = this.rows;
     const added = effects.filter((effect) => effect.kind === 'after' && !timers.get(key, effect.name ?? '')).length;
     // a timer may always set its successor

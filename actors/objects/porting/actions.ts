@@ -18,11 +18,13 @@ export function offerImport(site: Site): () => void {
   return serveOperators(env.system, kind.name, {
     'objects.check': { run: ({ parts }: ImportBatch) => check(site, parts) },
     'objects.import': {
-      changes: ({ parts, overwrites }: ImportBatch) =>
-        `imports ${parts.length} objects or parts into '${kind.name}'${overwrites ? ', and overwrites' : ''}`,
-      run({ parts, id, overwrites }: ImportBatch) {
+      changes: ({ parts, overwrites, starts }: ImportBatch) =>
+        starts
+          ? `starts the imported timers and sends of ${parts.length} objects of '${kind.name}'`
+          : `imports ${parts.length} objects or parts into '${kind.name}'${overwrites ? ', and overwrites' : ''}`,
+      run({ parts, id, overwrites, starts = false }: ImportBatch) {
         checkSwitch(env);
-        return Promise.all(parts.map((part) => write(site, { id, overwrites, part })));
+        return Promise.all(parts.map((part) => write(site, { id, overwrites, starts, part })));
       },
     },
   });

@@ -6,13 +6,13 @@ import { pack, type Packed, sizeOf } from '../../common/packing.js';
 import { RowCodec } from '../collections/row-codec.js';
 import type { Code, Kind } from '../definition.js';
 import { type Effect, weightOf, type Write } from '../replica/records.js';
+import { pausedAt, pausedSendAt } from './pausing.js';
 
 /** A part in the version of some code. */
 export interface Contents {
   readonly writes: readonly Write[];
-  /** They store the state and set the timers. */
+  /** They store the state, and the paused timers and sends. */
   readonly effects: readonly Effect[];
-  readonly sends: readonly unknown[];
 }
 
 /** Runs `upgrade` and the functions of indexes. Throws if the type cannot take the part. */
@@ -24,13 +24,21 @@ export function contentsOf(kind: Kind, code: Code, part: ImportPart): Contents {
     throw new InvalidOption(`${kind.title(key)} has more than ${inboxMax} timers or sends: raise inboxMax`);
   const effects = timers.map(({ name, at, every, call }): Effect => {
     if (name !== undefined || every !== undefined) checkName("a timer's name", name);
-    return { kind: 'after', at, call: pack(codec, codec.decode(call)), name, every };
+    return { kind: 'after', at: pausedAt(at), call: pack(codec, codec.decode(call)), name, every };
   });
+  for (const call of sends)
+    effects.push({
+      kind: 'after',
+      at: pausedSendAt,
+      call: pack(codec, codec.decode(call)),
+      name: undefined,
+      every: undefined,
+    });
   const writes = writesOf(kind, code, part);
   if (state) effects.push({ kind: 'state', data: stateOf(kind, code, key, state) });
-  const bytes = weightOf([writes, effects, sends]);
+  const bytes = weightOf([writes, effects]);
   kind.checkSize(key, 'the state, timers and sends, or a row', bytes, kind.bytesMax, 'leave something out');
-  return { writes, effects, sends: sends.map((call) => codec.decode(call)) };
+  return { writes, effects };
 }
 
 /** A guess at a missing version could skip an upgrade, or run one twice. */

@@ -9,9 +9,11 @@ import { resultAnswer } from '../answer.js';
 import { areas, headOf } from '../collections/layout.js';
 import type { Activation, Coordinator } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
+import type { Letter, Slot } from '../replica/records.js';
 import { RunContext } from '../run/context.js';
 import type { Outcome, Run } from '../run/run.js';
 import { contentsOf } from './contents.js';
+import { dueAt, isPaused, pausedSendAt } from './pausing.js';
 
 /** The argument of such a call. Without a part, it drops the draft of this import. */
 export interface ImportCall extends Omit<ImportBatch, 'parts'> {
@@ -22,6 +24,7 @@ export interface ImportCall extends Omit<ImportBatch, 'parts'> {
 interface Found {
   readonly exists: boolean;
   readonly draft: string | undefined;
+  readonly paused: readonly (readonly [Slot, Letter])[];
 }
 
 /** As `Run.begin`. It never decodes the stored state. */
@@ -36,6 +39,7 @@ export async function runImport(
   const read = (): Found => ({
     exists: stored !== undefined || rows.timers.sizeOf(key) + rows.inboxes.sizeOf(key) > 0,
     draft: headOf(rows.items, key, areas.draft)?.revision,
+    paused: [...rows.timers.range(key)].filter(([, timer]) => isPaused(timer)),
   });
   run.method = 'import';
   run.since = env.elapsed();
@@ -45,7 +49,7 @@ export async function runImport(
     const found = coordinator.isOver ? undefined : await coordinator.load(read, read);
     if (!found) throw new CallFailed('ended', `another coordinator runs ${run.title} again`);
     const [, given] = unpack(env.codec, call) as [string, ImportCall];
-    const answer = resultAnswer(env.codec, addEffects(run, given, found));
+    const answer = resultAnswer(env.codec, given.starts ? start(run, found) : addEffects(run, given, found));
     run.phase = 'returned';
     return { answer, effects: run.effects };
   } catch (error) {
@@ -71,6 +75,18 @@ function addEffects(run: Run, { id, overwrites, part }: ImportCall, { exists, dr
   if (part.number > 0) effects.push({ kind: 'end-draft', isAdopted: true });
   if (written.writes.length > 0) effects.push({ kind: 'items', ...written });
   for (const effect of contents.effects) effects.push(effect);
-  for (const message of contents.sends) new RunContext(run).send(runner.refOf(key) as never, message as never);
   return exists ? 'replaced' : 'created';
+}
+
+/** Ends the pause of an object's timers and sends, whichever import has written them. */
+function start(run: Run, { paused }: Found): PartOutcome {
+  const { effects, runner, key } = run;
+  for (const [slot, letter] of paused.toSorted(([, one], [, other]) => one.id - other.id)) {
+    const { at, call, repeat } = letter;
+    const name = typeof slot === 'string' ? slot : undefined;
+    effects.push({ kind: 'take', box: 'timers', slot });
+    if (at !== pausedSendAt) effects.push({ kind: 'after', at: dueAt(letter), call, name, every: repeat?.[0] });
+    else new RunContext(run).send(runner.refOf(key) as never, unpack(runner.kind.env.codec, call) as never);
+  }
+  return paused.length > 0 ? 'started' : 'kept';
 }

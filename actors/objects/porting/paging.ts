@@ -7,6 +7,7 @@ import { decodeKeys } from '../collections/keys.js';
 import { ObjectItems } from '../collections/object-items.js';
 import { type Letter, type Slot, weightOf } from '../replica/records.js';
 import type { Rows } from '../rows/rows.js';
+import { dueAt, pausedSendAt } from './pausing.js';
 
 const pageMax = { objects: 1000, bytes: 1024 * 1024 };
 /** So many objects are fetched together, once the earlier ones have proved small. */
@@ -86,18 +87,21 @@ function readObject({ codec, rows, states }: ShardData, key: string, query: Page
       record: { key, state, rows: [], timers: [], sends: [], revision: '', hasMore: false },
       fromRow: undefined,
     };
-  const timers = Array.from(isFirst ? rows.timers.range(key) : [], ([slot, letter]) => timerOf(codec, slot, letter));
-  const sends = Array.from(isFirst ? rows.inboxes.range(key) : [], ([, { call }]) => bytesOf(codec, call));
+  const timed = isFirst ? [...rows.timers.range(key)] : [];
+  const timers = timed.filter(([, { at }]) => at !== pausedSendAt).map(([slot, timer]) => timerOf(codec, slot, timer));
+  const paused = timed.filter(([, { at }]) => at === pausedSendAt).sort(([, one], [, other]) => one.id - other.id);
+  const sends = Array.from(isFirst ? [...rows.inboxes.range(key), ...paused] : [], ([, { call }]) =>
+    bytesOf(codec, call),
+  );
   const items = new ObjectItems(rows, key);
   const [found, fromRow] = rowsFrom(codec, items, query.fromRow);
   const hasMore = fromRow !== undefined;
   return { record: { key, state, rows: found, timers, sends, revision: items.revision, hasMore }, fromRow };
 }
 
-/** The retry of a tick does not move the later ones. */
-function timerOf(codec: Codec, slot: Slot, { at, call, repeat }: Letter): TimerRecord {
+function timerOf(codec: Codec, slot: Slot, timer: Letter): TimerRecord {
   const name = typeof slot === 'string' ? slot : undefined;
-  return { name, at: repeat?.[1] ?? at, every: repeat?.[0], call: bytesOf(codec, call) };
+  return { name, at: dueAt(timer), every: timer.repeat?.[0], call: bytesOf(codec, timer.call) };
 }
 
 function rowsFrom(codec: Codec, items: ObjectItems, from = ''): [rows: RowRecord[], next?: string] {

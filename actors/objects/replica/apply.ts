@@ -71,12 +71,16 @@ export function commit(
   if (effects.some(({ kind }) => kind === 'unlock') && effects.some(({ kind }) => kind === 'send'))
     (ctx as KeyedContext & { passLimits(): void }).passLimits();
   for (const effect of effects) if (effect.kind === 'send') send(effect.group, unpack(codec, effect.message), ctx);
+  let isRemoved = false;
   for (const effect of effects) {
+    isRemoved ||= effect.kind === 'remove';
     if (effect.kind === 'state' && !rows.states) state = effect.data;
     else if (effect.kind === 'remove') state = undefined;
   }
   effects = inCopy(effects, ctx, rows);
   applyAll(codec, rows, effects, ctx, apply);
+  // only now, since an import that overwrites adopts its draft behind the removal
+  if (isRemoved) endDraft(codec, rows, ctx.key, { kind: 'end-draft', isAdopted: false });
   if (state === undefined) ctx.remove();
   return state;
 }

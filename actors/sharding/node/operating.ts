@@ -23,6 +23,7 @@ import { slotsByShard } from '../placement/table.js';
 import { groupsOf } from './overview.js';
 import { splitGroup } from './splits.js';
 import { timeUnder } from '../../common/held.js';
+import { heldSendsIn } from '../../member/composing/hold.js';
 import { Browsing } from './browsing.js';
 import { whyClosed } from '../placement/closing.js';
 
@@ -153,9 +154,12 @@ async function readObjects({ host, settings }: Sharding, head: LocalShard, query
   const isCutOff = host.incarnation.core?.quorate === false;
   if (isCutOff && query.mustBeCurrent)
     throw new RequestFailed('missing', `${host.incarnation.id} is cut off from the others, and may be out of date`);
-  const read = ({ shared = layer.shared(), actors }: Part) => page(shared, actors, query);
-  const found = await readShard(head, query.shard, (part) =>
-    !isCutOff && mayLag(settings, part) ? { lags: true } : read(part),
+  const read = async ({ shared = layer.shared(), actors }: Part, { membership }: LocalMember): Promise<object> => ({
+    held: query.shard === head.number ? heldSendsIn(membership.systemState) : 0,
+    ...(await page(shared, actors, query)),
+  });
+  const found = await readShard(head, query.shard, (part, member) =>
+    !isCutOff && mayLag(settings, part) ? { lags: true } : read(part, member),
   );
   if (!('lags' in found)) return found;
   await layer.catchUp?.(query.shard);

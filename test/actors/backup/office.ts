@@ -142,12 +142,13 @@ export async function startRestored<Actors>(
   directories: readonly string[],
   spawn: (system: Ref<never>) => Actors,
   now = 60_000,
+  incarnations = 100,
 ): Promise<TestDomain<Actors>> {
   const domain = await testDomain({ nodes: [], spawn, groups: { ...unswitched, voters: directories.length } });
   t.teardown(() => domain.stop());
   await domain.advance(now);
   // no node may have the id of one that wrote the logs
-  domain.simulation.incarnations = 100;
+  domain.simulation.incarnations = incarnations;
   for (const [i, directory] of directories.entries()) {
     copy(join(directory, 'restored'), domain.disk(keys[i]!) as SimulatedDisk);
     domain.start(keys[i]!);

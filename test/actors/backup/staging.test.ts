@@ -1,60 +1,10 @@
 /** A copy under another domain name begins no work from its backup until an operator releases that (rule P20). */
 import test from 'ava';
-import { dispatch, type Ref } from 'nact';
-import { explain, read } from '../../../actors/index.js';
+import type { Ref } from 'nact';
+import { explain } from '../../../actors/index.js';
 import { Participant } from '../../../actors/objects/atomic/participant.js';
-import { type TestDomain, testDomain } from '../../../actors/testkit/index.js';
 import { lastBackup, restoreAnew, startRestored } from './office.js';
-import { delay, release, spawnMailers, stagedFrom } from './staging.js';
-
-type Mailers = TestDomain<ReturnType<typeof spawnMailers>>;
-
-const kinds = [
-  'alarm',
-  'inner',
-  'job',
-  'keyed',
-  'late job',
-  'letter',
-  'outbox',
-  'running job',
-  'send',
-  'step',
-  'straggler',
-  'timer',
-];
-const allOf = (tag: string): string[] => kinds.map((kind) => `${tag} ${kind}`);
-
-async function begin(domain: Mailers, tag: string): Promise<void> {
-  const { customers, clock, keyed, queue } = domain.nodes[0]!.actors;
-  dispatch(clock, tag);
-  dispatch(keyed, tag);
-  void Promise.allSettled([
-    customers.of('ann').arm(tag),
-    customers.of('bob').charge(`${tag} step`),
-    customers.of('cy').chargeSoon(`${tag} letter`),
-    customers.of('di').chargeOther(`${tag} inner`),
-    customers.of('ed').race(`${tag} straggler`),
-    queue.add(`${tag} running job`),
-    queue.add(`${tag} job`),
-    queue.add(`${tag} late job`, { delay }),
-  ]);
-  await domain.advance(1000);
-}
-
-async function doneIn(domain: Mailers, done: readonly string[]): Promise<string[]> {
-  await domain.advance(delay + 1000);
-  const { clock, keyed, due, sink } = domain.nodes[0]!.actors;
-  const lists = await domain.until(Promise.all([clock, keyed, due, sink!].map((ref) => read(ref, (all) => all))));
-  return [...done, ...lists.flat()].sort();
-}
-
-async function original(): Promise<Mailers> {
-  const spawn = (system: Ref<never>) => spawnMailers(system, { done: [], isDown: true });
-  const domain = await testDomain({ nodes: 1, groups: { directory: 'data' }, spawn });
-  await domain.expectConverged();
-  return domain;
-}
+import { allOf, begin, doneIn, original, release, spawnMailers, stagedFrom } from './staging.js';
 
 test.serial(
   'all work from the backup waits through splits, moves, restarts and backups, and then runs once',

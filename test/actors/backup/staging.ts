@@ -2,17 +2,17 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import type { Ref } from 'nact';
+import { dispatch, type Ref } from 'nact';
 import { writeLog } from '../../../actors/disk/log-writer.js';
 import { backupLogs, logName } from '../../../actors/disk/names.js';
 import { hostOf } from '../../../actors/host/registry.js';
-import { environment, groupRef, spawnReplicated } from '../../../actors/index.js';
+import { environment, groupRef, read, spawnReplicated } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { operatorWithin } from '../../../actors/operating/admin-endpoint.js';
 import { readManifest, recordsOf, writeManifest } from '../../../actors/operating/backup/manifest.js';
 import { homeAt, Meter } from '../../../actors/operating/backup/writing.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
-import type { TestDomain } from '../../../actors/testkit/index.js';
+import { type TestDomain, testDomain } from '../../../actors/testkit/index.js';
 import { jobs } from '../../../actors/toolkit/index.js';
 import { newFolder, restoreAnew } from './office.js';
 
@@ -44,7 +44,7 @@ export interface World {
 }
 
 /** The delay of all timers, in milliseconds. */
-export const delay = 3000;
+const delay = 3000;
 
 /** The program. */
 export function spawnMailers(system: Ref<never>, { done, isDown }: World) {
@@ -120,4 +120,58 @@ export function spawnMailers(system: Ref<never>, { done, isDown }: World) {
     queue,
     sink: isDown ? undefined : spawnReplicated(system, note, 'sink', lists),
   };
+}
+
+type Mailers = TestDomain<ReturnType<typeof spawnMailers>>;
+
+const kinds = [
+  'alarm',
+  'inner',
+  'job',
+  'keyed',
+  'late job',
+  'letter',
+  'outbox',
+  'running job',
+  'send',
+  'step',
+  'straggler',
+  'timer',
+];
+
+/** What the work of {@link begin} does. */
+export const allOf = (tag: string): string[] => kinds.map((kind) => `${tag} ${kind}`);
+
+/** Begins each kind of work. */
+export async function begin(domain: Mailers, tag: string): Promise<void> {
+  const { customers, clock, keyed, queue } = domain.nodes[0]!.actors;
+  dispatch(clock, tag);
+  dispatch(keyed, tag);
+  void Promise.allSettled([
+    customers.of('ann').arm(tag),
+    customers.of('bob').charge(`${tag} step`),
+    customers.of('cy').chargeSoon(`${tag} letter`),
+    customers.of('di').chargeOther(`${tag} inner`),
+    customers.of('ed').race(`${tag} straggler`),
+    queue.add(`${tag} running job`),
+    queue.add(`${tag} job`),
+    queue.add(`${tag} late job`, { delay }),
+  ]);
+  await domain.advance(1000);
+}
+
+/** Waits for all timers, and gives what has been done. */
+export async function doneIn(domain: Mailers, done: readonly string[]): Promise<string[]> {
+  await domain.advance(delay + 1000);
+  const { clock, keyed, due, sink } = domain.nodes[0]!.actors;
+  const lists = await domain.until(Promise.all([clock, keyed, due, sink!].map((ref) => read(ref, (all) => all))));
+  return [...done, ...lists.flat()].sort();
+}
+
+/** A domain in which no work ends. */
+export async function original(): Promise<Mailers> {
+  const spawn = (system: Ref<never>) => spawnMailers(system, { done: [], isDown: true });
+  const domain = await testDomain({ nodes: 1, groups: { directory: 'data' }, spawn });
+  await domain.expectConverged();
+  return domain;
 }

@@ -4,6 +4,36 @@ import type { Mutant } from './list.js';
 /** They are among those of objects. */
 export const portingMutants: readonly Mutant[] = [
   {
+    name: 'an import pauses no timer',
+    rule: 'B10',
+    why: 'The timer creates an object, whose line is then left out.',
+    file: '../actors/objects/porting/contents.js',
+    find: 'pausedAt(at)',
+    replace: 'hit() ? at : pausedAt(at)',
+    foundBy: 'actors/objects/porting/importing',
+    title: 'timers and sends wait',
+  },
+  {
+    name: 'an import starts timers after a refusal',
+    rule: 'B10',
+    why: 'A timer creates the refused object, and the repetition keeps that.',
+    file: '../actors/cli/object-import.js',
+    find: '|| tally.refused > 0',
+    replace: '|| (tally.refused > 0 && !hit())',
+    foundBy: 'actors/objects/porting/importing',
+    title: 'no timer creates',
+  },
+  {
+    name: 'an import keeps its draft through a removal',
+    rule: 'B10',
+    why: 'Rows of a removed object stay on disk.',
+    file: '../actors/objects/replica/apply.js',
+    find: 'if (isRemoved)',
+    replace: 'if (isRemoved && !hit())',
+    foundBy: 'actors/objects/porting/requests',
+    title: 'a removal drops',
+  },
+  {
     name: 'an import overwrites unasked',
     rule: 'B10',
     why: 'A repetition takes back later calls.',

@@ -3,7 +3,8 @@
  * the files of three killed nodes, and their state. Add an archive for each new format, and never replace one.
  * A name such as `shards-2` writes durable shards instead, `versions-4` actors with versions, `shared-5` shared logs, `objects-3` objects,
  * `switched-6` a switched domain, `journals-4` journals, `ranges-5` groups of many shards, `stored-7` stores,
- * `atomic-7` transactions and indexes, `forms-3` every stored form of objects, and `periodic-3` repeating timers and what came with them.
+ * `atomic-7` transactions and indexes, `copies-7` holds and imports,
+ * `forms-3` every stored form of objects, and `periodic-3` repeating timers and what came with them.
  */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -12,6 +13,7 @@ import { openStage, root } from '../../../harness/stage.js';
 import { salesOf, writeShops } from '../shops.js';
 import { writeAtomic } from './atomic.js';
 import { writeComposing } from './composing.js';
+import { writeCopies } from './copies.js';
 import { writeForms } from './forms.js';
 import { writeJournals } from './journals.js';
 import { writePeriodic } from './periodic.js';
@@ -39,6 +41,7 @@ const write = {
   journals: writeJournals,
   stored: writeStored,
   atomic: writeAtomic,
+  copies: writeCopies,
   ranges: writeRanges,
   periodic: writePeriodic,
 }[kind];

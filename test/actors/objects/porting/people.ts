@@ -26,6 +26,7 @@ export const person = defineObject({
     plan(ctx) {
       ctx.after(hour, this, { name: 'ring', every: hour }).set({ hasRung: true });
     },
+    erase: (ctx) => ctx.remove(),
     hang: () => never,
   },
 });

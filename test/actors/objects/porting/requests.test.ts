@@ -89,6 +89,18 @@ for (const [where, durable] of [
     t.deepEqual([...new Set(sizes)], [0, 12]);
   });
 
+  test(`a removal drops the draft of an interrupted import: ${where}`, async (t) => {
+    const { domain, people, write } = await started(t, durable);
+    await domain.until(people.of('stored').set({ n: 1 }));
+    for (const key of ['stored', 'absent']) {
+      const parts = partsIn({ key, state: {}, collections: notes(9, 'secret') });
+      await write(parts.slice(0, -1), true);
+      await domain.until(people.of(key).erase());
+      t.regex(JSON.stringify(await write(parts.slice(-1), true)), /removed meanwhile/);
+    }
+    await domain.expectConverged();
+  });
+
   test(`overwriting replaces state, rows, timers and unique values, or else nothing: ${where}`, async (t) => {
     const { domain, people, write, lines } = await started(t, durable);
     const ann = people.of('ann');
@@ -195,6 +207,9 @@ test('imported timers and sends run, and a repetition doubles none', async (t) =
       ['kept', 'kept'],
     ],
   );
+  const start = () =>
+    askingAt(domain, 'c')('people', 'objects.import', { id: 'two', overwrites: false, starts: true, parts });
+  t.deepEqual([...(await start()), ...(await start())], ['started', 'started', 'kept', 'kept']);
   await domain.advance(1000);
   t.deepEqual(await domain.until(people.of('ann').get()), { n: 2, hasRung: true });
   t.deepEqual((await domain.until(lines()))[1], later);

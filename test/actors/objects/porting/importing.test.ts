@@ -1,0 +1,146 @@
+/** Whole runs of `nact-groups import`, in virtual time. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { dispatch } from 'nact';
+import { type ImportFlags, importObjects } from '../../../../actors/cli/object-import.js';
+import { lineOfObject } from '../../../../actors/cli/object-lines.js';
+import type { CommandContext } from '../../../../actors/cli/operating.js';
+import { read } from '../../../../actors/index.js';
+import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import { RequestFailed } from '../../../../actors/operating/requests.js';
+import type { TestDomain } from '../../../../actors/testkit/index.js';
+import { stageOf } from '../../../harness/stage.js';
+import { askingAt } from '../../operating/asking.js';
+import { domainOf } from '../scripted.js';
+import { person } from './people.js';
+
+/** Gives the report. A second passes after each request, and the connection ends after so many `writes`. */
+async function imported(
+  t: ExecutionContext,
+  domain: TestDomain<unknown>,
+  lines: readonly object[],
+  { writes = Infinity, ...flags }: Partial<ImportFlags> & { writes?: number } = {},
+): Promise<string> {
+  const file = join(stageOf(t).folder, 'file');
+  writeFileSync(file, lines.map((line) => JSON.stringify(line)).join('\n'));
+  const ask: CommandContext['ask'] = async (group, action, args) => {
+    if (action === 'objects.import' && writes-- === 0) throw new RequestFailed('silent', 'cut');
+    return askingAt(domain, 'a')(group, action, args).finally(() => domain.advance(1000));
+  };
+  const said: unknown[] = [];
+  const say = (text: unknown) => Promise.resolve(void said.push(text));
+  await importObjects({ ask, say, flags: { sends: 'deliver', ...flags } } as unknown as CommandContext, 'people', file);
+  return said.join();
+}
+
+async function started(t: ExecutionContext, durable = true) {
+  const domain = await domainOf(t, {
+    nodes: ['a'],
+    groups: { directory: 'data' },
+    spawn(system) {
+      const teller = defineObject({
+        state: () => ({ name: '', heard: [] as string[] }),
+        unique: { name: ({ name }) => name || undefined },
+        methods: {
+          async tell(_, what: string): Promise<void> {
+            await people.of('zoe').hear(what);
+          },
+          hear: (ctx, what: string): void => void ctx.state.heard.push(what),
+          calm: (ctx): void => ctx.cancel('tick'),
+        },
+      });
+      const people = spawnObjects(system, teller, 'people', { shards: 1, durable, inboxMax: 2 });
+      return people;
+    },
+  });
+  await domain.expectConverged();
+  return { domain, heard: () => domain.until(read(domain.node('a').actors.of('zoe'), ({ heard }) => heard)) };
+}
+
+/** It is so large that it ends a batch. */
+const ann = {
+  key: 'ann',
+  version: 0,
+  state: { name: 'Ann', heard: ['x'.repeat(600_000)] },
+  timers: [
+    { at: '1970-01-01T00:00:00.000Z', call: ['tell', 'timer'] },
+    { name: 'tick', at: '1970-01-01T00:00:00.001Z', every: 10 ** 13, call: ['tell', 'tick'] },
+  ],
+  sends: [
+    ['tell', 'one'],
+    ['tell', 'two'],
+  ],
+};
+const zoe = { key: 'zoe', state: { name: 'Zoe', heard: ['file'] } };
+const all = ['file', 'timer', 'tick', 'one', 'two'];
+
+for (const durable of [false, true]) {
+  test(`timers and sends wait for the last line: ${durable ? 'on disk' : 'in memory'}`, async (t) => {
+    const { domain, heard } = await started(t, durable);
+    t.is(await imported(t, domain, [ann, zoe]), "Imported 2 objects into 'people'. Set 2 timers. Made 2 sends.");
+    t.deepEqual(await heard(), all);
+    const { objects } = await askingAt(domain, 'a')('people+0of1', 'objects.page', { shard: 0 });
+    t.like(objects[0], { timers: [{ name: 'tick', at: 10 ** 13 + 1, every: 10 ** 13 }] });
+  });
+}
+
+test('the repetition of an interrupted import starts its timers and sends once', async (t) => {
+  const { domain, heard } = await started(t);
+  await t.throwsAsync(imported(t, domain, [ann, zoe], { writes: 1 }), { message: /after 1 of 2 objects; repeat/ });
+  await t.throwsAsync(imported(t, domain, [ann, zoe], { writes: 2 }), { message: /all objects; repeat/ });
+  domain.crash('a');
+  domain.start('a');
+  await domain.expectConverged();
+  t.deepEqual(await heard(), ['file']);
+  t.regex(await imported(t, domain, [ann, zoe]), /Kept 2.*Started .* 1 object/);
+  t.notRegex(await imported(t, domain, [ann, zoe]), /Started/);
+  t.deepEqual(await heard(), all);
+});
+
+test('no timer creates an object that the import has refused', async (t) => {
+  const { domain, heard } = await started(t);
+  await t.throwsAsync(imported(t, domain, [ann, { ...zoe, state: { name: 'Ann' } }]), { message: /refused 1/ });
+  await imported(t, domain, [ann, zoe]);
+  t.deepEqual(await heard(), all);
+});
+
+test('paused work waits for other files, is exported as it came, and can be cancelled', async (t) => {
+  const { domain, heard } = await started(t);
+  await imported(t, domain, [ann], { paused: true });
+  const { objects } = await askingAt(domain, 'a')('people+0of1', 'objects.page', { shard: 0 });
+  t.like(JSON.parse(lineOfObject(objects[0]!)), { timers: ann.timers, sends: ann.sends });
+  await imported(t, domain, [zoe]);
+  await domain.until(domain.node('a').actors.of('ann').calm());
+  t.regex(await imported(t, domain, [ann, { ...ann, key: 'removed' }], { start: true }), /^Started .* 1 object/);
+  t.deepEqual(await heard(), ['file', 'timer', 'one', 'two']);
+});
+
+test('overwriting mends an object whose upgrade throws, with its index and its waiting sends', async (t) => {
+  function upgrade(old: Record<string, unknown>): Record<string, unknown> {
+    if (old['isBad']) throw new Error('it is bad');
+    return { ...old, isNew: true };
+  }
+  let code = person;
+  const domain = await domainOf(t, {
+    nodes: ['a'],
+    groups: { directory: 'data' },
+    spawn: (system) => spawnObjects(system, code, 'people', { shards: 1, durable: true }),
+  });
+  await domain.until(domain.node('a').actors.of('ann').set({ mail: 'old', isBad: true }));
+  code = { ...person, version: 1, upgrade };
+  domain.crash('a');
+  domain.start('a');
+  const people = domain.node('a').actors;
+  dispatch(people.of('ann'), ['set', { isSent: true }]);
+  await domain.advance(5000);
+  const lines = [{ key: 'ann', version: 0, state: { mail: 'new' } }];
+  t.regex(await imported(t, domain, lines), /Kept 1/);
+  await t.throwsAsync(domain.until(people.of('ann').get()), { message: /it is bad/ });
+  t.regex(await imported(t, domain, lines, { overwrite: true }), /Replaced 1/);
+  await domain.advance(30_000);
+  t.deepEqual((await domain.until(people.index('mail').list())).items, [
+    { key: 'ann', state: { mail: 'new', isNew: true, isSent: true } },
+  ]);
+  await domain.until(people.of('bob').set({ mail: 'old' }));
+});
