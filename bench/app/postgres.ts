@@ -93,12 +93,13 @@ export async function withPostgres<T>(measure: (url: string) => Promise<T>): Pro
   }
 }
 
-/** The folder of the newest server that is installed. */
+/** The folder of the server on the `PATH`, or else of Debian's newest. */
 function findPrograms(): string | undefined {
-  return (existsSync(debianFolder) ? readdirSync(debianFolder) : [])
+  const ofDebian = (existsSync(debianFolder) ? readdirSync(debianFolder) : [])
     .sort((a, b) => Number(b) - Number(a))
-    .map((version) => path.join(debianFolder, version, 'bin'))
-    .find((folder) => existsSync(path.join(folder, 'postgres')));
+    .map((version) => path.join(debianFolder, version, 'bin'));
+  const onPath = process.env['PATH']?.split(path.delimiter) ?? [];
+  return [...onPath, ...ofDebian].find((folder) => existsSync(path.join(folder, 'postgres')));
 }
 
 function launch(program: string, args: readonly string[]): ChildProcess {
