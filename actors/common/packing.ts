@@ -41,6 +41,11 @@ export function sizeOf(data: Packed): number {
   return typeof data === 'number' ? 8 : data.length;
 }
 
+/** True if two packed values are equal. */
+export function isSame(one: Packed, other: Packed): boolean {
+  return typeof one === 'object' && typeof other === 'object' ? Buffer.compare(one, other) === 0 : one === other;
+}
+
 /** Freezes a value and its parts. Returns false if a part, such as a Date or a Buffer, can still be changed. */
 export function freeze(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return true;

@@ -7,6 +7,8 @@ export interface Extras {
   readonly $classes?: readonly string[];
   /** Packed values, which replace the short ones. */
   readonly $fields?: readonly (readonly [key: string, data: unknown])[];
+  /** Set if an object's `upgrade` has failed with it. */
+  readonly $ofUpgrade?: true;
 }
 
 type ExtrasOf = (error: Error, short: ErrorData) => Extras;
@@ -60,6 +62,7 @@ export function thrownOf(
       errors: undefined,
       $classes: undefined,
       $fields: undefined,
+      $ofUpgrade: undefined,
     })
       .filter(([, value]) => ['number', 'boolean', 'string'].includes(typeof value))
       // a text in place of `toString` would make the revived error throw
@@ -141,7 +144,17 @@ export function fieldKeysOf(error: Error): string[] {
 /** Makes an error like the one that was thrown. It calls no constructor or setter of a user's class. */
 export function revive(thrown: Thrown, reviver?: Reviver): unknown {
   if (typeof thrown === 'string') return thrown;
-  const { name, message, stack, cause, errors, $classes: _classes, $fields: _fields, ...fields } = thrown;
+  const {
+    name,
+    message,
+    stack,
+    cause,
+    errors,
+    $classes: _classes,
+    $fields: _fields,
+    $ofUpgrade: _mark,
+    ...fields
+  } = thrown;
   const error = reviver?.blankOf(thrown) ?? new Error(message);
   const put = (key: string, value: unknown, enumerable = false): unknown =>
     Object.defineProperty(error, key, { value, enumerable, writable: true, configurable: true });

@@ -12,6 +12,7 @@ import {
   type Thrown,
   thrownFor,
 } from '../common/thrown.js';
+import { upgradeErrors } from './changes/upgrading.js';
 import { CallFailed, ownClasses, ownErrors } from './errors.js';
 
 /** What the fields of an error and of its causes may take beyond the short form. */
@@ -58,6 +59,7 @@ export class ErrorCodec implements Reviver {
       return {
         ...this.#classesOf(each, short),
         ...(this.#keepsFields(each) && this.#wholeFieldsOf(each, short, room)),
+        ...(upgradeErrors.has(each) && { $ofUpgrade: true }),
       };
     });
   }
@@ -65,6 +67,7 @@ export class ErrorCodec implements Reviver {
   blankOf(data: ErrorData): Error {
     const copy = this.classes.blankOf(data);
     copies.add(copy);
+    if (data.$ofUpgrade) upgradeErrors.add(copy);
     return copy;
   }
 

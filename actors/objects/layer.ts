@@ -21,6 +21,7 @@ import { callMethod, checkMessage, scopeOfCalls } from './calls/stub.js';
 import { decodeToCoordinator } from './calls/wire.js';
 import { namesOf } from '../common/method-names.js';
 import { removeAt } from './changes/removing.js';
+import { asThrown } from './changes/upgrading.js';
 import type { Query } from './collections/queries.js';
 import { pageIn, viewsChangedBy } from './collections/views.js';
 import { Coordinator, type Site } from './coordinator.js';
@@ -251,7 +252,11 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   }
 
   present(state: Stored, key: string): unknown {
-    return this.kind.stateIn(state, key);
+    try {
+      return this.kind.stateIn(state, key);
+    } catch (error) {
+      throw asThrown(error);
+    }
   }
 
   readonly checkMessage = checkMessage;

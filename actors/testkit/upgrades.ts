@@ -1,6 +1,7 @@
 /** Objects are upgraded only as they are used. So a rehearsed deploy reads them all, and commits nothing. */
 import { firstValueFrom } from 'rxjs';
 import { read } from '../api/members.js';
+import { asLogged } from '../objects/changes/upgrading.js';
 import { type Page, queryOf } from '../objects/collections/queries.js';
 import { RowCodec } from '../objects/collections/row-codec.js';
 import type { CollectionDefinition, RowKey } from '../objects/collections/types.js';
@@ -24,7 +25,7 @@ export async function tryUpgrades(domain: Site): Promise<void> {
     const keys: string[] = [];
     await domain.until(collect(layer.actors.keys(), keys));
     for (const key of keys) {
-      await domain.until(read(layer.actors.of(key), () => undefined));
+      await domain.until(readState(layer, key));
       for (const [name, { upgrade }] of Object.entries(collections as Record<string, CollectionDefinition>))
         if (upgrade) await domain.until(readRows(layer, key, name));
     }
@@ -33,6 +34,14 @@ export async function tryUpgrades(domain: Site): Promise<void> {
 
 async function collect(keys: AsyncIterable<string>, into: string[]): Promise<void> {
   for await (const key of keys) into.push(key);
+}
+
+async function readState({ actors }: ObjectLayer, key: string): Promise<void> {
+  try {
+    await read(actors.of(key), () => undefined);
+  } catch (error) {
+    throw asLogged(error);
+  }
 }
 
 async function readRows({ kind, port }: ObjectLayer, key: string, name: string): Promise<void> {

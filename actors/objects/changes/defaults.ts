@@ -27,6 +27,29 @@ export function withDefaults(codec: Codec, value: unknown, defaults: unknown): u
   return filled;
 }
 
+/**
+ * Tells of each assignment to a field that `withDefaults` has added to `bare`, or to an object around such a field. No
+ * comparison would show one that repeats the default. False if there is no such field.
+ */
+export function watchDefaults(filled: unknown, bare: unknown, defaults: unknown, onAssign: () => void): boolean {
+  if (!isPlain(filled) || !isPlain(defaults)) return false;
+  let isWatched = false;
+  for (const [name, given] of Object.entries(defaults)) {
+    if (given === undefined) continue;
+    const own = isPlain(bare) && Object.hasOwn(bare, name) ? bare[name] : undefined;
+    let value = filled[name];
+    if (!watchDefaults(value, own, given, onAssign) && own !== undefined) continue;
+    const set = (next: unknown): void => {
+      value = next;
+      onAssign();
+    };
+    // unlike a proxy, an object with accessors can still be cloned
+    Object.defineProperty(filled, name, { get: () => value, set });
+    isWatched = true;
+  }
+  return isWatched;
+}
+
 /** The defaults whose names a function's text has, as a text. Others need not cause a new build of its index. */
 export function defaultsNamedIn(text: string, defaults: unknown): string {
   if (!isPlain(defaults)) return '';

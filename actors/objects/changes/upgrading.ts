@@ -1,13 +1,39 @@
 /** Runs the `upgrade` of a state or a row. */
+import { types } from 'node:util';
 import type { Packed } from '../../common/packing.js';
-import { summaryOf } from '../../common/thrown.js';
+import { summaryOf, type Thrown } from '../../common/thrown.js';
 import { CallFailed } from '../errors.js';
 
 const failures = new WeakSet<CallFailed>();
+const failuresByCause = new WeakMap<Error, CallFailed>();
+
+/** The errors that a mended `upgrade` would have prevented. Their copies at callers are here too (rule U7). */
+export const upgradeErrors = new WeakSet<Error>();
 
 /** True if this code cannot read a stored value. That stays as it is, so other code may. */
 export function isFailedUpgrade(error: unknown): error is CallFailed {
   return failures.has(error as CallFailed);
+}
+
+/** What a call or a read of a state fails with: the error of an `upgrade` that has thrown, and otherwise this one. */
+export function asThrown(error: unknown): unknown {
+  if (!isFailedUpgrade(error) || !('cause' in error)) return error;
+  const { cause } = error;
+  const thrown = cause instanceof Error || types.isNativeError(cause) ? cause : new Error(summaryOf(cause));
+  failuresByCause.set(thrown, error);
+  upgradeErrors.add(thrown);
+  return thrown;
+}
+
+/** Undoes {@link asThrown}, for a message that names the object and the remedy. */
+export function asLogged(error: unknown): unknown {
+  return failuresByCause.get(error as Error) ?? error;
+}
+
+/** True if an encoded error, or one inside it, is among the {@link upgradeErrors}. */
+export function isOfUpgrade(thrown: Thrown | undefined): boolean {
+  if (typeof thrown !== 'object') return false;
+  return thrown.$ofUpgrade === true || [thrown.cause, ...(thrown.errors ?? [])].some(isOfUpgrade);
 }
 
 /** One value whose version is not that of the code. */
@@ -28,6 +54,7 @@ export function tryUpgrade(upgrade: Upgrade, store: (value: unknown) => Packed):
     const text = `${title} has version ${from}, and this code has ${to}: ${why}`;
     const error = new CallFailed('unknown', text, false, options);
     failures.add(error);
+    upgradeErrors.add(error);
     return error;
   };
   if (from > to) return failed('start the newer program');

@@ -4,10 +4,9 @@
  *
  * Invariant: it waits for no method, since that may be waiting for the index.
  */
-import { type Packed, sizeOf } from '../../common/packing.js';
+import { isSame, type Packed, sizeOf } from '../../common/packing.js';
 import { must } from '../assert.js';
 import type { Activation, Coordinator, Indexing } from '../coordinator.js';
-import { isSame } from '../run/run.js';
 import { type Catalog, listingIn, positionIn } from './entries.js';
 import { type Held, locksAmong, outlast } from './intents.js';
 import type { IndexSet } from './index-set.js';

@@ -1,9 +1,8 @@
 /** The indexes in force at a shard. For one whose function this process lacks, it borrows positions from a holder (rule IX11). */
 import type { Cells, LayerPort } from '../../sharding/index.js';
-import type { Packed } from '../../common/packing.js';
+import { isSame, type Packed } from '../../common/packing.js';
 import { encodeKey } from '../collections/keys.js';
 import type { Kind } from '../definition.js';
-import { isSame } from '../run/run.js';
 import { positionIn, separator, type Stamps } from './entries.js';
 import { lendersOf } from './in-force.js';
 import { type Index, type Schema, uniqueTag } from './schema.js';

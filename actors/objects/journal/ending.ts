@@ -2,6 +2,7 @@
 import { InvalidOption } from '../../api/index.js';
 import { type Answer, errorAnswer, errorIn, isError, isTransient } from '../answer.js';
 import { assert } from '../assert.js';
+import { upgradeErrors } from '../changes/upgrading.js';
 import { CallFailed, failedAfter, listed } from '../errors.js';
 import type { Origin } from '../origin.js';
 import { type Effect, ticksFor } from '../replica/records.js';
@@ -117,6 +118,7 @@ function failureOf(calls: JournaledCalls, answer: Answer): Failure {
   const named = error.tookEffect
     ? Object.assign(error, { tookEffect: [...new Set([...tookEffect, ...error.tookEffect])].slice(0, 100) })
     : Object.assign(failedAfter(error.code, error.message, tookEffect), { cause: error.cause });
+  if (upgradeErrors.has(error)) upgradeErrors.add(named);
   return { answer: errorAnswer(codec, named, errors), next: 'retry' };
 }
 

@@ -1,7 +1,8 @@
 /** One attempt of a send or timer. Its commit takes the letter out, postpones it, or keeps it as failed. */
 import { unpack } from '../../common/packing.js';
-import { erasedAnswer, errorIn, isError } from '../answer.js';
-import { isFailedUpgrade } from '../changes/upgrading.js';
+import type { Thrown } from '../../common/thrown.js';
+import { dataIn, erasedAnswer, errorIn, isError } from '../answer.js';
+import { isOfUpgrade } from '../changes/upgrading.js';
 import type { Activation } from '../coordinator.js';
 import type { Executor } from '../executor.js';
 import { type Ending, unlisted, whyFailed } from '../journal/ending.js';
@@ -94,7 +95,8 @@ export class Delivery {
         ? '; to run it from its start, retry it with --afresh, which repeats its steps and calls'
         : '';
     const why = whyFailed(errorIn(env.codec, answer), tookEffect) + hint;
-    if (isFailedUpgrade(run.error) && !isFinal) {
+    // after ctx.afresh each attempt has new effects, so those attempts still count
+    if (isOfUpgrade(unpack(env.codec, dataIn(answer)) as Thrown) && !isFinal && !run.isAfresh) {
       // it keeps its place until the object is mended, however long that takes
       const retryAt = env.now() + Math.min(pauseMillis.last, pauseMillis.first * 2 ** letter.failures);
       return { kind: 'fail', box, slot, why, retryAt, name: undefined };

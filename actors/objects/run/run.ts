@@ -14,7 +14,7 @@ import { type Answer, errorAnswer, resultAnswer } from '../answer.js';
 import { assert, must } from '../assert.js';
 import type { LooseEnds } from '../atomic/loose-ends.js';
 import type { ShardClient } from '../calls/shard-client.js';
-import { lackingIn, withDefaults } from '../changes/defaults.js';
+import { lackingIn } from '../changes/defaults.js';
 import type { ObjectItems } from '../collections/object-items.js';
 import type { Code, Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
@@ -27,6 +27,7 @@ import { type Effect, weightOf, type Write } from '../replica/records.js';
 import type { Later, OrderedTable } from '../rows/rows.js';
 import { AwaitSampler, type Spender } from './await-sampler.js';
 import { type Guarded, RejectionGuard } from './rejection-guard.js';
+import { copyState, leavesObject, stageState, type Staging } from './staging.js';
 
 /** How a run has ended. One that has failed, or has changed nothing, has no effects. */
 export interface Outcome {
@@ -159,13 +160,8 @@ export function methodOf(codec: Codec, call: Packed): string {
   return Array.isArray(message) && typeof message[0] === 'string' ? message[0] : '';
 }
 
-/** True if two stored states are equal. */
-export function isSame(one: Packed, other: Packed): boolean {
-  return typeof one === 'object' && typeof other === 'object' ? Buffer.compare(one, other) === 0 : one === other;
-}
-
 /** A run of a method. */
-export class Run implements Guarded {
+export class Run implements Guarded, Staging {
   readonly code: Code;
   /** A transaction replaces it if its earlier calls have changed the object. */
   ground: Ground;
@@ -178,6 +174,7 @@ export class Run implements Guarded {
   /** The stored state with which it began, and the method's copy. */
   before: Packed | undefined;
   state: unknown;
+  filled: Staging['filled'];
   readonly effects: Effect[] = [];
   /** Its last write of each row. */
   writes: OrderedTable<Write> | undefined;
@@ -235,10 +232,7 @@ export class Run implements Guarded {
 
   /** Whether its object would exist if it returned now. Throws `NotEncodable`. */
   get leavesObject(): boolean {
-    if (this.isRemoved || this.ground.isStored(this.key)) return !this.isRemoved;
-    const writes = [...(this.writes?.range({ from: '', to: '\uffff' }) ?? [])];
-    if (writes.some(([, [, value]]) => value !== null)) return true;
-    return this.before !== undefined && !isSame(this.runner.kind.stored(this.code, this.state), this.before);
+    return leavesObject(this);
   }
 
   /** True until the method ends, or the library ends it. */
@@ -284,8 +278,7 @@ export class Run implements Guarded {
     try {
       const args = unpack(kind.env.codec, call) as unknown[];
       const method = this.#methodIn(args);
-      this.before = stored ?? kind.stored(this.code, this.code.state({ key: this.key }));
-      this.state = kind.stateIn(this.before, this.key, this.code);
+      copyState(this, stored);
       args[0] = context;
       const result: unknown = scopes.run({ run: this }, Reflect.apply, method, this.code.methods, args);
       this.runner.spend?.(kind.env.elapsed() - this.since);
@@ -509,7 +502,7 @@ export class Run implements Guarded {
     try {
       this.inner?.checkComplete();
       if (this.timeLeft < 0) throw this.#tooLate();
-      this.#stageState();
+      stageState(this);
       const answer = resultAnswer(runner.kind.env.codec, result);
       runner.kind.checkSize(this.key, 'the state, result and effects', weightOf(effects) + weightOf(answer));
       if (this.origin.mode && effects.length > 0) return this.hold();
@@ -518,39 +511,5 @@ export class Run implements Guarded {
     } catch (error) {
       return this.#fail('aborted', error);
     }
-  }
-
-  /** True if they make the object exist, so that it needs a stored state. */
-  #stageWrites(table: OrderedTable<Write>): boolean {
-    const isStored = this.ground.isStored(this.key);
-    const all = Array.from(table.range({ from: '', to: '\uffff' }), ([, write]) => write);
-    const writes = isStored ? all : all.filter(([, value]) => value !== null);
-    if (writes.length === 0) return false;
-    this.effects.push({ kind: 'items', revision: this.origin.id, writes });
-    return !isStored;
-  }
-
-  /** What a method that only reads would store. Defaults alone are no change. */
-  #unchanged(): Packed {
-    const before = must(this.before, 'a run that returns has begun');
-    if (!this.code.defaults) return before;
-    const { codec } = this.runner.kind.env;
-    const [version, state] = unpack(codec, before) as [number, unknown];
-    const filled = withDefaults(codec, state, this.code.defaults);
-    return filled === state ? before : pack(codec, [version, filled]);
-  }
-
-  #stageState(): void {
-    const { kind } = this.runner;
-    if (this.isRemoved) return void this.effects.push({ kind: 'remove' });
-    this.state = withDefaults(kind.env.codec, this.state, this.code.defaults);
-    const data = kind.stored(this.code, this.state);
-    const isCreated = this.writes !== undefined && this.#stageWrites(this.writes);
-    if (isSame(data, this.#unchanged()) && !isCreated) return;
-    const remedy = 'spread it over more keys, or raise stateBytesMax';
-    kind.checkSize(this.key, 'the state', sizeOf(data), kind.limits.stateBytesMax, remedy);
-    if (this.code.indexes || this.code.unique)
-      kind.schemas.get(this.code.version ?? 0)?.check(this.key, this.state, data);
-    this.effects.push({ kind: 'state', data });
   }
 }

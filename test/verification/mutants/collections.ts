@@ -37,7 +37,7 @@ export const collectionMutants: readonly Mutant[] = [
     name: 'rows do not make an object exist',
     rule: 'B10',
     why: 'keys() leaves it out, and its rows cannot be deleted.',
-    file: '../actors/objects/run/run.js',
+    file: '../actors/objects/run/staging.js',
     find: 'return !isStored;',
     replace: 'return !hit();',
     foundBy: 'actors/objects/collections/collections',

@@ -371,7 +371,7 @@ export const objectMutants: readonly Mutant[] = [
     name: 'a call that changes nothing writes its state',
     rule: 'B1',
     why: 'Reads cost as much as writes.',
-    file: '../actors/objects/run/run.js',
+    file: '../actors/objects/run/staging.js',
     find: 'if (isSame(data,',
     replace: 'if (!hit() && isSame(data,',
     foundBy: 'actors/objects/committing',

@@ -7,6 +7,7 @@ import {
   callAs,
   collection,
   defineObject,
+  exists,
   type ObjectDefinition,
   type ObjectProps,
   removeObject,
@@ -78,6 +79,55 @@ test('all readers see a default, and old code keeps its field', async (t) => {
   await old.until(old.node('a').actors.of('ann').visit());
   await domain.deploy(program(tagged(2)), atOnce);
   t.is(await domain.until(users().of('ann').tag('y')), 2);
+});
+
+const themed = (theme: string) =>
+  defineObject({
+    state: () => ({ address: { town: '' } }),
+    defaults: { theme, address: { theme }, editor: { theme } },
+    atomic: ['look'],
+    methods: {
+      field: (ctx) => void (ctx.state.theme = theme),
+      nested: (ctx) => void (ctx.state.address.theme = theme),
+      inDefault: (ctx) => void (ctx.state.editor.theme = theme),
+      around: (ctx) => void (ctx.state.address = { ...ctx.state.address, theme }),
+      whole: (ctx) => void (ctx.state = { ...ctx.state, theme }),
+      look: (ctx) => ({ state: ctx.state, copy: structuredClone(ctx.state) }),
+    },
+  });
+
+test('a field that is set to its default keeps that value when the default changes', async (t) => {
+  const ways = ['field', 'nested', 'inDefault', 'around', 'whole', 'look'] as const;
+  const old = await domainOf(t, { nodes: 1, groups, spawn: program(user) });
+  for (const way of ways) await old.until(old.node('a').actors.of(`old ${way}`).visit());
+  const domain = await old.deploy(program(themed('light')), atOnce);
+  const both = (way: string) => ['old', 'new'].map((age) => domain.node('a').actors.of(`${age} ${way}`));
+  for (const way of ways) for (const ref of both(way)) await domain.until<unknown>(ref[way]());
+  await domain.deploy(program(themed('dark')), atOnce);
+  for (const way of ways)
+    for (const ref of both(way)) {
+      const { state, copy } = await domain.until(ref.look());
+      t.is(state.theme, way === 'look' ? 'dark' : 'light', ref.key);
+      t.deepEqual(copy, state);
+    }
+});
+
+test('defaults alone do not make an object exist for its own transaction', async (t) => {
+  const code = defineObject({
+    state: () => ({}),
+    defaults: { rank: 1 },
+    atomic: ['choose'],
+    methods: {
+      async choose(ctx): Promise<boolean[]> {
+        const self = ctx.objects(code).of(ctx.key);
+        const before = await exists(self);
+        ctx.state.rank = 1;
+        return [before, await exists(self)];
+      },
+    },
+  });
+  const domain = await domainOf(t, { nodes: 1, groups, spawn: program(code) });
+  t.deepEqual(await domain.until(domain.node('a').actors.of('ann').choose()), [false, true]);
 });
 
 test('defaults leave null alone, and state() fills nothing', (t) => {
@@ -186,7 +236,10 @@ test('an upgrade that throws harms only its object, which can be mended or remov
   const broken = program({ ...user, version: 1, upgrade: (old: User) => (old.email === 'ann' ? old : refuse()) });
   const message = /users.of\('bob'\) has version 0.*no town.*removeObject/;
   await t.throwsAsync(domain.deploy(broken, atOnce), { message });
-  await t.throwsAsync(domain.until(users().of('bob').visit()), { code: 'unknown', message });
+  const thrown = { instanceOf: TypeError, message: 'no town' };
+  t.deepEqual(Object.keys(await t.throwsAsync(domain.until(users().of('bob').visit()), thrown)), []);
+  await t.throwsAsync(domain.until(read(users().of('bob'), String)), thrown);
+  await t.throwsAsync(domain.until(firstValueFrom(watch(users().of('bob')))), thrown);
   t.regex(domain.log.join('\n'), message);
   t.regex(domain.log.join('\n'), /users.of\('cy'\) has version 0/);
   t.regex(explain(users()).waiting.join(), message);
@@ -200,6 +253,60 @@ test('an upgrade that throws harms only its object, which can be mended or remov
   t.is(await domain.until(users().of('bob').visit()), 2, 'its timer has waited');
   t.is(await listed(), 'ann,dan,bob');
 });
+
+const routes = ['call', 'read', 'atomic', 'deep', 'wrap', 'any', 'undo'] as const;
+type Route = (typeof routes)[number];
+
+/** Each route leads to the object 'broken', and then counts at its own. */
+function routed(upgradeBroken?: (old: number) => unknown) {
+  const code = defineObject({
+    state: () => 0,
+    version: upgradeBroken ? 1 : 0,
+    upgrade: (old: number, { key }) => (key === 'broken' ? (upgradeBroken?.(old) as number) : old),
+    atomic: ['atomic'],
+    methods: {
+      up: (ctx) => ++ctx.state,
+      plan(ctx, route: Route) {
+        ctx.after(0, this)[route === 'atomic' ? route : 'go'](route);
+        ctx.send(this)[route === 'atomic' ? route : 'go'](route);
+      },
+      async atomic(ctx, _: Route): Promise<void> {
+        await this.go(ctx, 'deep');
+      },
+      async go(ctx, route: Route): Promise<void> {
+        const all = ctx.objects(code);
+        const broken = all.of('broken');
+        if (route !== 'undo') await all.of('earlier').up();
+        try {
+          if (route === 'read') await read(broken, Number);
+          else if (route === 'deep') await all.of(`behind ${ctx.key}`).go('call');
+          else await (route === 'any' ? Promise.any([broken.up()]) : broken.up());
+        } catch (cause) {
+          if (route === 'undo') throw ctx.afresh(cause);
+          throw route === 'wrap' ? new Error('wrapped', { cause }) : cause;
+        }
+        ctx.state += 1;
+      },
+    },
+  });
+  return program(code, { retries: 'strict' });
+}
+
+const faults: Record<string, () => void> = { throws: refuse, 'gives nothing': () => undefined };
+
+for (const [fault, upgrade] of Object.entries(faults))
+  test(`timers and sends wait for another object whose upgrade ${fault}`, async (t) => {
+    const domain = await domainOf(t, { nodes: 1, groups, spawn: routed() });
+    const of = (key: string) => domain.node('a').actors.of(key);
+    await domain.until(of('broken').up());
+    await t.throwsAsync(domain.deploy(routed(upgrade), atOnce));
+    for (const route of routes) await domain.until(of(route).plan(route));
+    await domain.advance(1000);
+    await domain.deploy(routed(Number), atOnce);
+    await domain.advance(3000);
+    for (const route of routes) t.is(await domain.until(read(of(route), Number)), route === 'undo' ? 0 : 2, route);
+    t.is(await domain.until(read(of('earlier'), Number)), 16, 'no earlier effect has doubled');
+  });
 
 test('deploy runs the upgrades of rows', async (t) => {
   const domain = await domainOf(t, { nodes: 1, groups, spawn: program(user) });
