@@ -92,17 +92,6 @@ export interface Environment {
    * view.
    */
   readonly isMixed: (view: View) => boolean;
-  /**
-   * True once the domain has switched to the forms that release 0.4.0 cannot follow. Ask at each use: it is false again
-   * if this node gives up a lineage without writes for another.
-   */
-  readonly hasSwitched: () => boolean;
-  /**
-   * Lets the domain switch as soon as it may. Call it in the turn in which you spawn the members that use the new forms.
-   * If nothing holds the switch back, it comes before their first view. They never get a multicast that was sent after
-   * the switch while `hasSwitched` is false.
-   */
-  readonly needSwitch: () => void;
   /** True if the actor or one above it has stopped, or if the node leaves its domain or has left it. */
   readonly isStopped: () => boolean;
   /** Calls `run` just before `isStopped` becomes true, while members can still send. The result cancels the call. */
@@ -121,8 +110,30 @@ export interface Environment {
   readonly isApplying: () => boolean;
 }
 
+/**
+ * What {@link environment} returns.
+ *
+ * @example
+ * ```ts
+ * const formatIn = ({ hasSwitched }: FullEnvironment) => (hasSwitched() ? 'new' : 'old');
+ * ```
+ */
+export interface FullEnvironment extends Environment {
+  /**
+   * True once the domain has switched to the forms that release 0.4.0 cannot follow. Ask at each use: it is false again
+   * if this node gives up a lineage without writes for another.
+   */
+  readonly hasSwitched: () => boolean;
+  /**
+   * Lets the domain switch as soon as it may. Call it in the turn in which you spawn the members that use the new forms.
+   * If nothing holds the switch back, it comes before their first view. They never get a multicast that was sent after
+   * the switch while `hasSwitched` is false.
+   */
+  readonly needSwitch: () => void;
+}
+
 /** Only a memo. No host can keep it, since the ref of an actor finds no host once its system has stopped. */
-const known = new WeakMap<object, Environment>();
+const known = new WeakMap<object, FullEnvironment>();
 
 /**
  * Returns the surroundings of an actor or a system. Code that takes its time from here also runs in the test kit.
@@ -134,11 +145,11 @@ const known = new WeakMap<object, Environment>();
  * onStop(after(60_000, () => dispatch(stock, change))); // in a minute, unless the system stops first
  * ```
  */
-export function environment(ref: Ref<never>): Environment {
+export function environment(ref: Ref<never>): FullEnvironment {
   return entryOf(known, ref, () => create(hostOf(ref), ref));
 }
 
-function create(host: Host, ref: Ref<never>): Environment {
+function create(host: Host, ref: Ref<never>): FullEnvironment {
   const line: NactParent[] = [];
   for (let at = host.system.find(inside(ref)) as NactParent | undefined; at; at = at.parent) line.push(at);
   const isRooted = line.at(-1) === host.system;

@@ -13,7 +13,7 @@ export type { DomainKeys } from '../node/domain-keys.js';
 export { ask } from '../messages/asking.js';
 export { digestOf } from './digest-of.js';
 export { environment } from './environment.js';
-export type { Environment } from './environment.js';
+export type { Environment, FullEnvironment } from './environment.js';
 export type * from '../types/backups.js';
 export { serveOperators } from './serve-operators.js';
 export type * from '../types/operating.js';

@@ -239,10 +239,7 @@ export type GatewayClient<Gateway> = {
           hasKeys: infer HasKeys;
           view: infer View;
           methods: infer Methods;
-          event?: infer Event;
-          presence?: infer Present;
-          rows?: infer Rows;
-          queries?: infer Queries;
+          more?: { event: infer Event; presence: infer Present; rows: infer Rows; queries: infer Queries };
         };
       }
         ? HasKeys extends true

@@ -47,6 +47,16 @@ export interface Source {
   read<Result>(key: string, f: (state: unknown) => Result): Promise<Result>;
 }
 
+/**
+ * A user's test may call a rule without `exists`, but a gateway always passes it.
+ *
+ * @inline
+ */
+type Watching<State, View> = Pick<WatchRules<State, View>, 'allow'> & {
+  /** Picks what a user may read and watch: see {@link WatchRules.watch}. */
+  readonly watch?: ((state: State, user: User, key: string, exists: boolean) => View) | undefined;
+};
+
 type Method = Omit<MethodRules<[]>, 'input'> & { readonly input: readonly StandardSchemaV1[] };
 type NamedQuery = QueryRules<Record<string, () => unknown>, StandardSchemaV1>;
 type Rules = WatchRules<unknown, unknown> & {
@@ -160,10 +170,10 @@ export function expose<Methods>(
 /** The value of each key can be read and watched. */
 export function expose<Value, View>(
   map: SharedMap<Value> | ShardedMap<Value>,
-  rules: WatchRules<Value | undefined, View>,
+  rules: Watching<Value | undefined, View>,
 ): Exposed<true, View>;
 /** The state of each key can be read and watched. */
-export function expose<State, View>(actors: Sharded<never, State>, rules: WatchRules<State, View>): Exposed<true, View>;
+export function expose<State, View>(actors: Sharded<never, State>, rules: Watching<State, View>): Exposed<true, View>;
 /** Objects can also be called, and have events, a presence, collections and queries. */
 export function expose<
   State,
@@ -183,7 +193,7 @@ export function expose<
   RangeNames extends string = string,
 >(
   objects: Objects<State, Methods, Event, Collections, Indexes>,
-  rules: WatchRules<State, Picked<View>> & {
+  rules: Watching<State, Picked<View>> & {
     readonly methods?:
       | (Inferred<Listed> &
           Listing<Methods> &
@@ -216,7 +226,7 @@ export function expose<
 export function expose<State, View, Of = unknown>(
   actor: GroupRef<never, State> | (GroupRef<never, State> & { readonly of: Of }),
   // or objects would fit here too, and lose the type of their state
-  rules: WatchRules<State, View> & {
+  rules: Watching<State, View> & {
     readonly methods?: undefined;
     readonly collections?: undefined;
     readonly queries?: undefined;

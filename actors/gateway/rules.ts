@@ -17,7 +17,7 @@ export interface WatchRules<State, View> {
    * Picks what a user may read and watch. It must neither change the state nor await anything. Default: nothing.
    * `exists` is false for a key that is not stored, or no longer.
    */
-  readonly watch?: ((state: State, user: User, key: string, exists: boolean) => View) | undefined;
+  readonly watch?: ((state: State, user: User, key: string, exists?: boolean) => View) | undefined;
 }
 
 /**
@@ -130,8 +130,9 @@ export interface Exposed<
   HasKeys extends boolean = boolean,
   View = unknown,
   Methods = object,
-  Event = unknown,
-  Present = unknown,
+  // a bare `Exposed` stands for any; another has no events or presence unless it names them
+  Event = boolean extends HasKeys ? unknown : never,
+  Present = boolean extends HasKeys ? unknown : never,
   Rows = unknown,
   Queries = unknown,
 > {
@@ -139,9 +140,11 @@ export interface Exposed<
     readonly hasKeys: HasKeys;
     readonly view: View;
     readonly methods: Methods;
-    readonly event: Event;
-    readonly presence: Present;
-    readonly rows: Rows;
-    readonly queries: Queries;
+    readonly more?: {
+      readonly event: Event;
+      readonly presence: Present;
+      readonly rows: Rows;
+      readonly queries: Queries;
+    };
   };
 }

@@ -5,8 +5,8 @@
  * Invariant: nothing but progress leaves for a caller before its round is confirmed.
  */
 import type { Observable } from 'rxjs';
-import type { Environment } from '../api/index.js';
-import type { LayerPort } from '../sharding/index.js';
+import type { FullEnvironment } from '../api/index.js';
+import type { FullPort } from '../sharding/index.js';
 import type { Packed } from '../common/packing.js';
 import { assert, must } from './assert.js';
 import type { Report } from './atomic/report.js';
@@ -31,9 +31,9 @@ import { turnMillis, type Turns } from './turns.js';
 
 /** What the coordinators of one kind share in a process. */
 export interface Site {
-  readonly env: Environment;
+  readonly env: FullEnvironment;
   readonly kind: Kind;
-  readonly port: LayerPort;
+  readonly port: FullPort;
   readonly store: RowStore;
   readonly slots: Slots;
   /** By method: the keys that are in memory for their due letters. */
@@ -105,7 +105,7 @@ export class Activation {
 
 /** The coordinator of one shard. */
 export class Coordinator implements Runner {
-  readonly env: Environment;
+  readonly env: FullEnvironment;
   readonly kind: Kind;
   /** As far as this replica has applied them. */
   readonly rows: Rows;

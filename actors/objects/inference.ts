@@ -1,5 +1,6 @@
 /** The types by which the compiler infers a definition's methods: see docs/internals/actors.md. */
 import type { Any } from '../common/inferring.js';
+import type { ObjectDefinition } from './types.js';
 
 /**
  * Gives types only to a function that needs exactly these arguments. The compiler drops the signatures that are too short
@@ -36,8 +37,11 @@ export type Method<Context> =
 export type LateThis<Methods> = [Methods] extends [never] ? unknown : ThisType<Methods>;
 
 /**
- * `this` while the compiler infers the result of a method. It knows only the names by then.
+ * `this` while the compiler infers the result of a method. It knows only the names by then. It is also `this` in
+ * `state` and `upgrade`, where that is the definition.
  *
  * @inline
  */
-export type EarlyThis<Names extends PropertyKey> = ThisType<Record<Names, (...args: Any[]) => Any>>;
+export type EarlyThis<Names extends PropertyKey> = ThisType<
+  Record<Names, (...args: Any[]) => Any> & Record<keyof ObjectDefinition<unknown, object>, Any>
+>;

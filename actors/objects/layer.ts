@@ -1,7 +1,7 @@
 /** The objects of one name in one process: its clients, its replicas and its coordinators, as a layer over keyed actors. */
 import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
-import { domain, type Environment } from '../api/index.js';
-import type { Cells, Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
+import { domain, type FullEnvironment } from '../api/index.js';
+import type { Cells, Connection, KeyedContext, FullPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { layerBrowser } from '../common/browsing.js';
 import { invalid } from '../common/checks.js';
 import { errorClassesOf } from '../common/error-classes.js';
@@ -95,11 +95,11 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   readonly [layerBrowser]: ObjectBrowser = new ObjectBrowser(this);
   transcriptBytes = 0;
   actors!: Sharded<unknown, Stored>;
-  port!: LayerPort;
+  port!: FullPort;
   readonly #clients: ShardClient[] = [];
 
   constructor(
-    readonly env: Environment,
+    readonly env: FullEnvironment,
     readonly kind: Kind,
     private readonly registry: Registry,
     readonly store: RowStore,
@@ -167,7 +167,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     return removeAt(this.#clientFor(key), key);
   }
 
-  attach(port: LayerPort): void {
+  attach(port: FullPort): void {
     this.port = port;
   }
 

@@ -42,14 +42,8 @@ export interface Connection {
  */
 export interface Term<State, Shared, Commit> {
   readonly shard: number;
-  /** The shard behind the last of its group. The terms of a group share `confirmed`. */
-  readonly groupEnd: number;
   /** Aborts when the term is over. Its connections close then. */
   readonly signal: AbortSignal;
-  /** Names an unbroken run of the shard. The terms of one epoch have all that the earlier ones have confirmed. */
-  readonly epoch: string;
-  /** The epoch in which the shard has begun. It changes only if the shard begins anew, as after it was given up. */
-  readonly firstEpoch: string;
   /** True if the term has begun late, by `ShardLayer.isBlank`. No earlier term has then seen what the shard holds. */
   readonly wasBlank?: boolean;
   /**
@@ -74,8 +68,6 @@ export interface Term<State, Shared, Commit> {
   readonly backlog: number;
   /** A key's state, as far as this replica has applied it. Do not change it. */
   stateOf(key: string): State | undefined;
-  /** The keys for which `stateOf` has a state. */
-  keys(): Iterable<string>;
   /** Sends a commit to all replicas. The term ends if it cannot be sent or applied. */
   commit(key: string, commit: Commit): void;
   /**
@@ -89,6 +81,25 @@ export interface Term<State, Shared, Commit> {
   onConnection?: (connection: Connection) => void;
   /** Called as the replica begins to apply a message or commit. Only note the key here. */
   onApply?: (key: string) => void;
+}
+
+/**
+ * All that `ShardLayer.coordinate` gets. Give its parameter this type to use these members.
+ *
+ * @example
+ * ```ts
+ * const coordinate = (term: FullTerm<number, object, number>) => console.log(term.epoch, [...term.keys()]);
+ * ```
+ */
+export interface FullTerm<State, Shared, Commit> extends Term<State, Shared, Commit> {
+  /** The shard behind the last of its group. The terms of a group share `confirmed`. */
+  readonly groupEnd: number;
+  /** Names an unbroken run of the shard. The terms of one epoch have all that the earlier ones have confirmed. */
+  readonly epoch: string;
+  /** The epoch in which the shard has begun. It changes only if the shard begins anew, as after it was given up. */
+  readonly firstEpoch: string;
+  /** The keys for which `stateOf` has a state. */
+  keys(): Iterable<string>;
 }
 
 /**
@@ -127,30 +138,10 @@ export interface LayerPort {
    * After `onError`, as for a lost shard, call the function again to try anew.
    */
   dialer(shard: number, onOpen: (connection: Connection) => void, onError: (error: Error) => void): () => void;
-  /** Begins the term of a blank shard, if this process coordinates its group. */
-  wake(shard: number): void;
   /** True if this process has a replica of the shard, and no crash can take back a commit as soon as that applies it. */
   appliesSafely(shard: number): boolean;
-  /** `ctx.shared` of this process's replica of the shard, if it has one. Do not change it. */
-  sharedOf(shard: number): unknown;
-  /** A linearizable `read` of whether a key has a state. It does not `present` that. */
-  has(key: string): Promise<boolean>;
-  /** As `watch`, for what `ShardLayer.viewOf` gives. A holder that has no such view gives undefined. */
-  watch(key: string, view: string): Observable<unknown>;
   /** Calls `then` once this process's watchers of a key have all that is confirmed now. */
   whenWatched(key: string, then: () => void): void;
-  /** Calls `then` as soon as no backup holds this process's sends. A backup that has an effect of `then` has all that is confirmed now. */
-  whenNotHeld(then: () => void): void;
-  /** Asks `runErrand` in any process that has spawned these other actors, perhaps twice. A text says why no answer has come. */
-  sendErrand(name: string, cells: Cells, timeout: number): Promise<Cells | string>;
-  /** Asks `runErrand` of these actors in another node, once. Only cells are an answer. */
-  askHolder(node: string, cells: Cells, timeout: number): Promise<Cells | string | undefined>;
-  /** The same object until it changes. Undefined while an offer is on its way, and in a process that only calls. */
-  agreement(): Agreement | undefined;
-  /** True if these other durable actors had this epoch before a restore, and the domain has nothing of them. */
-  isLeftBehind(name: string, epoch: string): boolean;
-  /** Calls `then` once this process has no part in the shards any more. */
-  whenEnded(then: () => void): void;
   /** Begins the span of a call, or with that span's `context` the span of its run. Undefined if nothing is recorded. */
   span(
     method: string,
@@ -164,10 +155,41 @@ export interface LayerPort {
         end: (error?: unknown) => void;
       }
     | undefined;
-  /** Tells for how many milliseconds users' code has computed for a shard. A packed group splits if that stays high. */
-  spend(shard: number, millis: number): void;
   /** Call it when a run first awaits something, and at its end. It names slow ones. `since` is by `Environment.elapsed`. */
   timeRun(run: { readonly key: string; readonly method: string; readonly since: number }, isOver: boolean): void;
+}
+
+/**
+ * All that `ShardLayer.attach` gets. Give its parameter this type to use these members.
+ *
+ * @example
+ * ```ts
+ * const attach = (port: FullPort) => port.whenEnded(() => console.log('ended'));
+ * ```
+ */
+export interface FullPort extends LayerPort {
+  /** Begins the term of a blank shard, if this process coordinates its group. */
+  wake(shard: number): void;
+  /** `ctx.shared` of this process's replica of the shard, if it has one. Do not change it. */
+  sharedOf(shard: number): unknown;
+  /** A linearizable `read` of whether a key has a state. It does not `present` that. */
+  has(key: string): Promise<boolean>;
+  /** As `watch`, for what `ShardLayer.viewOf` gives. A holder that has no such view gives undefined. */
+  watch(key: string, view: string): Observable<unknown>;
+  /** Calls `then` as soon as no backup holds this process's sends. A backup that has an effect of `then` has all that is confirmed now. */
+  whenNotHeld(then: () => void): void;
+  /** Asks `runErrand` in any process that has spawned these other actors, perhaps twice. A text says why no answer has come. */
+  sendErrand(name: string, cells: Cells, timeout: number): Promise<Cells | string>;
+  /** Asks `runErrand` of these actors in another node, once. Only cells are an answer. */
+  askHolder(node: string, cells: Cells, timeout: number): Promise<Cells | string | undefined>;
+  /** The same object until it changes. Undefined while an offer is on its way, and in a process that only calls. */
+  agreement(): Agreement | undefined;
+  /** True if these other durable actors had this epoch before a restore, and the domain has nothing of them. */
+  isLeftBehind(name: string, epoch: string): boolean;
+  /** Calls `then` once this process has no part in the shards any more. */
+  whenEnded(then: () => void): void;
+  /** Tells for how many milliseconds users' code has computed for a shard. A packed group splits if that stays high. */
+  spend(shard: number, millis: number): void;
 }
 
 /**
@@ -301,7 +323,7 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
    * shard call it at one position, between two terms. It changes neither argument, and yields after each small step.
    */
   convert?(shared: Shared, states: ReadonlyMap<string, State>): Iterator<void, Shared> | undefined;
-  /** Plain data, or its promise, that only the key's own messages and commits change: see `LayerPort.watch`. */
+  /** Plain data, or its promise, that only the key's own messages and commits change: see `FullPort.watch`. */
   viewOf?(shared: Shared, key: string, view: string): unknown;
   /** How the views begin that a commit may change, or without one a message. Default: all of its key. */
   changedViews?(commit?: Commit): Iterable<string>;
@@ -309,11 +331,11 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   mayLag?(shared: Shared, key?: string): boolean;
   /** Resolves when the shard has confirmed all that it lacked at the call. If it rejects, so does the read. */
   catchUp?(shard: number, key?: string): Promise<void>;
-  /** Answers `LayerPort.sendErrand`. After undefined, another process is asked. */
+  /** Answers `FullPort.sendErrand`. After undefined, another process is asked. */
   runErrand?(cells: Cells): Promise<Cells | string | undefined>;
   /** What this program has, as values by name. It returns the same map until a reload. */
   offer?(): ReadonlyMap<string, string>;
-  /** Called soon after `LayerPort.agreement` has changed. */
+  /** Called soon after `FullPort.agreement` has changed. */
   onAgreement?(): void;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;

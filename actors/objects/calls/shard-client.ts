@@ -1,6 +1,6 @@
 /** A process's calls to the objects of one shard. It sends the open ones, in their order, to each new coordinator. */
-import { type Environment, GroupRefused, RequestRefused, ShardLost } from '../../api/index.js';
-import type { Connection, LayerPort } from '../../sharding/index.js';
+import { type FullEnvironment, GroupRefused, RequestRefused, ShardLost } from '../../api/index.js';
+import type { Connection, FullPort } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
 import { assertNever } from '../assert.js';
 import type { Kind } from '../definition.js';
@@ -66,9 +66,9 @@ export class ShardClient {
   #idle: { readonly last: number; readonly resolve: () => void } | undefined;
 
   constructor(
-    readonly env: Environment,
+    readonly env: FullEnvironment,
     readonly kind: Kind,
-    readonly port: LayerPort,
+    readonly port: FullPort,
     private readonly shard: number,
     private readonly counter: CallCounter,
   ) {

@@ -1,5 +1,5 @@
 /** The indexes in force at a shard. For one whose function this process lacks, it borrows positions from a holder (rule IX11). */
-import type { Cells, LayerPort } from '../../sharding/index.js';
+import type { Cells, FullPort } from '../../sharding/index.js';
 import { isSame, type Packed } from '../../common/packing.js';
 import { encodeKey } from '../collections/keys.js';
 import type { Kind } from '../definition.js';
@@ -15,7 +15,7 @@ const loansMax = 4;
 /** What it needs of its coordinator. */
 interface Owner {
   readonly kind: Kind;
-  readonly site: { readonly port: LayerPort };
+  readonly site: { readonly port: FullPort };
   readonly activations: ReadonlyMap<string, object>;
 }
 

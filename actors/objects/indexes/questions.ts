@@ -1,5 +1,5 @@
 /** A process's questions about indexes to one shard's coordinator. */
-import type { Environment } from '../../api/index.js';
+import type { FullEnvironment } from '../../api/index.js';
 import type { Connection } from '../../sharding/index.js';
 import { unpack } from '../../common/packing.js';
 import { encode } from '../calls/wire.js';
@@ -27,7 +27,7 @@ export class Questions {
   #last = 0;
 
   constructor(
-    private readonly env: Environment,
+    private readonly env: FullEnvironment,
     private readonly dial: () => void,
     private connection: Connection | undefined,
   ) {}

@@ -1,5 +1,5 @@
 /** The metrics and spans of queries and claims. */
-import type { LayerPort } from '../../sharding/index.js';
+import type { FullPort } from '../../sharding/index.js';
 import { NotUnique } from '../unique/not-unique.js';
 
 /** That of one kind of objects in this process. */
@@ -7,7 +7,7 @@ export class Tally {
   readonly queries = { answered: 0, failed: 0 };
   readonly claims = { granted: 0, refused: 0, failed: 0 };
 
-  constructor(private readonly site: { readonly port: LayerPort }) {}
+  constructor(private readonly site: { readonly port: FullPort }) {}
 
   /** Counts a list or a count, and gives it a span if its caller has one. */
   async query<Result>(title: string, ask: () => Promise<Result>): Promise<Result> {

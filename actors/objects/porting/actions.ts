@@ -1,5 +1,5 @@
 /** What `nact-groups import` asks of a node. Only these calls have `isImport`, so no message and no page can make one. */
-import { type Environment, serveOperators } from '../../api/index.js';
+import { type FullEnvironment, serveOperators } from '../../api/index.js';
 import type { ImportBatch, ImportCheck, ImportPart, PartOutcome } from '../../common/object-records.js';
 import { pack, sizeOf } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
@@ -28,7 +28,7 @@ export function offerImport(site: Site): () => void {
   });
 }
 
-function checkSwitch(env: Environment): void {
+function checkSwitch(env: FullEnvironment): void {
   if (!env.hasSwitched())
     throw new Error('imports begin when the domain has switched from release 0.4.0: see docs/deploying.md');
 }

@@ -6,7 +6,7 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { Environment } from '../../api/index.js';
-import type { LayerPort } from '../../sharding/index.js';
+import type { FullPort } from '../../sharding/index.js';
 import { assert } from '../assert.js';
 import type { Kind } from '../definition.js';
 import { tooManyRemembered } from '../quota.js';
@@ -46,7 +46,7 @@ export class Room {
     private readonly site: {
       readonly env: Environment;
       readonly kind: Kind;
-      readonly port: LayerPort;
+      readonly port: FullPort;
       readonly store: RowStore;
     },
     private readonly sites: ReadonlyMap<string, { readonly room: Room }>,

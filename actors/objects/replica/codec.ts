@@ -1,6 +1,6 @@
 /** Effects as commits and logs hold them. Those that release 0.4.0 knows and frequent ones are tuples; others stay records. */
 import type { Codec } from '../../api/index.js';
-import type { Term } from '../../sharding/index.js';
+import type { FullTerm } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
 import { assertNever } from '../assert.js';
@@ -38,7 +38,7 @@ type Tuple =
 export type Commit = readonly (Tuple | Effect)[];
 
 /** A term of a shard of objects. */
-export type ObjectTerm = Term<Packed | undefined, object, Commit>;
+export type ObjectTerm = FullTerm<Packed | undefined, object, Commit>;
 
 const encoders: { readonly [Kind in Tuple[0]]: (effect: EffectOf<Kind>) => Tuple } = {
   state: ({ data }) => ['state', data],

@@ -37,7 +37,10 @@ export function copyState(run: Staging, stored: Packed | undefined): void {
   if (!code.defaults) return;
   const [version, bare] = unpack(kind.env.codec, run.before) as [number, unknown];
   if (version !== (code.version ?? 0)) return;
-  if (watchDefaults(run.state, bare, code.defaults, () => (run.filled = undefined)))
+  const onAssign = (): void => {
+    run.filled = undefined;
+  };
+  if (watchDefaults(run.state, bare, code.defaults, onAssign))
     run.filled = { state: run.state, data: kind.stored(code, run.state) };
 }
 

@@ -52,7 +52,7 @@ export class Growth {
     if (!this.#isDue) this.#reviewLater();
   }
 
-  /** See `LayerPort.spend`. */
+  /** See `FullPort.spend`. */
   spend(shard: number, millis: number): void {
     this.#spent[shard] = (this.#spent[shard] ?? 0) + millis;
     if (!this.#isDue) this.#reviewLater();

@@ -4,7 +4,7 @@ import type { NodeId } from '../../../lib/ids.js';
 import { entryOf } from '../../../lib/lists.js';
 import { decodeValue } from '../../codec/values.js';
 import { NotAMember } from '../../types/errors.js';
-import type { LayerPort } from '../layer.js';
+import type { FullPort } from '../layer.js';
 import { isToConvert } from '../shard/converting.js';
 import { partAt, type ShardState } from '../shard/state.js';
 import { agreementReader } from '../node/offering.js';
@@ -37,9 +37,9 @@ interface Running {
 }
 
 /** Sharded actors get this with their layer, or with their first watcher. */
-export class Services implements LayerPort {
+export class Services implements FullPort {
   readonly connections: Connections;
-  readonly agreement: LayerPort['agreement'];
+  readonly agreement: FullPort['agreement'];
   /** By group. */
   readonly #running = new Map<string, Running>();
   readonly #watching = new Map<LocalShard, Watching>();
@@ -60,7 +60,7 @@ export class Services implements LayerPort {
       .subscribe(() => sharding.settings.layer?.onAgreement?.());
   }
 
-  dialer(...[number, onOpen, onError]: Parameters<LayerPort['dialer']>): () => void {
+  dialer(...[number, onOpen, onError]: Parameters<FullPort['dialer']>): () => void {
     const shard = this.sharding.shards[number] as LocalShard;
     return this.connections.dialer({ shard, service: 'term', onOpen, onError });
   }
@@ -102,11 +102,11 @@ export class Services implements LayerPort {
     else then();
   }
 
-  sendErrand(...errand: Parameters<LayerPort['sendErrand']>): ReturnType<LayerPort['sendErrand']> {
+  sendErrand(...errand: Parameters<FullPort['sendErrand']>): ReturnType<FullPort['sendErrand']> {
     return sendErrand(this.sharding, ...errand);
   }
 
-  askHolder(...[node, cells, timeout]: Parameters<LayerPort['askHolder']>): ReturnType<LayerPort['askHolder']> {
+  askHolder(...[node, cells, timeout]: Parameters<FullPort['askHolder']>): ReturnType<FullPort['askHolder']> {
     const { host, settings } = this.sharding;
     return askMember(host, node as NodeId, settings.name, cells, host.runtime.now() + timeout);
   }
@@ -119,7 +119,7 @@ export class Services implements LayerPort {
     this.sharding.rounds.subscribe({ complete: then });
   }
 
-  span(method: string, context?: Uint8Array): ReturnType<LayerPort['span']> {
+  span(method: string, context?: Uint8Array): ReturnType<FullPort['span']> {
     return this.sharding.host.tracing?.call(this.sharding.settings.name, method, context);
   }
 
@@ -127,7 +127,7 @@ export class Services implements LayerPort {
     this.sharding.spend(shard, millis);
   }
 
-  timeRun(run: Parameters<LayerPort['timeRun']>[0], isOver: boolean): void {
+  timeRun(run: Parameters<FullPort['timeRun']>[0], isOver: boolean): void {
     timeRun(this.sharding, run, isOver);
   }
 

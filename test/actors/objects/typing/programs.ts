@@ -51,6 +51,7 @@ const counter = defineObject({
     later(ctx) { return ctx.after(1, this).add(1); },
     wrong(ctx) { this.add(ctx, 'x'); }, // error: 'string'.*'number'
     stale(ctx) { ctx.send(this).gone(); }, // error: 'gone'
+    own(ctx) { this.state += 1; }, // error: 'state'
     page: (ctx, limit = 20) => ctx.state + limit,
     find: (ctx, text: string, from: number, isExact = false) => ctx.state,
     untyped: (ctx, item) => ctx.state + item.price,
@@ -168,6 +169,63 @@ const alone: TestObject<number, object> = double<'ref' | 'state' | 'sends' | 'ev
 expose(objects, { watch: (n) => n + 1, methods: { untyped: { input: [] } } });
 `;
 
+/** More that compiled with release 0.4.0. */
+const released = `
+import { type Environment, environment, type GroupRef } from 'nact-groups';
+import type { GatewayClient, Remote } from 'nact-groups/client';
+import type { Exposed, WatchRules } from 'nact-groups/gateway';
+import type { User } from 'nact-groups/objects';
+import type { LayerPort, ShardLayer, Term } from 'nact-groups/sharding';
+declare function double<Names extends string>(): NoInfer<Record<Names, never>>;
+declare const [actor, ann, layer]: [GroupRef<never, number>, User, ShardLayer<number>];
+const port: LayerPort = double<'dialer' | 'appliesSafely' | 'whenWatched' | 'span' | 'timeRun'>();
+const term: Term<number, unknown, unknown> = double<
+  'shard' | 'signal' | 'version' | 'shared' | 'backlog' | 'stateOf' | 'commit' | 'confirmed' | 'addressOf'
+>();
+layer.attach?.(port);
+layer.coordinate(term);
+const env: Environment = double<
+  | 'system' | 'codec' | 'messageBytesMax' | 'reload' | 'now' | 'elapsed' | 'leadOf' | 'restoreLead' | 'after' | 'soon'
+  | 'inRealTime' | 'beforeSend' | 'warn' | 'error' | 'isCutOff' | 'isOnlyDelayed' | 'standstill' | 'hasLease' | 'isMixed'
+  | 'isStopped' | 'onStop' | 'onLeave' | 'onReadiness' | 'isLeaving' | 'isApplying'
+>();
+const rules: WatchRules<number, number> = { watch: (n) => n };
+rules.watch?.(1, ann, 'key');
+const byHand: Exposed<false, number> = { '~types': { hasKeys: false, view: 1, methods: {} } };
+const counters = spawnObjects(system, defineObject({ state: () => 0, methods: { up: (ctx) => ++ctx.state } }), 'c');
+const api = gateway(system, {
+  authenticate: 'public',
+  expose: { byHand, actor: expose(actor, rules), counters: expose(counters, { watch: (n) => n, methods: { up: { input: [] } } }) },
+});
+const ctx = { state: 1, key: 'cast' } as ObjectContext<number>;
+defineObject({
+  state: () => 0,
+  version: 1,
+  upgrade(old: string, { key }) { return this.state({ key }); },
+  methods: { up: (ctx) => ++ctx.state, typed(ctx: ObjectContext<number>) { this.up(ctx); } },
+}).methods.up(ctx);
+declare const remote: Remote<number, object>;
+const page: GatewayClient<typeof api> = {
+  ...double<'status' | 'close'>(),
+  byHand: remote,
+  actor: remote,
+  counters: { of: () => ({ ...remote, up: async () => 1 }) },
+};
+`;
+
+/** What has come since loses nothing by that. */
+const added = `
+import type { FullPort, FullTerm } from 'nact-groups/sharding';
+const newer: ShardLayer<number> = {
+  ...layer,
+  attach: (own: FullPort) => own.wake(0),
+  coordinate: (own: FullTerm<number, unknown, unknown>) => own.epoch,
+};
+environment(system).needSwitch();
+expose(counters, { watch: (n, user, key, exists): boolean => exists });
+emitted(page.actor, () => 1); // error: ~events
+`;
+
 function mistaken(right: string, wrong: string, error: string): string {
   return served
     .split('\n')
@@ -187,6 +245,7 @@ export function programs(kind: 'mts' | 'cts'): [name: string, text: string][] {
     'user.cts': user,
     'others.mts': others,
     'doubles.mts': doubles,
+    'released.mts': released + added,
     'schema.mts': mistaken('z.number()', 'z.string()', "'string' is not assignable to type 'number'"),
     'arity.mts': mistaken('z.number()', '', 'requires 1'),
     'method.mts': mistaken('add: {', 'plus: {', 'the objects have no method plus'),
