@@ -1,7 +1,7 @@
 /** The objects of one name in one process: its clients, its replicas and its coordinators, as a layer over keyed actors. */
 import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
-import { domain, type Environment } from '../api/index.js';
-import type { Cells, Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
+import { domain, type FullEnvironment } from '../api/index.js';
+import type { Cells, Connection, KeyedContext, FullPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { layerBrowser } from '../common/browsing.js';
 import { invalid } from '../common/checks.js';
 import { errorClassesOf } from '../common/error-classes.js';
@@ -21,6 +21,7 @@ import { callMethod, checkMessage, scopeOfCalls } from './calls/stub.js';
 import { decodeToCoordinator } from './calls/wire.js';
 import { namesOf } from '../common/method-names.js';
 import { removeAt } from './changes/removing.js';
+import { asThrown } from './changes/upgrading.js';
 import type { Query } from './collections/queries.js';
 import { pageIn, viewsChangedBy } from './collections/views.js';
 import { Coordinator, type Site } from './coordinator.js';
@@ -94,11 +95,11 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   readonly [layerBrowser]: ObjectBrowser = new ObjectBrowser(this);
   transcriptBytes = 0;
   actors!: Sharded<unknown, Stored>;
-  port!: LayerPort;
+  port!: FullPort;
   readonly #clients: ShardClient[] = [];
 
   constructor(
-    readonly env: Environment,
+    readonly env: FullEnvironment,
     readonly kind: Kind,
     private readonly registry: Registry,
     readonly store: RowStore,
@@ -166,7 +167,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     return removeAt(this.#clientFor(key), key);
   }
 
-  attach(port: LayerPort): void {
+  attach(port: FullPort): void {
     this.port = port;
   }
 
@@ -251,7 +252,11 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   }
 
   present(state: Stored, key: string): unknown {
-    return this.kind.stateIn(state, key);
+    try {
+      return this.kind.stateIn(state, key);
+    } catch (error) {
+      throw asThrown(error);
+    }
   }
 
   readonly checkMessage = checkMessage;
