@@ -8,6 +8,14 @@
 /** Thrown for bytes that no honest peer would send. */
 export class Malformed extends Error {
   override readonly name = 'Malformed';
+
+  /** It has no stack trace. That would cost many times as much as the rest of a stranger's datagram. */
+  constructor(message: string) {
+    const limit: unknown = Reflect.get(Error, 'stackTraceLimit');
+    Reflect.set(Error, 'stackTraceLimit', 0);
+    super(message);
+    Reflect.set(Error, 'stackTraceLimit', limit);
+  }
 }
 
 /** Counts malformed bytes. Any other error is a bug, and is thrown again. */
