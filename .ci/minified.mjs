@@ -2,7 +2,7 @@
 import { transformSync } from 'esbuild';
 
 /** An import, the exports, or the comment that names the source of a part. */
-const keptLine = /^(import .*;|export \{.*\};|\/\/ [\w/-]+\.js)$/m;
+const keptLine = /^(import .*["'];|export \{.*\};|\/\/ [\w/-]+\.js)$/m;
 
 /** The file's text, with short local names, and with each of its modules on one line. */
 export function minified(code) {
