@@ -13,6 +13,7 @@ import { renewRecord } from '../member/mutation-guard.js';
 import { copyWith, tabletsIn } from '../store/keeping/stored-state.js';
 import type { TabletData } from '../store/tablet-types.js';
 import { ShardLost } from '../types/errors.js';
+import { isOfClosedShard } from '../common/closed-shards.js';
 
 /** What is missing, in words; undefined if nothing is. This does not compare the states. A lost shard is at rest. */
 export function missing(hosts: readonly Host[]): string | undefined {
@@ -44,14 +45,14 @@ export function movingShards(hosts: readonly Host[]): string | undefined {
   return undefined;
 }
 
-/** The error of a call to this group, if it is a lost shard. */
-function lossOf({ routes }: Host, group: string): ShardLost | undefined {
+/** The error of a call to this group, if it is a lost or closed shard. */
+function lossOf({ routes }: Host, group: string): Error | undefined {
   const refusal = routes.get(group)?.refusal();
-  return refusal instanceof ShardLost ? refusal : undefined;
+  return refusal instanceof ShardLost || isOfClosedShard(refusal) ? refusal : undefined;
 }
 
 /** The error of a call to the first lost shard, if there is one. */
-export function lostShard(hosts: readonly Host[]): ShardLost | undefined {
+export function lostShard(hosts: readonly Host[]): Error | undefined {
   return hosts.flatMap((host) => [...host.routes.keys()].flatMap((group) => lossOf(host, group) ?? []))[0];
 }
 

@@ -52,6 +52,7 @@ export function watchIdleLogs(host: Host, millis = soonMillis): void {
     watch.due.delete(millis);
     if (host.phase !== 'running' || host.isFinishing) return;
     const found = logsAt(host, (name) => !host.members.get(name)?.sharded?.isHost);
+    if (!found) return watchIdleLogs(host, repeatMillis);
     for (const name of new Set([...watch.told, ...found.keys()]))
       tell(host, name, found.get(name) ?? [], host.refusals.has(name) ? watch.misfits.get(name) : undefined);
     watch.told = [...found.keys()];
@@ -63,16 +64,16 @@ export function watchIdleLogs(host: Host, millis = soonMillis): void {
 /** Tells at once why this node is refused as a host of these actors, since its process may end now. */
 export function tellRefusal(host: Host, name: string, why: string): void {
   watchOf(host).misfits.set(name, why);
-  tell(host, name, logsAt(host, (each) => each === name).get(name) ?? [], why);
+  tell(host, name, logsAt(host, (each) => each === name)?.get(name) ?? [], why);
 }
 
 /** For a node that stops because one log needs another program. That makes the logs of all its actors idle. */
 export function tellStop(host: Host, why: string): void {
-  if (host.phase === 'running') for (const [name, logs] of logsAt(host, () => true)) tell(host, name, logs, why);
+  if (host.phase === 'running') for (const [name, logs] of logsAt(host, () => true) ?? []) tell(host, name, logs, why);
 }
 
-/** The logs of running actors that this node has or could take over, by the name of the actors. */
-function logsAt(host: Host, matters: (name: string) => boolean): Map<string, IdleLogs['logs']> {
+/** The logs of running actors that this node has or could take over, by their name. Undefined if the disk fails. */
+function logsAt(host: Host, matters: (name: string) => boolean): Map<string, IdleLogs['logs']> | undefined {
   const { core, domain: config, id } = host.incarnation;
   const found = new Map<string, [shard: number, view: number][]>();
   if (!core || !config || !host.disk) return found;
@@ -85,7 +86,8 @@ function logsAt(host: Host, matters: (name: string) => boolean): Map<string, Idl
   if (shards.size === 0) return found;
   const { files, path: own } = host.disk.folder;
   const isFree = (path: string): boolean => path === own || !files.seemsLocked(join(path, folderLock));
-  const folders = ifPossible(() => nodeFolders(files, dirname(own), isFree)) ?? [];
+  const folders = ifPossible(() => nodeFolders(files, dirname(own), isFree));
+  if (!folders) return undefined;
   for (const file of folders.flatMap(({ names }) => names)) {
     const { escaped = '', incarnation = 0 } = parseLogName(file) ?? {};
     const shard = shards.get(escaped);

@@ -109,6 +109,8 @@ export async function giveUp(sharding: Sharding, number: number): Promise<void> 
   const { settings } = sharding;
   const named = checkedShard(sharding, number);
   const placement = outside<PlacementMessage>(sharding.placement.ref);
+  // a node of release 0.4.0 sends no tick when a sighting's time is up
+  if (knownPlacement(sharding)?.sightings) await multicast(placement, { kind: 'tick' }).delivered;
   const { shards, nodes, groups } = await read(placement, (state) => placementOf(state as PlacementState), {
     linearizable: true,
   });
@@ -116,7 +118,7 @@ export async function giveUp(sharding: Sharding, number: number): Promise<void> 
   const what = `shard ${number} of '${settings.name}'`;
   const where = holders.length > 0 ? `it is on ${holders.join(', ')}` : 'it is starting';
   const why = whyClosed(knownPlacement(sharding), named.head.number);
-  const remedy = "If that disk is gone, start the right program under that node's name, or run it for ten minutes";
+  const remedy = 'If that disk is gone or outdated, run the right program without that node for ten minutes';
   if (why !== undefined) throw new InvalidOption(`${what} is not lost, but ${why}. ${remedy}`);
   // a program may give up each of the shards that it has found lost
   const { isGivenUp } = named;

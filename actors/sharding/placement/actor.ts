@@ -1,16 +1,14 @@
 /** The function and the props of the placement. They take in what has happened, and planning.ts draws the consequences. */
 import { inspect } from 'node:util';
-import { assertNever, must } from '../../../lib/assert.js';
+import { assertNever } from '../../../lib/assert.js';
 import { asPlacement } from '../../host/shard-route.js';
-import { memberOfCall } from '../../member/context.js';
 import type { Context } from '../../types/context.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { ReplicatedProps } from '../../types/props.js';
-import type { View } from '../../types/views.js';
 import { continues, type History, isInEpoch, recordOf } from '../history.js';
 import { agree, recall } from './agreeing.js';
 import { withReport } from './busy-keys.js';
-import { forgetSightings, sightingsDue, takeLeave, takeSighting, timeSightings } from './closing.js';
+import { forgetSightings, sightingsDue, takeSighting, timeSightings } from './closing.js';
 import { plan } from './planning.js';
 import {
   emptyPlacement,
@@ -87,15 +85,6 @@ export function applyToPlacement(
   return state;
 }
 
-function takeView(before: PlacementState, { members, joined, left }: View, ctx: Context): PlacementState {
-  // a node that has left and joined again in one view change has the same id, and nothing else of its last part
-  const stayed = members.flatMap(({ id }) => (joined.some((each) => each.id === id) ? [] : [id]));
-  const state = takeMembers(before, new Set(stayed));
-  const { domain } = must(memberOfCall(ctx).membership.viewInfo, 'the view of a call');
-  for (const { id, cause } of left) if (cause === 'left') takeLeave(state, id, domain);
-  return state;
-}
-
 /** Takes a view of the placement's group, by the ids of the members that were there before. */
 export function takeMembers(state: PlacementState, members: ReadonlySet<string>): PlacementState {
   // it goes on from a copy, which may lack splits or say that a child has never served. The ledger and the logs know better
@@ -128,7 +117,9 @@ export function tickDue(state: PlacementState): number {
 export const placementProps: ReplicatedProps<PlacementState, PlacementMessage> & { [asPlacement]: true } = {
   [asPlacement]: true,
   initialStateFunc: emptyPlacement,
-  onView: takeView,
+  // a node that has left and joined again in one view change has the same id, and nothing else of its last part
+  onView: (state, { members, joined }) =>
+    takeMembers(state, new Set(members.flatMap(({ id }) => (joined.some((each) => each.id === id) ? [] : [id])))),
   deadline: (state) => (tickDue(state) === Infinity ? undefined : { at: tickDue(state), message: { kind: 'tick' } }),
   // the hosts' reports bring all of it back
   isEmpty: () => true,

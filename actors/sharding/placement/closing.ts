@@ -1,6 +1,6 @@
 /**
  * A durable shard without a holder is *closed*, not lost, while its log is known to lie idle on a disk (rule U8). The
- * placement has a *sighting* for each such disk: from a node that finds logs there, or of a last holder that has left.
+ * placement has a *sighting* for each such disk, from a node that finds logs there.
  *
  * Invariant: no plan depends on sightings, since release 0.4.0 ignores them.
  */
@@ -21,16 +21,6 @@ export function takeSighting(state: PlacementState, node: string, idle: IdleLogs
   const counts = idle.isMisfit || (idle.logs.length > 0 && !state.hosts.has(node));
   const others = state.sightings?.filter((each) => each.node !== node) ?? [];
   state.sightings = (counts ? [{ ...idle, node }, ...others] : others).slice(0, sightingsMax);
-}
-
-/** A last holder that leaves in order has its logs then, even if the next program there never reaches the domain. */
-export function takeLeave(state: PlacementState, node: string, domain: string): void {
-  if (!state.terms?.isDurable || state.sightings?.some((each) => each.node === node)) return;
-  const logs = state.slots.flatMap(({ last, recorded }, shard) =>
-    recorded && last.includes(node) ? [[shard, recorded.point[1]] as const] : [],
-  );
-  const why = `${nameOf(node)} has left with the data: start a process with its directory, and read its log if it fails`;
-  if (logs.length > 0) takeSighting(state, node, { why, isMisfit: false, domain, logs });
 }
 
 /** A host searches its directory itself, so what was seen under its name counts no more. */

@@ -5,7 +5,6 @@ import { firstValueFrom } from 'rxjs';
 import { memberOf } from '../../../../actors/host/registry.js';
 import { explain, readiness } from '../../../../actors/index.js';
 import { defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
-import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
 import { askingAt } from '../../operating/asking.js';
 import { domainOf } from '../scripted.js';
 
@@ -121,17 +120,11 @@ test('a node that stops for one type closes the shards of its others', async (t)
   await expectClosed(/at a .*boxes.*start the newer program/);
 });
 
-test('a shard is closed if the next program lacks the storage engine, and never joins', async (t) => {
-  const { domain, start, expectClosed, outcome } = await started(t);
-  const disk = domain.disk('a') as SimulatedDisk;
+test('a shard whose last holder has left for good can be given up at once, as in release 0.4.0', async (t) => {
+  const { domain, start, expectLost } = await started(t);
   await domain.leave('a');
-  disk.hasEngine = false;
-  await start('a');
   await start('c');
-  await expectClosed(/a has left with the data/);
-  disk.hasEngine = true;
-  await start('a');
-  t.is(await outcome(), '5');
+  await expectLost();
 });
 
 test('a shard is closed for as long as the node with its log runs, and lost ten minutes later', async (t) => {
