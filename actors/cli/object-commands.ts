@@ -48,10 +48,9 @@ export function withImportFlags(command: Command): Command {
     .addOption(new Option('--sends <ACTION>', "what to do with the file's waiting sends").choices(['deliver', 'drop']))
     .option('--paused', 'start no timers and sends yet')
     .addOption(
-      new Option('--start', "write nothing, but start the paused timers and sends of the file's objects").conflicts([
-        'paused',
-        'overwrite',
-      ]),
+      new Option('--start', "write nothing, but start the paused timers and sends of the file's objects")
+        .conflicts(['paused', 'overwrite', 'timers'])
+        .implies({ sends: 'deliver' }),
     )
     .option('--dry-run', 'only check the file')
     .addHelpText('after', importHelp);

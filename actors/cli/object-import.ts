@@ -40,6 +40,9 @@ type Tally = Record<'created' | 'replaced' | 'kept' | 'refused' | 'timers' | 'se
 
 /** Throws unless each object of the file is written or kept. */
 export async function importObjects(context: CommandContext, type: string, file: string): Promise<void> {
+  const { start: isStart, sends }: ImportFlags = context.flags;
+  if (isStart && sends === 'drop')
+    throw new Error('--start starts all that is paused: to drop the sends, import with --overwrite --sends drop');
   await shardsOf(context, type);
   const name = file === '-' ? 'standard input' : file;
   const job: Job = { context, type, file, name, spool: new Spool(), pending: new Spool(pendingBytesMax) };
@@ -57,7 +60,7 @@ export async function importObjects(context: CommandContext, type: string, file:
         type,
         objects,
       });
-    if (!job.context.flags.start) return await writeAndStart(job, objects);
+    if (!isStart) return await writeAndStart(job, objects);
     const started = await start(job);
     await context.say(startedText(started), { event: 'started', type, started });
   } finally {

@@ -5,6 +5,7 @@ import { type ErrorClass, type ErrorClasses, errorClassesOf } from '../common/er
 import { fieldKeysOf, textMax } from '../common/thrown.js';
 import { jsonOf } from './json.js';
 import { Problem } from './problem.js';
+import { upgradeErrors } from '../common/upgrade-errors.js';
 
 type Listed = readonly (string | ErrorClass)[];
 
@@ -26,7 +27,8 @@ export function checkListedErrors(ref: object, method: string, listed: Listed = 
 
 /** What a client may know of an error that a method of this object has thrown. Undefined if that is nothing. */
 export function refusalOf(ref: object, error: unknown, listed: Listed = []): Problem | undefined {
-  if (!(error instanceof Error)) return undefined;
+  // that of an upgrade may quote the stored state
+  if (!(error instanceof Error) || upgradeErrors.has(error)) return undefined;
   const { name, message } = error;
   const isOf = ({ prototype }: ErrorClass): boolean => Object.prototype.isPrototypeOf.call(prototype, error);
   if (listed.some((each) => typeof each !== 'string' && isOf(each))) {

@@ -12,7 +12,7 @@ import {
   type Thrown,
   thrownFor,
 } from '../common/thrown.js';
-import { upgradeErrors } from './changes/upgrading.js';
+import { upgradeErrors } from '../common/upgrade-errors.js';
 import { CallFailed, ownClasses, ownErrors } from './errors.js';
 
 /** What the fields of an error and of its causes may take beyond the short form. */

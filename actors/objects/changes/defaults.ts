@@ -39,7 +39,10 @@ export function watchDefaults(filled: unknown, bare: unknown, defaults: unknown,
     const own = isPlain(bare) && Object.hasOwn(bare, name) ? bare[name] : undefined;
     let value = filled[name];
     if (!watchDefaults(value, own, given, onAssign) && own !== undefined) continue;
-    const set = (next: unknown): void => {
+    const set = function (this: object, next: unknown): void {
+      // a copy may have inherited this accessor
+      if (this !== filled)
+        return void Object.defineProperties(this, Object.getOwnPropertyDescriptors({ [name]: next }));
       value = next;
       onAssign();
     };

@@ -1,14 +1,12 @@
 /** Runs the `upgrade` of a state or a row. */
 import { types } from 'node:util';
 import type { Packed } from '../../common/packing.js';
-import { summaryOf, type Thrown } from '../../common/thrown.js';
+import { summaryOf } from '../../common/thrown.js';
 import { CallFailed } from '../errors.js';
+import { upgradeErrors } from '../../common/upgrade-errors.js';
 
 const failures = new WeakSet<CallFailed>();
 const failuresByCause = new WeakMap<Error, CallFailed>();
-
-/** The errors that a mended `upgrade` would have prevented. Their copies at callers are here too (rule U7). */
-export const upgradeErrors = new WeakSet<Error>();
 
 /** True if this code cannot read a stored value. That stays as it is, so other code may. */
 export function isFailedUpgrade(error: unknown): error is CallFailed {
@@ -28,12 +26,6 @@ export function asThrown(error: unknown): unknown {
 /** Undoes {@link asThrown}, for a message that names the object and the remedy. */
 export function asLogged(error: unknown): unknown {
   return failuresByCause.get(error as Error) ?? error;
-}
-
-/** True if an encoded error, or one inside it, is among the {@link upgradeErrors}. */
-export function isOfUpgrade(thrown: Thrown | undefined): boolean {
-  if (typeof thrown !== 'object') return false;
-  return thrown.$ofUpgrade === true || [thrown.cause, ...(thrown.errors ?? [])].some(isOfUpgrade);
 }
 
 /** One value whose version is not that of the code. */

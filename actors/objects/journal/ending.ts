@@ -1,8 +1,10 @@
 /** What becomes of a journal at the end of a run, and what the caller learns (rules I4, I5, I7 and I8). */
 import { InvalidOption } from '../../api/index.js';
-import { type Answer, errorAnswer, errorIn, isError, isTransient } from '../answer.js';
+import { type Answer, dataIn, errorAnswer, errorIn, isError, isTransient } from '../answer.js';
 import { assert } from '../assert.js';
-import { upgradeErrors } from '../changes/upgrading.js';
+import { pack, unpack } from '../../common/packing.js';
+import type { Thrown } from '../../common/thrown.js';
+import { unmarked, upgradeErrors } from '../../common/upgrade-errors.js';
 import { CallFailed, failedAfter, listed } from '../errors.js';
 import type { Origin } from '../origin.js';
 import { type Effect, ticksFor } from '../replica/records.js';
@@ -111,7 +113,11 @@ function failureOf(calls: JournaledCalls, answer: Answer): Failure {
     const conflict = isSaid ? error : Object.assign(calls.conflict(), { cause: error });
     return { answer: errorAnswer(codec, conflict, errors), next: 'resume' };
   }
-  if (run.isAfresh) return { answer, next: 'afresh' };
+  if (run.isAfresh) {
+    // each attempt has new effects, so no caller may wait for a mended upgrade by repeating it
+    const thrown = unmarked(unpack(codec, dataIn(answer)) as Thrown);
+    return { answer: ['error', pack(codec, thrown)], next: 'afresh' };
+  }
   const { tookEffect } = journal;
   if (!(error instanceof CallFailed) || tookEffect.length === 0) return { answer, next: 'retry' };
   // the library's own errors say whether anything may have happened

@@ -2,7 +2,7 @@
 import { unpack } from '../../common/packing.js';
 import type { Thrown } from '../../common/thrown.js';
 import { dataIn, erasedAnswer, errorIn, isError } from '../answer.js';
-import { isOfUpgrade } from '../changes/upgrading.js';
+import { isOfUpgrade } from '../../common/upgrade-errors.js';
 import type { Activation } from '../coordinator.js';
 import type { Executor } from '../executor.js';
 import { type Ending, unlisted, whyFailed } from '../journal/ending.js';
@@ -95,8 +95,9 @@ export class Delivery {
         ? '; to run it from its start, retry it with --afresh, which repeats its steps and calls'
         : '';
     const why = whyFailed(errorIn(env.codec, answer), tookEffect) + hint;
-    // after ctx.afresh each attempt has new effects, so those attempts still count
-    if (isOfUpgrade(unpack(env.codec, dataIn(answer)) as Thrown) && !isFinal && !run.isAfresh) {
+    // after ctx.afresh each attempt has new effects, and the next tick may have other objects to call
+    const mayWait = !isFinal && !run.isAfresh && !(letter.repeat && run.inner);
+    if (isOfUpgrade(unpack(env.codec, dataIn(answer)) as Thrown) && mayWait) {
       // it keeps its place until the object is mended, however long that takes
       const retryAt = env.now() + Math.min(pauseMillis.last, pauseMillis.first * 2 ** letter.failures);
       return { kind: 'fail', box, slot, why, retryAt, name: undefined };

@@ -17,6 +17,7 @@ import {
 } from '../../../../actors/objects/index.js';
 import { testObject } from '../../../../actors/testkit/index.js';
 import { domainOf } from '../scripted.js';
+import { refusalOf } from '../../../../actors/gateway/refusals.js';
 
 const groups = { directory: 'data' };
 const atOnce = { atOnce: true };
@@ -254,7 +255,7 @@ test('an upgrade that throws harms only its object, which can be mended or remov
   t.is(await listed(), 'ann,dan,bob');
 });
 
-const routes = ['call', 'read', 'atomic', 'deep', 'wrap', 'any', 'undo'] as const;
+const routes = ['call', 'read', 'atomic', 'deep', 'wrap', 'any', 'undo', 'deep undo'] as const;
 type Route = (typeof routes)[number];
 
 /** Each route leads to the object 'broken', and then counts at its own. */
@@ -270,16 +271,20 @@ function routed(upgradeBroken?: (old: number) => unknown) {
         ctx.after(0, this)[route === 'atomic' ? route : 'go'](route);
         ctx.send(this)[route === 'atomic' ? route : 'go'](route);
       },
+      repeat(ctx) {
+        ctx.after(1000, this, { name: 'sweep', every: 1000 }).go('call');
+      },
       async atomic(ctx, _: Route): Promise<void> {
         await this.go(ctx, 'deep');
       },
       async go(ctx, route: Route): Promise<void> {
         const all = ctx.objects(code);
         const broken = all.of('broken');
-        if (route !== 'undo') await all.of('earlier').up();
+        if (!route.endsWith('undo')) await all.of('earlier').up();
         try {
           if (route === 'read') await read(broken, Number);
           else if (route === 'deep') await all.of(`behind ${ctx.key}`).go('call');
+          else if (route === 'deep undo') await all.of(`behind ${ctx.key}`).go('undo');
           else await (route === 'any' ? Promise.any([broken.up()]) : broken.up());
         } catch (cause) {
           if (route === 'undo') throw ctx.afresh(cause);
@@ -304,9 +309,22 @@ for (const [fault, upgrade] of Object.entries(faults))
     await domain.advance(1000);
     await domain.deploy(routed(Number), atOnce);
     await domain.advance(3000);
-    for (const route of routes) t.is(await domain.until(read(of(route), Number)), route === 'undo' ? 0 : 2, route);
+    for (const route of routes)
+      t.is(await domain.until(read(of(route), Number)), route.endsWith('undo') ? 0 : 2, route);
     t.is(await domain.until(read(of('earlier'), Number)), 16, 'no earlier effect has doubled');
   });
+
+test("another object's broken upgrade stops no repeating timer, and its error is not for clients", async (t) => {
+  const domain = await domainOf(t, { nodes: 1, groups, spawn: routed() });
+  const of = (key: string) => domain.node('a').actors.of(key);
+  await domain.until(of('broken').up());
+  await t.throwsAsync(domain.deploy(routed(refuse), atOnce));
+  await domain.until(of('sweeper').repeat());
+  await domain.advance(3500);
+  t.is(await domain.until(read(of('earlier'), Number)), 3);
+  const error = await t.throwsAsync(domain.until(of('broken').up()));
+  t.is(refusalOf(of('broken'), error, [error.name]), undefined);
+});
 
 test('deploy runs the upgrades of rows', async (t) => {
   const domain = await domainOf(t, { nodes: 1, groups, spawn: program(user) });

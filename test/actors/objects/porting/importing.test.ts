@@ -112,6 +112,7 @@ test('paused work waits for other files, is exported as it came, and can be canc
   t.like(JSON.parse(lineOfObject(objects[0]!)), { timers: ann.timers, sends: ann.sends });
   await imported(t, domain, [zoe]);
   await domain.until(domain.node('a').actors.of('ann').calm());
+  await t.throwsAsync(imported(t, domain, [ann], { start: true, sends: 'drop' }), { message: /starts all/ });
   t.regex(await imported(t, domain, [ann, { ...ann, key: 'removed' }], { start: true }), /^Started .* 1 object/);
   t.deepEqual(await heard(), ['file', 'timer', 'one', 'two']);
 });
