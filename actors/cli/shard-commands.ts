@@ -61,7 +61,10 @@ async function placementOf(context: CommandContext, name: string) {
     const stored = (await unspawnedOf(context)).find((text) => text.startsWith(`'${name}' `));
     if (stored !== undefined) throw new RequestFailed('missing', stored);
     const names = (await namesIn(context)).map((each) => `'${each}'`);
-    const others = names.length === 0 ? 'it has none at all' : `it has ${names.slice(0, 20).join(', ')}`;
+    const others =
+      names.length === 0
+        ? 'it has none at all'
+        : `it has ${names.slice(0, 20).join(', ')}; objects with storedAs go by that name`;
     throw new RequestFailed('missing', `domain '${context.flags.domain}' has no sharded actors '${name}'; ${others}`);
   }
 }

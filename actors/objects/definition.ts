@@ -13,7 +13,7 @@ import { CallFailed } from './errors.js';
 import { offerOf } from './indexes/in-force.js';
 import { checkIndexes, Schema } from './indexes/schema.js';
 import type { IndexDefinition } from './indexes/types.js';
-import type { EarlyThis, LateThis, Method } from './inference.js';
+import type { EarlyThis, Fitting, LateThis, Method } from './inference.js';
 import type { ObjectContext, ObjectDefinition, ObjectProps, WithDefaults } from './types.js';
 
 /** A definition without its user's types. */
@@ -63,7 +63,7 @@ export function defineObject<
     EarlyThis<Names> & {
       // a copy of a definition has lost its names
       readonly atomic?: readonly (string extends Atomic ? Atomic : NoInfer<Names>)[] | undefined;
-      readonly defaults?: Defaults;
+      readonly defaults?: Defaults & NoInfer<Fitting<Defaults, State>>;
     },
 ): ObjectDefinition<WithDefaults<State, Defaults>, Methods, Event, Collections, Indexes, Unique> {
   checkCode(definition);

@@ -45,3 +45,18 @@ export type LateThis<Methods> = [Methods] extends [never] ? unknown : ThisType<M
 export type EarlyThis<Names extends PropertyKey> = ThisType<
   Record<Names, (...args: Any[]) => Any> & Record<keyof ObjectDefinition<unknown, object>, Any>
 >;
+
+/**
+ * What defaults must be where the state has their fields too.
+ *
+ * @inline
+ */
+export type Fitting<Defaults, State> = [keyof Defaults] extends [never]
+  ? unknown
+  : {
+      readonly [Name in keyof Defaults]: Name extends keyof State
+        ? Defaults[Name] extends Record<string, unknown>
+          ? Fitting<Defaults[Name], NonNullable<State[Name]>>
+          : State[Name]
+        : unknown;
+    };

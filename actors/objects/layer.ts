@@ -21,6 +21,7 @@ import { callMethod, checkMessage, scopeOfCalls } from './calls/stub.js';
 import { decodeToCoordinator } from './calls/wire.js';
 import { namesOf } from '../common/method-names.js';
 import { removeAt } from './changes/removing.js';
+import { sampleCollections } from './changes/stranded.js';
 import { asThrown } from './changes/upgrading.js';
 import type { Query } from './collections/queries.js';
 import { pageIn, viewsChangedBy } from './collections/views.js';
@@ -306,6 +307,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     new Scheduler(coordinator, delivery, backpressure, () => sweeper.wake());
     term.onConnection = (connection) => serve(services, feed, eraser, this.desk, connection);
     lobby.admit(term.onConnection);
+    if (!term.wasBlank) void sampleCollections(coordinator);
   }
 
   /** Resolves when this process's calls so far have ended. Undefined if they have. */

@@ -7,6 +7,7 @@ import { spawnSharded } from '../sharding/index.js';
 import { checkFunction, checkName, checkOptions, invalid } from '../common/checks.js';
 import type { ShardClient } from './calls/shard-client.js';
 import { removeAt } from './changes/removing.js';
+import { idleUpgradeOf } from './changes/stranded.js';
 import { type Page, queryOf } from './collections/queries.js';
 import { definitionOf, RowCodec } from './collections/row-codec.js';
 import type { RowOf, RowRange } from './collections/types.js';
@@ -95,6 +96,8 @@ export function spawnObjects<
     layer.port.whenEnded(env.onLeave(() => layer.finished()));
     layer.port.whenEnded(() => known.get(storedAs) === layer && known.delete(storedAs));
   }
+  const mistake = idleUpgradeOf(layer.kind);
+  if (mistake) env.error(`idle upgrade ${storedAs}`, mistake);
   directoryOf(env).add(storedAs, layer.kind.versions, layer.actors, () => known.get(storedAs) === layer);
   return layer.actors as unknown as SpawnedObjects<State, Methods, Event, Collections, Indexes & Unique>;
 }

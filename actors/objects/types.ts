@@ -264,7 +264,7 @@ export interface ObjectDefinition<
   readonly formerly?: Readonly<Record<string, string | readonly string[]>> | undefined;
   /** Raise it when the state or a row gets another shape. Default 0. */
   readonly version?: number | undefined;
-  /** Returns the present shape for a state of any earlier version. */
+  /** Returns the present shape for a state of any earlier version. Each read may run it, so use no chance or clock. */
   readonly upgrade?:
     | ((state: never, from: { readonly key: string; readonly version: number }) => NoInfer<State>)
     | undefined;

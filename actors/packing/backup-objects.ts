@@ -45,7 +45,8 @@ export class BackupObjects {
     const ranges = this.#ranges.filter((range) => range.name === name);
     if (!ranges[0]) {
       const names = [...new Set(this.#ranges.map((range) => `'${range.name}'`))].slice(0, 20).join(', ');
-      throw new Error(`the backup has no objects '${name}'; it has ${names || 'none at all'}`);
+      const others = names ? `${names}; objects with storedAs go by that name` : 'none at all';
+      throw new Error(`the backup has no objects '${name}'; it has ${others}`);
     }
     if (ranges[0].shard > 0) throw lacking(name, 0);
     for (const range of ranges) {

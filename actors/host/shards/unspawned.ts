@@ -17,7 +17,7 @@ export function unspawnedIn(entries: ReadonlySet<string>, groups: Config['groups
     .flatMap((group) => storedShard(entries, group) ?? [])
     .map(({ name }) => {
       const renamed = name.startsWith('tools.') ? '' : `, or give renamed objects storedAs: '${name}'`;
-      const remedy = `spawn it again${renamed}, or delete its data by nact-groups group delete ${name}`;
+      const remedy = `spawn it again as durable${renamed}; only if no program needs it, run nact-groups group delete ${name}`;
       return `'${name}' is stored, but no process spawns it: ${remedy}`;
     });
 }

@@ -190,7 +190,8 @@ export class Build {
       );
       if (!misfit) continue;
       const what = `the index '${index.name}' now gives ${kind.title(misfit.key)} another key, and is built again`;
-      const remedy = 'let its function depend on the state alone, and raise its revision whenever a key changes';
+      const suspects = kind.versions[0]?.upgrade ? 'both its function and upgrade' : 'its function';
+      const remedy = `let ${suspects} depend on the state alone, and raise its revision whenever a key changes`;
       indexer.coordinator.warn(`index ${index.name}`, `${what}: ${remedy}`);
       indexer.suspect(index);
     }

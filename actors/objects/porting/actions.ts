@@ -10,6 +10,7 @@ import type { Code } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import type { Origin } from '../origin.js';
 import { contentsOf } from './contents.js';
+import { checkFit } from './fitting.js';
 import type { ImportCall } from './importing.js';
 
 /** Offers the actions until the result is called. */
@@ -40,6 +41,7 @@ function check({ env, kind }: Site, parts: readonly ImportPart[]): ImportCheck {
   checkSwitch(env);
   for (const [at, part] of parts.entries()) {
     try {
+      checkFit(kind, versions[0] as Code, part);
       contentsOf(kind, versions[0] as Code, part);
     } catch (error) {
       return { fault: { at, why: summaryOf(error) }, bytesMax };

@@ -402,7 +402,7 @@ export class Run implements Guarded, Staging {
     this.method = this.runner.kind.names.present(call[0], this.code);
     if (!Object.hasOwn(methods, this.method)) {
       const known = Object.keys(methods).join(', ');
-      const remedy = "if it was renamed, define formerly: { newName: 'oldName' }";
+      const remedy = "if it was renamed, list all its old names, as in formerly: { newName: ['first', 'second'] }";
       throw new CallFailed('unknown', `${this.title} is no method at its coordinator, which has ${known}; ${remedy}`);
     }
     const method = methods[this.method as never] as () => unknown;

@@ -35,6 +35,7 @@ test('an operator removes an object that cannot be upgraded, and a type that nob
   t.is(await said('actor remove tills k --yes'), "0 Removed 'k' of 'tills'.\n");
   t.is(await ref.add(), 1);
   t.regex(await said('shards list'), /warning: 'boxes' is stored, but no process spawns it.*group delete boxes/);
+  t.regex(await said('export registers -'), /it has 'tills'; objects with storedAs go by that name/);
   t.regex(await said('group delete boxes --yes'), /^0 Deleted/);
   t.notRegex(await said('shards list'), /boxes/);
 });

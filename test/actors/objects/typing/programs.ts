@@ -226,6 +226,19 @@ expose(counters, { watch: (n, user, key, exists): boolean => exists });
 emitted(page.actor, () => 1); // error: ~events
 `;
 
+const changed = `
+const state = () => ({ n: 0, plan: 'free' as 'free' | 'paid', tags: [] as string[], home: null as { town: string } | null });
+const previous = defineObject({
+  state,
+  defaults: { n: 1, plan: 'free', tags: [], home: { zip: '' }, isNew: false, note: '' },
+  methods: { f(ctx) { ctx.state.isNew = true; ctx.state.note = 'x'; ctx.state.plan = 'paid'; } },
+});
+defineObject({ state, defaults: { n: 'x' }, methods: { f: (ctx) => ctx.state.n } }); // error: not assignable
+defineObject({ state, defaults: { home: { town: 1 } }, methods: { f() {} } }); // error: not assignable
+defineObject({ version: 1, previous, state: () => 0, upgrade: (old: { n: number }) => old.n, methods: { f() {} } });
+const around = <Value,>(value: Value) => defineObject({ state: () => ({ value }), defaults: { n: 0 }, methods: { f() {} } });
+`;
+
 function mistaken(right: string, wrong: string, error: string): string {
   return served
     .split('\n')
@@ -244,6 +257,7 @@ export function programs(kind: 'mts' | 'cts'): [name: string, text: string][] {
     'user.mts': user,
     'user.cts': user,
     'others.mts': others,
+    'changed.mts': changed,
     'doubles.mts': doubles,
     'released.mts': released + added,
     'schema.mts': mistaken('z.number()', 'z.string()', "'string' is not assignable to type 'number'"),
