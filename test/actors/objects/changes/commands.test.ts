@@ -16,8 +16,8 @@ const props = { durable: true, shards: 1, timeout: 120_000 };
 test('an operator removes an object that cannot be upgraded, and a type that nobody spawns', async (t) => {
   t.timeout(300_000);
   const [domain, directory] = [freshDomain(), mkdtempSync(join(tmpdir(), 'changes-'))];
-  const open = (name: string) =>
-    start({ name }, groups({ domain, directory, logger: rememberingLogger().logger, ...patient }));
+  const { logger, lines } = rememberingLogger();
+  const open = (name: string) => start({ name }, groups({ domain, directory, logger, ...patient }));
   const said = async (line: string): Promise<string> => {
     const { code, stdout, stderr } = await runCli(...`${line} --domain ${domain}`.split(' '));
     return `${code} ${stdout}${stderr}`;
@@ -31,7 +31,8 @@ test('an operator removes an object that cannot be upgraded, and a type that nob
   const ref = spawnObjects(system, { ...till, version: 1, upgrade: () => JSON.parse('') as number }, 'tills', props).of(
     'k',
   );
-  await t.throwsAsync(ref.add(), { message: /nact-groups actor remove/ });
+  await t.throwsAsync(ref.add(), { instanceOf: SyntaxError });
+  t.regex(lines.join('\n'), /nact-groups actor remove/);
   t.is(await said('actor remove tills k --yes'), "0 Removed 'k' of 'tills'.\n");
   t.is(await ref.add(), 1);
   t.regex(await said('shards list'), /warning: 'boxes' is stored, but no process spawns it.*group delete boxes/);
