@@ -112,7 +112,7 @@ for (const how of ['rolling', 'crash'] as const) {
     [
       'an upgrade that throws',
       objects({ version: 2, previous: till, upgrade: fail }),
-      /of\('k'\).*a slip/,
+      /^Error: a slip$/,
       objects({ version: 2 }),
     ],
   ] as const)
