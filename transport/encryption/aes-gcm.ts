@@ -78,11 +78,16 @@ export function decryptPieces(
   decipher.setAuthTag(tag);
   decipher.setAAD(authenticated);
   const decrypted = pieces.map((piece) => plain(decipher.update(piece)));
+  // a stack trace would be the largest cost of a forged datagram
+  const { stackTraceLimit } = Error;
+  Reflect.set(Error, 'stackTraceLimit', 0);
   try {
     decipher.final();
     return decrypted;
   } catch {
     return null;
+  } finally {
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
   }
 }
 
