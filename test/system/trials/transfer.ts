@@ -17,6 +17,8 @@ import { monotonic } from '../../harness/waiting.js';
 const arriveTimesMax = 20;
 /** Times a bare start. A group that stands still until the joiner has its 50 MB exceeds it. */
 const pauseTimesMax = 15;
+/** Times a bare transfer, where the donor must encode a mutable state in one turn. A halt for the whole join exceeds it. */
+const encodingTimesMax = 0.6;
 /** Of the whole group. */
 const multicastsPerSecond = 500;
 const changeBytes = 100;
@@ -46,7 +48,7 @@ export async function transferOnce(stage: Stage, report: Report, title: string, 
   const { stall = NaN, memory = NaN } = during[donor] ?? {};
   const delivered = most(during.map(({ deliveries }) => deliveries));
 
-  const { withStart } = await bareTransfer(stage, variant);
+  const { alone, withStart } = await bareTransfer(stage, variant);
   report.within(`${title}: state at the joiner`, millis, arriveTimesMax, withStart, 'from its start');
   report.measure(
     `${title}: chunks`,
@@ -54,7 +56,8 @@ export async function transferOnce(stage: Stage, report: Report, title: string, 
       `ready to state ${rounded((arrival.activeAt - arrival.readyAt) / 1000)} s; ` +
       `${delivered} delivered meanwhile`,
   );
-  report.within(`${title}: longest pause at the members`, pauseOf(during), pauseTimesMax, start, detail(before));
+  const [times, reference] = variant.kind === 'careless' ? [encodingTimesMax, alone] : [pauseTimesMax, start];
+  report.within(`${title}: longest pause at the members`, pauseOf(during), times, reference, detail(before));
   report.measure(
     `${title}: stalls of the event loop`,
     `donor ${rounded(stall)} ms, joiner ${rounded(atJoiner.stall)} ms; before ${rounded(stallOf(before))} ms, ` +
