@@ -7,8 +7,8 @@ export interface Extras {
   readonly $classes?: readonly string[];
   /** Packed values, which replace the short ones. */
   readonly $fields?: readonly (readonly [key: string, data: unknown])[];
-  /** Set if an object's `upgrade` has failed with it. */
-  readonly $ofUpgrade?: true;
+  /** Set if an object's `upgrade` has failed with it. False after `ctx.afresh`. */
+  readonly $ofUpgrade?: boolean;
 }
 
 type ExtrasOf = (error: Error, short: ErrorData) => Extras;

@@ -59,7 +59,7 @@ export class ErrorCodec implements Reviver {
       return {
         ...this.#classesOf(each, short),
         ...(this.#keepsFields(each) && this.#wholeFieldsOf(each, short, room)),
-        ...(upgradeErrors.has(each) && { $ofUpgrade: true }),
+        ...(upgradeErrors.has(each) && { $ofUpgrade: upgradeErrors.get(each) === true }),
       };
     });
   }
@@ -67,7 +67,7 @@ export class ErrorCodec implements Reviver {
   blankOf(data: ErrorData): Error {
     const copy = this.classes.blankOf(data);
     copies.add(copy);
-    if (data.$ofUpgrade) upgradeErrors.add(copy);
+    if (data.$ofUpgrade !== undefined) upgradeErrors.set(copy, data.$ofUpgrade);
     return copy;
   }
 

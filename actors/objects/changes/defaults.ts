@@ -40,10 +40,9 @@ export function watchDefaults(filled: unknown, bare: unknown, defaults: unknown,
     let value = filled[name];
     if (!watchDefaults(value, own, given, onAssign) && own !== undefined) continue;
     const set = function (this: object, next: unknown): void {
-      // a copy may have inherited this accessor
-      if (this !== filled)
-        return void Object.defineProperties(this, Object.getOwnPropertyDescriptors({ [name]: next }));
-      value = next;
+      // `this` may also be a copy that has this accessor, or a proxy
+      if (this === filled) value = next;
+      else Object.defineProperties(this, Object.getOwnPropertyDescriptors({ [name]: next }));
       onAssign();
     };
     // unlike a proxy, an object with accessors can still be cloned

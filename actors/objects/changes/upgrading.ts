@@ -19,7 +19,7 @@ export function asThrown(error: unknown): unknown {
   const { cause } = error;
   const thrown = cause instanceof Error || types.isNativeError(cause) ? cause : new Error(summaryOf(cause));
   failuresByCause.set(thrown, error);
-  upgradeErrors.add(thrown);
+  upgradeErrors.set(thrown, true);
   return thrown;
 }
 
@@ -46,7 +46,7 @@ export function tryUpgrade(upgrade: Upgrade, store: (value: unknown) => Packed):
     const text = `${title} has version ${from}, and this code has ${to}: ${why}`;
     const error = new CallFailed('unknown', text, false, options);
     failures.add(error);
-    upgradeErrors.add(error);
+    upgradeErrors.set(error, true);
     return error;
   };
   if (from > to) return failed('start the newer program');

@@ -4,7 +4,7 @@ import { type Answer, dataIn, errorAnswer, errorIn, isError, isTransient } from 
 import { assert } from '../assert.js';
 import { pack, unpack } from '../../common/packing.js';
 import type { Thrown } from '../../common/thrown.js';
-import { unmarked, upgradeErrors } from '../../common/upgrade-errors.js';
+import { withoutWaiting, upgradeErrors } from '../../common/upgrade-errors.js';
 import { CallFailed, failedAfter, listed } from '../errors.js';
 import type { Origin } from '../origin.js';
 import { type Effect, ticksFor } from '../replica/records.js';
@@ -115,7 +115,7 @@ function failureOf(calls: JournaledCalls, answer: Answer): Failure {
   }
   if (run.isAfresh) {
     // each attempt has new effects, so no caller may wait for a mended upgrade by repeating it
-    const thrown = unmarked(unpack(codec, dataIn(answer)) as Thrown);
+    const thrown = withoutWaiting(unpack(codec, dataIn(answer)) as Thrown);
     return { answer: ['error', pack(codec, thrown)], next: 'afresh' };
   }
   const { tookEffect } = journal;
@@ -124,7 +124,7 @@ function failureOf(calls: JournaledCalls, answer: Answer): Failure {
   const named = error.tookEffect
     ? Object.assign(error, { tookEffect: [...new Set([...tookEffect, ...error.tookEffect])].slice(0, 100) })
     : Object.assign(failedAfter(error.code, error.message, tookEffect), { cause: error.cause });
-  if (upgradeErrors.has(error)) upgradeErrors.add(named);
+  if (upgradeErrors.has(error)) upgradeErrors.set(named, upgradeErrors.get(error) === true);
   return { answer: errorAnswer(codec, named, errors), next: 'retry' };
 }
 

@@ -96,7 +96,7 @@ export class Delivery {
         : '';
     const why = whyFailed(errorIn(env.codec, answer), tookEffect) + hint;
     // after ctx.afresh each attempt has new effects, and the next tick may have other objects to call
-    const mayWait = !isFinal && !run.isAfresh && !(letter.repeat && run.inner);
+    const mayWait = !isFinal && !run.isAfresh && !(letter.repeat && run.inner && run.state !== undefined);
     if (isOfUpgrade(unpack(env.codec, dataIn(answer)) as Thrown) && mayWait) {
       // it keeps its place until the object is mended, however long that takes
       const retryAt = env.now() + Math.min(pauseMillis.last, pauseMillis.first * 2 ** letter.failures);

@@ -322,8 +322,10 @@ test("another object's broken upgrade stops no repeating timer, and its error is
   await domain.until(of('sweeper').repeat());
   await domain.advance(3500);
   t.is(await domain.until(read(of('earlier'), Number)), 3);
-  const error = await t.throwsAsync(domain.until(of('broken').up()));
-  t.is(refusalOf(of('broken'), error, [error.name]), undefined);
+  for (const route of ['call', 'undo'] as const) {
+    const error = await t.throwsAsync(domain.until(of(route).go(route)));
+    t.is(refusalOf(of(route), error, [error.name]), undefined);
+  }
 });
 
 test('deploy runs the upgrades of rows', async (t) => {
