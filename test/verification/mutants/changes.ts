@@ -98,7 +98,7 @@ export const changeMutants: readonly Mutant[] = [
     rule: 'U7',
     why: 'Their timers and sends fail for good.',
     file: '../actors/objects/error-codec.js',
-    find: 'data.$ofUpgrade',
+    find: 'data.$ofUpgrade !== undefined',
     replace: '!hit()',
     foundBy: 'actors/objects/changes/changes',
     title: 'timers and sends wait for another object whose upgrade throws',
