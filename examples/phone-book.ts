@@ -15,9 +15,9 @@ type Book = ReadonlyMap<string, string>;
 type Entry = { readonly person: string; readonly number?: string };
 
 const [role = 'serve', person = `${role}-${process.pid}`, number] = process.argv.slice(2);
-// on several machines, with `voters`, a script must take no server's vote
-const options = role === 'ask' ? { name: `ask-${process.pid}`, weights: 0 } : { name: person };
-const system = start(groups({ domain: process.env['DOMAIN'] ?? 'town', ...options }));
+const system = start(
+  groups({ domain: process.env['DOMAIN'] ?? 'town', name: role === 'ask' ? `${role}-${process.pid}` : person }),
+);
 
 if (role === 'ask') {
   const book = groupRef<Entry, Book, string>(system, 'phone-book');
