@@ -31,7 +31,7 @@ export const changeMutants: readonly Mutant[] = [
     find: 'nameOf(node) !== nameOf(host)',
     replace: '!hit()',
     foundBy: 'actors/objects/changes/closed',
-    title: 'a shard is closed while a host with an outdated log',
+    title: 'a shard stays closed when a host without its log comes',
   },
   {
     name: 'the sighting of an outdated log counts',
