@@ -3,6 +3,7 @@
  * of. They agree at rest, since every version reaches a holder, and a holder passes on what is new to it.
  */
 import { Observable, type Subscriber } from 'rxjs';
+import { Barrier } from './barrier.js';
 import type { Note, Peer } from './link.js';
 import type { Mesh } from './mesh.js';
 
@@ -51,8 +52,10 @@ export class Board {
   /** The members of the first view that have not told all their holds. Undefined before that view. */
   #awaited: Set<Peer> | undefined;
   readonly #readers: (() => void)[] = [];
+  readonly #barrier: Barrier;
 
   constructor(private readonly mesh: Mesh) {
+    this.#barrier = new Barrier(mesh);
     mesh.listeners.push({
       meet: (peers, isFirst) => this.#meet(peers, isFirst),
       hear: (peer, note) => this.#hear(peer, note),
@@ -96,6 +99,12 @@ export class Board {
     if (!topic) return [];
     topic.sorted ??= Array.from(topic.shown, ({ entry }) => entry).sort((one, other) => (one.id < other.id ? -1 : 1));
     return topic.sorted;
+  }
+
+  /** Resolves when no entry here is older than another gateway may have shown it by now. */
+  async catchUp(): Promise<void> {
+    await this.entries('');
+    await this.#barrier.pass();
   }
 
   /** Emits a moment after the entries have changed, once for all changes of that moment. */

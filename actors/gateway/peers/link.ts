@@ -8,6 +8,8 @@ import type { Environment } from '../../index.js';
 export type Note =
   | readonly [kind: 'entry', topic: string, id: string, version: number, json: string, isHeld: boolean]
   | readonly [kind: 'told-all']
+  | readonly [kind: 'ping']
+  | readonly [kind: 'echo']
   | readonly [kind: 'tag', tag: string]
   | readonly [kind: 'open', sink: number, address: string, ride: string]
   | readonly [kind: 'text', sink: number, text: string]

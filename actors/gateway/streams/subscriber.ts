@@ -56,7 +56,8 @@ export class Subscriber {
         await target.exposure.admit(user, path.key);
         const entry = path.rule === 'presence' && (await entryOf(target, user, self, this.host.limits.depthMax));
         const topic = path.rule === 'collections' ? await rangeOf(target, this.host.limits.depthMax) : target;
-        if (!stream.isOver) this.#begin(stream, target, topic, entry, tries > 1);
+        if (entry && !stream.isOver) await this.#enter(stream, target, entry);
+        if (!stream.isOver) this.#begin(stream, target, topic, tries > 1);
         return;
       } catch (error) {
         const problem = problemOf(error);
@@ -70,16 +71,20 @@ export class Subscriber {
     }
   }
 
-  #begin(stream: Stream, target: Target, topic: Topic, entry: Entry | false, wasDelayed: boolean): void {
-    const { path } = target;
-    if (target.rule === 'events') return stream.add(new EventSubscription(stream, target, target.argument));
-    if (entry) {
-      const release = peersOf(this.host.env).board.hold(topicOf(target), entry);
-      stream.add({ stop: () => release(stream.isRenewed ? lingerMillis.renewed : lingerMillis.usual) });
-    }
+  /** Shows a page to the others. It may come from a gateway that has shown it newer entries than this one has. */
+  async #enter(stream: Stream, target: Target, entry: Entry): Promise<void> {
+    const { board } = peersOf(this.host.env);
+    const release = board.hold(topicOf(target), entry);
+    stream.add({ stop: () => release(stream.isRenewed ? lingerMillis.renewed : lingerMillis.usual) });
+    await board.catchUp();
+  }
+
+  #begin(stream: Stream, target: Target, topic: Topic, wasDelayed: boolean): void {
+    const { path, rule } = target;
+    if (rule === 'events') return stream.add(new EventSubscription(stream, target, target.argument));
     const feed =
       this.#feeds.get(path) ??
-      this.#feedOf(path, entry ? listOf(peersOf(this.host.env).board, topicOf(target)) : topic);
+      this.#feedOf(path, rule === 'presence' ? listOf(peersOf(this.host.env).board, topicOf(target)) : topic);
     stream.add(new ViewSubscription(stream, feed, this.#bases, wasDelayed));
   }
 

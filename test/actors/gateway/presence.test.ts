@@ -5,6 +5,8 @@ import { firstValueFrom, from } from 'rxjs';
 import { z } from 'zod';
 import { connect, presence, type Presence } from '../../../actors/client/index.js';
 import { expose, gateway } from '../../../actors/gateway/index.js';
+import { peersOf } from '../../../actors/gateway/peers/peers.js';
+import { environment } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { eventually } from '../../harness/waiting.js';
 import { outcomeOf, responsesAt } from './asking.js';
@@ -43,6 +45,24 @@ test('a page sees the others come, change and go, and a change of gateway is non
   void (() => presence(client.rooms.of('hall'), 5));
   // @ts-expect-error -- no presence
   void (() => presence(client.whispers.of('hall'), ''));
+});
+
+test.serial('a gateway that lags shows a new page nothing older than another gateway has shown', async (t) => {
+  const { clientOf, servers, system, url, hooks } = await startChat(t, 2);
+  const enter = (user: string, at: string) => follow(presence(clientOf(user, {}, [at]).rooms.of('hall'), 'idle'));
+  const other = servers[1]!.url;
+  const bob = enter('bob', url);
+  await enter('ann', other).until('BOB idle');
+  hooks.nameOf = (id) => {
+    // these take 300 round trips, and Bob's new value waits behind them
+    for (let n = 0; id === 'bob' && n < 300; n++)
+      peersOf(environment(system)).board.update('other', { id: `${n}`, version: 0, json: 'x'.repeat(50_000) });
+    return id;
+  };
+  await bob.set('typing');
+  const { lists } = enter('cy', other);
+  await eventually(() => lists.length > 0, 'a list');
+  t.regex(lists[0]!, /bob typing/);
 });
 
 test('quick changes take few requests, and the last one stays', async (t) => {

@@ -44,6 +44,16 @@ export const peersMutants: readonly Mutant[] = [
     title: 'the first list',
   },
   {
+    name: 'a gateway that lags lists entries at once',
+    rule: 'G2',
+    why: 'A page that changes its gateway sees old values again.',
+    file: '../actors/gateway/streams/subscriber.js',
+    find: 'await board.catchUp();',
+    replace: 'hit();',
+    foundBy: 'actors/gateway/presence',
+    title: 'a gateway that lags',
+  },
+  {
     name: 'the entries of a leaver do not linger',
     rule: 'G2',
     why: 'Pages flicker at a deploy.',

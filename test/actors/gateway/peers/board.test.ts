@@ -47,6 +47,20 @@ test('an update that overtakes its hold shows nothing, and then wins', async (t)
   for (const each of [a, b, c]) t.is(await shown(kit, each), 'ann:2');
 });
 
+test('catching up waits for what was said before each call, but not for a dead gateway', async (t) => {
+  const { kit, a, b, c } = await gateways(t);
+  a.board.hold('hall', entry('ann'));
+  for (const each of [b, c]) await shown(kit, each);
+  const lags: Promise<number>[] = [];
+  for (let version = 1; version <= 20; version++) {
+    if (version === 15) kit.crash('c');
+    a.board.update('hall', entry('ann', version));
+    lags.push(b.board.catchUp().then(async () => version - (await b.board.entries('hall'))[0]!.version));
+    await kit.advance(1);
+  }
+  t.is(Math.max(...(await kit.until(Promise.all(lags)))), 0);
+});
+
 test('gateways agree on two texts of one version', async (t) => {
   const { kit, a, b } = await gateways(t);
   a.board.hold('hall', { ...entry('ann'), json: '1' });
