@@ -102,9 +102,8 @@ export class Board {
   }
 
   /** Resolves when no entry here is older than another gateway may have shown it by now. */
-  async catchUp(): Promise<void> {
-    await this.entries('');
-    await this.#barrier.pass();
+  catchUp(): Promise<void> {
+    return this.#barrier.pass();
   }
 
   /** Emits a moment after the entries have changed, once for all changes of that moment. */

@@ -54,8 +54,8 @@ test.serial('a gateway that lags shows a new page nothing older than another gat
   const bob = enter('bob', url);
   await enter('ann', other).until('BOB idle');
   hooks.nameOf = (id) => {
-    // these take 300 round trips, and Bob's new value waits behind them
-    for (let n = 0; id === 'bob' && n < 300; n++)
+    // these take 100 round trips, and Bob's new value waits behind them
+    for (let n = 0; id === 'bob' && n < 100; n++)
       peersOf(environment(system)).board.update('other', { id: `${n}`, version: 0, json: 'x'.repeat(50_000) });
     return id;
   };

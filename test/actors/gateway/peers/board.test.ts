@@ -61,6 +61,15 @@ test('catching up waits for what was said before each call, but not for a dead g
   t.is(Math.max(...(await kit.until(Promise.all(lags)))), 0);
 });
 
+test('stalled gateways that nobody can exclude hold a page up for two seconds, once', async (t) => {
+  const { kit, a, b, c } = await gateways(t, { groups: { detector: { timeout: 60_000 } } });
+  for (const each of [a, b, c]) await shown(kit, each);
+  kit.pause('c');
+  await t.notThrowsAsync(kit.until(a.board.catchUp(), 2100));
+  await t.notThrowsAsync(kit.until(a.board.catchUp(), 300));
+  kit.resume('c');
+});
+
 test('gateways agree on two texts of one version', async (t) => {
   const { kit, a, b } = await gateways(t);
   a.board.hold('hall', { ...entry('ann'), json: '1' });
