@@ -172,7 +172,8 @@ export async function giveUp(context: CommandContext, name: string, which: numbe
       ? warningFor(what, found, lost[0])
       : `This gives up all lost shards of '${name}', ${count} now, for good: their keys begin anew.`;
     const undone = found ? `${what} is not given up` : `no shard of '${name}' is given up`;
-    await confirm(`${printable(warning)}\nTo go on, type the name of the actors`, name, undone);
+    const advice = 'A last holder that fails to start, or has a wrong directory, may still have the data.';
+    await confirm(`${advice}\n${printable(warning)}\nTo go on, type the name of the actors`, name, undone);
   }
   for (const group of lost) {
     const { first, last } = group;
