@@ -132,6 +132,36 @@ test('members suspect nobody when newcomers leave at any step of their join', (t
   }
 });
 
+test('the next proposer does not let in a node that has withdrawn its offer', (t) => {
+  for (let seed = 0; seed < 20; seed++) {
+    const w = new World(seed);
+    for (const name of ['a', 'b', 'c']) {
+      w.start(name);
+      w.until(name, () => w.settled(), 3000);
+    }
+    w.run(1000);
+    const offers: ControlMessage[] = [];
+    // the offers reach only b, as if x took it for the proposer
+    w.rule = ({ message }) => {
+      if (message.kind !== 'offer') return 'pass';
+      offers.push(message);
+      return 'drop';
+    };
+    const { id } = w.start('x').membership;
+    w.until('an offer', () => offers.length > 0, 2000);
+    w.leave('x');
+    w.run(100);
+    for (const offer of offers.splice(0)) w.inject('x', 'b', offer);
+    w.leave('a');
+    w.run(2000);
+    const configs = [...w.chains.values()].flatMap((chain) => [...chain.values()]);
+    t.false(
+      configs.some(({ nodes }) => nodes.some((node) => node.id === id)),
+      `seed ${seed}`,
+    );
+  }
+});
+
 test('a node that restarts while its offer waits joins with its new incarnation only', (t) => {
   for (let seed = 0; seed < 20; seed++) {
     const w = new World(seed);

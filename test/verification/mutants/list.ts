@@ -271,6 +271,7 @@ const comings: readonly Mutant[] = [
             m.admission.offers.delete(message.incarnation);
         if (m.admission.withdrawn.size < nodesMax)`,
     foundBy: 'lib/membership/arrivals',
+    title: 'the next proposer',
   },
   {
     name: 'an offer counts that comes after it was taken back',

@@ -191,10 +191,15 @@ function newCall(subject: Subject, random: SimulationRandom): Call {
 async function disturb(history: History, seed: number, random: SimulationRandom): Promise<void> {
   const { domain } = history;
   const splitAt = integer(random, 1, 20);
+  const split = (node: string): Promise<void> => domain.node(node).actors.split(0);
   for (const round of upTo(20)) {
     await domain.advance(integer(random, 300, 700));
     for (const group of groups) history.retryFailed(group, random).catch(String);
-    if (round === splitAt) domain.node('b').actors.split(0).catch(String);
+    // b may crash before its request has left
+    if (round === splitAt)
+      split('b')
+        .catch(() => split('a'))
+        .catch(String);
     if (seed % 2 === 1 || round % 6 > 0) continue;
     const victim = ['b', 'c', 'd'][round / 6 - 1]!;
     domain.crash(victim);
