@@ -91,6 +91,35 @@ const objectsCourses = ['TCP', 'UDP', 'NATS'].flatMap((over) =>
 const bankFile = 'dist/test/system/bank/bank.long.js';
 const longFiles = () => testFiles('long').filter((file) => file !== bankFile);
 
+/** The long files that run in virtual time. */
+const simulatedFiles = [
+  'actors/backup/minority',
+  'actors/backup/stored/lives',
+  'actors/composing/splits',
+  'actors/disk/crash-points',
+  'actors/gateway/peers/faults',
+  'actors/objects/indexes/model',
+  'actors/objects/unique/faults',
+  'actors/objects/unique/rollouts',
+  'actors/sharding/moving',
+  'actors/splitting/faults',
+  'actors/store/keeping/crashes',
+  'actors/store/transfers/crashes',
+  'actors/testkit/programs',
+  'actors/testkit/sharded',
+  'actors/toolkit/map-shards',
+  'actors/toolkit/sends',
+  'lib/costs',
+  'lib/eaten',
+  'lib/membership/random',
+  'lib/trace/fuzz',
+  'verification/explorer/explorer',
+  'verification/fuzz/moments',
+  'verification/growth/many',
+  'verification/simulation/simulation',
+  'verification/stalls/links',
+].map((name) => `dist/test/${name}.long.js`);
+
 const mutantParts = Array.from({ length: 40 }, (_, i) => `--part ${i + 1}/40`);
 
 /** All that `chaos` can play. */
@@ -245,7 +274,7 @@ export const methods = {
   long: {
     what: 'runs the second tier of test files, *.long.ts, or those of them that you name',
     program: `${ava} --config .ci/ava-long.config.js`,
-    steps: () => longFiles().map(alone),
+    steps: () => longFiles().map((file) => (simulatedFiles.includes(file) ? computing(file) : alone(file))),
     sample: {
       minutes: 6,
       steps(night) {
