@@ -12,6 +12,7 @@ export interface Version {
   readonly release: string;
   readonly voters?: number;
   readonly disk: Disk;
+  readonly switchWhen?: 'told';
 }
 
 /** What the machines keep on disk. With `votes` they have a `directory`, and their groups are in memory. */
@@ -43,7 +44,7 @@ export class Deployment {
   }
 
   /** Starts a process, and does not wait for it. */
-  launch(name: string, { release, voters, disk }: Version): EventProcess {
+  launch(name: string, { release, voters, disk, switchWhen }: Version): EventProcess {
     const label = `${name}${this.#all.length}`;
     const options: Setup['options'] = {
       domain: this.#domain,
@@ -53,6 +54,7 @@ export class Deployment {
       // on one machine the default is another
       quorum: 'majority',
       ...(voters ? { voters } : { minimumNodes: 2 }),
+      ...(switchWhen && { switchWhen }),
       ...(disk !== 'nothing' && { directory: this.directoryOf(name) }),
     };
     const { seeds } = this;

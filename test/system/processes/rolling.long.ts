@@ -32,7 +32,8 @@ testDeploy(
 );
 
 testDeploy(test.serial, 'a finished deploy goes back', advised, async (deployment, { last, next, check }) => {
-  await deployment.roll(next);
+  // as the manual advises: with a sharded map, the domain would otherwise switch for good
+  await deployment.roll({ ...next, switchWhen: 'told' });
   await check();
   await deployment.roll(last);
 });
