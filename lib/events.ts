@@ -413,9 +413,9 @@ export type NodeEvent =
   | { readonly kind: 'probed'; readonly to: string; readonly found: Found }
   /**
    * The answer to a `look`. `somebody`: a process on this machine has the domain open and has not read what was sent
-   * before. `silence`: the system cannot tell.
+   * before. `silence`: the system cannot tell. `reading`: these silent nodes have read all.
    */
-  | { readonly kind: 'looked'; readonly found: Found }
+  | { readonly kind: 'looked'; readonly found: Found; readonly reading?: readonly NodeId[] }
   /**
    * Time has passed. `behind`: packets that came during a stall may still be queued, so the node suspects nobody for
    * silence. It does the rest as usual.

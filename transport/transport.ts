@@ -106,8 +106,9 @@ export interface Transport {
   /**
    * Tells at once whether any node has left multicasts unread. `somebody`: one has, so it stalls. `nobody`: none has.
    * `silence`: the transport cannot tell, which is also assumed if it lacks this method.
+   * With a node's address and process id, it may answer for that node alone.
    */
-  look?(): Found;
+  look?(address?: string, pid?: number): Found;
   /** Bytes that were given to `stream` for this address and that the system has not taken yet. */
   streamBacklog(to: string): number;
   /**

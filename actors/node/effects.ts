@@ -30,6 +30,8 @@ import { isWritten } from '../host/logging/logging.js';
 import { watchUnspawned } from '../host/shards/unspawned.js';
 import { isOfClosedShard } from '../common/closed-shards.js';
 import { watchIdleLogs } from '../member/durable/idle-logs.js';
+import { silentNodes } from '../../lib/membership/deaths.js';
+import { pidOf } from '../host/runtime/process-identity.js';
 
 /** Stops early if an effect ends this incarnation of the node, because the rest belong to that incarnation. */
 export function perform(host: Host, effects: readonly Effect[]): void {
@@ -77,7 +79,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         void probe(host, transport, effect.to, effect.isKnown);
         break;
       case 'look':
-        tell(host, { kind: 'looked', found: transport.look?.() ?? 'silence' });
+        look(host, transport);
         break;
       case 'deliver': {
         const member = host.members.get(effect.group);
@@ -183,4 +185,13 @@ function refuse(host: Host, group: string, why: string): void {
 /** The core would advise to force such a shard on without its log. Its placement logs the true cause (rule U8). */
 function isClosed({ routes }: Host, group: unknown): boolean {
   return typeof group === 'string' && isOfClosedShard(routes.get(group)?.failure(false));
+}
+
+/** Tells the core whether a process of this machine stalls, and which of the silent nodes do not (D15). */
+function look(host: Host, transport: Transport): void {
+  const { core } = host.incarnation;
+  const found = transport.look?.() ?? 'silence';
+  const silent = core && found === 'somebody' ? silentNodes(core.membership, host.runtime.now()) : [];
+  const reading = silent.filter(({ address, process }) => transport.look?.(address, pidOf(process)) === 'nobody');
+  tell(host, { kind: 'looked', found, reading: reading.map(({ id }) => id) });
 }

@@ -167,7 +167,7 @@ export function transportOf(process: SimulatedProcess): TransportFactory {
       tether(to) {
         if (isAlive()) process.livenessConnections = to;
       },
-      look: () => (process.isApart ? 'silence' : look(medium, process)),
+      look: (at) => (process.isApart ? 'silence' : look(medium, process, at)),
       probe: (to) =>
         new Promise((resolve) => {
           process.probes.set(to, [...(process.probes.get(to) ?? []), resolve]);

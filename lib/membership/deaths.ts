@@ -20,7 +20,7 @@
  *
  * The dead one may have stalled for any time before it died. It came to suspect nobody through that: a process that
  * resumes first reads its packets, and hears all who run (`detector.ts`). But a long silence may also mean that the
- * assumption is broken. So the death does not count if the machine showed meanwhile that nobody stalled.
+ * assumption is broken. So the death does not count if the machine showed meanwhile that it did not stall.
  *
  * Then two proposers never decide differently about one configuration change. Say p decided in a lower ballot, with the
  * answers of the nodes A, and q in a higher one, with the answers of the nodes B. If A and B share a node, q learns the
@@ -147,20 +147,30 @@ export function lookSoon(m: Control, now: Millis): void {
   m.outputs.push({ kind: 'look' });
 }
 
+/** The nodes that have missed a heartbeat. If some process stalls, a probe finds out whether these do. */
+export function silentNodes(m: Control, now: Millis): readonly NodeInfo[] {
+  if (!isMember(m) || !confirmsDeaths(m.config)) return [];
+  return m.config.nodes.filter(({ id, incarnation }) => {
+    const peer = m.peers.get(incarnation);
+    if (id === m.id || peer === undefined || peer.exemptUntil > now) return false;
+    return now - Math.max(peer.heardAt, peer.watchedAt) > 1.5 * m.options.heartbeat;
+  });
+}
+
 /**
- * Takes in a probe of the machine, which checks the assumption above. While a node is silent, some process has to leave
- * its packets unread. If all have read theirs for a timeout, the silent node runs and is not heard. Its silence is then
- * *unexplained*, and this node never goes on by itself without it. `silence`: the machine cannot tell.
+ * Takes in a probe of the machine, which checks the assumption above. While a node is silent, it has to leave its packets
+ * unread. If it has read them for a timeout, it runs and is not heard. Its silence is then *unexplained*, and this node
+ * never goes on by itself without it. `silence`: the machine cannot tell. `reading`: these nodes do not stall, whoever does.
  */
-export function noteStall(m: Control, found: Found, now: Millis): void {
+export function noteStall(m: Control, found: Found, now: Millis, reading: readonly NodeId[] = []): void {
   if (!isMember(m) || !confirmsDeaths(m.config)) return;
   m.deaths.lastLook = { found, at: now };
-  for (const { incarnation } of m.config.nodes) {
+  for (const { id, incarnation } of m.config.nodes) {
     const peer = m.peers.get(incarnation);
     if (peer === undefined) continue;
     // a later stall of this process must not explain it
     if (!isExplained(m, peer, now)) peer.lostAfter = peer.heardAt;
-    else if (found !== 'nobody') peer.stillAt = now;
+    else if (found !== 'nobody' && !reading.includes(id)) peer.stillAt = now;
   }
 }
 

@@ -264,8 +264,8 @@ export function noteProbe(m: Control, address: string, found: Found, now: Millis
 }
 
 /** Takes in what the machine shows of other processes that have the domain open. */
-export function onLocalProbe(m: Control, found: Found, now: Millis): void {
-  noteStall(m, found, now);
+export function onLocalProbe(m: Control, found: Found, now: Millis, reading?: readonly NodeId[]): void {
+  noteStall(m, found, now, reading);
   if (m.phase.kind === 'discovering') noteLocalProbe(m, m.phase, found, now);
   else if (m.phase.kind === 'member' && found === 'somebody') noteSought(m, now);
 }

@@ -85,7 +85,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       noteProbe(node.membership, event.to, event.found, now);
       return;
     case 'looked':
-      onLocalProbe(node.membership, event.found, now);
+      onLocalProbe(node.membership, event.found, now, event.reading);
       return carryOut(node);
     case 'tick':
       return tick(node, event.behind ?? false, now);

@@ -196,10 +196,11 @@ function notifyStreamDown<S extends Station>(medium: Medium<S>, address: string,
   });
 }
 
-/** The local probe: tells a process whether a paused process that it can reach has unread packets. */
-export function look<S extends Station>(medium: Medium<S>, process: S): Found {
+/** The local probe: tells a process whether a paused process that it can reach has unread packets, or the one `at` an address. */
+export function look<S extends Station>(medium: Medium<S>, process: S, at?: string): Found {
   const isBehind = (other: S): boolean =>
     other !== process &&
+    (at === undefined || other.address === at) &&
     other.node !== null &&
     other.paused &&
     other.inbox.length > 0 &&

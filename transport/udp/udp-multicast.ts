@@ -175,8 +175,8 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
       stream: (to, bytes) => streams.write(to, bytes),
       tether: (to) => streams.tether(to),
       probe: (to) => streams.dialler.probe(to),
-      look() {
-        const found = lookForUnread(multicast);
+      look(_address, pid) {
+        const found = lookForUnread(multicast, pid);
         // of other machines nothing is known
         return found === 'nobody' && !on.loopback ? 'silence' : found;
       },

@@ -39,6 +39,16 @@ export function isDead(identity: string, own: string): boolean {
   }
 }
 
+/** The id under which this process finds the one with this identity in /proc, if it does. */
+export function pidOf(identity: string): number | undefined {
+  const [, where, pid, started] = /^(\S+ \S+) (\d+) (\d+)$/.exec(identity) ?? [];
+  try {
+    return pid && where === whereabouts() && statOf(Number(pid))?.started === started ? Number(pid) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The boot and the PID namespace. Within these, a process id and a start time identify one process. */
 function whereabouts(): string {
   const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();

@@ -96,9 +96,9 @@ export const burstMutants: readonly Mutant[] = [
     name: 'a turn counts as a part of the call that has woken the loop',
     rule: 'LOOP',
     why: 'Subscribers would get WouldDeadlock for reads that are safe.',
-    file: '../actors/host/callbacks/calls.js',
-    find: `calls.getStore() === undefined ?`,
-    replace: `hit() ?`,
+    file: '../actors/node/transport-actor.js',
+    find: `scope.runInAsyncScope(guard, undefined, hostOf(), turn)`,
+    replace: `hit() && turn()`,
     foundBy: 'actors/run-loop',
   },
   {

@@ -792,6 +792,16 @@ const agreement: readonly Mutant[] = [
     foundBy: 'actors/process-stall',
   },
   {
+    name: "a bystander's stall explains any silence",
+    rule: 'D15',
+    why: 'As above.',
+    file: 'membership/deaths.js',
+    find: `!reading.includes(id)`,
+    replace: `hit()`,
+    foundBy: 'verification/durable/stalled-restart',
+    title: 'beside a stalled bystander',
+  },
+  {
     name: 'a node outlives the others beside a process that stalls',
     rule: 'D15',
     why: 'The dead may have let that process in, and it may go on too.',
