@@ -122,10 +122,11 @@ export class MemberSession {
     this.sending = new AbortController();
   }
 
-  /** Ends running sends, and waits a limited time for the commands so far. */
+  /** Ends running sends, and waits a limited time for the commands so far. Later ones may send nothing. */
   async drain(): Promise<void> {
     this.stopSending();
     await Promise.race([Promise.all(this.running), sleep(drainMillisMax)]);
+    this.exiting = true;
   }
 
   /** Leaves the domain and ends the command. */
