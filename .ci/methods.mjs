@@ -105,7 +105,6 @@ const simulatedFiles = [
   'actors/splitting/faults',
   'actors/store/keeping/crashes',
   'actors/store/transfers/crashes',
-  'actors/testkit/programs',
   'actors/testkit/sharded',
   'actors/toolkit/map-shards',
   'actors/toolkit/sends',

@@ -5,9 +5,12 @@
  * length of its receive queue. A queue that stays filled belongs to a process that is busy or stopped. A process that
  * has ended has no socket.
  */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { opendirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { Found } from '../../lib/events.js';
 import { addressBytes, type HostPort } from '../addresses.js';
+
+/** A probe reads so many file descriptors of a process. Those of a busy server would stall the prober. */
+const descriptorsMax = 512;
 
 /**
  * Checks the sockets at this multicast address. `somebody`: one has unread datagrams. `nobody`: none has. `silence`:
@@ -36,12 +39,19 @@ export function lookForUnread({ host, port, family }: HostPort, pid?: number): F
 /** `sockets` says of each whether it has unread datagrams. A process that shows none of them gives `silence`. */
 function lookAtProcess(pid: number, sockets: ReadonlyMap<string, boolean>): Found {
   let found: Found = 'silence';
-  for (const descriptor of readdirSync(`/proc/${pid}/fd`)) {
-    const hasUnread = sockets.get(targetOf(`/proc/${pid}/fd/${descriptor}`));
-    if (hasUnread) return 'somebody';
-    if (hasUnread === false) found = 'nobody';
+  const folder = opendirSync(`/proc/${pid}/fd`);
+  try {
+    for (let count = 0; count < descriptorsMax; count++) {
+      const descriptor = folder.readSync();
+      if (descriptor === null) return found;
+      const hasUnread = sockets.get(targetOf(`/proc/${pid}/fd/${descriptor.name}`));
+      if (hasUnread) return 'somebody';
+      if (hasUnread === false) found = 'nobody';
+    }
+    return 'silence';
+  } finally {
+    folder.closeSync();
   }
-  return found;
 }
 
 /** What a file descriptor refers to; empty if it has been closed meanwhile. */
