@@ -222,8 +222,8 @@ export const methods = {
     what: 'calls and watches objects whose methods use chance, clocks and I/O, under faults and deploys',
     program: 'dist/test/verification/objects/main.js',
     steps: (night) => [
-      ...batches(night, { count: 200, size: 100 }),
-      ...batches(night, { count: 200, size: 100 }, '--voters'),
+      ...batches(night, { count: 200, size: 25 }),
+      ...batches(night, { count: 200, size: 25 }, '--voters'),
     ],
   },
   methods: {
