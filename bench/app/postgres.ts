@@ -2,7 +2,7 @@
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -99,7 +99,9 @@ function findPrograms(): string | undefined {
     .sort((a, b) => Number(b) - Number(a))
     .map((version) => path.join(debianFolder, version, 'bin'));
   const onPath = process.env['PATH']?.split(path.delimiter) ?? [];
-  return [...onPath, ...ofDebian].find((folder) => existsSync(path.join(folder, 'postgres')));
+  const server = [...onPath, ...ofDebian].map((folder) => path.join(folder, 'postgres')).find(existsSync);
+  // a link to the server need not have the other programs beside it
+  return server && path.dirname(realpathSync(server));
 }
 
 function launch(program: string, args: readonly string[]): ChildProcess {
