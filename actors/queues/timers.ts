@@ -7,6 +7,8 @@ import { addToHeap, removeFromHeap } from '../../lib/heap.js';
 export class PendingTimer {
   /** Its index in the heap. */
   place = 0;
+  /** The period of a timer that repeats. Other timers lack the field, which saves eight bytes each. */
+  declare readonly every?: number | undefined;
 
   constructor(
     /** The deadline in the group's time. A negative one has not begun to run: it is -1 minus the delay. */
@@ -16,9 +18,10 @@ export class PendingTimer {
     readonly name: string | undefined,
     /** The encoded message, one character for each byte. An array of bytes would take a hundred bytes more. */
     readonly message: string,
-    /** The period of a timer that repeats. */
-    readonly every?: number | undefined,
-  ) {}
+    every?: number,
+  ) {
+    if (every !== undefined) this.every = every;
+  }
 }
 
 /** The bytes of a timer that count against a limit. */
