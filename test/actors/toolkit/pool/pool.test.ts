@@ -1,4 +1,7 @@
-/** The pool of a job's module, with real threads and processes. */
+/**
+ * The pool of a job's module, with real threads and processes. An aborted job has one second to end. Tests that rely on
+ * that are serial, since the others start dozens of processes at once.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -106,7 +109,7 @@ for (const isolation of ['thread', 'process'] as const) {
     t.deepEqual(next.notes, []);
   });
 
-  test(`${isolation}: jobs share as many runners as the pool's size, and a crash costs one job`, async (t) => {
+  test.serial(`${isolation}: jobs share as many runners as the pool's size, and a crash costs one job`, async (t) => {
     const pool = poolOf(t, isolation, 2);
     const places = await Promise.all(Array.from({ length: 6 }, () => begin(pool, 'where').result));
     t.is(new Set(places).size, 2);
@@ -121,7 +124,7 @@ for (const isolation of ['thread', 'process'] as const) {
     t.is(await neighbour.result, 'enough');
   });
 
-  test(`${isolation}: an aborted job may end by itself, and is ended by force otherwise`, async (t) => {
+  test.serial(`${isolation}: an aborted job may end by itself, and is ended by force otherwise`, async (t) => {
     const pool = poolOf(t, isolation);
     const first = await begin(pool, 'where').result;
     const [obeying, waiting] = [begin(pool, 'obey'), begin(pool, 'exit')];
@@ -252,7 +255,7 @@ test('close() ends idle and busy processes with their programs, and refuses late
   await t.throwsAsync(begin(pool, 'where').result, { message: /is closed/ });
 });
 
-test('a listener of progress that throws aborts its job', async (t) => {
+test.serial('a listener of progress that throws aborts its job', async (t) => {
   const progress = (): never => {
     throw new Error('no such progress');
   };
@@ -268,7 +271,7 @@ test('a process in an endless loop does not outlive a parent that is killed', as
   await eventually(() => isGone(child), "the child's end");
 });
 
-test('signals to all processes of a service leave the job to its parent', async (t) => {
+test.serial('signals to all processes of a service leave the job to its parent', async (t) => {
   const service = program(t, parent, 'process', 'obey');
   const child = (await told(service, 'progress')) as number;
   for (const signal of ['SIGINT', 'SIGTERM']) process.kill(child, signal);
