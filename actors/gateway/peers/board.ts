@@ -101,7 +101,7 @@ export class Board {
     return topic.sorted;
   }
 
-  /** Resolves when no entry here is older than another gateway may have shown it by now. */
+  /** Resolves when no entry here is older than another gateway may have shown it by now, or when a gateway stalls. */
   catchUp(): Promise<void> {
     return this.#barrier.pass();
   }
