@@ -184,7 +184,10 @@ const inquiries: Target = {
     'the probes of a group that was split off: one that is read is bounded, and is written and read again as the same',
   bytesMax: 256,
   words: [],
-  seeds: () => [packInquiry({ part: 2, precedents: [['t', 'p', 'e', 4]] })],
+  seeds: () =>
+    [1, 2, 5].map((length) =>
+      packInquiry({ part: 2, precedents: Array.from({ length }, (_, n) => ['t', 'p', 'e', 4 + n]) }),
+    ),
   run(input) {
     const inquiry = unlessRefused(() => unpackInquiry(input));
     if (!inquiry) return;
