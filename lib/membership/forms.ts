@@ -108,15 +108,26 @@ const spelledChange: WireCodec<Change> = union({
   seat: struct({ node: id }),
 });
 
+function seatFromBarrier(value: Change): Change {
+  const isSeat = value.kind === 'group-barrier' && value.group === '' && value.view === 0;
+  return isSeat ? { kind: 'seat', node: value.node } : value;
+}
+
 /** Q10: spells a seat as a barrier in no group. So a later joiner of 0.4.0 can keep the change, and pass it on. */
 const change: WireCodec<Change> = {
   write: (w, value) =>
     spelledChange.write(w, value.kind === 'seat' ? { ...value, kind: 'group-barrier', group: '', view: 0 } : value),
   read: (r) => {
     const value = spelledChange.read(r);
-    const isSeat = value.kind === 'group-barrier' && value.group === '' && value.view === 0;
-    return isSeat ? { kind: 'seat', node: value.node } : value;
+    if (value.kind === 'seat') throw new Malformed("a seat in a vote's form");
+    return seatFromBarrier(value);
   },
+};
+
+/** Q10: spells a seat by its name. It reads a barrier too: release 0.4.0 reports a vote in the form that it was sent. */
+const proposedChange: WireCodec<Change> = {
+  write: (w, value) => spelledChange.write(w, value),
+  read: (r) => seatFromBarrier(spelledChange.read(r)),
 };
 
 const changes = list(change, changesPerProposalMax);
@@ -124,10 +135,7 @@ const changes = list(change, changesPerProposalMax);
 const configChange: WireCodec<ConfigChange> = recurring(struct({ number, changes }), 2);
 const configChanges = list(configChange, configChangesPerMessageMax);
 /** Q10: a configuration change that a recovery round may decide. Release 0.4.0 cannot read one that names a seat. */
-const proposal: WireCodec<ConfigChange> = struct({
-  number,
-  changes: list<Change>({ ...change, write: (w, value) => spelledChange.write(w, value) }, changesPerProposalMax),
-});
+const proposal: WireCodec<ConfigChange> = struct({ number, changes: list(proposedChange, changesPerProposalMax) });
 
 const node = withCapabilities(struct({ ...profileFields, joined: number }));
 /** A group. It names each member by the age rank of its node: groups are many, and names are long. */
