@@ -100,13 +100,13 @@ export const sharedCopies: Target = {
   bytesMax: 256,
   words: [],
   seeds: () =>
-    [1, 4].map((format) =>
+    [1, 4, 7].map((format) =>
       Buffer.concat([encodeCopyHead(keyOf(identity), format, recordsOffset), goodLog().subarray(recordsOffset)]),
     ),
   run(input) {
     const copy = decodeCopy(input);
     if (!copy) return;
-    ok(copy.offset >= recordsOffset && [1, 2, 3, 4].includes(copy.format));
+    ok(copy.offset >= recordsOffset && [1, 2, 3, 4, 7].includes(copy.format));
     wholeRecords(Buffer.from(copy.records), identity.salt, copy.offset);
     // such a key is not UTF-8, and so cannot be written again
     if (copy.key.includes('\ufffd')) return;

@@ -1,6 +1,7 @@
 /** What a gateway and its client parse themselves. A gateway may throw nothing but a `Problem`. */
 import { deepStrictEqual, ok, strictEqual } from 'node:assert/strict';
 import { eventReader, type ServerEvent } from '../../../actors/client/events.js';
+import { Serials } from '../../../actors/client/serials.js';
 import { limitsIn } from '../../../actors/gateway/budget.js';
 import type { Exchange } from '../../../actors/gateway/exchange.js';
 import {
@@ -209,6 +210,22 @@ const paths: Target = {
   },
 };
 
+/** Each byte opens a call of a client, or closes one. The gateway must read each serial, and take no open call for closed. */
+function playCalls(input: Uint8Array): void {
+  const client = new Serials();
+  const open: number[] = [];
+  for (const byte of input) {
+    if (byte % 2 === 0) {
+      for (const number of open.splice((byte >> 1) % open.length, 1)) client.close(number);
+      continue;
+    }
+    const { number, text } = client.open();
+    open.push(number);
+    const serial = serialIn(text);
+    ok(serial?.number === number && !open.some((each) => isClosed(serial, each)), text);
+  }
+}
+
 const serials: Target = {
   name: 'serials',
   shows: 'the serials of two calls, a line each: none closes itself, and together they close just what either does',
@@ -216,6 +233,7 @@ const serials: Target = {
   words: wordsOf('.', ':', '0', '.1', '999999999999999', '-', 'e9'),
   seeds: () => bytesOf(['9:7.4.1', '12:10.3.0'].map((rest) => `serial:${'a'.repeat(28)}:${rest}`).join('\n')),
   run(input) {
+    playCalls(input);
     const [one, other] = Buffer.from(input).toString('latin1').split('\n').map(serialIn);
     if (!one || !other) return;
     ok(Number.isSafeInteger(one.number) && one.slow.length <= 20 && !isClosed(one, one.number));

@@ -61,6 +61,8 @@ if (input !== undefined) {
   if (json) console.log(JSON.stringify({ failures }));
   process.exit(failure ? 1 : 0);
 }
+// before any parser runs: V8 counts no blocks in a function that it has compiled already
+const coverage = openCoverage();
 for (const target of chosen) {
   const from = performance.now();
   const { runs, failure } = tryDamages(target);
@@ -69,7 +71,6 @@ for (const target of chosen) {
   if (failure) show(target, failure);
 }
 const tried: object[] = [];
-const coverage = openCoverage();
 for (const [i, target] of chosen.entries()) {
   const until = performance.now() + millis;
   const from = performance.now();
