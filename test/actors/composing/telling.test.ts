@@ -224,13 +224,16 @@ for (const [how, millis] of [
 ] as const) {
   for (const durable of [false, true]) {
     test(`a busy holder that ends by ${how} loses no send to an actor (durable: ${durable})`, async (t) => {
+      // only the holder that has passed a message on dispatches its sends
+      let busy = '';
       const domain = await started(t, {
         nodes: ['a', 'b', 'c', 'd', 'z'],
         groups: { directory: 'data' },
         spawn(system, node) {
           const env = environment(system);
-          const work = async (_: unknown, order: Order, ctx: Pick<Ctx, 'send'>): Promise<void> => {
-            if (node === 'b' && millis > 0) await new Promise<void>((resolve) => void env.after(millis, resolve));
+          const work = async (_: unknown, order: Order, ctx: Pick<Ctx, 'send' | 'from'>): Promise<void> => {
+            busy ||= ctx.from.name;
+            if (node === busy && millis > 0) await new Promise<void>((resolve) => void env.after(millis, resolve));
             obey(order, ctx);
           };
           return spawnSharded(system, work, 'keyed', { shards: 4, durable, replica: node !== 'z' });
@@ -241,7 +244,7 @@ for (const [how, millis] of [
       const { system, actors } = domain.node('z');
       const to = spawnStateless(system, (message: string) => void got.push(message), 'listener');
       for (let step = 0; step < 600; step++) {
-        if (step === 40) void (how === 'stop' ? stop : leaveDomain)(domain.node('b').system);
+        if (step === 40) void (how === 'stop' ? stop : leaveDomain)(domain.node(busy).system);
         said.push(String(step));
         dispatch(actors.of(String(step % 7)), { to, say: String(step) });
         await domain.advance(0.5);
