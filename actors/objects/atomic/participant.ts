@@ -125,7 +125,7 @@ export class Participant implements Claim {
     base: string,
   ): Promise<Visited> {
     const { coordinator, executor, messenger } = this.workplace;
-    const { attempt, patience, isSerial, heedsInboxes = false, tips } = visit;
+    const { attempt, patience, isSerial, heedsInboxes = false, presumed, tips } = visit;
     const earlier = this.#effectsUpTo(base);
     const stored = stateAfter(activation.stored, earlier);
     let retreat: Retreat | undefined;
@@ -133,7 +133,7 @@ export class Participant implements Claim {
       retreat = why;
       run.rollBack();
     };
-    const branch = { terms: { attempt, patience, isSerial, heedsInboxes }, messenger, tips, onRetreat };
+    const branch = { terms: { attempt, patience, isSerial, heedsInboxes, presumed }, messenger, tips, onRetreat };
     const run = new Run(coordinator, activation.key, work.origin, (own) => new AtomicCalls(own, branch));
     const { touched } = run.innerCalls() as AtomicCalls;
     if (earlier.length > 0) run.ground = this.#groundOn(stored, earlier);

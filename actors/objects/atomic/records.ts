@@ -43,6 +43,12 @@ export interface Decision {
   readonly tips: readonly Tip[];
 }
 
+/** An object that has a unique value. */
+export interface Holding {
+  readonly at: Place;
+  readonly position: string;
+}
+
 /** What all inner calls of an attempt share. */
 export interface Terms {
   readonly attempt: Attempt;
@@ -52,6 +58,8 @@ export interface Terms {
   readonly isSerial: boolean;
   /** True if it gives way rather than send to a full inbox. */
   readonly heedsInboxes?: boolean;
+  /** The holders that its claims do not lock (rule UQ8). */
+  readonly presumed?: readonly Holding[] | undefined;
 }
 
 /** Locks an object, and then calls it, reads it, or does no more. `tips` are by the addresses of objects. */
@@ -71,7 +79,8 @@ export interface Touch extends Tip {
 /** Why an attempt gives way to the next. One that is `held` has been a probe, and has no next. */
 export type Retreat =
   | { readonly why: 'wounded' | 'overlap' | 'unlocked' | 'full' | 'held' }
-  | { readonly why: 'blocked'; readonly at: Place };
+  /** It has a `position` if only a claim of that value has wanted the object. */
+  | { readonly why: 'blocked'; readonly at: Place; readonly position?: string };
 
 /** The reply to a visit. */
 export type Visited = { readonly touched: readonly Touch[] } & (
@@ -108,8 +117,14 @@ interface CatchUp {
   readonly isForShard: boolean;
 }
 
+/** Asks whether the object still has a unique value. */
+interface Holds {
+  readonly kind: 'holds';
+  readonly position: string;
+}
+
 /** What one coordinator asks of another. */
-export type Message = Visit | Settle | Inquiry | Peek | CatchUp;
+export type Message = Visit | Settle | Inquiry | Peek | CatchUp | Holds;
 
 /** True if both name one object. */
 export function isSamePlace(one: Place, other: Place): boolean {

@@ -7,6 +7,7 @@ import type { Activation, Coordinator } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
 import type { Job, JobRunner } from '../job.js';
 import type { Run } from '../run/run.js';
+import { isHolder } from '../unique/lookup.js';
 import { claimValues, type Running, type Verdict } from '../unique/ordinary-claims.js';
 import type { Value } from '../unique/values.js';
 import { Decider, type RootCall } from './decider.js';
@@ -14,7 +15,7 @@ import { Participant } from './participant.js';
 import { Readers } from './reading.js';
 import { inDoubt, isSamePlace, noIntent } from './records.js';
 import type { Intent } from '../replica/records.js';
-import type { Attempt, Inquiry, Message, Place, Visit, Visited } from './records.js';
+import type { Attempt, Holding, Inquiry, Message, Place, Visit, Visited } from './records.js';
 import { Workplace } from './workplace.js';
 
 /** The first wait for a lock behind an ordinary method, in milliseconds. */
@@ -92,10 +93,11 @@ export class Transactions {
     let order: readonly Place[] = [root];
     let patience = firstPatience;
     let isSerial = false;
+    let presumed: readonly Holding[] | undefined;
     while (!this.#coordinator.isOver) {
       const attempt = { id: this.#workplace.freshId(), since, call: call.job.origin.id, root, method, epoch };
       const heedsInboxes = this.#mayWait(call, env.now() - since);
-      const decider = new Decider(this.#workplace, call, { attempt, patience, isSerial, heedsInboxes });
+      const decider = new Decider(this.#workplace, call, { attempt, patience, isSerial, heedsInboxes, presumed });
       this.#deciders.set(attempt.id, decider);
       void decider.begin(call.refusal() ? [root] : order);
       const retreat: Awaited<Decider['ended']> = await decider.ended;
@@ -107,9 +109,14 @@ export class Transactions {
         await new Promise<void>((resolve) => env.after(fullMillis, resolve));
       }
       isSerial ||= retreat.why === 'overlap';
+      if (retreat.why === 'unlocked') presumed = undefined;
       if (retreat.why !== 'blocked') continue;
-      order = [retreat.at, ...order.filter((place) => !isSamePlace(place, retreat.at))];
       patience *= 2;
+      const { at, position } = retreat;
+      if (position === undefined) order = [at, ...order.filter((place) => !isSamePlace(place, at))];
+      else presumed = [...(presumed ?? []), { at, position }];
+      // without the lock, nothing would show that a parallel call takes the value from its holder
+      isSerial ||= position !== undefined;
     }
   }
 
@@ -149,6 +156,10 @@ export class Transactions {
       case 'catch-up': {
         const obstacle = await this.#readers.serve(message.isForShard ? undefined : key);
         return () => obstacle;
+      }
+      case 'holds': {
+        const holds = await isHolder(this.#coordinator, key, message.position);
+        return () => holds;
       }
       case 'inquiry': {
         const decider = this.#deciders.get(message.id);
