@@ -3,9 +3,9 @@ import test from 'ava';
 import { runCli } from '../../harness/commands.js';
 import { AtomicTrial, type Backup } from './trial.js';
 
-/** Takes backups until one has caught a transaction at this stage. */
+/** Takes backups until one has caught a transaction at this stage. About one in thirty catches a decision. */
 async function backUpWith(trial: AtomicTrial, stage: 'intent' | 'decision'): Promise<Backup> {
-  for (let left = 100; left > 0; left--) {
+  for (let left = 300; left > 0; left--) {
     const backup = await trial.backUp();
     const { code, stdout, stderr } = await runCli('disk', backup.folder, '--group', 'x', '--objects');
     trial.t.is(code, 0, stderr);
