@@ -1,8 +1,10 @@
 /** L6: a member that waits for a log or a holder keeps no message from its node's other groups. */
 import test from 'ava';
+import { hostOf } from '../../../actors/host/registry.js';
 import { ask, explain, groupRef, read, spawnReplicated, type Context } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { isDue } from '../../../lib/p2p/past.js';
+import type { Node } from '../../../lib/state/node.js';
 
 function add(sum: number, n: number, ctx: Context<number, number>): number {
   ctx.reply(sum + n);
@@ -25,6 +27,11 @@ for (const durable of [true, false]) {
     await domain.advance(15_000);
     t.not(explain(stranded).status, 'active');
     await t.notThrowsAsync(call('other'));
+    // the call has not waited for that past, so the reply has to pass it on
+    const [a, b] = ['a', 'b'].map((node) => hostOf(domain.node(node).system).incarnation.core!) as [Node, Node];
+    const toldBy = (from: Node, to: Node) => from.links.get(to.self)?.p2pMessages.told.get(b.groups.get('lost')!.id);
+    t.truthy(toldBy(a, b));
+    t.deepEqual(toldBy(b, a), toldBy(a, b));
     domain.heal();
     t.is(await domain.until(read(stranded, (sum) => sum)), 1);
   });

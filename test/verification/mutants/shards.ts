@@ -272,8 +272,8 @@ export const shardMutants: readonly Mutant[] = [
     file: 'p2p/past.js',
     find: 'own.isShard || !isStranded(node, own)',
     replace: 'own.isShard || !isStranded(node, own) || hit()',
-    foundBy: 'verification/simulation/simulation',
-    title: 'L6: a member that waits for a holder',
+    foundBy: 'verification/durable/stranded',
+    title: 'L6: a node whose member waits for a holder',
   },
   {
     name: 'a message skips multicasts of the view that a member waits for',

@@ -33,10 +33,6 @@ test('seeds with stated voters hold all properties, under cuts that move, open o
   t.deepEqual(missing, []);
 });
 
-test('L6: a member that waits for a holder passes on the past of a message', (t) => {
-  t.deepEqual(run(17_985_661_020_642, libraryCore, libraryChecker).result.violations, []);
-});
-
 test('a seed gives the same trace, byte for byte, each time', (t) => {
   for (const seed of seeds(1001, Math.ceil(count / 7.5)))
     t.deepEqual(play({ seed, twice: true }).result.violations, [], `seed ${seed}`);
