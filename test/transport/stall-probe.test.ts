@@ -12,9 +12,10 @@ const isLinux = process.platform === 'linux';
 if (!isLinux) console.log('the stall probe is not tried: it needs the /proc of Linux');
 const onLinux = isLinux ? test : test.skip;
 
-/** Starts a process that reads at this port, and returns its id. */
+/** Starts a process that reads at this port and has many open files, and returns its id. */
 async function reader(t: ExecutionContext, port: number): Promise<number> {
-  const program = `dgram.createSocket({ type: 'udp4', reuseAddr: true }).bind(${port}, '127.0.0.1', console.log)`;
+  const open = '() => { for (let i = 0; i < 600; i++) fs.openSync(os.devNull); console.log(); }';
+  const program = `dgram.createSocket({ type: 'udp4', reuseAddr: true }).bind(${port}, '127.0.0.1', ${open})`;
   const child = spawn(process.execPath, ['-e', program]);
   t.teardown(() => void child.kill('SIGKILL'));
   await once(child.stdout, 'data');

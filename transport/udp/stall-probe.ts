@@ -43,12 +43,12 @@ function lookAtProcess(pid: number, sockets: ReadonlyMap<string, boolean>): Foun
   try {
     for (let count = 0; count < descriptorsMax; count++) {
       const descriptor = folder.readSync();
-      if (descriptor === null) return found;
+      if (descriptor === null) break;
       const hasUnread = sockets.get(targetOf(`/proc/${pid}/fd/${descriptor.name}`));
       if (hasUnread) return 'somebody';
       if (hasUnread === false) found = 'nobody';
     }
-    return 'silence';
+    return found;
   } finally {
     folder.closeSync();
   }
