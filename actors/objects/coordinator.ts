@@ -92,6 +92,9 @@ export class Activation {
   streak = 0;
   /** Names its entries in indexes, as staged. Undefined until its state is there. */
   listing: string | undefined;
+  /** See atomic/pins.ts. */
+  isPinnable = false;
+  pin: Promise<void> | undefined;
   /** See `Coordinator.itemsOf`. */
   items: ObjectItems | undefined;
   /** Gets its effects, also those of transactions to which its task gives way. */
@@ -220,7 +223,12 @@ export class Coordinator implements Runner {
   interpose(key: string, amend: (activation: Activation) => void): void {
     const activation = this.activations.get(key);
     if (activation?.isBusy && activation.listing !== undefined) return amend(activation);
-    const { tasks } = this.enqueue(key, amend);
+    this.enqueueFirst(key, amend);
+  }
+
+  /** Puts a task before those of its key that have not begun. */
+  enqueueFirst(key: string, task: Task): void {
+    const { tasks } = this.enqueue(key, task);
     tasks.unshift(tasks.pop() as Task);
   }
 

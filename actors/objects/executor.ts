@@ -8,6 +8,7 @@ import { type Packed, unpack } from '../common/packing.js';
 import { erasedAnswer, errorIn, isError } from './answer.js';
 import { assert } from './assert.js';
 import { AtomicCalls } from './atomic/atomic-calls.js';
+import { awaitPinnable } from './atomic/pins.js';
 import { Transactions } from './atomic/transactions.js';
 import type { Activation, Coordinator, Task } from './coordinator.js';
 import { Drafts } from './drafts.js';
@@ -155,7 +156,8 @@ export class Executor implements JobRunner {
     else journal.load(record, earlier);
     if (!record.failure) journal.resumptions = record.head.resumptions + 1;
     const method = methodOf(env.codec, job.call);
-    const plan = await recover(journal, isVoid ? undefined : record.failure, `${kind.title(activation.key)}.${method}`);
+    const recovery = recover(journal, isVoid ? undefined : record.failure, `${kind.title(activation.key)}.${method}`);
+    const plan = await awaitPinnable(activation, recovery, (found) => found);
     // a method that ends its process must find this run counted
     journal.stage();
     if (!(await coordinator.confirmed()) || coordinator.isOver) return;
@@ -212,7 +214,7 @@ export class Executor implements JobRunner {
     const outcome = inEmptyContext(span ? () => span.within(begin) : begin);
     if (!(outcome instanceof Promise)) return end(outcome);
     port.timeRun(run, false);
-    return outcome.then(end);
+    return run.isAtomic ? outcome.then(end) : awaitPinnable(activation, outcome, end);
   }
 
   /** Goes on from an aborted run as the next coordinator would (rule NM2). */
@@ -234,7 +236,7 @@ export class Executor implements JobRunner {
   #finish(activation: Activation, job: Job, run: Run, outcome: Outcome): Promise<void> | void {
     const drained = run.inner instanceof JournaledCalls ? run.inner.drain() : undefined;
     if (!drained) return this.#admit(activation, job, run, outcome);
-    return drained.then(() =>
+    return awaitPinnable(activation, drained, () =>
       this.#admit(activation, job, run, run.hasFailed ? failure(run.runner.kind, run.error) : outcome),
     );
   }

@@ -15,8 +15,6 @@ import type { ClaimEffect } from '../unique/records.js';
 import { LooseEnds } from './loose-ends.js';
 import type { Messenger } from './messenger.js';
 import {
-  type Holding,
-  isSamePlace,
   noIntent,
   type Place,
   type Retreat,
@@ -38,8 +36,6 @@ export interface Branch {
   readonly tips: ReadonlyMap<string, string>;
   /** The attempt cannot go on. */
   onRetreat(retreat: Retreat): void;
-  /** Ends the attempt unless these objects still have their values. */
-  confirm?(presumed: readonly Holding[]): Promise<void>;
   /** Gets each object that may be locked, also after the run's end. */
   onLocked?(address: string, place: Place): void;
   /** The method has returned, and all its calls have ended. */
@@ -90,18 +86,12 @@ export class AtomicCalls implements InnerCalls {
     return place < 0 || callers.slice(0, place + 1).includes(addressOf(root.kind, root.key));
   }
 
-  /** True for a holder that needs no lock: it has blocked an earlier attempt, and this one has not changed it. */
-  presumes({ at, position }: Holding): boolean {
-    if (this.#tips.has(addressOf(at.kind, at.key))) return false;
-    return this.branch.terms.presumed?.some((each) => each.position === position && isSamePlace(each.at, at)) === true;
-  }
-
-  /** Locks an object, and gives its stored state with the transaction's changes. A claim names its value's `position`. */
-  stateOf(client: ShardClient, key: string, position?: string): Promise<Seen> {
+  /** Locks an object, and gives its stored state with the transaction's changes. */
+  stateOf(client: ShardClient, key: string, how: 'read' | 'read-rival' = 'read'): Promise<Seen> {
     const { runner, key: own, origin } = this.run;
     const waiting = [addressOf(runner.kind.name, own), ...(origin.chain ?? []).map(([address]) => address)];
-    const work = waiting.includes(addressOf(client.kind.name, key)) ? 'read-back' : 'read';
-    if (this.canLock(client.kind, key)) return this.#inTurn(client, key, work, position) as Promise<Seen>;
+    const work = waiting.includes(addressOf(client.kind.name, key)) ? 'read-back' : how;
+    if (this.canLock(client.kind, key)) return this.#inTurn(client, key, work) as Promise<Seen>;
     const why = `${this.run.title} cannot lock ${client.kind.title(key)}, whose method waits for it`;
     return Promise.reject(new CallFailed('cycle', `${why}: pass the values as arguments, or make that method atomic`));
   }
@@ -125,16 +115,16 @@ export class AtomicCalls implements InnerCalls {
     this.branch.onComplete?.(this.touched.values());
   }
 
-  async #inTurn(client: ShardClient, key: string, work: Visit['work'], position?: string): Promise<unknown> {
+  async #inTurn(client: ShardClient, key: string, work: Visit['work']): Promise<unknown> {
     const place = { kind: client.kind.name, key };
     const lane = this.branch.terms.isSerial ? '' : addressOf(place.kind, key);
-    const visit = (): Promise<Answer> => this.#visit(client.kind, place, work, position);
+    const visit = (): Promise<Answer> => this.#visit(client.kind, place, work);
     const answer = this.#lanes.get(lane)?.then(visit) ?? visit();
     this.#lanes.set(lane, answer.catch(ignore));
     return unwrap(client.env.codec, await answer, client.kind.errors);
   }
 
-  async #visit(kind: Kind, place: Place, work: Visit['work'], position?: string): Promise<Answer> {
+  async #visit(kind: Kind, place: Place, work: Visit['work']): Promise<Answer> {
     const { run, branch } = this;
     this.#checkTarget(kind, place.key);
     if (run.isOpen) this.#note(place);
@@ -150,9 +140,7 @@ export class AtomicCalls implements InnerCalls {
     for (const touch of reply.touched) this.#note(touch.place, touch.bytes);
     const retreat = 'retreat' in reply ? reply.retreat : this.#adopt(reply.touched, reply.answer);
     if (retreat?.why === 'held' && run.isOpen) run.hold();
-    if (retreat && run.isOpen)
-      branch.onRetreat(retreat.why === 'blocked' && position ? { ...retreat, position } : retreat);
-    if (branch.terms.presumed && run.isOpen) await branch.confirm?.(branch.terms.presumed);
+    if (retreat && run.isOpen) branch.onRetreat(retreat);
     if (!run.isOpen || 'retreat' in reply) throw run.refusal();
     return reply.answer;
   }

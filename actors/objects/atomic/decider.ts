@@ -14,7 +14,7 @@ import { AtomicCalls, type Branch, readBack } from './atomic-calls.js';
 import type { Claim, Host, Lock } from './lock.js';
 import type { Messenger } from './messenger.js';
 import { isSamePlace, noIntent } from './records.js';
-import type { Attempt, Holding, Place, Retreat, Terms, Touch, Visited } from './records.js';
+import type { Attempt, Place, Retreat, Terms, Touch, Visited } from './records.js';
 import type { Workplace } from './workplace.js';
 
 /** A call of an atomic method, through all its attempts. */
@@ -99,11 +99,6 @@ export class Decider implements Claim, Branch {
 
   onRetreat(retreat: Retreat): void {
     this.abort(retreat);
-  }
-
-  async confirm(presumed: readonly Holding[]): Promise<void> {
-    const replies = presumed.map(({ at, position }) => this.messenger.request(at, { kind: 'holds', position }));
-    if ((await Promise.all(replies)).some((holds) => holds !== true)) this.abort({ why: 'unlocked' });
   }
 
   onLocked(address: string, place: Place): void {

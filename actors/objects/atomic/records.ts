@@ -43,12 +43,6 @@ export interface Decision {
   readonly tips: readonly Tip[];
 }
 
-/** An object that has a unique value. */
-export interface Holding {
-  readonly at: Place;
-  readonly position: string;
-}
-
 /** What all inner calls of an attempt share. */
 export interface Terms {
   readonly attempt: Attempt;
@@ -58,16 +52,20 @@ export interface Terms {
   readonly isSerial: boolean;
   /** True if it gives way rather than send to a full inbox. */
   readonly heedsInboxes?: boolean;
-  /** The holders that its claims do not lock (rule UQ8). */
-  readonly presumed?: readonly Holding[] | undefined;
 }
 
 /** Locks an object, and then calls it, reads it, or does no more. `tips` are by the addresses of objects. */
 export interface Visit extends Terms {
   readonly kind: 'visit';
   readonly tips: ReadonlyMap<string, string>;
-  /** `read-back` reads an object whose own run waits for this visit. */
-  readonly work: { readonly call: Packed; readonly origin: Origin } | 'read' | 'read-back' | 'lock' | ClaimEffect;
+  /** `read-back` reads an object whose own run waits for this visit. `read-rival` is a claim's read, for which a pin will do. */
+  readonly work:
+    | { readonly call: Packed; readonly origin: Origin }
+    | 'read'
+    | 'read-back'
+    | 'read-rival'
+    | 'lock'
+    | ClaimEffect;
 }
 
 /** An object that a visit has locked: the intent that it has found there, and the size of all its intents. */
@@ -79,8 +77,8 @@ export interface Touch extends Tip {
 /** Why an attempt gives way to the next. One that is `held` has been a probe, and has no next. */
 export type Retreat =
   | { readonly why: 'wounded' | 'overlap' | 'unlocked' | 'full' | 'held' }
-  /** It has a `position` if only a claim of that value has wanted the object. */
-  | { readonly why: 'blocked'; readonly at: Place; readonly position?: string };
+  /** The next attempt locks `at` first. A claim's rival is not named. */
+  | { readonly why: 'blocked'; readonly at?: Place };
 
 /** The reply to a visit. */
 export type Visited = { readonly touched: readonly Touch[] } & (
@@ -117,14 +115,8 @@ interface CatchUp {
   readonly isForShard: boolean;
 }
 
-/** Asks whether the object still has a unique value. */
-interface Holds {
-  readonly kind: 'holds';
-  readonly position: string;
-}
-
 /** What one coordinator asks of another. */
-export type Message = Visit | Settle | Inquiry | Peek | CatchUp | Holds;
+export type Message = Visit | Settle | Inquiry | Peek | CatchUp;
 
 /** True if both name one object. */
 export function isSamePlace(one: Place, other: Place): boolean {

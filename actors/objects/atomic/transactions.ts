@@ -7,15 +7,13 @@ import type { Activation, Coordinator } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
 import type { Job, JobRunner } from '../job.js';
 import type { Run } from '../run/run.js';
-import { isHolder } from '../unique/lookup.js';
 import { claimValues, type Running, type Verdict } from '../unique/ordinary-claims.js';
 import type { Value } from '../unique/values.js';
 import { Decider, type RootCall } from './decider.js';
-import { Participant } from './participant.js';
+import { Participant, type Start } from './participant.js';
 import { Readers } from './reading.js';
 import { inDoubt, isSamePlace, noIntent } from './records.js';
-import type { Intent } from '../replica/records.js';
-import type { Attempt, Holding, Inquiry, Message, Place, Visit, Visited } from './records.js';
+import type { Attempt, Inquiry, Message, Place, Visit, Visited } from './records.js';
 import { Workplace } from './workplace.js';
 
 /** The first wait for a lock behind an ordinary method, in milliseconds. */
@@ -46,7 +44,7 @@ export class Transactions {
   takeOver(): void {
     const { locks, decisions } = this.#coordinator.rows;
     const workplace = this.#workplace;
-    for (const [key, { attempt, intents }] of locks.range()) this.#join(key, attempt, Infinity, intents);
+    for (const [key, { attempt, intents }] of locks.range()) this.#join(key, attempt, { patience: Infinity, intents });
     for (const [id, { tips }] of decisions.range()) workplace.messenger.safely(() => void workplace.announce(id, tips));
   }
 
@@ -93,11 +91,10 @@ export class Transactions {
     let order: readonly Place[] = [root];
     let patience = firstPatience;
     let isSerial = false;
-    let presumed: readonly Holding[] | undefined;
     while (!this.#coordinator.isOver) {
       const attempt = { id: this.#workplace.freshId(), since, call: call.job.origin.id, root, method, epoch };
       const heedsInboxes = this.#mayWait(call, env.now() - since);
-      const decider = new Decider(this.#workplace, call, { attempt, patience, isSerial, heedsInboxes, presumed });
+      const decider = new Decider(this.#workplace, call, { attempt, patience, isSerial, heedsInboxes });
       this.#deciders.set(attempt.id, decider);
       void decider.begin(call.refusal() ? [root] : order);
       const retreat: Awaited<Decider['ended']> = await decider.ended;
@@ -109,14 +106,10 @@ export class Transactions {
         await new Promise<void>((resolve) => env.after(fullMillis, resolve));
       }
       isSerial ||= retreat.why === 'overlap';
-      if (retreat.why === 'unlocked') presumed = undefined;
       if (retreat.why !== 'blocked') continue;
+      const { at } = retreat;
+      if (at) order = [at, ...order.filter((place) => !isSamePlace(place, at))];
       patience *= 2;
-      const { at, position } = retreat;
-      if (position === undefined) order = [at, ...order.filter((place) => !isSamePlace(place, at))];
-      else presumed = [...(presumed ?? []), { at, position }];
-      // without the lock, nothing would show that a parallel call takes the value from its holder
-      isSerial ||= position !== undefined;
     }
   }
 
@@ -157,10 +150,6 @@ export class Transactions {
         const obstacle = await this.#readers.serve(message.isForShard ? undefined : key);
         return () => obstacle;
       }
-      case 'holds': {
-        const holds = await isHolder(this.#coordinator, key, message.position);
-        return () => holds;
-      }
       case 'inquiry': {
         const decider = this.#deciders.get(message.id);
         if (message.wounds) decider?.onWound();
@@ -173,18 +162,18 @@ export class Transactions {
   }
 
   #visit(key: string, visit: Visit): Promise<Visited> | Visited {
-    const { attempt, patience } = visit;
+    const { attempt, patience, work } = visit;
+    const start = { patience, mayPin: work === 'read-rival' };
     const { kind } = this.#coordinator;
     if (!isSamePlace(attempt.root, { kind: kind.name, key }))
-      return (this.#participants.get(`${attempt.id} ${key}`) ?? this.#join(key, attempt, patience)).visit(visit);
+      return (this.#participants.get(`${attempt.id} ${key}`) ?? this.#join(key, attempt, start)).visit(visit);
     // only a read comes back to the root, since a call would be a cycle
     const decider = this.#deciders.get(attempt.id);
     return decider instanceof Decider ? decider.readBack() : { retreat: { why: 'unlocked' }, touched: [] };
   }
 
-  #join(key: string, attempt: Attempt, patience: number, intents?: readonly Intent[]): Participant {
+  #join(key: string, attempt: Attempt, start: Start): Participant {
     const name = `${attempt.id} ${key}`;
-    const start = intents ? { patience, intents } : { patience };
     const participant = new Participant(this.#workplace, key, attempt, start, () => {
       this.#participants.delete(name);
       this.#readers.noteEnd(name);

@@ -4,7 +4,7 @@
  */
 import { type Packed, sizeOf } from '../../common/packing.js';
 import { must } from '../assert.js';
-import type { Holding, Seen, Touch } from '../atomic/records.js';
+import type { Seen, Touch } from '../atomic/records.js';
 import { isDeparture, type ShardClient } from '../calls/shard-client.js';
 import type { Coordinator, Site } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
@@ -21,8 +21,7 @@ import { lockKeyOf, shownAt, storedBefore, unlessThrown, type Value, valuesIn } 
 interface Calls {
   readonly touched: ReadonlyMap<string, Touch>;
   canLock(kind: Site['kind'], key: string): boolean;
-  presumes(holding: Holding): boolean;
-  stateOf(client: ShardClient, key: string, position: string): Promise<Seen>;
+  stateOf(client: ShardClient, key: string, how: 'read-rival'): Promise<Seen>;
   claimantsBefore(client: ShardClient, key: string, claim: ClaimEffect): Promise<string[]>;
 }
 
@@ -117,8 +116,7 @@ export class AtomicClaims {
     if (!calls.canLock(site.kind, rival)) return true;
     // a caller within the transaction may yet drop the value, and is checked when it returns
     if (run.origin.chain?.some(([caller]) => caller === addressOf(site.kind.name, rival))) return false;
-    if (calls.presumes({ at: { kind: site.kind.name, key: rival }, position })) return true;
-    const [data] = await calls.stateOf(this.#clientOf(rival), rival, position);
+    const [data] = await calls.stateOf(this.#clientOf(rival), rival, 'read-rival');
     const listing = set.listingOf(rival, data, await set.insist(rival, data, () => this.#matters));
     return positionsIn(listing).some((each) => each === position || each === failedTag + index.start);
   }

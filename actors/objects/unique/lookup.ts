@@ -34,17 +34,6 @@ export async function holdersOf(site: Site, { index, position }: Value, isPatien
   return { keys: hits.map(([, key]) => key), hasMore, isComplete: count === 0 };
 }
 
-/** False also if the lookup fails, or the index is no longer in force. */
-export async function isHolder(coordinator: Coordinator, key: string, position: string): Promise<boolean> {
-  const { site, kind, indexer } = coordinator;
-  const index = indexer?.refresh()?.unique.find(({ start }) => position.startsWith(start));
-  if (!index) return false;
-  return holdersOf(site, { index, position }, patienceOf(coordinator, kind.limits.timeLimit / 2)).then(
-    ({ keys }) => keys.includes(key),
-    () => false,
-  );
-}
-
 /** The patience of a claim that begins now. It ends early when other indexes come into force. */
 export function patienceOf({ env, indexer }: Coordinator, millis: number): () => boolean {
   const until = env.elapsed() + millis;

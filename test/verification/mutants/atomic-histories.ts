@@ -49,9 +49,9 @@ export const atomicHistoryMutants: readonly Mutant[] = [
     rule: 'UQ4',
     why: 'A freed value is refused.',
     file: '../actors/objects/atomic/participant.js',
-    find: "work === 'read' ? stateAfter(activation.stored, this.#effectsUpTo(base))",
+    find: "work !== 'lock' ? stateAfter(activation.stored, this.#effectsUpTo(base))",
     replace:
-      "work === 'read' ? (stateAfter(activation.stored, this.#effectsUpTo(base)) ?? (hit() && activation.stored))",
+      "work !== 'lock' ? (stateAfter(activation.stored, this.#effectsUpTo(base)) ?? (hit() && activation.stored))",
     foundBy: 'verification/transactions/simulation',
     title: 'crossing pairs show no NOT-TAKEN',
   },

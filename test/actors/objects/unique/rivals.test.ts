@@ -19,25 +19,68 @@ for (const [who, claim] of Object.entries(claims)) {
   });
 }
 
-test('a transaction that was refused a value sees nothing that followed its release', async (t) => {
-  const { domain, set, of, plain, atomic, expectRest } = await started(t);
-  await set('ann', 'x');
-  const released = plain('ann', (ctx, here) => here.sleep(500).then(() => delete ctx.state.email));
-  void released.then(() => of('bob').set('after'));
-  await domain.advance(10);
-  const seen = atomic('cy', async (_, here) => {
-    const verdict = await verdictOf(here.of('dee').set('x'));
-    await here.sleep(1000);
-    return [verdict, (await here.of('bob').get()).email];
-  });
-  t.deepEqual(await domain.until(seen), ['ok', 'after']);
-  await expectRest();
+test('a holder whose journal waits for the caller in a new term holds up no claim', async (t) => {
+  const { domain, set, plain, verdicts, findAt, split } = await started(t, {}, { nodes: ['a', 'b', 'c', 'z'] });
+  await split();
+  const [holder, caller] = [await findAt('c'), await findAt('a')];
+  await set(holder, 'x');
+  const calls = [
+    plain(holder, (_, here) => here.sleep(50).then(() => here.of(caller).set('y'))),
+    plain(caller, (_, here) => here.sleep(3000).then(() => here.of('cy').atomic(script(claims['its root']!)))),
+  ];
+  await domain.advance(200);
+  domain.crash('c');
+  t.is(await verdicts(...calls), 'ok taken');
 });
 
+test('claims of two values of one holder pin it in turn', async (t) => {
+  const { domain, plain, atomic, verdicts } = await started(t);
+  await verdicts(plain('ann', (ctx) => Object.assign(ctx.state, { email: 'x', nick: 'n' })));
+  const claimNick = script((ctx) => (ctx.state.nick = 'n'));
+  const holder = plain('ann', (_, here) => here.sleep(10).then(() => here.of('bob').set('y')));
+  const caller = plain('bob', (_, here) => here.sleep(100).then(() => here.of('cy').atomic(claimNick)));
+  await domain.advance(20);
+  const first = atomic('eve', (_, here) => verdictOf(here.of('dee').set('x')).then(() => here.sleep(7000)));
+  t.is(await verdicts(holder, caller, first), 'ok taken ok');
+});
+
+for (const crashes of [false, true]) {
+  test(`a value stays taken until the refused transaction ends (its holder's coordinator crashes: ${crashes})`, async (t) => {
+    const kit = await started(t, {}, { nodes: ['a', 'b', 'c', 'z'] });
+    const { domain, set, of, plain, atomic, verdicts, findAt, expectRest } = kit;
+    await kit.split();
+    const [holder, root] = [await findAt('c'), await findAt('a')];
+    await set(holder, 'x');
+    // the first query would wound the transaction (UQ7)
+    await kit.listed();
+    const dropped = plain(holder, async (ctx, here) => {
+      await here.of('bob').set('y');
+      await here.sleep(1000);
+      delete ctx.state.email;
+    });
+    await domain.advance(100);
+    let attempts = 0;
+    const refused = atomic(root, async (_, here) => {
+      attempts += 1;
+      const verdict = await verdictOf(here.of('dee').set('x'));
+      await here.sleep(6000);
+      return verdict;
+    });
+    await domain.advance(300);
+    if (crashes) domain.crash('c');
+    await domain.advance(4000);
+    t.is(await kit.listed(), `${holder}:x bob:y`);
+    t.deepEqual([await domain.until(refused), attempts], ['taken', 1]);
+    t.is(await verdicts(dropped), 'ok');
+    t.deepEqual(await domain.until(of(holder).get()), {});
+    await expectRest();
+  });
+}
+
 test('a transaction takes a value from a holder that was busy at first', async (t) => {
-  const { domain, set, plain, atomic, verdicts, listed } = await started(t);
+  const { domain, set, of, plain, atomic, verdicts, listed } = await started(t);
   await set('ann', 'x');
-  const busy = plain('ann', (_, here) => here.sleep(500));
+  const busy = plain('ann', (ctx, here) => here.sleep(500).then(() => (ctx.state.visits = 1)));
   await domain.advance(10);
   const taking = atomic('cy', async (_, here) => {
     await verdictOf(here.of('dee').set('x'));
@@ -45,4 +88,5 @@ test('a transaction takes a value from a holder that was busy at first', async (
   });
   t.is(await verdicts(busy, taking), 'ok ok');
   t.is(await listed(), 'dee:x');
+  t.like(await domain.until(of('ann').get()), { email: undefined, visits: 1 });
 });
