@@ -52,7 +52,7 @@ test('a host with an old log begins no deleted shard, however late the give-up c
 });
 
 // a host of release 0.3.0 does the same a second after the deletion
-for (const lead of [0, 2, 4, 6, 8, 12, 20, 50]) {
+for (const lead of [-8, -6, -5, -4, -3, -2, -1, 0, 2, 4, 6, 8, 12, 20, 50]) {
   test(`a give-up succeeds although a newcomer begins the deleted shard ${lead} ms before`, async (t) => {
     const { domain, isDeleted, giveUp } = await lost(t);
     const isLog = (path: string) => path.endsWith('.log');
@@ -62,9 +62,11 @@ for (const lead of [0, 2, 4, 6, 8, 12, 20, 50]) {
     await domain.until(isDeleted);
     domain.pause('b');
     await domain.until(() => members.has(group));
-    release();
-    await domain.advance(lead);
-    domain.resume('b');
+    const resume = (): void => domain.resume('b');
+    const [first, second] = lead < 0 ? [resume, release] : [release, resume];
+    first();
+    await domain.advance(Math.abs(lead));
+    second();
     await domain.until(given);
     t.deepEqual(await readAll(domain, ['ann']), [[]]);
   });
