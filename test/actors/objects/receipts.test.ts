@@ -77,6 +77,16 @@ test('a key is remembered for five minutes, and then its shard rests', async (t)
   t.is(await add(), 2);
 });
 
+test("a key is remembered when its user's earlier one expires", async (t) => {
+  const { domain, lists } = await started(t);
+  await domain.until(callAs(lists.of('early'), once).add(0));
+  await domain.advance(59_000);
+  const add = () => domain.until(callAs(lists.of('k'), once).add('tea'));
+  await add();
+  await domain.advance(299_900);
+  t.is(await add(), 1);
+});
+
 test('a full table refuses calls and forgets none, and one user cannot fill it', async (t) => {
   const { domain, lists, fails } = await started(t, { rememberBytesMax: 2000 });
   const add = (user: typeof ann, n: number) => callAs(lists.of('k'), { user, idempotencyKey: String(n) }).add(n);

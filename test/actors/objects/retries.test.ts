@@ -142,6 +142,22 @@ test('memos of before the switch book nothing twice if the calls come in another
   t.is(await books(), 'cake tea');
 });
 
+test('a conflict with such a memo fails no retry, although its reply comes after the run', async (t) => {
+  let runs = 0;
+  const tea = script((ctx) => (runs === 1 ? fail() : ctx.state.push('tea')));
+  const cake = script((ctx) => ctx.state.push('cake'));
+  const job = script((_, { lists, sleep }) => {
+    const calls = (++runs === 2 ? [cake, tea] : [tea, cake]).map((each) => lists.of('to').act(each));
+    return Promise.all([...calls, runs === 2 && sleep(50).then(() => fail())]);
+  });
+  const { domain, act, books, retry } = await sent(t, job, { attempts: 1 }, held);
+  await domain.until(switchRelease(domain.node('a').system));
+  void act('to', (_, { sleep }) => sleep(500));
+  await retry('failed.retry');
+  await retry('failed.retry');
+  t.is(await books(), 'cake tea');
+});
+
 test('a repetition after the switch gets the answers of its try before it', async (t) => {
   const { domain, lists, list, coordinator, cohorts, replica } = await started(t, {}, { nodes, ...held });
   let runs = 0;

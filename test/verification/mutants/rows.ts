@@ -84,7 +84,7 @@ export const rowMutants: readonly Mutant[] = [
     file: '../actors/objects/journal/recovery.js',
     find: 'journal.endedAttempt ?? attempt',
     replace: 'hit() && attempt',
-    foundBy: 'actors/objects/cold/suites',
-    title: 'memos of before the switch book',
+    foundBy: 'actors/objects/retries',
+    title: 'a conflict with such a memo',
   },
 ];
