@@ -1,5 +1,4 @@
 /** The removal of a durable object takes its events and results out of what a backup copies, and retries work as before. */
-import { inspect } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { ask, type GroupRef, switchRelease } from '../../../../actors/index.js';
@@ -14,6 +13,14 @@ const remove: Script = (ctx) => ctx.remove();
 const tell: Script = (ctx) => `secret ${++ctx.state}`;
 const count: Script = (ctx) => ++ctx.state;
 
+/** Searches bytes too: a large value is packed as such, and so is an error with a long stack. */
+function contains(value: unknown, text: string): boolean {
+  if (value instanceof Uint8Array) return Buffer.from(value).includes(text);
+  if (typeof value !== 'object' || value === null) return String(value).includes(text);
+  const parts: unknown[] = value instanceof Map || value instanceof Set ? [...value] : Object.entries(value).flat();
+  return parts.some((part) => contains(part, text));
+}
+
 async function durable(t: ExecutionContext, props: ObjectProps = coldProps([0])) {
   const kit = await started(t, { durable: true, ...props });
   const holds = (text = 'secret'): boolean => {
@@ -21,7 +28,7 @@ async function durable(t: ExecutionContext, props: ObjectProps = coldProps([0]))
     const copied = items.flatMap(({ keys, values }) =>
       keys.map((key, i) => key[0] !== areas.withheld && [key, values[i]]),
     );
-    return inspect([rest, copied], { depth: null, maxArrayLength: null, maxStringLength: null }).includes(text);
+    return contains([rest, copied], text);
   };
   const erase = async (): Promise<void> => {
     t.true(holds());
