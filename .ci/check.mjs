@@ -1,5 +1,5 @@
 /**
- * What `npm test` runs: the build, then the static checks beside ava with the first tier of tests.
+ * What `npm test` runs: the build and the installation of the tools, then the static checks beside ava with the first tier of tests.
  *
  * Each check and each test counts as one. The counts go to dist/check.json, and the last line printed is `N passed, N
  * failed`. Every check runs even if another has failed, except after a failed build: nothing can be said about a tree
@@ -135,7 +135,8 @@ mkdirSync('dist', { recursive: true });
 rmSync(resultFile, { force: true });
 removeOrphans();
 
-if (await check('build', script('build'))) {
+const preparations = [check('build', script('build')), check('tools', ['node', '.ci/tools.mjs'])];
+if ((await Promise.all(preparations)).every(Boolean)) {
   await Promise.all([checkStatically(), ava()]);
   if (tests === 0) count(false, 'no test has passed');
 }

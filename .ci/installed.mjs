@@ -38,9 +38,9 @@ function write(file, text) {
   writeFileSync(path.join(project, file), text);
 }
 
-/** A tool that this repository has installed. */
+/** A tool that tools.mjs has installed. */
 function bin(name) {
-  return path.join(root, 'node_modules/.bin', name);
+  return path.join(root, '.ci/node_modules/.bin', name);
 }
 
 /** The size of a folder: the sum of its files, and what `du` shows where a block has 4 KiB, as on ext4 and APFS. */

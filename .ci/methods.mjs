@@ -373,7 +373,7 @@ export const methods = {
   },
   coverage: {
     what: 'runs the first tier of test files, and writes their coverage to coverage/index.html',
-    program: `node_modules/.bin/c8 ${ava}`,
+    program: `.ci/node_modules/.bin/c8 ${ava}`,
     steps: () => [alone()],
     sample: { minutes: 0.5, steps: (night) => shuffled(night, testFiles('test')).map(alone) },
   },

@@ -14,6 +14,7 @@ import { expose, gateway } from '../../../actors/gateway/index.js';
 import { memoryHub } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { stageOf } from '../../harness/stage.js';
+import { toolFile } from '../../harness/tools.js';
 import { patient, system as systemAt } from '../../harness/systems.js';
 import { listening } from './site.js';
 
@@ -122,13 +123,16 @@ test('a generated client refuses wrong arguments, and calls each method', async 
   t.timeout(300_000);
   const { api, document } = gatewayOfCases(t);
   const { folder } = stageOf(t);
-  const tool = (command: string) =>
-    promisify(execFile)(process.execPath, `node_modules/${command}`.split(' '), { cwd: folder });
+  const tool = (program: string, words: string) =>
+    promisify(execFile)(process.execPath, [program, ...words.split(' ')], { cwd: folder });
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
   writeFileSync(join(folder, 'api.json'), JSON.stringify(document));
   writeFileSync(join(folder, 'program.mts'), programFor(Object.keys(document.paths).slice(1)));
-  await tool('openapi-typescript/bin/cli.js api.json -o api.ts');
-  await tool('typescript/bin/tsc --strict --skipLibCheck --module nodenext --target es2022 program.mts');
+  await tool(toolFile('openapi-typescript/bin/cli.js'), 'api.json -o api.ts');
+  await tool(
+    'node_modules/typescript/bin/tsc',
+    '--strict --skipLibCheck --module nodenext --target es2022 program.mts',
+  );
   const { run } = (await import(pathToFileURL(join(folder, 'program.mjs')).href)) as {
     run: (client: unknown) => AsyncIterable<{ data: unknown; error: unknown }>;
   };

@@ -8,6 +8,7 @@ import { build } from 'esbuild';
 import ts from 'typescript';
 import { run } from '../../harness/commands.js';
 import { root } from '../../harness/stage.js';
+import { toolFile } from '../../harness/tools.js';
 
 type Conditions = { default: string; require?: Record<string, string> };
 const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8')) as {
@@ -25,7 +26,7 @@ test('CommonJS tests pass under Jest, and Jest exits', async (t) => {
     testTimeout: 60_000,
     transform: {},
   });
-  const args = ['node_modules/jest/bin/jest.js', '--config', config, '--detectOpenHandles'];
+  const args = [toolFile('jest/bin/jest.js'), '--config', config, '--detectOpenHandles'];
   const { code, stderr } = await run(process.execPath, args, { cwd: root });
   t.is(code, 0, stderr);
   t.notRegex(stderr, /did not exit|open handle|has been torn down/);

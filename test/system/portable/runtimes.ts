@@ -5,14 +5,15 @@ import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { startEventProcess, type EventProcess } from '../../harness/event-process.js';
 import { freePort } from '../../harness/ports.js';
-import { root, stageOf } from '../../harness/stage.js';
+import { stageOf } from '../../harness/stage.js';
+import { toolFile } from '../../harness/tools.js';
 import { freshDomain } from '../../harness/waiting.js';
 
 const program = fileURLToPath(new URL('./runtime-node.js', import.meta.url));
 
 /** The program in the package for this platform. npm runs no script here, so it has made no command of it. */
 function installed(scope: string, file: string): string | undefined {
-  const folder = path.join(root, 'node_modules', scope);
+  const folder = toolFile(scope);
   const names = existsSync(folder) ? readdirSync(folder).sort() : [];
   return names.map((name) => path.join(folder, name, file)).find((each) => existsSync(each));
 }

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { freePort } from '../../../harness/ports.js';
 import { outwardAddress } from '../../../harness/private-network.js';
 import { root, type Stage } from '../../../harness/stage.js';
+import { toolFile } from '../../../harness/tools.js';
 import { runtimes } from '../../../system/portable/runtimes.js';
 
 /** A way to serve the app. Its process prints its URL. */
@@ -39,6 +40,7 @@ function writeNextProject({ folder }: Stage): string {
   symlinkSync(path.join(root, 'node_modules'), path.join(folder, 'node_modules'));
   for (const part of ['package.json', 'dist/lib', 'dist/transport', 'dist/actors'])
     cpSync(path.join(root, part), path.join(project, 'node_modules/nact-groups', part), { recursive: true });
+  symlinkSync(toolFile('next'), path.join(project, 'node_modules/next'));
   const app = readFileSync(new URL('./app.js', import.meta.url), 'utf8').replace(/\/\/# source.*/, '');
   writeFileSync(path.join(routes, 'app.js'), app.replaceAll(/[./]+actors(.*)\/index.js/g, 'nact-groups$1'));
   writeFileSync(path.join(routes, 'route.js'), route);
@@ -58,9 +60,7 @@ export function inNext(command: 'dev' | 'start'): Mount {
       const project = writeNextProject(stage);
       const env = { NEXT_TELEMETRY_DISABLED: '1', NODE_ENV: command === 'dev' ? 'development' : 'production' };
       const next = (...args: string[]) =>
-        stage.start('next', process.execPath, [path.join(root, 'node_modules/next/dist/bin/next'), ...args, project], {
-          env,
-        });
+        stage.start('next', process.execPath, [toolFile('next/dist/bin/next'), ...args, project], { env });
       if (command === 'start') {
         const build = next('build');
         await once(build, 'exit');
