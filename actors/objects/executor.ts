@@ -214,7 +214,17 @@ export class Executor implements JobRunner {
     const outcome = inEmptyContext(span ? () => span.within(begin) : begin);
     if (!(outcome instanceof Promise)) return end(outcome);
     port.timeRun(run, false);
-    return run.isAtomic ? outcome.then(end) : awaitPinnable(activation, outcome, end);
+    return run.isAtomic ? outcome.then(end) : this.#awaitPinnable(activation, outcome, end);
+  }
+
+  #awaitPinnable<Value>(
+    activation: Activation,
+    promise: Promise<Value>,
+    then: (value: Value) => Promise<void> | void,
+  ): Promise<void> {
+    const ended = awaitPinnable(activation, promise, then);
+    this.#transactions?.notePinnable(activation.key);
+    return ended;
   }
 
   /** Goes on from an aborted run as the next coordinator would (rule NM2). */
@@ -234,11 +244,12 @@ export class Executor implements JobRunner {
   }
 
   #finish(activation: Activation, job: Job, run: Run, outcome: Outcome): Promise<void> | void {
-    const drained = run.inner instanceof JournaledCalls ? run.inner.drain() : undefined;
-    if (!drained) return this.#admit(activation, job, run, outcome);
-    return awaitPinnable(activation, drained, () =>
-      this.#admit(activation, job, run, run.hasFailed ? failure(run.runner.kind, run.error) : outcome),
-    );
+    if (!(run.inner instanceof JournaledCalls)) return this.#admit(activation, job, run, outcome);
+    const drained = run.inner.drain();
+    // a call that the method has left behind may have failed the run since it returned
+    const admit = (): Promise<void> | void =>
+      this.#admit(activation, job, run, run.hasFailed ? failure(run.runner.kind, run.error) : outcome);
+    return drained ? this.#awaitPinnable(activation, drained, admit) : admit();
   }
 
   /** Ends a run when there is room for its effects. */

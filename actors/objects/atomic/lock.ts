@@ -2,9 +2,12 @@
  * Shares one object among transactions, by wound-wait (rules Y6 and Y7). It takes the key from the ordinary queue as one
  * task, a *tenancy*. That lasts until the claims that it has found are served, and the atomic method that has begun it has ended.
  *
+ * While an ordinary method has the key, the claims for which a pin will do share that pin by the same rule (UQ8).
+ *
  * Invariant: in a tenancy at most one claim or one guest has the key.
  */
 import type { Activation, Coordinator, Task } from '../coordinator.js';
+import { pin } from './pins.js';
 import type { Attempt } from './records.js';
 
 /** An attempt's wish for the lock. */
@@ -12,7 +15,9 @@ export interface Claim {
   readonly attempt: Attempt;
   /** True if an earlier term has granted it. */
   readonly isInherited?: boolean;
-  /** It has the lock now. This must not call the lock. */
+  /** True if a pin will do. */
+  readonly mayPin?: boolean;
+  /** It has the lock or the pin now. This must not call the lock. */
   onGrant(activation: Activation): void;
   /** An older claim waits for it. This may be called again. */
   onWound(): void;
@@ -42,6 +47,7 @@ function isOlder({ attempt: one }: Claim, { attempt: other }: Claim): boolean {
 /** The lock of one key, while anybody wants it. */
 export class Lock {
   #holder: Claim | undefined;
+  #pin: { readonly claim: Claim; readonly end: () => void } | undefined;
   #guest: Task | undefined;
   /** Guests and claims take turns. */
   #wasGuest = false;
@@ -66,11 +72,28 @@ export class Lock {
     this.advance();
   }
 
-  /** Frees the lock, or takes back the wish for it. */
+  /** Takes the pin that an earlier term has granted. The pinned method goes on from its journal when that has ended. */
+  inheritPin(claim: Claim, activation: Activation): void {
+    this.#pin = { claim, end: pin(activation) };
+    this.coordinator.enqueueFirst(this.key, () => {
+      claim.onGrant(activation);
+      return activation.pin;
+    });
+  }
+
+  isPinnedBy(claim: Claim): boolean {
+    return this.#pin?.claim === claim;
+  }
+
+  /** Frees the lock or the pin, or takes back the wish for it. */
   release(claim: Claim): void {
     const place = this.#waiting.findIndex((each) => each.claim === claim);
     if (place >= 0) this.#waiting.splice(place, 1)[0]?.cancelAlarm?.();
     else if (this.#holder === claim) this.#holder = undefined;
+    else if (this.#pin?.claim === claim) {
+      this.#pin.end();
+      this.#pin = undefined;
+    }
     this.advance();
   }
 
@@ -89,7 +112,9 @@ export class Lock {
   /** Gives the key to whoever comes next. */
   advance(): void {
     const tenancy = this.#tenancy;
-    if (this.coordinator.isOver || this.#guest) return;
+    if (this.coordinator.isOver) return;
+    this.offerPin();
+    if (this.#guest) return;
     if (!tenancy) return this.#queue();
     if (!this.#holder && this.#hosts.size === 0 && !this.#waiting.some(({ isDue }) => isDue)) {
       this.#tenancy = undefined;
@@ -101,9 +126,22 @@ export class Lock {
     if (this.#holder && next && isOlder(next.claim, this.#holder)) this.#holder.onWound();
   }
 
+  /** Gives the pin to the oldest claim for which it will do, if an ordinary method can be pinned. */
+  offerPin(): void {
+    const next = this.#waiting.find(({ claim }) => claim.mayPin);
+    if (!next) return;
+    if (this.#pin && isOlder(next.claim, this.#pin.claim)) return this.#pin.claim.onWound();
+    const activation = this.coordinator.activations.get(this.key);
+    if (this.#pin || !activation?.isPinnable) return;
+    this.#waiting.splice(this.#waiting.indexOf(next), 1);
+    next.cancelAlarm?.();
+    this.#pin = { claim: next.claim, end: pin(activation) };
+    next.claim.onGrant(activation);
+  }
+
   #queue(): void {
     if (this.#isQueued) return;
-    if (this.#waiting.length === 0) return this.onIdle();
+    if (this.#waiting.length === 0) return this.#pin ? undefined : this.onIdle();
     this.#isQueued = true;
     this.coordinator.enqueue(this.key, this.#task);
   }
@@ -155,7 +193,8 @@ export class Lock {
 
   #watch(waiting: Waiting, patience: number): void {
     waiting.cancelAlarm = this.coordinator.env.after(patience, () => {
-      if (this.#holder || this.coordinator.isNext(this.key, this.#task)) this.#watch(waiting, patience);
+      const rival = this.#holder ?? (waiting.claim.mayPin && this.#pin);
+      if (rival || this.coordinator.isNext(this.key, this.#task)) this.#watch(waiting, patience);
       else waiting.claim.onBlocked();
     });
   }

@@ -12,8 +12,7 @@ import { type Effect, weightOf, type Intent } from '../replica/records.js';
 import { type Ground, type Outcome, Run } from '../run/run.js';
 import type { ClaimEffect } from '../unique/records.js';
 import { AtomicCalls, readBack } from './atomic-calls.js';
-import type { Claim } from './lock.js';
-import { pin } from './pins.js';
+import type { Claim, Lock } from './lock.js';
 import { inDoubt, isSamePlace, noIntent } from './records.js';
 import type { Attempt, Place, Retreat, Seen, Visit, Visited } from './records.js';
 import type { Workplace } from './workplace.js';
@@ -21,8 +20,6 @@ import { effectsUpTo } from './replica.js';
 
 /** After so many milliseconds without a word, it asks the root. */
 const inquiryMillis = 100;
-/** While a claim's read waits for the lock, it tries to pin this often. In milliseconds. */
-const pinMillis = 40;
 
 /** How it gets its lock. It has `intents` if an earlier term has granted that. */
 export interface Start {
@@ -34,11 +31,9 @@ export interface Start {
 /** It lasts from its first visit, or from the start of a term, until the root's word. */
 export class Participant implements Claim {
   readonly isInherited: boolean;
+  readonly mayPin: boolean;
   readonly #place: Place;
-  readonly #mayPin: boolean;
-  #isPin = false;
-  /** Gives up the claim, the lock or the pin. */
-  #release: (() => void) | undefined;
+  readonly #lock: Lock;
   readonly #intents = new Map<string, Intent>();
   #bytes = 0;
   /** True if a commit has the lock. */
@@ -67,10 +62,12 @@ export class Participant implements Claim {
     this.#isStored = this.isInherited;
     for (const intent of start.intents ?? []) this.#keep(intent);
     this.#cancelInquiry = env.after(this.isInherited ? 0 : inquiryMillis, () => void this.#inquire(false));
-    this.#mayPin = start.mayPin === true;
+    this.mayPin = start.mayPin === true;
+    this.#lock = workplace.lockOf(key);
     // at the start of a term, only a key with an open journal has a task
-    if (start.intents?.length === 0 && activations.has(key)) this.#inheritPin();
-    else if (!this.#tryPin()) this.#claimLock(start.patience);
+    const resumed = start.intents?.length === 0 && activations.get(key);
+    if (resumed) this.#lock.inheritPin(this, resumed);
+    else this.#lock.claim(this, start.patience);
   }
 
   onWound(): void {
@@ -79,7 +76,7 @@ export class Participant implements Claim {
   }
 
   onBlocked(): void {
-    this.leave(this.#mayPin ? { why: 'blocked' } : { why: 'blocked', at: this.#place });
+    this.leave(this.mayPin ? { why: 'blocked' } : { why: 'blocked', at: this.#place });
   }
 
   /** Resolves when the lock and the intent are staged. */
@@ -89,7 +86,8 @@ export class Participant implements Claim {
     const base = tips.get(addressOf(this.#place.kind, this.#place.key)) ?? noIntent;
     const isLost = base !== noIntent && !this.#intents.has(base);
     if (!activation || this.#end || isLost) return { retreat: this.#end ?? { why: 'unlocked' }, touched: [] };
-    if (this.#isPin && work !== 'read-rival') return { retreat: { why: 'blocked', at: this.#place }, touched: [] };
+    if (this.#lock.isPinnedBy(this) && work !== 'read-rival')
+      return { retreat: { why: 'blocked', at: this.#place }, touched: [] };
     if (typeof work === 'object')
       return 'call' in work ? this.#call(activation, visit, work, base) : this.#claim(activation, work, base);
     if (work === 'read-back') return this.#readBack();
@@ -119,44 +117,7 @@ export class Participant implements Claim {
     this.onGrant(undefined);
     for (const run of this.#runs) run.rollBack();
     this.onEnd();
-    this.#release?.();
-    this.#release = undefined;
-  }
-
-  #claimLock(patience: number): void {
-    const lock = this.workplace.lockOf(this.#place.key);
-    this.#release = () => lock.release(this);
-    lock.claim(this, patience);
-    if (this.#mayPin) this.#pinLater();
-  }
-
-  #pinLater(): void {
-    const cancel = this.workplace.coordinator.env.after(pinMillis, () => {
-      if (!this.#end && !this.#tryPin()) this.#pinLater();
-    });
-    void this.#granted.then(cancel);
-  }
-
-  #tryPin(): boolean {
-    const activation = this.workplace.coordinator.activations.get(this.#place.key);
-    if (!this.#mayPin || !activation?.isPinnable || activation.pin) return false;
-    this.#pin(activation);
-    return true;
-  }
-
-  /** The pinned method goes on from its journal when the pin has ended. */
-  #inheritPin(): void {
-    this.workplace.coordinator.enqueueFirst(this.#place.key, (activation) => {
-      this.#pin(activation);
-      return activation.pin;
-    });
-  }
-
-  #pin(activation: Activation): void {
-    this.#release?.();
-    this.#release = pin(activation);
-    this.#isPin = true;
-    this.onGrant(activation);
+    this.#lock.release(this);
   }
 
   async #inquire(wounds: boolean): Promise<void> {

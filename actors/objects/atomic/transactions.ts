@@ -72,6 +72,11 @@ export class Transactions {
     this.#workplace.locks.get(key)?.advance();
   }
 
+  /** Call it when a key's ordinary method has become pinnable. */
+  notePinnable(key: string): void {
+    this.#workplace.locks.get(key)?.offerPin();
+  }
+
   /** Answers another coordinator. */
   async take(connection: Connection, { number, key, data }: TransactMessage): Promise<void> {
     const { codec } = this.#coordinator.env;

@@ -1,5 +1,6 @@
 /** A transaction claims a value whose holder runs an ordinary method (rule UQ8). */
 import test from 'ava';
+import { read } from '../../../../actors/index.js';
 import { script, type Script, started, verdictOf } from './kit.js';
 
 const claims: Record<string, Script> = {
@@ -90,3 +91,41 @@ test('a transaction takes a value from a holder that was busy at first', async (
   t.is(await listed(), 'dee:x');
   t.like(await domain.until(of('ann').get()), { email: undefined, visits: 1 });
 });
+
+test('two transactions that pin two holders in opposite orders both end', async (t) => {
+  const { domain, plain, atomic, verdicts, expectRest } = await started(t);
+  const holders = ['ann', 'bob'];
+  await verdicts(...holders.map((key) => plain(key, (ctx) => Object.assign(ctx.state, { email: key, nick: key }))));
+  const busy = holders.map((key) => plain(key, (_, here) => here.sleep(8000)));
+  await domain.advance(10);
+  const claim = (field: 'email' | 'nick', values: readonly string[]) =>
+    atomic(field, async (_, here) => {
+      for (const value of values) {
+        await verdictOf(here.of(`new ${field}`).plain(script((ctx) => (ctx.state[field] = value))));
+        await here.sleep(100);
+      }
+    });
+  const claimed = Promise.all([claim('email', ['ann', 'bob']), claim('nick', ['bob', 'ann'])]).then(() => 'claims');
+  t.is(await domain.until(Promise.race([claimed, ...busy])), 'claims');
+  t.is(await verdicts(...busy), 'ok ok');
+  await expectRest();
+});
+
+for (const isPinned of [false, true]) {
+  test(`a method fails if a call that it has left behind is refused (pinned: ${isPinned})`, async (t) => {
+    const { domain, set, plain, atomic, listed } = await started(t, { journalBytesMax: 10_000 });
+    await set('ann', 'x');
+    await domain.until(plain('bob', (ctx) => void Object.assign(ctx.state, { text: 'b'.repeat(20_000) })));
+    const leaving = plain('ann', async (_, here) => {
+      await here.sleep(100);
+      // the call waits for the read, whose answer fills the journal
+      void Promise.allSettled([read(here.of('bob'), (state) => state), here.of('bob').set('y')]);
+    });
+    const failed = t.throwsAsync(leaving, { message: /journalBytesMax/ });
+    await domain.advance(20);
+    if (isPinned)
+      await domain.until(atomic('eve', (_, here) => verdictOf(here.of('dee').set('x')).then(() => here.sleep(500))));
+    await domain.until(failed);
+    t.is(await listed(), 'ann:x');
+  });
+}
