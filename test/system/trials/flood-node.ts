@@ -1,4 +1,5 @@
 /** One member of a group that counts what it is delivered, as a process of its own; it can send as much as is taken. */
+import { Session } from 'node:inspector/promises';
 import { Writable } from 'node:stream';
 import { start } from 'nact';
 import { createLogger, transports } from 'winston';
@@ -106,7 +107,14 @@ const served = {
   look: (_: null) => ({ problems, views: viewsSeen, lines }),
   state: (_: null) => read(ref, (state) => state),
   statistics: (_: null) => domain(system).statistics(),
-  memory: (_: null) => process.memoryUsage().rss,
+  /** After a collection: even without a flood, a sender's garbage takes up to 50 MB. */
+  async memory(_: null): Promise<number> {
+    const session = new Session();
+    session.connect();
+    await session.post('HeapProfiler.collectGarbage');
+    setImmediate(() => session.disconnect());
+    return process.memoryUsage.rss();
+  },
   cpu: (_: null) => process.cpuUsage(),
 };
 

@@ -1,10 +1,13 @@
 /**
- * A million datagrams of a stranger to the domain's multicast address, ten thousand a second, while three members send as much as is
+ * A million datagrams of a stranger to the domain's multicast address, while three members send as much as is
  * taken: nothing of it is delivered, nobody is suspected, and the members' own traffic goes on nearly as if there were none. Two in five
  * are noise; the others begin as the domain's own do, or are recorded ones, whole or cut off. Without a key, then under one.
  *
  * Stretches with and without the flood take turns, so that what else goes on at the machine falls on both. A stranger has a processor of
  * its own; here it shares the members'. So the normal is what they do while the same process sends as much to where nobody listens.
+ *
+ * The rate of these stretches follows the machine's speed. The rest of the million then comes in one piece, ten thousand a second or
+ * more on any machine. It counts for all bars but those of throughput and stalls.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,17 +21,17 @@ import { medianOf, most, rounded, sameness, spread, type Report, type Trial } fr
 import { freshDomain } from '../../harness/waiting.js';
 
 const names = ['a', 'b', 'c'] as const;
-const perSecond = 10_000;
+/** That is ten thousand a second where Node.js starts in 25 ms. */
+const perBareStart = 250;
+const finalPerSecondMin = 10_000;
 const shareMin = 0.8;
-/** Times the longest stall without a flood. One below half a bare start is chance, and counts as that much. */
+/** Times the second longest stall without a flood. One below half a bare start is chance, and counts as that much. */
 const stallTimesMax = 2;
-const grownBytesMax = 64 * 1024 * 1024;
+const grownBytesMax = 48 * 1024 * 1024;
 /** Of what was sent; what is lost where sockets are full is not the members' to count. */
 const countedShareMin = 0.5;
 /** Log lines of all members, however many datagrams there are. */
 const linesMax = 20;
-/** Under a key each of them says once a second how many were not authentic. */
-const linesPerSecondMax = 1;
 const warmUpMillis = 3000;
 const settleMillis = 200;
 /** So many of these at most until all have applied what was sent. */
@@ -38,6 +41,8 @@ const settlesMax = 50;
 interface Effort {
   readonly stretches: number;
   readonly millis: number;
+  /** The least number of datagrams in all. */
+  readonly datagrams: number;
 }
 
 interface Measured {
@@ -67,6 +72,9 @@ async function measure(nodes: Nodes, millis: number, during: () => Promise<unkno
   };
 }
 
+/** About once in a run a process stands still for 100 ms, in a stretch of any kind. */
+const secondMost = (values: readonly number[]): number => values.toSorted((a, b) => b - a)[1] ?? NaN;
+
 const dropped = [
   'droppedMalformed',
   'droppedForeign',
@@ -95,11 +103,13 @@ async function statesAfter(nodes: Nodes, count: number) {
 export async function floodUnderLoad(
   stage: Stage,
   report: Report,
-  { stretches, millis }: Effort,
+  { stretches, millis, datagrams }: Effort,
   key: string | null,
 ): Promise<void> {
   // before the members take all processors
-  const stallMillisMin = (await bareStart()).millis / 2;
+  const start = await bareStart(25);
+  const stallMillisMin = start.millis / 2;
+  const perSecond = (1000 * perBareStart) / start.millis;
   const domain = freshDomain();
   const nodes: Remote<FloodNode>[] = [];
   for (const name of names) {
@@ -116,24 +126,25 @@ export async function floodUnderLoad(
   await flooder.call('record', null);
   const [views, memory] = [(await onAll(nodes, 'look')).map((look) => look.views), most(await onAll(nodes, 'memory'))];
   const [quiet, elsewhere, flooded]: [Measured[], Measured[], Measured[]] = [[], [], []];
-  let [sent, replayed, floodMillis, secondsBegun] = [0, 0, 0, 0];
-  const count = (perSecond * millis) / 1000;
+  let [sent, replayed, linesDue] = [0, 0, 0];
+  const stretch = { count: Math.round((perSecond * millis) / 1000), perSecond, elsewhere: false };
+  const thrown = (what: typeof stretch) => flooder.call('flood', what, (4000 * what.count) / what.perSecond + 10_000);
+  const flood = async (what: typeof stretch): Promise<void> => {
+    const done = await thrown(what);
+    sent += done.sent;
+    replayed += done.replayed;
+    // one at once, and one at the end of each second that has begun
+    linesDue += 1 + Math.ceil(done.millis / 1000);
+  };
   for (let i = 0; i < stretches; i++) {
     quiet.push(await measure(nodes, millis, () => Promise.resolve()));
-    const thrown = (to: { elsewhere: boolean }) =>
-      flooder.call('flood', { count, perSecond, ...to }, 4 * millis + 10_000);
-    elsewhere.push(await measure(nodes, millis, () => thrown({ elsewhere: true })));
-    const flood = async () => {
-      const done = await thrown({ elsewhere: false });
-      sent += done.sent;
-      replayed += done.replayed;
-      floodMillis += done.millis;
-      secondsBegun += 1 + Math.floor(done.millis / 1000);
-    };
+    elsewhere.push(await measure(nodes, millis, () => thrown({ ...stretch, elsewhere: true })));
     // what is in the windows, and what was there long ago
     if (i % 2 === 1) await flooder.call('record', null);
-    flooded.push(await measure(nodes, millis, flood));
+    flooded.push(await measure(nodes, millis, () => flood(stretch)));
   }
+  const rest = { count: Math.max(datagrams - sent, stretch.count), perSecond: Math.max(perSecond, finalPerSecondMin) };
+  const final = await measure(nodes, 0, () => flood({ ...stretch, ...rest }));
   const number = await sender.call('rest', null);
   const counted = await countDropped(nodes);
   await sleep(settleMillis);
@@ -142,19 +153,23 @@ export async function floodUnderLoad(
   const rates = (list: readonly Measured[]) => list.map(({ rate }) => rate);
   const stalls = (list: readonly Measured[]) => list.map(({ stall }) => stall);
   const rate = medianOf(rates(flooded));
-  report.measure(
-    'datagrams',
-    `${sent}, ${rounded(sent / (floodMillis / 1000))} a second, ${replayed} of them recorded`,
-  );
+  report.measure('datagrams', `${sent}, ${replayed} of them recorded; ${rounded(perSecond)} a second in the stretches`);
   report.measure('deliveries a second, nothing else at the machine', spread(rates(quiet)));
   report.measure('deliveries a second, as much sent to nobody', spread(rates(elsewhere)));
   const share = rate / medianOf(rates(elsewhere));
   report.atLeast('throughput under the flood', share, shareMin, 'of the normal', spread(rates(flooded)));
   report.measure('the same, of that with nothing else', rounded(rate / medianOf(rates(quiet))));
+  report.measure(
+    `throughput under ${rounded(rest.perSecond)} a second`,
+    rounded(final.rate / medianOf(rates(elsewhere))),
+  );
   report.measure('longest stall of an event loop without', `${spread(stalls([...quiet, ...elsewhere]))} ms`);
-  const stall = most(stalls(flooded));
-  const normal = { name: 'that without', millis: most([stallMillisMin, ...stalls([...quiet, ...elsewhere])]) };
-  report.within('longest stall of an event loop', stall, stallTimesMax, normal, spread(stalls(flooded)));
+  const stall = secondMost(stalls(flooded));
+  const normal = {
+    name: 'that without',
+    millis: Math.max(stallMillisMin, secondMost(stalls([...quiet, ...elsewhere]))),
+  };
+  report.within('second longest stall of an event loop', stall, stallTimesMax, normal, spread(stalls(flooded)));
   const looks = await onAll(nodes, 'look');
   const problems = looks.flatMap((look) => look.problems);
   report.atMost('suspicions, new lives, failed multicasts', problems.length, 0, '', problems.slice(0, 3).join('; '));
@@ -166,7 +181,8 @@ export async function floodUnderLoad(
   report.atMost(
     'log lines',
     looks.reduce((sum, { lines }) => sum + lines, 0),
-    linesMax + (key === null ? 0 : linesPerSecondMax * nodes.length * secondsBegun),
+    // under a key each member says once a second how many were not authentic
+    linesMax + (key === null ? 0 : nodes.length * linesDue),
     '',
   );
   const states = await statesAfter(nodes, number);
@@ -190,9 +206,12 @@ export async function floodUnderLoad(
 export const flood: Trial = {
   name: 'flood',
   shows:
-    "ten thousand of a stranger's datagrams a second leave a loaded group at least 80 % of its throughput, and change nothing",
+    "250 of a stranger's datagrams in the time of a bare start leave a loaded group at least 80 % of its throughput, and a million change nothing",
   async run(stage, report, length) {
-    const effort = length === 'long' ? { stretches: 20, millis: 5000 } : { stretches: 3, millis: 2000 };
+    const effort =
+      length === 'long'
+        ? { stretches: 60, millis: 500, datagrams: 1e6 }
+        : { stretches: 15, millis: 500, datagrams: 60_000 };
     for (const key of [null, randomBytes(32).toString('hex')]) {
       report.measure('key', key === null ? 'none' : 'one');
       await floodUnderLoad(stage, report, effort, key);
