@@ -157,7 +157,7 @@ export class Executor implements JobRunner {
     if (!record.failure) journal.resumptions = record.head.resumptions + 1;
     const method = methodOf(env.codec, job.call);
     const recovery = recover(journal, isVoid ? undefined : record.failure, `${kind.title(activation.key)}.${method}`);
-    const plan = await awaitPinnable(activation, recovery, (found) => found);
+    const plan = await this.#awaitPinnable(activation, recovery, (found) => found);
     // a method that ends its process must find this run counted
     journal.stage();
     if (!(await coordinator.confirmed()) || coordinator.isOver) return;
@@ -217,11 +217,11 @@ export class Executor implements JobRunner {
     return run.isAtomic ? outcome.then(end) : this.#awaitPinnable(activation, outcome, end);
   }
 
-  #awaitPinnable<Value>(
+  #awaitPinnable<Value, Result>(
     activation: Activation,
     promise: Promise<Value>,
-    then: (value: Value) => Promise<void> | void,
-  ): Promise<void> {
+    then: (value: Value) => Promise<Result> | Result,
+  ): Promise<Result> {
     const ended = awaitPinnable(activation, promise, then);
     this.#transactions?.notePinnable(activation.key);
     return ended;
