@@ -9,10 +9,9 @@ import { named, readCommandLine, understood } from '../../harness/command-line.j
 import { openStage } from '../../harness/stage.js';
 import { trials } from './list.js';
 import { lineOf, reportTo, tableOf, type Figure, type Length, type Trial } from './trial.js';
-import { within } from '../../harness/waiting.js';
 
-/** No trial takes longer. */
-const trialMillisMax = 20 * 60 * 1000;
+/** A trial hangs if it reports no figure for so long. */
+const silentMinutesMax = 20;
 
 const usage = `npm run verify -- trials [--only NAME]... [--long|--short] [--json]
 ${trials.map(({ name, shows }) => `  ${name.padEnd(12)}${shows}`).join('\n')}`;
@@ -20,17 +19,23 @@ ${trials.map(({ name, shows }) => `  ${name.padEnd(12)}${shows}`).join('\n')}`;
 async function runTrial(trial: Trial, length: Length, say: (line: string) => void): Promise<Figure[]> {
   say(`\n${trial.name}: ${trial.shows}`);
   const figures: Figure[] = [];
+  let watchdog: NodeJS.Timeout | undefined;
+  const hung = new Promise<never>((_, reject) => {
+    watchdog = setTimeout(reject, 60_000 * silentMinutesMax, new Error(`no figure for ${silentMinutesMax} minutes`));
+  });
   const report = reportTo(trial.name, (figure) => {
+    watchdog?.refresh();
     figures.push(figure);
     say(lineOf(figure));
   });
   const stage = openStage(trial.name);
   const from = performance.now();
   try {
-    await within(trialMillisMax, trial.name, trial.run(stage, report, length));
+    await Promise.race([trial.run(stage, report, length), hung]);
   } catch (error) {
     report.must('comes to its end', false, error instanceof Error ? error.message : String(error));
   }
+  clearTimeout(watchdog);
   report.measure('time', `${((performance.now() - from) / 1000).toFixed(1)} s`);
   const failed = figures.some(({ ok }) => !ok);
   stage.clear(failed);
