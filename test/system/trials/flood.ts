@@ -156,7 +156,8 @@ export async function floodUnderLoad(
   report.measure('datagrams', `${sent}, ${replayed} of them recorded; ${rounded(perSecond)} a second in the stretches`);
   report.measure('deliveries a second, nothing else at the machine', spread(rates(quiet)));
   report.measure('deliveries a second, as much sent to nobody', spread(rates(elsewhere)));
-  const share = rate / medianOf(rates(elsewhere));
+  // in pairs, since the speed of a shared machine drifts within seconds
+  const share = medianOf(flooded.map((each, i) => each.rate / (elsewhere[i] as Measured).rate));
   report.atLeast('throughput under the flood', share, shareMin, 'of the normal', spread(rates(flooded)));
   report.measure('the same, of that with nothing else', rounded(rate / medianOf(rates(quiet))));
   report.measure(
