@@ -25,7 +25,7 @@ const names = ['a', 'b', 'c'] as const;
 const perBareStart = 250;
 const finalPerSecondMin = 10_000;
 const shareMin = 0.8;
-/** Times the second longest stall without a flood. One below half a bare start is chance, and counts as that much. */
+/** Times the longest stall without a flood. One below half a bare start is chance, and counts as that much. */
 const stallTimesMax = 2;
 const grownBytesMax = 48 * 1024 * 1024;
 /** Of what was sent; what is lost where sockets are full is not the members' to count. */
@@ -71,9 +71,6 @@ async function measure(nodes: Nodes, millis: number, during: () => Promise<unkno
     stall: most(stretches.map(({ stall }) => stall)),
   };
 }
-
-/** About once in a run a process stands still for 100 ms, in a stretch of any kind. */
-const secondMost = (values: readonly number[]): number => values.toSorted((a, b) => b - a)[1] ?? NaN;
 
 const dropped = [
   'droppedMalformed',
@@ -165,12 +162,12 @@ export async function floodUnderLoad(
     rounded(final.rate / medianOf(rates(elsewhere))),
   );
   report.measure('longest stall of an event loop without', `${spread(stalls([...quiet, ...elsewhere]))} ms`);
-  const stall = secondMost(stalls(flooded));
+  const stall = most(stalls(flooded));
   const normal = {
     name: 'that without',
-    millis: Math.max(stallMillisMin, secondMost(stalls([...quiet, ...elsewhere]))),
+    millis: Math.max(stallMillisMin, most(stalls([...quiet, ...elsewhere]))),
   };
-  report.within('second longest stall of an event loop', stall, stallTimesMax, normal, spread(stalls(flooded)));
+  report.within('longest stall of an event loop', stall, stallTimesMax, normal, spread(stalls(flooded)));
   const looks = await onAll(nodes, 'look');
   const problems = looks.flatMap((look) => look.problems);
   report.atMost('suspicions, new lives, failed multicasts', problems.length, 0, '', problems.slice(0, 3).join('; '));
