@@ -2,7 +2,7 @@
  * Shares one object among transactions, by wound-wait (rules Y6 and Y7). It takes the key from the ordinary queue as one
  * task, a *tenancy*. That lasts until the claims that it has found are served, and the atomic method that has begun it has ended.
  *
- * While an ordinary method has the key, the claims for which a pin will do share that pin by the same rule (UQ8).
+ * While an ordinary method has the key, the claims for which a pin will do get it in turn, by the same rule (UQ8).
  *
  * Invariant: in a tenancy at most one claim or one guest has the key.
  */
@@ -81,6 +81,7 @@ export class Lock {
     });
   }
 
+  /** True if this claim has only the pin, not the lock. */
   isPinnedBy(claim: Claim): boolean {
     return this.#pin?.claim === claim;
   }
