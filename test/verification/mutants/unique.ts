@@ -64,6 +64,16 @@ export const uniqueMutants: readonly Mutant[] = [
     title: 'a holder that waits',
   },
   {
+    name: 'a method that has ended cannot be pinned',
+    rule: 'UQ8',
+    why: 'A claim waits for a step of another object.',
+    file: '../actors/objects/executor.js',
+    find: 'this.#awaitPinnable(activation, drained, admit)',
+    replace: '(hit(), drained.then(admit))',
+    foundBy: 'actors/objects/unique/rivals',
+    title: 'a holder that has thrown',
+  },
+  {
     name: 'a pinned method commits at once',
     rule: 'UQ8',
     why: 'A transaction commits on a refusal that is no longer true.',

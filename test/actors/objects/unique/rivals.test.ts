@@ -20,6 +20,25 @@ for (const [who, claim] of Object.entries(claims)) {
   });
 }
 
+test('a holder that has thrown and waits for its step holds up no claim', async (t) => {
+  const { domain, set, plain, atomic, verdicts, expectRest } = await started(t);
+  await set('ann', 'x');
+  let [runs, hasStepEnded] = [0, false];
+  const failing = script(async (ctx, here) => {
+    runs += 1;
+    const step = ctx.step('slow', () => here.sleep(3000).then(() => (hasStepEnded = true)));
+    await Promise.race([step, here.sleep(100)]);
+    if (runs === 1) throw new Error('too slow');
+  });
+  await verdicts(plain('bob', (ctx, here) => ctx.send(here.of('ann')).plain(failing)));
+  await domain.advance(500);
+  t.is(await verdicts(atomic('cy', claims['its root']!)), 'taken');
+  t.deepEqual([runs, hasStepEnded], [1, false]);
+  await domain.advance(5000);
+  t.is(runs, 2);
+  await expectRest();
+});
+
 test('a holder whose journal waits for the caller in a new term holds up no claim', async (t) => {
   const { domain, set, plain, verdicts, findAt, split } = await started(t, {}, { nodes: ['a', 'b', 'c', 'z'] });
   await split();
