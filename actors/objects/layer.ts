@@ -310,10 +310,11 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     if (!term.wasBlank) void sampleCollections(coordinator);
   }
 
-  /** Resolves when this process's calls so far have ended. Undefined if they have. */
+  /** Resolves when this process's calls and queries so far have ended. Undefined if they have. */
   finished(): Promise<unknown> | undefined {
-    const open = this.#clients.flatMap((client) => client.finished() ?? []);
-    return open.length > 0 ? Promise.all(open) : undefined;
+    if (this.env.isCutOff()) return undefined;
+    const open = [...this.#clients.flatMap((client) => client.finished() ?? []), ...this.tally.open];
+    return open.length > 0 ? Promise.allSettled(open) : undefined;
   }
 
   #clientFor(key: string): ShardClient {

@@ -134,7 +134,7 @@ export class ShardClient {
 
   /** Resolves when the calls so far have ended. Undefined if they have. */
   finished(): Promise<void> | undefined {
-    if (this.#open.size === 0 || this.env.isCutOff()) return undefined;
+    if (this.#open.size === 0) return undefined;
     return new Promise((resolve) => {
       this.#idle = { last: this.counter.last, resolve };
     });

@@ -1,4 +1,4 @@
-/** The metrics and spans of queries and claims. */
+/** Keeps account of queries and claims, for metrics, spans and a graceful leave. */
 import type { FullPort } from '../../sharding/index.js';
 import { NotUnique } from '../unique/not-unique.js';
 
@@ -6,14 +6,18 @@ import { NotUnique } from '../unique/not-unique.js';
 export class Tally {
   readonly queries = { answered: 0, failed: 0 };
   readonly claims = { granted: 0, refused: 0, failed: 0 };
+  /** The queries that are under way. */
+  readonly open = new Set<Promise<unknown>>();
 
   constructor(private readonly site: { readonly port: FullPort }) {}
 
   /** Counts a list or a count, and gives it a span if its caller has one. */
   async query<Result>(title: string, ask: () => Promise<Result>): Promise<Result> {
     const span = this.site.port.span(title);
+    const asked = ask();
+    this.open.add(asked);
     try {
-      const result = await ask();
+      const result = await asked;
       this.queries.answered += 1;
       span?.end();
       return result;
@@ -21,6 +25,8 @@ export class Tally {
       this.queries.failed += 1;
       span?.end(error);
       throw error;
+    } finally {
+      this.open.delete(asked);
     }
   }
 
