@@ -35,7 +35,7 @@ export function ready(system: Ref<never>): Promise<void> {
  * ```
  */
 export interface LeaveDomainOptions {
-  /** How long leaders, holders of locks and jobs may take to end, in milliseconds. Default 5000. */
+  /** How long leaders, holders of locks, jobs and open calls may take to end, in milliseconds. Default 5000. */
   readonly grace?: number | undefined;
   /** After so many milliseconds the node waits for nothing any more, not even to hand over a last copy. Default: no limit. */
   readonly timeout?: number | undefined;

@@ -62,7 +62,7 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
     if ((await Promise.race([Promise.allSettled(work), host.left.promise, late])) !== 'late') continue;
     host.log.warn(
       `the grace of leaveDomain is over: a leader, the holder of a lock or a job has not ended within ${grace} ms, ` +
-        'or a target has not confirmed its sends, or shards are still moving; ' +
+        'or calls are still open, or a target has not confirmed its sends, or shards are still moving; ' +
         'end such work when its signal aborts, or give leaveDomain a longer grace',
     );
     break;

@@ -110,7 +110,9 @@ export abstract class ToolLink<M extends Machine = Machine> {
   constructor(
     readonly env: Environment,
     readonly group: string,
-  ) {}
+  ) {
+    this.listeners.add({ ended: env.onLeave(() => (this.delaysLeave ? this.drained() : undefined)) });
+  }
 
   /** False while calls have to stay in the queue. */
   protected abstract readonly hasRoom: boolean;
@@ -122,6 +124,11 @@ export abstract class ToolLink<M extends Machine = Machine> {
 
   get isCurrent(): boolean {
     return this.session !== undefined && this.cutOff === undefined;
+  }
+
+  /** True if `leaveDomain` waits for its calls. A group that has not answered yet may never do so. */
+  protected get delaysLeave(): boolean {
+    return this.isCurrent && !this.calls.isEmpty;
   }
 
   get status(): ToolStatus {

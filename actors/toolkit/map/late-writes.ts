@@ -1,4 +1,4 @@
-/** Writes that are sent some time after their call, or in several steps. They go on while their map closes. */
+/** Writes that are sent some time after their call, or in several steps. They go on while their map closes, or their node leaves. */
 import type { WaitOptions } from '../base/types.js';
 import { ignore, limited, type Settler } from '../base/waiting.js';
 import type { ToolCall } from '../link/calls.js';
@@ -20,6 +20,10 @@ export class Sequence {
   readonly reads = new Map<WriteTask, () => void>();
   /** The number of functions of `update` that run. Such a function may await a read, so reads do not wait then. */
   computing = 0;
+  #onEmpty = ignore;
+
+  /** `onBusy` is called when it stops being empty, and its result when it is empty again. */
+  constructor(private readonly onBusy: () => () => void) {}
 
   get isEmpty(): boolean {
     return this.#tails.size === 0;
@@ -35,9 +39,14 @@ export class Sequence {
   add(key: string | undefined, task: WriteTask, isForAll = key === undefined): void {
     const tail = (isForAll || key !== undefined ? this.before(key) : this.#tails.get(key))?.then(task) ?? task();
     if (!tail) return;
+    if (this.isEmpty) this.#onEmpty = this.onBusy();
     if (isForAll) this.#tails.clear();
     this.#tails.set(key, tail);
-    void tail.then(() => this.#tails.get(key) === tail && this.#tails.delete(key));
+    void tail.then(() => {
+      if (this.#tails.get(key) !== tail) return;
+      this.#tails.delete(key);
+      if (this.isEmpty) this.#onEmpty();
+    });
   }
 
   /** Sends a read in its turn, or once it is released. Later calls wait for that, but not for what the read waits for. */

@@ -35,7 +35,9 @@ export type LeasedRow = EntryMessage | null | undefined;
 /** What a map with a replica and one without have in common. */
 export class MapClient<Value> extends Handle<MapState> implements MapWriter<Value> {
   readonly #ttl: number | null;
-  readonly #sequence = new Sequence();
+  readonly #sequence: Sequence = new Sequence(() =>
+    this.env.onLeave(() => this.settled().then(() => this.link.drained())),
+  );
   readonly #updates: Updates = new Updates(this, this.#sequence);
   /** Set if the initial entries did not fit. */
   #unseeded: Full | undefined;

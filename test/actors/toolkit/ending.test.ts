@@ -146,3 +146,28 @@ test.serial('a listener that always returns a promise does not hold up a leave',
   environment(a).onLeave(() => Promise.resolve());
   await t.notThrowsAsync(shop.until(leaveDomain(a), 1000));
 });
+
+for (const options of [{}, { replica: false }, { shards: 4 }, { shards: 4, replica: false }] as const) {
+  test.serial(`leaveDomain finishes a map's writes of several steps: ${JSON.stringify(options)}`, async (t) => {
+    const { a, b, now } = await trio(t, (system) => system);
+    const [own, other] = [
+      sharedMap<number>(a, 'm', options as object),
+      sharedMap<number>(b, 'm', { ...options, replica: true } as object),
+    ];
+    await now(Promise.all([own.ready(), other.ready()]));
+    const writes = [
+      own.update('sum', () => sleep(a, 500).then(() => 1)),
+      own.setMany(Array.from({ length: 4001 }, (_, i) => [`k${i}`, i] as const)),
+      own.increment('sum'),
+    ];
+    await now(Promise.all([...writes, leaveDomain(a)]));
+    t.like(await now(Promise.all([other.fetch('sum'), other.fetch('k4000')])), [{ value: 2 }, { value: 4000 }]);
+  });
+}
+
+test.serial('leaveDomain finishes the open calls of tools without a replica', async (t) => {
+  const { a, b, now } = await trio(t, (system) => system);
+  const [map, queue] = [sharedMap(a, 'm', { replica: false }), jobs(a, 'q', { replica: false })];
+  await now(Promise.all([sharedMap(b, 'm'), jobs(b, 'q'), map, queue].map((tool) => tool.ready())));
+  t.like(await now(Promise.all([map.increment('sum'), queue.add(1), leaveDomain(a)])), [1, { isNew: true }]);
+});

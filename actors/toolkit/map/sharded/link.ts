@@ -65,8 +65,7 @@ export class ShardedLink extends ToolLink<MapState> {
   ) {
     super(env, group);
     const stopped = () => this.member ?? this.abandon(new NotAMember(group, 'the system has left its domain'));
-    const cancels = [env.onStop(stopped), env.onLeave(() => (this.calls.isEmpty ? undefined : this.drained()))];
-    this.listeners.add({ ended: () => cancels.forEach((cancel) => cancel()) });
+    this.listeners.add({ ended: env.onStop(stopped) });
     this.#spawn().catch((error: Error) => {
       if (!env.isStopped()) env.error(`shards ${group}`, `'${group}' cannot be opened: ${error.message}`);
       this.abandon(error);
@@ -85,6 +84,11 @@ export class ShardedLink extends ToolLink<MapState> {
 
   protected get hasRoom(): boolean {
     return this.#open.weight < openWeightMax;
+  }
+
+  /** Its first calls wait while the code for shards loads. */
+  protected override get delaysLeave(): boolean {
+    return !this.calls.isEmpty;
   }
 
   override measure(op: Operation | null): number {

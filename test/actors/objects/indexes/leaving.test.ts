@@ -14,11 +14,14 @@ const questions: Record<string, (cards: Cards) => Promise<boolean>> = {
 };
 
 for (const [what, ask] of Object.entries(questions)) {
-  test(`leaveDomain finishes an open ${what}`, async (t) => {
-    const { domain, cards, fill, coordinator } = await started(t, {}, { nodes: ['a', 'b', 'c', 'z'] });
-    await fill(3);
-    domain.crash(await coordinator('k1'));
-    const [isRight] = await domain.until(Promise.all([ask(cards()), leaveDomain(domain.node('z').system)]));
-    t.true(isRight);
-  });
+  for (const who of ['caller', 'holder']) {
+    test(`leaveDomain of a ${who} finishes its open ${what}`, async (t) => {
+      const { domain, fill, coordinator } = await started(t, {}, { nodes: ['a', 'b', 'c', 'z'] });
+      await fill(3);
+      domain.crash(await coordinator('k1'));
+      const { actors, system } = who === 'caller' ? domain.node('z') : domain.nodes[0]!;
+      const [isRight] = await domain.until(Promise.all([ask(actors), leaveDomain(system)]));
+      t.true(isRight);
+    });
+  }
 }
