@@ -110,9 +110,7 @@ export abstract class ToolLink<M extends Machine = Machine> {
   constructor(
     readonly env: Environment,
     readonly group: string,
-  ) {
-    this.listeners.add({ ended: env.onLeave(() => (this.delaysLeave ? this.drained() : undefined)) });
-  }
+  ) {}
 
   /** False while calls have to stay in the queue. */
   protected abstract readonly hasRoom: boolean;
@@ -127,8 +125,8 @@ export abstract class ToolLink<M extends Machine = Machine> {
   }
 
   /** True if `leaveDomain` waits for its calls. A group that has not answered yet may never do so. */
-  protected get delaysLeave(): boolean {
-    return this.isCurrent && !this.calls.isEmpty;
+  get mayDelayLeave(): boolean {
+    return this.isCurrent;
   }
 
   get status(): ToolStatus {

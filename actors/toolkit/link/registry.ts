@@ -48,6 +48,8 @@ export function openLink<M extends Machine>(
     const link =
       own?.(env, group) ??
       (create ? new ReplicaLink(env, group, create, durable) : new ClientLink<M>(env, group, durable));
+    const finish = () => (link.mayDelayLeave && !link.calls.isEmpty ? link.drained() : undefined);
+    link.listeners.add({ ended: env.onLeave(finish) });
     link.listeners.add({ ended: () => links.get(key)?.link === link && links.delete(key) });
     opened = { link, durable, rule, users: 0 };
     links.set(key, opened);

@@ -36,7 +36,7 @@ export type LeasedRow = EntryMessage | null | undefined;
 export class MapClient<Value> extends Handle<MapState> implements MapWriter<Value> {
   readonly #ttl: number | null;
   readonly #sequence: Sequence = new Sequence(() =>
-    this.env.onLeave(() => this.settled().then(() => this.link.drained())),
+    this.env.onLeave(() => (this.link.mayDelayLeave ? this.settled().then(() => this.link.drained()) : undefined)),
   );
   readonly #updates: Updates = new Updates(this, this.#sequence);
   /** Set if the initial entries did not fit. */

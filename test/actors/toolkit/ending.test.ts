@@ -171,3 +171,11 @@ test.serial('leaveDomain finishes the open calls of tools without a replica', as
   await now(Promise.all([sharedMap(b, 'm'), jobs(b, 'q'), map, queue].map((tool) => tool.ready())));
   t.like(await now(Promise.all([map.increment('sum'), queue.add(1), leaveDomain(a)])), [1, { isNew: true }]);
 });
+
+test.serial('the calls of a map that nobody holds do not hold up a leave', async (t) => {
+  const { shop, a, now } = await trio(t, (system) => system);
+  const map = sharedMap(a, 'm', { replica: false });
+  const calls = Promise.allSettled([map.set('j', 1), map.update('k', () => 1)]);
+  await shop.until(leaveDomain(a), 1000);
+  t.like(await now(calls), [{ status: 'rejected' }, { status: 'rejected' }]);
+});

@@ -87,8 +87,8 @@ export class ShardedLink extends ToolLink<MapState> {
   }
 
   /** Its first calls wait while the code for shards loads. */
-  protected override get delaysLeave(): boolean {
-    return !this.calls.isEmpty;
+  override get mayDelayLeave(): boolean {
+    return true;
   }
 
   override measure(op: Operation | null): number {
