@@ -37,7 +37,7 @@ export function ready(system: Ref<never>): Promise<void> {
 export interface LeaveDomainOptions {
   /**
    * How long leaders, holders of locks, jobs and open calls may take to end, in milliseconds. Default 5000. The node does not
-   * wait for streams, loops over `keys()`, locks that others hold, or tools that are not ready.
+   * wait for streams, loops over `keys()`, locks that others hold, or unsharded tools that are not ready.
    */
   readonly grace?: number | undefined;
   /** After so many milliseconds the node waits for nothing any more, not even to hand over a last copy. Default: no limit. */
