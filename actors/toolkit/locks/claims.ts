@@ -1,10 +1,11 @@
 /** The claims of one process on locks: those that wait, and those that are granted. */
-import { NotAMember } from '../../api/index.js';
+import { type Domain, domain, NotAMember } from '../../api/index.js';
 import type { WaitOptions } from '../base/types.js';
 import { limited, type Settler } from '../base/waiting.js';
 import type { Mode } from '../link/calls.js';
 import type { Handle } from '../link/handle.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
+import { nodeOf } from '../link/machine.js';
 import { serveLocks } from '../operating/locks.js';
 import { onePer } from '../base/one-per.js';
 import type { ToolKind } from '../link/registry.js';
@@ -42,12 +43,16 @@ class LockClaims implements ToolListener {
   readonly #kept: KeptLocks;
   /** The ticket of the latest claim on each lock, while that claim waits. */
   readonly #latest = new Map<string, number>();
+  /** Notices that came after a stall. A grant among them is valid only if the session has survived. */
+  readonly #unread: LockNotice[] = [];
+  readonly #domain: Domain;
   #tickets = 0;
   #isPolling = false;
   /** Set when the node leaves. From its second call of `#finish` on, nobody gets a lock. */
   #leaving: { readonly why: Error; isFinal: boolean } | undefined;
 
   constructor(private readonly link: ToolLink<LockState>) {
+    this.#domain = domain(link.env.system);
     this.#kept = new KeptLocks(link, (grant) => this.#giveBack(grant));
     const cancel = link.env.onLeave(() => this.#finish());
     link.listeners.add(this).add({ ended: cancel });
@@ -109,6 +114,21 @@ class LockClaims implements ToolListener {
   }
 
   notice(notice: LockNotice): void {
+    this.#unread.push(notice);
+    if (this.link.isSurelyMember()) this.confirmed();
+  }
+
+  /** Does not look for a further stall: a process that stalls again and again would block the lock, and never use it. */
+  confirmed(): void {
+    while (this.#unread.length > 0 && this.#isInSession()) this.#read(this.#unread.shift() as LockNotice);
+  }
+
+  /** The node may know of its exclusion before the link does, since a client's results bypass its member's mailbox. */
+  #isInSession(): boolean {
+    return this.link.isCurrent && nodeOf(this.link.session as string) === this.#domain.self;
+  }
+
+  #read(notice: LockNotice): void {
     if (notice[0] === 'holder') return;
     const ticket = notice[1];
     if (notice[0] === 'granted') return this.#answer(ticket, notice[2], notice[3]);
@@ -126,6 +146,7 @@ class LockClaims implements ToolListener {
   }
 
   closed(): void {
+    this.#unread.length = 0;
     this.#granted.forEach((grant) => this.#kept.forget(grant));
     this.#granted.clear();
   }
