@@ -197,6 +197,28 @@ test('RESUMES: a majority may wait for the only holder, or if it has lost its me
   t.deepEqual(broken(plain, ...restarted, end), ['RESUMES']);
 });
 
+test('RESUMES: a member waits for another only if a proposer could have gone on without the first', (t) => {
+  const groups = [{ name: 'g', isDurable: false, members: ['a', 'c'] }];
+  const setup: Setup = { ...plain, machines: [...machines, 'd'], groups };
+  const cut = (at: number, ...links: string[]): Fact => ({
+    kind: 'network',
+    at,
+    cuts: links.flatMap(([one = '', other = '']) => [[one, other] as const, [other, one] as const]),
+  });
+  const after = (...links: string[]) =>
+    broken(
+      setup,
+      start(0, 'd1'),
+      show(10, ['d1'], ['x']),
+      write(15, 'y', 'a1', 'c1'),
+      cut(16, ...links),
+      cut(200, 'ab', 'ac', 'ad'),
+      finish(1500),
+    );
+  t.deepEqual(after('ac', 'ad', 'bc'), []);
+  t.deepEqual(after('ac', 'ad', 'bc', 'bd'), ['RESUMES']);
+});
+
 test('RESUMES: a successor at the same address, in the same system or on the directory ends a wait', (t) => {
   const restarted = (port: number, system: number): Fact[] => [
     ...kill(30, 'a1', 'b1'),

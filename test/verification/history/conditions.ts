@@ -157,6 +157,14 @@ export class Conditions {
     return sets.filter((set) => this.votersAmong(set).length >= this.majority && !isPart(set));
   }
 
+  /** For each process that can talk to a majority: the machines that it can talk to. These need not hear each other. */
+  reaches({ awake, carries, from }: Stretch): string[][] {
+    const machines = [...awake].filter(([, { leaves }]) => leaves > from).map(([machine]) => machine);
+    return machines
+      .map((one) => machines.filter((other) => other === one || (carries(one, other) && carries(other, one))))
+      .filter((reach) => this.votersAmong(reach).length >= this.majority);
+  }
+
   /** The machines that `machine` could exchange anything with in this time, also through others or in one direction. */
   partOf(machine: string, from: number, to: number): string[] {
     const stretches = this.during(from, to);

@@ -194,7 +194,10 @@ export class Majority {
   #mayBeLeftOut({ machine, leaves }: Incarnation, stretch: Stretch, { members }: Group): boolean {
     // a group on some machines has no majority in each view, so no log here tells of its later views
     if (members !== undefined && leaves <= stretch.from) return true;
-    return this.conditions.majorities(stretch).some((machines) => !machines.includes(machine));
+    const { conditions } = this;
+    if (conditions.majorities(stretch).some((machines) => !machines.includes(machine))) return true;
+    // a proposer needs only its own links to a majority. It leaves out a machine that it cannot talk to
+    return conditions.reaches(stretch).some((machines) => !machines.includes(machine));
   }
 
   /**
