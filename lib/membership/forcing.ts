@@ -17,6 +17,7 @@ import { log, unicast, isMember, wake, type Control } from './control.js';
 import { isQuorate } from './suspicion.js';
 import type { ControlMessageOf } from './messages.js';
 import type { Forced, Sender } from './outputs.js';
+import { scoreOf } from './peers.js';
 import { isOutside } from './phase.js';
 import { absentFrom } from './quorum.js';
 import { giveUp, holdersAtEnd } from './restart/ending.js';
@@ -58,7 +59,9 @@ function outsidersOf({ recovered, admission, detector, options }: Control): read
 function forceRestart(m: Control, recovered: RecoveredState, config: Config, nodes: readonly string[]): void {
   const heard = allPresent(m, recovered, config).map(({ who }) => who.name);
   const why =
-    m.phase.kind === 'joining' ? 'a node of the domain still runs: force it on there' : misnamed(nodes, heard);
+    m.phase.kind === 'joining'
+      ? 'a node of the domain still runs: force it on there'
+      : (misnamed(nodes, heard) ?? whyInVain(m, config, nodes));
   if (why !== null) return refuse(m, why);
   carryOutOrder(m, config, nodes, 'found');
 }
@@ -82,7 +85,22 @@ function whyNot(m: Control, nodes: readonly string[]): string | null {
   if (!isMember(m)) return 'this node is in no domain';
   if (isQuorate(m))
     return 'the domain goes on by itself: there is nothing to force; for a group that waits, ask one of its members';
-  return misnamed(nodes, membersHeard(m));
+  return misnamed(nodes, membersHeard(m)) ?? whyInVain(m, m.config, nodes);
+}
+
+/**
+ * Names a lineage in reach to which the forced one would give way (J9); null if there is none. The forced lineage is the
+ * younger, so it loses a tie. It cannot count on joiners, which may turn to the other lineage first.
+ */
+function whyInVain(m: Control, config: Config, nodes: readonly string[]): string | null {
+  const score = scoreOf({ isWritten: true, isComplete: true, isMajority: false, nodes: nodes.length });
+  const remedy = 'first stop the nodes of the history that you give up';
+  for (const [id, { heardAt, precedence }] of m.discoveredDomains) {
+    if (id === config.id || m.ledger.ended.includes(id) || m.detector.awakeAt - heardAt > m.options.timeout) continue;
+    if (precedence && scoreOf(precedence) >= score)
+      return `another history of this domain, ${id}, has confirmed writes and would replace this one; ${remedy}`;
+  }
+  return null;
 }
 
 /** What is wrong with the names that an operator gives; null if they are exactly those of the nodes that are heard. */

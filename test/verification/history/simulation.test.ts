@@ -155,3 +155,7 @@ test('bursts of late packets from dead voters do not add up against a running ma
 test('a successor with a new name and address leaves a silent voter its seat', async (t) => {
   t.deepEqual((await play(17_986_025_140_031, { setup: 'voters' })).problems, []);
 });
+
+test('an operator ends the wait of two histories that both lack their quorum', async (t) => {
+  t.deepEqual((await play(17_989_225_210_103, { setup: 'voters' })).problems, []);
+});

@@ -15,6 +15,7 @@ import { Caller } from './caller.js';
 import type { Surroundings } from './surroundings.js';
 import { Conditions } from './conditions.js';
 import { type Fact, failureBy, type Fields, only } from './facts.js';
+import { remedies } from './operator.js';
 import type { Plan } from './plan.js';
 
 /** Directions that carry nothing. */
@@ -285,18 +286,31 @@ export class World {
     this.#forwarders.set(machine, forward(this.domain, machine, does));
   }
 
-  /** An operator makes the call of `forceOn` that `explain` names, at one node after the other until one takes it. */
+  /**
+   * An operator tries each remedy at one node after the other, until a node takes the call. If another history is in the way
+   * of each, the operator stops a process and tries again.
+   */
   async force(): Promise<void> {
     this.tell('forced', { machines: [...this.running.keys()] });
-    for (const { node, caller } of shuffled(this.random, [...this.running.values()])) {
-      const advice = /forceOn\(\['(.*?)'\]\)/.exec(JSON.stringify(caller?.explain()))?.[1];
-      if (advice === undefined) continue;
-      try {
-        return await this.domain.until(domainOf(node.system).forceOn(advice.split("', '")));
-      } catch (error) {
-        if (!(error instanceof CannotForce)) throw error;
+    const processes = shuffled(this.random, [...this.running]);
+    let outranked: string | undefined;
+    for (const remedy of remedies) {
+      for (const [machine, { node, caller }] of processes) {
+        const names = await remedy(JSON.stringify(caller?.explain()), node);
+        if (names === undefined) continue;
+        try {
+          return await this.domain.until(domainOf(node.system).forceOn(names));
+        } catch (error) {
+          if (!(error instanceof CannotForce)) throw error;
+          if (error.message.includes('another history')) outranked ??= machine;
+        }
       }
     }
+    if (outranked === undefined) return;
+    this.kill(outranked);
+    await this.wait(3000);
+    await this.force();
+    this.start(outranked);
   }
 
   /** Lets so many milliseconds pass, or fewer if the condition comes true. */

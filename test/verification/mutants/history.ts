@@ -685,6 +685,15 @@ export const historyMutants: readonly Mutant[] = [
     title: 'J14: with disks, a holder that finds',
   },
   {
+    name: 'force goes on beside a stronger history',
+    rule: 'D12',
+    why: 'The history that the operator has chosen is set aside a second later.',
+    file: 'membership/forcing.js',
+    find: `scoreOf(precedence) >= score`,
+    replace: `scoreOf(precedence) >= score && !hit()`,
+    foundBy: 'verification/history/forcing',
+  },
+  {
     name: 'force gives up a holder that is in reach',
     rule: 'H4',
     why: 'A group begins empty beside its state.',

@@ -1,0 +1,43 @@
+/** An operator chooses between two histories that both have writes, and both lack their quorum (D12). */
+import test from 'ava';
+import { CannotForce, domain } from '../../../actors/index.js';
+import { Site } from './site.js';
+
+/** Node b is left of the first history, and c of the second. */
+async function twoHistories(): Promise<Site> {
+  const site = await Site.written('abc', { voters: 3 });
+  site.split('ac', 'b');
+  site.kill('ac');
+  for (const machine of 'ac') site.startAtNewPort(machine, false);
+  await site.write('c', 'second');
+  site.kill('a');
+  await site.domain.advance(3000);
+  site.split();
+  await site.domain.advance(3000);
+  return site;
+}
+
+const force = (site: Site, machine: string): Promise<void> =>
+  site.domain.until(domain(site.domain.node(machine).system).forceOn([machine]));
+
+for (const [kept, other, write] of [
+  ['b', 'c', 'first'],
+  ['c', 'b', 'second'],
+] as const) {
+  test(`forcing the ${write} history on is refused until the other has stopped`, async (t) => {
+    const site = await twoHistories();
+    await t.throwsAsync(force(site, kept), { instanceOf: CannotForce, message: /another history.*stop/ });
+    site.kill(other);
+    await site.domain.advance(3000);
+    await force(site, kept);
+    site.startAtNewPort(other, false);
+    t.deepEqual(await site.settle(other), [write]);
+  });
+}
+
+test('a node that only waits to be let in does not make a history the stronger one', async (t) => {
+  const site = await twoHistories();
+  site.startAtNewPort('a', false);
+  await site.domain.advance(3000);
+  for (const machine of 'bc') await t.throwsAsync(force(site, machine), { message: /another history/ });
+});
