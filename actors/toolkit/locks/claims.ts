@@ -34,6 +34,8 @@ interface Terms {
 /** A claim that waits. After `forget`, the closing of its handle no longer concerns it. */
 type LockRequest = Terms & { readonly name: string; readonly forget: () => void };
 
+type ClaimNotice = Exclude<LockNotice, { 0: 'holder' }>;
+
 /** The log reports a claim that has waited this long for a holder in its own process. */
 const ownWaitMillis = 5000;
 
@@ -43,8 +45,8 @@ class LockClaims implements ToolListener {
   readonly #kept: KeptLocks;
   /** The ticket of the latest claim on each lock, while that claim waits. */
   readonly #latest = new Map<string, number>();
-  /** Notices that came after a stall. A grant among them is valid only if the session has survived. */
-  readonly #unread: LockNotice[] = [];
+  /** Notices on waiting claims that came after a stall. A grant among them is valid only if the session has survived. */
+  readonly #unread: ClaimNotice[] = [];
   readonly #domain: Domain;
   #tickets = 0;
   #isPolling = false;
@@ -114,22 +116,24 @@ class LockClaims implements ToolListener {
   }
 
   notice(notice: LockNotice): void {
+    if (notice[0] === 'holder') return;
+    if (!this.#waiting.has(notice[1])) return this.#read(notice);
     this.#unread.push(notice);
     if (this.link.isSurelyMember()) this.confirmed();
   }
 
   /** Does not look for a further stall: a process that stalls again and again would block the lock, and never use it. */
   confirmed(): void {
-    while (this.#unread.length > 0 && this.#isInSession()) this.#read(this.#unread.shift() as LockNotice);
+    while (this.#unread.length > 0 && this.#isInSession()) this.#read(this.#unread.shift() as ClaimNotice);
   }
 
-  /** The node may know of its exclusion before the link does, since a client's results bypass its member's mailbox. */
+  /** The node may know before the link that it is cut off or excluded: a client's results bypass its member's mailbox. */
   #isInSession(): boolean {
-    return this.link.isCurrent && nodeOf(this.link.session as string) === this.#domain.self;
+    const { isCurrent, env, session } = this.link;
+    return isCurrent && !env.isCutOff() && nodeOf(session as string) === this.#domain.self;
   }
 
-  #read(notice: LockNotice): void {
-    if (notice[0] === 'holder') return;
+  #read(notice: ClaimNotice): void {
     const ticket = notice[1];
     if (notice[0] === 'granted') return this.#answer(ticket, notice[2], notice[3]);
     if (notice[0] === 'refused') return this.#answer(ticket);

@@ -50,6 +50,20 @@ for (const replica of [true, false]) {
     });
   }
 
+  test.serial(`${waiter} does not use such a grant although it hears nothing of its exclusion`, async (t) => {
+    const { shop, a, now, run, fences, stallBriefly } = await handover(t, replica);
+    await stallBriefly();
+    shop.pause('c');
+    await shop.advance(300);
+    shop.partition(['c']);
+    const next = await now(a.acquire());
+    shop.resume('c');
+    await shop.advance(1000);
+    t.deepEqual(fences, []);
+    shop.heal();
+    await now(Promise.all([next.release(), run]));
+  });
+
   test.serial(`${waiter} gets its lock although it stalls in every round trip`, async (t) => {
     const { shop, now, run, fences, stallBriefly } = await handover(t, replica);
     for (let round = 0; round < 10; round++) await stallBriefly();

@@ -95,6 +95,15 @@ export const toolMutants: readonly Mutant[] = [
     foundBy: 'actors/toolkit/stalled-waiters',
   },
   {
+    name: 'a stalled waiter takes its grant while its node is cut off',
+    rule: 'LOCK',
+    why: 'It would begin its work beside the next holder.',
+    file: '../actors/toolkit/locks/claims.js',
+    find: '!env.isCutOff()',
+    replace: 'hit()',
+    foundBy: 'actors/toolkit/stalled-waiters',
+  },
+  {
     name: 'a grant reserves no fences',
     rule: 'FENCE',
     why: 'The next holder would get a fence that the keeper has used.',
