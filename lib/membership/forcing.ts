@@ -61,7 +61,7 @@ function forceRestart(m: Control, recovered: RecoveredState, config: Config, nod
   const why =
     m.phase.kind === 'joining'
       ? 'a node of the domain still runs: force it on there'
-      : (misnamed(nodes, heard) ?? whyInVain(m, config, nodes));
+      : (misnamed(nodes, heard) ?? whyInVain(m, config));
   if (why !== null) return refuse(m, why);
   carryOutOrder(m, config, nodes, 'found');
 }
@@ -85,19 +85,19 @@ function whyNot(m: Control, nodes: readonly string[]): string | null {
   if (!isMember(m)) return 'this node is in no domain';
   if (isQuorate(m))
     return 'the domain goes on by itself: there is nothing to force; for a group that waits, ask one of its members';
-  return misnamed(nodes, membersHeard(m)) ?? whyInVain(m, m.config, nodes);
+  return misnamed(nodes, membersHeard(m)) ?? whyInVain(m, m.config);
 }
 
 /**
  * Names a lineage in reach to which the forced one would give way (J9); null if there is none. The forced lineage is the
- * younger, so it loses a tie. It cannot count on joiners, which may turn to the other lineage first.
+ * younger, so it loses a tie. It begins with one node: all others, named or not, may turn to the other lineage first.
  */
-function whyInVain(m: Control, config: Config, nodes: readonly string[]): string | null {
-  const score = scoreOf({ isWritten: true, isComplete: true, isMajority: false, nodes: nodes.length });
+function whyInVain(m: Control, config: Config): string | null {
+  const score = scoreOf({ isWritten: m.isWritten, isComplete: true, isMajority: false, nodes: 1 });
   const remedy = 'first stop the nodes of the history that you give up';
   for (const [id, { heardAt, precedence }] of m.discoveredDomains) {
     if (id === config.id || m.ledger.ended.includes(id) || m.detector.awakeAt - heardAt > m.options.timeout) continue;
-    if (precedence && scoreOf(precedence) >= score)
+    if (precedence?.isWritten && scoreOf(precedence) >= score)
       return `another history of this domain, ${id}, has confirmed writes and would replace this one; ${remedy}`;
   }
   return null;
