@@ -187,17 +187,21 @@ export class Majority {
             (stretch) => this.#mayBeLeftOut(witness, stretch, group) || this.#mayBeKeptAlone(one, witnesses, stretch),
           ),
       );
-    return absent.some((one) => hasLater(one) || mayHaveOutlasted(one));
+    // a proposer needs only its own links to a majority, and leaves out the machines that it cannot talk to
+    const mayHaveBeenChosen = (one: Incarnation): boolean =>
+      conditions
+        .during(held.asked, at)
+        .filter(({ awake }) => awake.get(one.machine) === one)
+        .flatMap((stretch) => conditions.reaches(stretch))
+        .some((reach) => reach.includes(one.machine) && witnesses.every(({ machine }) => !reach.includes(machine)));
+    return absent.some((one) => hasLater(one) || mayHaveOutlasted(one) || mayHaveBeenChosen(one));
   }
 
   /** True if the group may have had a view without this member in that time. */
   #mayBeLeftOut({ machine, leaves }: Incarnation, stretch: Stretch, { members }: Group): boolean {
     // a group on some machines has no majority in each view, so no log here tells of its later views
     if (members !== undefined && leaves <= stretch.from) return true;
-    const { conditions } = this;
-    if (conditions.majorities(stretch).some((machines) => !machines.includes(machine))) return true;
-    // a proposer needs only its own links to a majority. It leaves out a machine that it cannot talk to
-    return conditions.reaches(stretch).some((machines) => !machines.includes(machine));
+    return this.conditions.majorities(stretch).some((machines) => !machines.includes(machine));
   }
 
   /**
