@@ -10,6 +10,7 @@ import { behindSince, noteBacklog } from '../multicasts/backlog.js';
 import type { Group, ViewState } from '../state/group.js';
 import { nakTriesOverDatagrams, waitsNotedEvery, waitsNotedMax } from '../limits.js';
 import { listsBy } from '../lists.js';
+import { rivalsOf } from '../membership/forcing.js';
 import { missedBy } from '../membership/membership.js';
 import { weightOf, votersLacking } from '../membership/quorum.js';
 import type { Config } from '../membership/configuration.js';
@@ -134,10 +135,12 @@ function waitsOf(node: Node, name: string): readonly NotedWait[] {
   const forVoters = majorityWait(node.membership);
   if (forVoters) {
     add(forVoters.what, forVoters.who, `voters ${forVoters.who.join()}`);
+    explainRivals(node, add);
     return waits;
   }
   explainDisks(node, group, add);
   explainDomain(node, group, add);
+  explainRivals(node, add);
   explainFlush(group, add);
   explainView(group, add);
   explainPaths(node, group, add);
@@ -198,6 +201,13 @@ function explainDomain(node: Node, group: Group, add: AddWait): void {
   if (hasPendingChanges(m) && oldest !== undefined && oldest.id !== node.self) {
     add('a decree, which is to be proposed by the oldest that can be heard', [oldest.id], `decree ${config.number}`);
   }
+}
+
+/** The nodes that this one misses may run, but in another lineage (J9). */
+function explainRivals({ membership: m, quorate, self }: Node, add: AddWait): void {
+  if (quorate || m.config === null) return;
+  for (const { id } of rivalsOf(m, m.config))
+    add(`a quorum in this history or in another, ${id}, which has confirmed writes; heard by`, [self]);
 }
 
 function explainIncomplete(m: Node['membership'], config: Config, self: NodeId, add: AddWait): void {

@@ -17,7 +17,7 @@ import { log, unicast, isMember, wake, type Control } from './control.js';
 import { isQuorate } from './suspicion.js';
 import type { ControlMessageOf } from './messages.js';
 import type { Forced, Sender } from './outputs.js';
-import { scoreOf } from './peers.js';
+import { type DiscoveredDomain, scoreOf } from './peers.js';
 import { isOutside } from './phase.js';
 import { absentFrom } from './quorum.js';
 import { giveUp, holdersAtEnd } from './restart/ending.js';
@@ -94,13 +94,19 @@ function whyNot(m: Control, nodes: readonly string[]): string | null {
  */
 function whyInVain(m: Control, config: Config): string | null {
   const score = scoreOf({ isWritten: m.isWritten, isComplete: true, isMajority: false, nodes: 1 });
-  const remedy = 'first stop the nodes of the history that you give up';
-  for (const [id, { heardAt, precedence }] of m.discoveredDomains) {
-    if (id === config.id || m.ledger.ended.includes(id) || m.detector.awakeAt - heardAt > m.options.timeout) continue;
-    if (precedence?.isWritten && scoreOf(precedence) >= score)
-      return `another history of this domain, ${id}, has confirmed writes and would replace this one; ${remedy}`;
-  }
-  return null;
+  const rival = rivalsOf(m, config).find(({ precedence }) => precedence && scoreOf(precedence) >= score);
+  if (rival === undefined) return null;
+  return (
+    `another history of this domain, ${rival.id}, has confirmed writes and would replace this one; ` +
+    'first stop the nodes of the history that you give up'
+  );
+}
+
+/** The other lineages with writes that this node hears. */
+export function rivalsOf(m: Control, config: Config): DiscoveredDomain[] {
+  return [...m.discoveredDomains.values()]
+    .filter(({ id, precedence }) => precedence?.isWritten && id !== config.id && !m.ledger.ended.includes(id))
+    .filter(({ heardAt }) => m.detector.awakeAt - heardAt <= m.options.timeout);
 }
 
 /** What is wrong with the names that an operator gives; null if they are exactly those of the nodes that are heard. */

@@ -97,19 +97,19 @@ export class Amnesia {
     );
   }
 
-  /** True if these voters belong to different histories at this time, and no history has a majority among them. */
-  divides(voters: readonly string[], at: number): boolean {
+  /** True if these machines belong to different histories at this time, and no history has a majority among them. */
+  divides(machines: readonly string[], at: number): boolean {
     const { conditions } = this;
-    const origins = voters.flatMap((machine) => {
+    const originOf = (machine: string): string | string[] => {
       const entry = this.#entries.findLast((each) => {
         const one = conditions.incarnationOf(each.process);
         return each.at <= at && one.machine === machine && conditions.isRemembered(one, at);
       });
       return entry?.gained[0] ?? [];
-    });
-    const isOfMost = (origin: string): boolean =>
-      origins.filter((each) => each === origin).length >= conditions.majority;
-    return this.touches(at, at) && new Set(origins).size > 1 && !origins.some(isOfMost);
+    };
+    const votes = conditions.votersAmong(machines).flatMap(originOf);
+    const isOfMost = (origin: string): boolean => votes.filter((each) => each === origin).length >= conditions.majority;
+    return this.touches(at, at) && new Set(machines.flatMap(originOf)).size > 1 && !votes.some(isOfMost);
   }
 
   /** True if the two results belong to different histories, which have not met yet, or of which the earlier has lost. */

@@ -162,7 +162,10 @@ function* resumes(group: Group, groups: readonly Group[], conditions: Conditions
       if (name && isWaiting) {
         yield { name, covers: [`the wait of '${group.name}' from ${time(gap)}`] };
         // nodes of two domains miss different voters
-        const parts = name === excuses.divided ? first.map((machine) => [machine]) : [first];
+        const areTwo =
+          name === excuses.divided ||
+          (namesOtherHistory(group, at, stretch) && amnesiaOfDomain(groups, conditions)?.divides(first, at));
+        const parts = areTwo ? first.map((machine) => [machine]) : [first];
         if (isClosed && hasVoters) for (const part of parts) yield* explains(group, part, at, stretch);
         break;
       }
@@ -173,6 +176,12 @@ function* resumes(group: Group, groups: readonly Group[], conditions: Conditions
       break;
     }
   }
+}
+
+/** True if a node tells of a second history, between `from` and the end of the stretch. */
+function namesOtherHistory({ facts }: Group, from: number, { to }: Stretch): boolean {
+  const told = only(facts, 'explained').filter(({ at }) => at >= from && at <= to);
+  return told.some(({ waiting }) => waiting.some((cause) => cause.includes('in this history or in another')));
 }
 
 /** Compares the first causes that these machines give for a wait, between `from` and the end of the stretch. */

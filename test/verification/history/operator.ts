@@ -11,8 +11,9 @@ const advised: Remedy = async (explanation) => /forceOn\(\['(.*?)'\]\)/.exec(exp
 
 /** The nodes that a wedged one still hears, as the manual says. Between two histories with writes, `explain` advises none. */
 const stillHeard: Remedy = async (explanation, { system }) => {
-  const missing = /a quorum: these cannot be heard: ([^"]*)/.exec(explanation)?.[1]?.split(', ');
-  if (missing === undefined) return undefined;
+  const waits = [...explanation.matchAll(/a quorum: these cannot be heard: ([^"]*)/g)];
+  const missing = waits.flatMap(([, ids = '']) => ids.split(', '));
+  if (missing.length === 0) return undefined;
   const { nodes } = await firstValueFrom(domain(system).views);
   return nodes.filter(({ id }) => !missing.includes(id)).map(({ name }) => name);
 };

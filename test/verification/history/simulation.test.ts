@@ -159,3 +159,7 @@ test('a successor with a new name and address leaves a silent voter its seat', a
 test('an operator ends the wait of two histories that both lack their quorum', async (t) => {
   t.deepEqual((await play(17_989_225_210_103, { setup: 'voters' })).problems, []);
 });
+
+test('explain names a second history of which only a node without a vote is left', async (t) => {
+  t.deepEqual((await play(17_989_245_140_650, { setup: 'voters' })).problems, []);
+});

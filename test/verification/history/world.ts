@@ -296,7 +296,7 @@ export class World {
     let outranked: string | undefined;
     for (const remedy of remedies) {
       for (const [machine, { node, caller }] of processes) {
-        const names = await remedy(JSON.stringify(caller?.explain()), node);
+        const names = await remedy(JSON.stringify(caller?.explain() ?? []), node);
         if (names === undefined) continue;
         try {
           return await this.domain.until(domainOf(node.system).forceOn(names));
