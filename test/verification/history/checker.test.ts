@@ -238,6 +238,19 @@ test('RESUMES: without a stated size, more than half of the last nodes owe write
   t.deepEqual(excused(unstated, twoRestart, finish(1500)), [[excuses.noVoters, "the wait of 'g' from 0.030 s"]]);
 });
 
+test('RESUMES: only without voters may a durable group wait for the disk that has stopped last', (t) => {
+  const stop = (at: number, ...names: string[]): Fact[] =>
+    names.map((process) => ({ kind: 'ended', at, process, how: 'stopped' }));
+  const groups = [...onDisk.groups, { name: 'h', isDurable: true }];
+  const elsewhere = [write(900, 'y', 'b2', 'c2'), write(910, 'z', 'c2', 'b2')].flat();
+  const restart = [...start(60, 'b2', 'c2'), ...elsewhere.map((fact) => ({ ...fact, group: 'h' })), finish(1500)];
+  const after = (hasVoters: boolean, ...ends: Fact[][]) => broken({ ...onDisk, groups, hasVoters }, ...ends, restart);
+  t.deepEqual(after(false, stop(20, 'b1'), stop(25, 'c1'), stop(30, 'a1')), []);
+  t.deepEqual(after(true, stop(20, 'b1'), stop(25, 'c1'), stop(30, 'a1')), ['RESUMES']);
+  t.deepEqual(after(false, stop(20, 'a1'), stop(30, 'b1', 'c1')), ['RESUMES']);
+  t.deepEqual(after(false, kill(20, 'b1'), kill(25, 'c1'), kill(30, 'a1')), ['RESUMES']);
+});
+
 test('RESUMES: a durable group may wait if a wipe took the only copy', (t) => {
   const restarted = [write(15, 'y', 'c1'), kill(20, 'c1'), start(40, 'c2'), finish(1500)];
   t.deepEqual(broken(onDisk, ...restarted), ['RESUMES']);

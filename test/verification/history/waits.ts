@@ -198,9 +198,10 @@ export class Majority {
   }
 
   /** True if the group may have had a view without this member in that time. */
-  #mayBeLeftOut({ machine, leaves }: Incarnation, stretch: Stretch, { members }: Group): boolean {
-    // a group on some machines has no majority in each view, so no log here tells of its later views
-    if (members !== undefined && leaves <= stretch.from) return true;
+  #mayBeLeftOut({ machine, leaves, hasStopped }: Incarnation, stretch: Stretch, { members }: Group): boolean {
+    // only stated voters keep a majority in each view while they stop (Q4), and only in a group on all machines
+    const mayShrink = members !== undefined || (hasStopped && !this.conditions.setup.hasVoters);
+    if (mayShrink && leaves <= stretch.from) return true;
     return this.conditions.majorities(stretch).some((machines) => !machines.includes(machine));
   }
 
