@@ -274,6 +274,12 @@ test('RESUMES: the votes of two histories make no majority together', (t) => {
   t.deepEqual(broken(plain, secondHistory, meeting, aside, isolate(100, 'a'), finish(1500)), ['RESUMES']);
 });
 
+test('RESUMES: without voters, a second history may lose its quorum only once it has heard the first', (t) => {
+  t.deepEqual(broken(unstated, secondHistory, finish(1500)), ['RESUMES']);
+  t.deepEqual(broken(unstated, secondHistory, heal(50), isolate(100, 'c'), finish(1500)), []);
+  t.deepEqual(broken(unstated, isolate(20, 'c'), heal(50), isolate(100, 'c'), finish(1500)), ['RESUMES']);
+});
+
 test('EXPLAINS: all members of a majority that waits give the same cause', (t) => {
   const waiting = [isolate(20, 'c'), kill(30, 'b1'), start(40, 'b2'), finish(1500)];
   const says = (process: string, ...causes: string[]): Fact => ({

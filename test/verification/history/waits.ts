@@ -148,7 +148,8 @@ export class Majority {
     const lastWriteOf = (one: Incarnation): number => this.#lastWrite((holders) => holders.includes(one));
     // of two histories, the one that has been without a quorum for longer may win
     const times = this.#memories.map(lastWriteOf).filter((time) => time > -Infinity);
-    const areTwo = amnesiaOfDomain(this.groups, conditions)?.touches(at, at);
+    const amnesia = amnesiaOfDomain(this.groups, conditions);
+    const areTwo = amnesia?.touches(at, at);
     const since = Math.min(
       this.#lastWrite(() => true),
       ...(areTwo ? times : []),
@@ -156,7 +157,14 @@ export class Majority {
     const missing = this.#others.filter((one) => one.ended >= since && !this.#hasSaidGoodbye(one));
     const members = this.#memories.filter((one) => lastWriteOf(one) === since);
     const staying = members.filter(({ learnt }) => learnt <= at).map(({ machine }) => machine);
-    const isSteady = conditions.couldTalk(staying, since, at);
+    // a node that hears another history may give way to it, and so give its vote up (J11)
+    const hearsOther = ({ awake, carries }: Stretch): boolean =>
+      missing.some(
+        (one) =>
+          awake.get(one.machine) === one &&
+          staying.some((machine) => carries(one.machine, machine) && amnesia?.divides([one.machine, machine], since)),
+      );
+    const isSteady = conditions.couldTalk(staying, since, at) && !conditions.during(since, at).some(hearsOther);
     return missing.length > 0 && !(isSteady && staying.length > missing.length);
   }
 
