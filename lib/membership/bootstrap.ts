@@ -23,7 +23,7 @@ import {
 import { strangersHeard, invitationOf } from './admitting.js';
 import { log, unicast, jittered, multicast, wake, type Control } from './control.js';
 import { noteFirstOffer } from './detector.js';
-import { domainTag } from './domain-ids.js';
+import { domainTag, isComponent } from './domain-ids.js';
 import type { Found } from './found.js';
 import { endWithGoodbye } from './goodbye.js';
 import { enter } from './learning.js';
@@ -56,8 +56,8 @@ export function discover(m: Control, phase: Discovering, now: Millis): void {
     m.complete = m.options.bootstraps;
     return bootstrapDomain(m, now);
   }
-  const found = bestDiscoveredDomain(m);
-  if (found !== null) return join(m, becomeJoining(m, phase, found, now), now);
+  const joinable = joinableDomains(m);
+  if (joinable.length > 0) return joinBest(m, phase, joinable, now);
   // a process that stalls hears nobody, and nobody hears it: so that time does not count, and afterwards the
   // process first reads what it has missed
   const { heartbeat } = m.options;
@@ -146,18 +146,24 @@ function isMassStart({ peers }: Control): boolean {
   return peers.size > smallDomainMax && [...peers.values()].filter(({ tag }) => tag === 0).length > smallDomainMax;
 }
 
-/** Of the domains whose proposer is known, the one with the highest precedence. */
-function bestDiscoveredDomain({ discoveredDomains, recovered }: Control): DiscoveredDomain | null {
+/** The domains whose proposer is known, and that this node could join. */
+function joinableDomains({ discoveredDomains, recovered }: Control): DiscoveredDomain[] {
+  return [...discoveredDomains.values()].filter(({ id, contact, hasOutdatedNode, strongerSince }) => {
+    if (contact === null || hasOutdatedNode || id !== (recovered?.config?.id ?? id)) return false;
+    // a directory that is ahead of the running nodes could never enter their configuration
+    return !(recovered?.isOnDisk && strongerSince !== null && id === recovered.config?.id);
+  });
+}
+
+/** Joins the domain with the highest precedence. An invitation does not state that, so a choice waits for heartbeats (J9). */
+function joinBest(m: Control, phase: Discovering, domains: readonly DiscoveredDomain[], now: Millis): void {
+  const unranked = domains.filter(({ id, precedence }) => precedence === null && !isComponent(id));
+  const rankedAt = Math.max(...unranked.map(({ heardAt }) => heardAt + 2 * m.options.heartbeat));
+  if (domains.length > 1 && now < rankedAt) return wake(m, rankedAt);
   const isBetter = (a: DiscoveredDomain, b: DiscoveredDomain) =>
     a.precedence && b.precedence ? outranks(a.id, a.precedence, b.id, b.precedence) : isStronger(a, b);
-  let best: DiscoveredDomain | null = null;
-  for (const [id, other] of discoveredDomains) {
-    if (other.contact === null || other.hasOutdatedNode || id !== (recovered?.config?.id ?? id)) continue;
-    // a directory that is ahead of the running nodes could never enter their configuration
-    if (recovered?.isOnDisk && other.strongerSince !== null && id === recovered.config?.id) continue;
-    if (best === null || isBetter(other, best)) best = other;
-  }
-  return best;
+  const best = domains.reduce((one, other) => (isBetter(other, one) ? other : one));
+  join(m, becomeJoining(m, phase, best, now), now);
 }
 
 /**

@@ -685,6 +685,15 @@ export const historyMutants: readonly Mutant[] = [
     title: 'J14: with disks, a holder that finds',
   },
   {
+    name: 'a newcomer chooses between two domains by their invitations',
+    rule: 'J9',
+    why: 'It completes an empty domain beside the one that has the writes.',
+    file: 'membership/bootstrap.js',
+    find: `now < rankedAt`,
+    replace: `now < rankedAt && !hit()`,
+    foundBy: 'verification/history/newcomer',
+  },
+  {
     name: 'force goes on beside a stronger history',
     rule: 'D12',
     why: 'The history that the operator has chosen is set aside a second later.',
