@@ -162,7 +162,7 @@ export class Majority {
       missing.some(
         (one) =>
           awake.get(one.machine) === one &&
-          staying.some((machine) => carries(one.machine, machine) && amnesia?.divides([one.machine, machine], since)),
+          staying.some((machine) => carries(one.machine, machine) && amnesia?.divides([one.machine, machine], at)),
       );
     const isSteady = conditions.couldTalk(staying, since, at) && !conditions.during(since, at).some(hearsOther);
     return missing.length > 0 && !(isSteady && staying.length > missing.length);
