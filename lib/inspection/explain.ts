@@ -18,6 +18,7 @@ import { type Node, log } from '../state/node.js';
 import { onAllDisks } from '../durable/confirming.js';
 import { diskWait } from '../durable/resuming.js';
 import { majorityWait, restartWait } from '../membership/restart/presence.js';
+import { knownConfig } from '../membership/restart/votes.js';
 import { hasPendingChanges, needsAllVoters } from '../membership/requesting.js';
 
 /**
@@ -205,9 +206,9 @@ function explainDomain(node: Node, group: Group, add: AddWait): void {
 
 /** The nodes that this one misses may run, but in another lineage (J9). */
 function explainRivals({ membership: m, quorate, self }: Node, add: AddWait): void {
-  if (quorate || m.config === null) return;
-  for (const { id } of rivalsOf(m, m.config))
-    add(`a quorum in this history or in another, ${id}, which has confirmed writes; heard by`, [self]);
+  const config = knownConfig(m);
+  if (quorate || config === null) return;
+  for (const { id } of rivalsOf(m, config)) add(`a quorum in this history or in another, ${id}; heard by`, [self]);
 }
 
 function explainIncomplete(m: Node['membership'], config: Config, self: NodeId, add: AddWait): void {

@@ -23,11 +23,11 @@ import {
 import { strangersHeard, invitationOf } from './admitting.js';
 import { log, unicast, jittered, multicast, wake, type Control } from './control.js';
 import { noteFirstOffer } from './detector.js';
-import { domainTag, isComponent } from './domain-ids.js';
+import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
 import { endWithGoodbye } from './goodbye.js';
 import { enter } from './learning.js';
-import { noteDomain } from './meeting.js';
+import { isRunning, noteDomain } from './meeting.js';
 import type { ControlMessageOf } from './messages.js';
 import { rulesOf } from './options.js';
 import type { DiscoveredDomain } from './peers.js';
@@ -39,7 +39,7 @@ import { takeConfigSnapshot } from './restart/answering.js';
 import { createLedger } from './restart/ledger.js';
 import { keepsRoster, rosterOf } from './roster.js';
 import { inheritedBy } from './seating.js';
-import { isStronger, outranks } from './precedence.js';
+import { isStronger, isUnranked, outranks } from './precedence.js';
 import { isInGroup, nodeOf, type Config } from './configuration.js';
 
 const nothing = new Uint8Array(0);
@@ -157,8 +157,9 @@ function joinableDomains({ discoveredDomains, recovered }: Control): DiscoveredD
 
 /** Joins the domain with the highest precedence. An invitation does not state that, so a choice waits for heartbeats (J9). */
 function joinBest(m: Control, phase: Discovering, domains: readonly DiscoveredDomain[], now: Millis): void {
-  const unranked = domains.filter(({ id, precedence }) => precedence === null && !isComponent(id));
-  const rankedAt = Math.max(...unranked.map(({ heardAt }) => heardAt + 2 * m.options.heartbeat));
+  // the heartbeats of a domain that has just lost its quorum do not rank it, and must not prolong the wait
+  const invitedAt = (one: DiscoveredDomain) => (isRunning(m, one, now) ? one.runningAt : one.heardAt);
+  const rankedAt = Math.max(...domains.filter(isUnranked).map(invitedAt)) + 2 * m.options.heartbeat;
   if (domains.length > 1 && now < rankedAt) return wake(m, rankedAt);
   const isBetter = (a: DiscoveredDomain, b: DiscoveredDomain) =>
     a.precedence && b.precedence ? outranks(a.id, a.precedence, b.id, b.precedence) : isStronger(a, b);

@@ -97,7 +97,7 @@ function whyInVain(m: Control, config: Config): string | null {
   const rival = rivalsOf(m, config).find(({ precedence }) => precedence && scoreOf(precedence) >= score);
   if (rival === undefined) return null;
   return (
-    `another history of this domain, ${rival.id}, has confirmed writes and would replace this one; ` +
+    `another history of this domain, ${rival.id}, would replace this one; ` +
     'first stop the nodes of the history that you give up'
   );
 }
