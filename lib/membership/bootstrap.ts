@@ -27,7 +27,7 @@ import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
 import { endWithGoodbye } from './goodbye.js';
 import { enter } from './learning.js';
-import { isRunning, noteDomain } from './meeting.js';
+import { noteDomain } from './meeting.js';
 import type { ControlMessageOf } from './messages.js';
 import { rulesOf } from './options.js';
 import type { DiscoveredDomain } from './peers.js';
@@ -39,7 +39,7 @@ import { takeConfigSnapshot } from './restart/answering.js';
 import { createLedger } from './restart/ledger.js';
 import { keepsRoster, rosterOf } from './roster.js';
 import { inheritedBy } from './seating.js';
-import { isStronger, isUnranked, outranks } from './precedence.js';
+import { isStronger, outranks } from './precedence.js';
 import { isInGroup, nodeOf, type Config } from './configuration.js';
 
 const nothing = new Uint8Array(0);
@@ -56,8 +56,8 @@ export function discover(m: Control, phase: Discovering, now: Millis): void {
     m.complete = m.options.bootstraps;
     return bootstrapDomain(m, now);
   }
-  const joinable = joinableDomains(m);
-  if (joinable.length > 0) return joinBest(m, phase, joinable, now);
+  const found = bestDiscoveredDomain(m);
+  if (found !== null) return join(m, becomeJoining(m, phase, found, now), now);
   // a process that stalls hears nobody, and nobody hears it: so that time does not count, and afterwards the
   // process first reads what it has missed
   const { heartbeat } = m.options;
@@ -146,25 +146,18 @@ function isMassStart({ peers }: Control): boolean {
   return peers.size > smallDomainMax && [...peers.values()].filter(({ tag }) => tag === 0).length > smallDomainMax;
 }
 
-/** The domains whose proposer is known, and that this node could join. */
-function joinableDomains({ discoveredDomains, recovered }: Control): DiscoveredDomain[] {
-  return [...discoveredDomains.values()].filter(({ id, contact, hasOutdatedNode, strongerSince }) => {
-    if (contact === null || hasOutdatedNode || id !== (recovered?.config?.id ?? id)) return false;
-    // a directory that is ahead of the running nodes could never enter their configuration
-    return !(recovered?.isOnDisk && strongerSince !== null && id === recovered.config?.id);
-  });
-}
-
-/** Joins the domain with the highest precedence. An invitation does not state that, so a choice waits for heartbeats (J9). */
-function joinBest(m: Control, phase: Discovering, domains: readonly DiscoveredDomain[], now: Millis): void {
-  // the heartbeats of a domain that has just lost its quorum do not rank it, and must not prolong the wait
-  const invitedAt = (one: DiscoveredDomain) => (isRunning(m, one, now) ? one.runningAt : one.heardAt);
-  const rankedAt = Math.max(...domains.filter(isUnranked).map(invitedAt)) + 2 * m.options.heartbeat;
-  if (domains.length > 1 && now < rankedAt) return wake(m, rankedAt);
+/** Of the domains whose proposer is known, the one with the highest precedence. */
+function bestDiscoveredDomain({ discoveredDomains, recovered }: Control): DiscoveredDomain | null {
   const isBetter = (a: DiscoveredDomain, b: DiscoveredDomain) =>
     a.precedence && b.precedence ? outranks(a.id, a.precedence, b.id, b.precedence) : isStronger(a, b);
-  const best = domains.reduce((one, other) => (isBetter(other, one) ? other : one));
-  join(m, becomeJoining(m, phase, best, now), now);
+  let best: DiscoveredDomain | null = null;
+  for (const [id, other] of discoveredDomains) {
+    if (other.contact === null || other.hasOutdatedNode || id !== (recovered?.config?.id ?? id)) continue;
+    // a directory that is ahead of the running nodes could never enter their configuration
+    if (recovered?.isOnDisk && other.strongerSince !== null && id === recovered.config?.id) continue;
+    if (best === null || isBetter(other, best)) best = other;
+  }
+  return best;
 }
 
 /**

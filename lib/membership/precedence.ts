@@ -39,11 +39,6 @@ function mayLive(m: Control, config: Config, now: Millis): boolean {
   return isQuorum(config, (id) => !ended.some((node) => node.id === id));
 }
 
-/** True if a domain has invited this node, and no heartbeat has stated its precedence yet. */
-export function isUnranked({ id, contact, precedence, hasOutdatedNode }: DiscoveredDomain): boolean {
-  return contact !== null && precedence === null && !hasOutdatedNode && !isComponent(id);
-}
-
 /** True if domain `a` goes on instead of `b`. */
 export function outranks(a: DomainId, ofA: Precedence, b: DomainId, ofB: Precedence): boolean {
   return (scoreOf(ofA) - scoreOf(ofB) || bootstrapperOf(b) - bootstrapperOf(a)) > 0;

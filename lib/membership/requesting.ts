@@ -27,7 +27,7 @@ import { believedProposer, isSurelyGone } from './suspicion.js';
 import { isIndispensable, isInMemory, isNeedless, isOutdated, stopsAfter } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
 import { endWithGoodbye } from './goodbye.js';
-import { areTooLight, fillAllSeats, isHeavy, votersLacking, votersOf } from './quorum.js';
+import { confirmsDeaths, areTooLight, fillAllSeats, isHeavy, votersLacking, votersOf } from './quorum.js';
 import { whyNoRoom } from './capacity.js';
 import { hasHolder, holdersOf, releaseOf } from './roster.js';
 import { isAheadOfLineage, switchRequestOf } from './switching.js';
@@ -113,24 +113,33 @@ export function reconsider(m: Control, touched: Iterable<string> | null, now: Mi
 }
 
 /**
- * True if groups may form. A bare majority of voters first listens for the others, since those may hold a history that
- * the majority has forgotten or missed (Q6).
+ * True if groups may form. A domain that has just reached its minimum first listens for other nodes, since those may
+ * hold a history that it has forgotten or missed (Q6).
  */
 function hasMinimum(m: Control, config: Config, now: Millis): boolean {
   const { nodes } = config;
   if (nodes.length < m.options.minimumNodes || !isHeavy(config, nodes) || votersLacking(m, nodes) > 0) return false;
-  if (fillAllSeats(nodes, m.profile.capabilities.voters)) return true;
+  const listening = listeningOf(m, config);
+  if (listening === 0) return true;
   if (!m.suspicion.quorate || needsAllVoters(m, config)) return false;
   const isOutranked = [...m.discoveredDomains.values()].some(({ strongerAt }) => now - strongerAt <= m.options.timeout);
-  return !isOutranked && now - m.learner.movedAt >= m.options.discoveryMax;
+  return !isOutranked && now - m.learner.movedAt >= listening;
+}
+
+/** How long a domain that has reached its minimum listens for another history. */
+function listeningOf({ profile, options }: Control, config: Config): Millis {
+  const { voters } = profile.capabilities;
+  if (voters > 0) return fillAllSeats(config.nodes, voters) ? 0 : options.discoveryMax;
+  // a domain that needs one node has listened before its bootstrap. A busy node sends a heartbeat every half timeout
+  return options.minimumNodes <= 1 || confirmsDeaths(config) ? 0 : options.timeout / 2 + options.heartbeat;
 }
 
 /**
  * Q6: true if a lineage continues a history in memory, and has had no group yet. Its nodes have given up their votes,
  * so only the presence of all voters shows that no other lineage continues the same history. Logs have P9 for that.
  */
-export function needsAllVoters({ isWritten, ledger, log }: Control, { number }: Config): boolean {
-  if (!isWritten || ledger.groupRecords.size > 0) return false;
+export function needsAllVoters({ isWritten, ledger, log, profile }: Control, { number }: Config): boolean {
+  if (profile.capabilities.voters === 0 || !isWritten || ledger.groupRecords.size > 0) return false;
   return covers(log, 1, number) && !changedSince(log, 1, ({ kind }) => kind === 'group-join');
 }
 

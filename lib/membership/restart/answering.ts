@@ -22,7 +22,6 @@ import { refuseDirectory } from '../meeting.js';
 import type { ControlMessageOf, RestartMessage } from '../messages.js';
 import type { Sender } from '../outputs.js';
 import { end, isOutside, noteDomainHeard } from '../phase.js';
-import { isUnranked } from '../precedence.js';
 import { votersOf } from '../quorum.js';
 import { holdersOf } from '../roster.js';
 import { turnAway } from '../releases.js';
@@ -124,9 +123,6 @@ function fetchIfBehind(
   const heard = () => [...m.discoveredDomains].filter(([, { heardAt }]) => now - heardAt <= 3 * m.options.timeout);
   const hearsNoOtherWritten = () => !heard().some(([id, { precedence }]) => id !== domain && precedence?.isWritten);
   if (config === null && (m.recovered === null || !hearsNoOtherWritten())) return false;
-  // a configuration would bind a newcomer that has yet to choose its domain
-  const isChoosing = config === null && m.phase.kind === 'discovering';
-  if (isChoosing && heard().some(([id, other]) => id !== domain && isUnranked(other))) return false;
   if (config !== null && (config.id !== domain || config.number >= number)) return false;
   // a node that knows less than another cannot tell that the lineage has ended
   if (m.recovered) m.recovered.since = now;

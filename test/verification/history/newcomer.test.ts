@@ -1,4 +1,4 @@
-/** A newcomer that two domains invite joins the one with the writes (J9). */
+/** A domain that a newcomer brings to its `minimumNodes` listens for another history before it has groups (Q6). */
 import test from 'ava';
 import { Site } from './site.js';
 

@@ -163,3 +163,7 @@ test('an operator ends the wait of two histories that both lack their quorum', a
 test('explain names a second history of which only a node without a vote is left', async (t) => {
   t.deepEqual((await play(17_989_245_140_650, { setup: 'voters' })).problems, []);
 });
+
+test('a domain that reaches its minimum gives way to a history that waits outside', async (t) => {
+  t.deepEqual((await play(17_989_245_140_170, { setup: 'minimum', leases: true })).problems, []);
+});
