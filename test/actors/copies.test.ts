@@ -11,7 +11,7 @@ import type * as nact from 'nact';
 import * as library from '../../actors/index.js';
 import { hosts } from '../../actors/host/registry.js';
 import { memoryHub } from '../../actors/index.js';
-import { rememberingLogger, system } from '../harness/systems.js';
+import { rememberingLogger, patientSystem } from '../harness/systems.js';
 
 const compiled = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -45,7 +45,7 @@ test('the error for a system of another copy of the library says that there are 
     });
   }
   const other = (await import(pathToFileURL(path.join(copy, 'actors/index.js')).href)) as typeof library;
-  const node = system(t, memoryHub(), 'a');
+  const node = patientSystem(t, memoryHub(), 'a');
   const member = library.spawnReplicated(node, (sum: number, n: number) => sum + n, 'g', { initialState: 0 });
   const both = /two copies of nact-groups: .*--install-links/;
   t.throws(() => other.domain(node), { message: both });

@@ -51,8 +51,8 @@ export function cuttable(t: ExecutionContext): { readonly hub: MemoryHub; readon
 }
 
 /**
- * Options for tests in which no node fails, and whose work on large values holds up the process. With the usual short
- * timeout their members would wedge on a busy machine.
+ * Options for tests in which no node fails. With the usual short timeout their members would wedge whenever a busy
+ * machine or an assertion holds up the process.
  */
 export const patient = { detector: { heartbeat: 50, timeout: 20_000, discovery: 100 } } as const;
 
@@ -82,6 +82,9 @@ export function system(
   });
   return ref;
 }
+
+/** A {@link system} that is {@link patient}. */
+export const patientSystem: typeof system = (t, hub, name, options) => system(t, hub, name, { ...patient, ...options });
 
 /** The first value that fits. */
 export function first<T>(source: Observable<T>, fits: (value: T) => boolean): Promise<T> {
