@@ -18,9 +18,14 @@ const secondLookMillis = 50;
 
 type Timer = ReturnType<typeof setTimeout> | undefined;
 
-/** In a long hidden tab, Chromium runs a chain of timers only once a minute. A task of another kind breaks the chain. */
-function unchained(run: () => unknown): unknown {
-  return (globalThis as { scheduler?: { postTask?(task: typeof run): object } }).scheduler?.postTask?.(run) ?? run();
+type Scheduling = { scheduler?: { postTask?(task: () => unknown): object } };
+
+/**
+ * The timer for all waits in loops. In a long hidden tab, Chromium runs a chain of timers only once a minute. A task of
+ * another kind breaks the chain.
+ */
+export function later(run: () => unknown, millis: number): Timer {
+  return setTimeout(() => (globalThis as Scheduling).scheduler?.postTask?.(run) ?? run(), millis);
 }
 
 /** An attempt that ends with any of some signals, at a deadline, or after a silence. */
@@ -41,7 +46,7 @@ export class Attempt {
   /** Ends it after so long, unless this is called again. */
   endIn(millis: number): void {
     clearTimeout(this.#deadline);
-    if (!this.isOver) this.#deadline = setTimeout(this.end, Math.min(millis, 2 ** 31 - 1));
+    if (!this.isOver) this.#deadline = later(this.end, Math.min(millis, 2 ** 31 - 1));
   }
 
   /** From now on, a silence of so many milliseconds ends it. The number may grow meanwhile. */
@@ -50,7 +55,7 @@ export class Attempt {
       const left = this.#heardAt + silence() - performance.now();
       if (this.isOver || (wasLate && left <= 0)) return this.end();
       const next = (): unknown => this.#watchdog === timer && look(left <= 0);
-      const timer = setTimeout(unchained, left > 0 ? Math.min(left, patienceMillis) : secondLookMillis, next);
+      const timer = later(next, left > 0 ? Math.min(left, patienceMillis) : secondLookMillis);
       this.#watchdog = timer;
     };
     clearTimeout(this.#watchdog);

@@ -127,8 +127,7 @@ export class Stream {
   };
 
   #noteUser(tag: string): void {
-    if (!this.#identity || this.#identity.tag === tag) return;
-    this.#dropViews();
+    if (this.#identity && this.#identity.tag !== tag) this.#dropViews();
   }
 
   /** Ends the stream of an earlier user, and drops its values. */
@@ -200,7 +199,7 @@ export class Stream {
     this.#userChannel?.addEventListener('message', this.forgetUser);
     let failures = 0;
     while (!signal.aborted) {
-      if (this.#retryAt > performance.now()) await pause(this.#retryAt - performance.now(), [signal]);
+      if (performance.now() < this.#retryAt) await pause(this.#retryAt - performance.now(), [signal]);
       if (signal.aborted) return;
       const attempt = new Attempt([signal]);
       const used = this.gateways.current;

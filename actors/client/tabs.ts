@@ -3,7 +3,7 @@
  * a stream open. The others ride on these: see rides.ts. Locks would need a secure context, so the clients announce their
  * seats, and the younger ones yield. A wrong count only costs a connection for a moment.
  */
-import type { Attempt } from './attempt.js';
+import { type Attempt, later } from './attempt.js';
 
 /** With two, the riders have a stream to go to while the other is renewed. */
 const seatsMax = 2;
@@ -66,10 +66,10 @@ export class Tabs {
       if (this.#carrier) return this.#carrier.address;
       this.announce();
       await new Promise<void>((resolve) => {
-        // a hidden tab's timer may take a minute, so the others' messages end the wait too
+        // a hidden tab's timer is late, so the others' messages end the wait too
         this.onLoss = resolve;
         this.#wake = resolve;
-        setTimeout(resolve, this.#own ? claimMillis : lookMillis);
+        later(resolve, this.#own ? claimMillis : lookMillis);
       });
     }
   }

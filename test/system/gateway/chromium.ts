@@ -28,6 +28,9 @@ const flags = [
   '--host-resolver-rules=MAP *.test 127.0.0.1, MAP localhost 127.0.0.1, MAP * ~NOTFOUND',
 ];
 
+/** With this flag a tab counts as long hidden after a second, not after minutes. Its chained timers then fire once a minute. */
+export const longHidden = '--enable-features=IntensiveWakeUpThrottling:grace_period_seconds/1';
+
 type Send = <Result>(method: string, params?: object, sessionId?: string) => Promise<Result>;
 
 interface Answer {

@@ -4,13 +4,10 @@ import { freePort } from '../../../harness/ports.js';
 import { stageOf } from '../../../harness/stage.js';
 import { eventually, patience } from '../../../harness/waiting.js';
 import { thisTree } from '../../processes/release.js';
-import { inAll, type OpenTab, startChromium, type Tab } from '../chromium.js';
+import { inAll, longHidden, type OpenTab, startChromium, type Tab } from '../chromium.js';
 import { startNginx } from '../network.js';
 import { Servers } from '../servers.js';
 import { type Notes, wordsInPoem } from './page.js';
-
-/** A tab counts as long hidden after a second, not after minutes. Its chained timers then fire once a minute. */
-const longHidden = '--enable-features=IntensiveWakeUpThrottling:grace_period_seconds/1';
 
 /** Whether a tab has a stream of its own. */
 export type Role = 'carry' | 'ride';
@@ -44,6 +41,7 @@ export class Chat {
     t.timeout(15 * patience);
     const stage = stageOf(t);
     const chat = new Chat(t, new Servers(stage, new URL('main.js', import.meta.url)), setup);
+    t.teardown(() => (t.passed ? undefined : chat.#report()));
     chat.ports.push(await freePort(), await freePort(), await freePort());
     await Promise.all(chat.ports.map((port) => chat.startServer(port, setup.released)));
     chat.#nginx = await startNginx(stage, chat.ports);
@@ -127,6 +125,12 @@ export class Chat {
       for (const poem of poems) checkPoem(t, poem);
     }
     return all;
+  }
+
+  /** Logs where each tab stands, and its last requests for a stream. */
+  async #report(): Promise<void> {
+    const reports = [...this.tabs.keys()].map((tab) => tab.evaluate('JSON.stringify(report())').catch(String));
+    for (const report of await Promise.all(reports)) this.t.log(report);
   }
 
   async #visit(host: string, path: string): Promise<Tab> {

@@ -34,10 +34,22 @@ export const page = `${head}
 <script type="module">
   const { connect, emitted, presence } = await import(query.has('released') ? '/released/index.js' : '/client/index.js');
   const send = fetch;
+  const requests = [];
   window.fetch = (url, options) => {
     window.role = /&(carry|ride)=/.exec(url)?.[1] ?? window.role;
-    return send(url, options);
+    const request = [Math.round(performance.now()), window.role];
+    if (url.includes('page=')) requests.push(request);
+    const answer = send(url, options);
+    answer.then(({ status }) => status, String).then((end) => request.push(end, Math.round(performance.now())));
+    return answer;
   };
+  window.report = () => ({
+    now: Math.round(performance.now()),
+    status: client.status.get(),
+    view: notes.views.at(-1),
+    heard: notes.heard.slice(-3),
+    requests: requests.slice(-8).map((request) => request.join(' ')),
+  });
   window.client = connect('/api', { headers: { authorization: notes.user } });
   client.rooms.of('hall').watch((view) => notes.views.push(view), fail);
   if (!query.has('plain')) {
