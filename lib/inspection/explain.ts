@@ -212,6 +212,7 @@ function explainRivals({ membership: m, quorate, self }: Node, add: AddWait): vo
 }
 
 function explainIncomplete(m: Node['membership'], config: Config, self: NodeId, add: AddWait): void {
+  if (m.minimumAt !== null) return add('a moment, in case another node has an earlier state', [self]);
   const { minimumNodes } = m.options;
   const { nodes, rules } = config;
   if (nodes.length < minimumNodes) add(`more nodes: ${nodes.length} are in, ${minimumNodes} are needed`, [self]);
@@ -223,8 +224,6 @@ function explainIncomplete(m: Node['membership'], config: Config, self: NodeId, 
       nodes.map(({ id }) => id),
     );
   else if (config.roster?.voters) add('a moment, in case a voter that is missing has an earlier state', [self]);
-  else if (minimumNodes > 1 && nodes.length >= minimumNodes)
-    add('a moment, in case another node has an earlier state', [self]);
   const weight = weightOf(nodes);
   if (weight <= rules.minimumWeight) {
     add(`more nodes: those that are in weigh ${weight}, more than ${rules.minimumWeight} is needed`, [self]);

@@ -22,7 +22,7 @@ import { presenceOf, unaccountedFor } from './restart/presence.js';
 import { isProvisional, saysProvisional } from './restart/provisional.js';
 import type { Presence } from './restart/recovered-state.js';
 import { knownConfig } from './restart/votes.js';
-import { outranks, precedenceOf, winsOver } from './precedence.js';
+import { outranks, precedenceOf, winsOver, ranksAsComplete } from './precedence.js';
 import type { Config } from './configuration.js';
 import { entryOf } from '../lists.js';
 
@@ -180,7 +180,7 @@ function patienceFor(m: Control, config: Config, id: DomainId, { precedence }: D
   // the other's majority may rest on the late packets of a dead node
   const hasHistory = m.config !== null && m.isWritten && m.complete && votersOf(config) > 0;
   if (hasHistory && precedence?.isMajority) return timeoutsOfDoubt * m.options.timeout;
-  return m.config !== null && !m.complete && precedence?.isComplete && !m.isWritten ? 0 : m.options.timeout;
+  return m.config !== null && !ranksAsComplete(m) && precedence?.isComplete && !m.isWritten ? 0 : m.options.timeout;
 }
 
 /**

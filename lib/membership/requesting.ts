@@ -95,7 +95,8 @@ export function leaveDomain(m: Control, now: Millis): void {
 /** Recomputes the pending changes for the `touched` groups (null: all), after a new configuration or request. */
 export function reconsider(m: Control, touched: Iterable<string> | null, now: Millis): void {
   if (!isMember(m)) return;
-  m.complete ||= m.config.groups.size > 0 || hasMinimum(m, m.config, now);
+  if (!m.complete && m.profile.capabilities.voters === 0 && hasMinimum(m, m.config)) m.minimumAt ??= now;
+  m.complete ||= m.config.groups.size > 0 || mayHaveGroups(m, m.config, now);
   const { wanted, left, barriers, joins, leaves } = m.pendingChanges;
   const names = touched ?? new Set([wanted, m.config.groups, left, barriers, leaves].flatMap((all) => [...all.keys()]));
   const before = joins.size + leaves.size;
@@ -112,26 +113,33 @@ export function reconsider(m: Control, touched: Iterable<string> | null, now: Mi
   }
 }
 
+/** True if a configuration has the nodes, the weight and the voters that the options demand. */
+function hasMinimum(m: Control, config: Config): boolean {
+  const { nodes } = config;
+  return nodes.length >= m.options.minimumNodes && isHeavy(config, nodes) && votersLacking(m, nodes) === 0;
+}
+
 /**
  * True if groups may form. A domain that has just reached its minimum first listens for other nodes, since those may
  * hold a history that it has forgotten or missed (Q6).
  */
-function hasMinimum(m: Control, config: Config, now: Millis): boolean {
-  const { nodes } = config;
-  if (nodes.length < m.options.minimumNodes || !isHeavy(config, nodes) || votersLacking(m, nodes) > 0) return false;
+function mayHaveGroups(m: Control, config: Config, now: Millis): boolean {
+  if (m.minimumAt === null && !hasMinimum(m, config)) return false;
   const listening = listeningOf(m, config);
   if (listening === 0) return true;
   if (!m.suspicion.quorate || needsAllVoters(m, config)) return false;
   const isOutranked = [...m.discoveredDomains.values()].some(({ strongerAt }) => now - strongerAt <= m.options.timeout);
-  return !isOutranked && now - m.learner.movedAt >= listening;
+  return !isOutranked && now - (m.minimumAt ?? m.learner.movedAt) >= listening;
 }
 
 /** How long a domain that has reached its minimum listens for another history. */
-function listeningOf({ profile, options }: Control, config: Config): Millis {
+function listeningOf({ profile, options, isWritten }: Control, config: Config): Millis {
   const { voters } = profile.capabilities;
   if (voters > 0) return fillAllSeats(config.nodes, voters) ? 0 : options.discoveryMax;
-  // a domain that needs one node has listened before its bootstrap. A busy node sends a heartbeat every half timeout
-  return options.minimumNodes <= 1 || confirmsDeaths(config) ? 0 : options.timeout / 2 + options.heartbeat;
+  // a domain that needs one node has listened before its bootstrap
+  if (options.minimumNodes <= 1 || isWritten || confirmsDeaths(config)) return 0;
+  // a busy node sends a heartbeat every half timeout
+  return Math.min(options.timeout / 2 + options.heartbeat, options.discoveryMax);
 }
 
 /**
@@ -146,7 +154,7 @@ export function needsAllVoters({ isWritten, ledger, log, profile }: Control, { n
 /** Tells the node that can propose it which changes this node wants. */
 export function request(m: Control, now: Millis): void {
   if (!isMember(m)) return;
-  if (!m.complete && hasMinimum(m, m.config, now)) reconsider(m, [], now);
+  if (!m.complete && mayHaveGroups(m, m.config, now)) reconsider(m, [], now);
   if (m.pendingChanges.isLeaving) considerStopping(m, m.config, now);
   if (m.leavingSince !== null && leaveAlone(m, m.config, m.leavingSince, now)) return;
   const proposer = believedProposer(m, m.config);

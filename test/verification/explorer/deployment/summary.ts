@@ -9,6 +9,7 @@
 import type { Acceptor } from '../../../../lib/membership/consensus.js';
 import type { Control } from '../../../../lib/membership/control.js';
 import { bootstrapperOf } from '../../../../lib/membership/domain-ids.js';
+import { ranksAsComplete } from '../../../../lib/membership/precedence.js';
 import type { RecoveredState } from '../../../../lib/membership/restart/recovered-state.js';
 import { readVotes } from '../../../../lib/membership/restart/votes-form.js';
 import { sequelOf } from '../../../../lib/membership/restart/votes.js';
@@ -83,7 +84,13 @@ function ofMembership(m: Control): string {
     incarnation(m.id),
     phase.kind,
     phase.kind === 'joining' ? lineage(phase.domain) : '',
-    flags(m.suspicion.quorate, m.complete, m.isWritten, config === null && m.profile.capabilities.isReturning),
+    flags(
+      m.suspicion.quorate,
+      m.complete,
+      ranksAsComplete(m),
+      m.isWritten,
+      config === null && m.profile.capabilities.isReturning,
+    ),
     ofState(config),
     recovered && ofRecovered(recovered, config),
     ofAcceptor(instance.acceptor),
