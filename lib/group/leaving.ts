@@ -3,6 +3,7 @@
  * The last member with the state also waits for a joiner to take the state over. Only then does the member ask for the
  * configuration change by which it leaves.
  */
+import { ranksAsComplete } from '../membership/precedence.js';
 import { sendSpareReplies } from '../requests/serving.js';
 import { type Node, trace } from '../state/node.js';
 import { must } from '../assert.js';
@@ -69,7 +70,7 @@ function mayGo(node: Node, group: Group): boolean {
  * minimum of nodes.
  */
 function mayGetIn({ leavingDomain, domain, membership }: Node): boolean {
-  return leavingDomain === 'no' || domain === null || membership.complete;
+  return leavingDomain === 'no' || domain === null || ranksAsComplete(membership);
 }
 
 /** True if a joiner may soon want the state of a group that this member is about to leave as its last. */

@@ -62,3 +62,15 @@ test.serial('a stated discovery bounds the listening', async (t) => {
   await shop.advance(1000);
   t.true(isReady());
 });
+
+test('a node that leaves while the domain listens first sends what it has queued', async (t) => {
+  const site = await Site.open('', { minimumNodes: 2 });
+  site.start('a');
+  await site.domain.advance(3000);
+  site.start('b');
+  await site.form('ab');
+  const sent = t.notThrowsAsync(site.send('b', 'first'));
+  await site.stop('b');
+  await sent;
+  t.deepEqual(await site.list('a'), ['first']);
+});
