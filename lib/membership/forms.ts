@@ -198,6 +198,12 @@ function readRoster(r: Reader, groups: readonly { readonly name: string }[]): Ro
 
 const spelledTurns = list(struct({ name: groupName, turn: uint(groupsMax) }), groupsMax);
 
+function readTurns(r: Reader): Map<string, number> {
+  const turns = spelledTurns.read(r);
+  mustDiffer("a group's turn twice", turns, ({ name }) => name);
+  return new Map(turns.map(({ name, turn }) => [name, turn]));
+}
+
 const config: WireCodec<Config> = {
   write: (w, value) => {
     const ranks = new Map(value.nodes.map((info, rank) => [info.id, rank]));
@@ -227,7 +233,7 @@ const config: WireCodec<Config> = {
       groups: new Map(groups.map((one) => [one.name, readGroup(one, nodes)])),
       ...(form & switchedFlag ? { isSwitched: true } : {}),
       ...(form & rosterFlag ? { roster: readRoster(r, groups) } : {}),
-      ...(form & turnsFlag ? { turns: new Map(spelledTurns.read(r).map(({ name, turn }) => [name, turn])) } : {}),
+      ...(form & turnsFlag ? { turns: readTurns(r) } : {}),
     };
   },
 };
@@ -268,6 +274,7 @@ const ledger: WireCodec<Ledger> = {
     }),
   read: (r) => {
     const { groupRecords, ended } = spelledLedger.read(r);
+    mustDiffer("a group's record twice", groupRecords, ({ name }) => name);
     return { groupRecords: new Map(groupRecords.map(({ name, ...groupRecord }) => [name, groupRecord])), ended };
   },
 };
