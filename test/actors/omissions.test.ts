@@ -25,7 +25,7 @@ import { clearOmissions, Membership, omissionsOf } from '../../actors/host/repli
 import { takeVerdicts } from '../../actors/member/comparing/omissions.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
 import type { Delivery } from '../../lib/events.js';
-import { append, rememberingLogger, patientSystem, viewOf } from '../harness/systems.js';
+import { append, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 type State = readonly number[];
@@ -72,7 +72,7 @@ async function replica(
   { unreadable = () => false, throws = () => false, kind = 'replicated', order = 'total' }: Settings,
 ): Promise<Replica> {
   const { logger, lines } = rememberingLogger();
-  const node = patientSystem(t, hub, name, { logger });
+  const node = system(t, hub, name, { logger });
   await ready(node);
   const f = (state: State, message: number) => {
     if (throws(name, message)) throw new Error(`not ${message}`);

@@ -6,7 +6,7 @@ import test from 'ava';
 import { hosts } from '../../actors/host/registry.js';
 import { memoryHub, multicast, read, spawnReplicated, status } from '../../actors/index.js';
 import { inside } from '../../actors/host/nact/nact-internals.js';
-import { append, first, rememberingLogger, patientSystem, viewOf } from '../harness/systems.js';
+import { append, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 test('a member that is behind for too long fetches the state anew, and loses nothing', async (t) => {
@@ -15,7 +15,7 @@ test('a member that is behind for too long fetches the state anew, and loses not
   const { logger, lines } = rememberingLogger();
   let isSlow = true;
   const begin = (name: string) => {
-    const node = patientSystem(t, hub, name, { limits, ...(name === 'slow' ? { logger } : {}) });
+    const node = system(t, hub, name, { limits, ...(name === 'slow' ? { logger } : {}) });
     const f = async (state: readonly number[], message: number): Promise<readonly number[]> => {
       if (name === 'slow' && isSlow) await new Promise((resolve) => setTimeout(resolve, 20));
       return append(state, message);
@@ -49,7 +49,7 @@ test('the oldest member stays however far it is behind, because it keeps the sta
       await new Promise((resolve) => setTimeout(resolve, 1));
       return append(state, message);
     };
-    return spawnReplicated(patientSystem(t, hub, name, { limits }), f, 'g', { initialState: [] as readonly number[] });
+    return spawnReplicated(system(t, hub, name, { limits }), f, 'g', { initialState: [] as readonly number[] });
   };
   const oldest = begin('oldest');
   await viewOf(oldest, 1);
