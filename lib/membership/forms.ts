@@ -189,6 +189,8 @@ function writeRoster(w: Writer, roster: Roster, groups: Config['groups']): void 
 
 function readRoster(r: Reader, groups: readonly { readonly name: string }[]): Roster {
   const { holders, ...rest } = spelledRoster.read(r);
+  const spelled = new Set(holders.flatMap(({ others }) => others));
+  if (groups.some(({ name }) => spelled.has(name))) throw new Malformed('a group of the state by its name');
   const nameAt = (place: number) => itemAt(groups, place, 'a holder of a group that is not in the state').name;
   return {
     ...rest,

@@ -1,4 +1,4 @@
-/** A list that is read into a map names each key once. */
+/** A reader refuses the names of groups where no writer puts them. */
 import test from 'ava';
 import { forms } from '../../../lib/membership/forms.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
@@ -26,4 +26,14 @@ test("a configuration with a group's turn twice is refused", (t) => {
 test("a ledger with a group's record twice is refused", (t) => {
   const ledger = { groupRecords: twoOf({ former: [], isWhole: true, forcedAt: 0 }), ended: [] };
   t.throws(() => readDamaged(forms.ledger, ledger), { instanceOf: Malformed, message: /record twice/ });
+});
+
+test('a roster that spells out a group of its configuration is refused', (t) => {
+  const plain = configWith(5);
+  const { id } = plain.nodes[0]!;
+  const settings = { kind: 'plain', order: 'total', codec: '' } as const;
+  const group = { id: 1, name: 'first', settings, view: 2, members: [{ node: id, joined: 2 }] };
+  const holders = [{ id, address: 'b', bootstrapper: 1, last: 2, groups: ['other'] }];
+  const config = { ...plain, groups: new Map([['first', group]]), roster: { voters: 3, vacant: [], holders } };
+  t.throws(() => readDamaged(forms.config, config), { instanceOf: Malformed, message: /by its name/ });
 });
