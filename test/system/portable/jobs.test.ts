@@ -1,10 +1,9 @@
 /** Under Bun and Deno, a job that ignores its signal ends, with its programs. */
-import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { unlessGone } from '../../../actors/toolkit/jobs/pool/kill.js';
 import type { Act } from '../../actors/toolkit/pool/job.js';
 import { startEventProcess } from '../../harness/event-process.js';
+import { isGone } from '../../harness/orphans.js';
 import { stageOf } from '../../harness/stage.js';
 import { eventually } from '../../harness/waiting.js';
 import { lack, runtimes } from './runtimes.js';
@@ -12,10 +11,6 @@ import { lack, runtimes } from './runtimes.js';
 const parent = fileURLToPath(new URL('../../actors/toolkit/pool/parent.js', import.meta.url));
 /** Only Linux tells which programs a job has started. */
 const maybe = lack === '' && process.platform === 'linux' ? test.serial : test.serial.skip;
-
-/** In a container nobody may collect an orphan: it stays as a zombie. */
-const isGone = (pid: number): boolean =>
-  unlessGone(() => readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ')) ?? true;
 
 /** Starts a program with a pool, and waits until its job has reported some pids. */
 async function begin(t: ExecutionContext, runtime: 'bun' | 'deno', isolation: string, act: Act) {
