@@ -129,3 +129,31 @@ test.serial('the counted memory is about that of the heap', (t) => {
   const ratio = (heap() - before) / tablets.heldBytes;
   t.true(ratio > 0.75 && ratio < 1.1, String(ratio));
 });
+
+/** Looks for so many absent values at once, each behind a row of its own, as claims of unique values do. */
+function lookUp(tablet: Tablet, count: number, stride: number): Promise<Row[][]> {
+  const rangeOf = (i: number): KeyRange => ({ from: `${keyOf(stride * i)} a`, to: `${keyOf(stride * i)} b` });
+  return Promise.all(Array.from({ length: count }, (_, i) => page(tablet, rangeOf(i), 1)));
+}
+
+test('many ranges that lie close together share one read', async (t) => {
+  const { tablet, volume } = cold(1000);
+  volume.all.set(`${keyOf(7)} ab`, 'found');
+  t.deepEqual((await lookUp(tablet, 100, 1)).flat(), [[`${keyOf(7)} ab`, 'found']]);
+  t.is(volume.reads, 1);
+});
+
+test('many ranges that lie far apart are read a few at a time', async (t) => {
+  const { tablet, volume } = cold(2000);
+  const present = [0, 80, 1980].map((i): Row => [`${keyOf(i)} ab`, i]);
+  await volume.fill(present);
+  let [open, most] = [0, 0];
+  volume.wait = async () => {
+    most = Math.max(most, ++open);
+    await nextTurn();
+    open -= 1;
+  };
+  t.deepEqual((await lookUp(tablet, 100, 20)).flat(), present);
+  t.true(most <= 8, `${most} reads at once`);
+  t.true(volume.reads <= 100 && volume.given <= 500, `${volume.reads} reads of ${volume.given} rows`);
+});

@@ -94,6 +94,18 @@ async function readSlowly(world: World): Promise<void> {
   });
 }
 
+/** So many ranges at once that they share a page. */
+async function readInCrowd(world: World): Promise<void> {
+  const { tablet, model } = world;
+  const loads = Array.from({ length: 24 }, async () => {
+    const from = world.key();
+    const range = world.any(world.range(), { from, to: `${from}b` }, { from, to: `${from}a`, reverse: true });
+    const read = (): Row[] => [...tablet.range(range)];
+    await tablet.load(read, () => same(read(), rowsIn(model, range)));
+  });
+  await Promise.all(loads);
+}
+
 async function freeze(world: World): Promise<void> {
   const { tablet, past } = world;
   const rows = new Map(world.model);
@@ -126,7 +138,7 @@ async function race(world: World): Promise<void> {
   };
   const write = (): void => world.write(world.key(), world.any(true, true, false));
   const readers = [transact, transact, readSlowly, readSlowly].map((step) => repeat(15, step));
-  await Promise.all([...readers, repeat(120, write), repeat(30, flush), repeat(3, freeze)]);
+  await Promise.all([...readers, repeat(120, write), repeat(30, flush), repeat(3, freeze), repeat(5, readInCrowd)]);
   await repeat(20, write);
   const range = world.range();
   const keys = rowsIn(world.model, range).map(([key]) => key);
