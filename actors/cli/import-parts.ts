@@ -2,7 +2,8 @@
 import { entryOf } from '../../lib/lists.js';
 import type { ImportPart, ObjectRecord, RowRecord } from '../common/object-records.js';
 import { NoValue } from '../operating/json-reading.js';
-import { encodeShown } from '../operating/values.js';
+import { jsonOf } from '../operating/json.js';
+import { decodeShown, encodeShown } from '../operating/values.js';
 import { shardOf } from '../sharding/keys.js';
 import { NotEncodable } from '../types/errors.js';
 import { excerpt } from './entry-lines.js';
@@ -18,6 +19,7 @@ const keyMaps = 64;
 export interface PendingFlags {
   readonly timers?: boolean;
   readonly sends?: 'deliver' | 'drop';
+  readonly afresh?: boolean;
 }
 
 /** A part, with its line and about its size. */
@@ -111,6 +113,7 @@ export class PartMaker {
       );
     const timers = this.flags.timers === false ? [] : record.timers;
     const sends = this.flags.sends === 'deliver' ? record.sends : [];
+    if (!this.flags.afresh) checkUnbegun(record, [...timers.map(({ call }) => call), ...sends]);
     return { head: { key, state, timers, sends, rows: [], hasMore: false }, line, rows: [], bytes: 0, parts: 0 };
   }
 }
@@ -118,6 +121,19 @@ export class PartMaker {
 /** False for a record that has at most rows. */
 function hasHead({ state, timers, sends }: ObjectRecord): boolean {
   return state !== undefined || timers.length + sends.length > 0;
+}
+
+/** Without its journal, a call that has run in part would repeat its inner calls and steps under new ids. */
+function checkUnbegun({ unfinished = [] }: ObjectRecord, calls: readonly Uint8Array[]): void {
+  if (unfinished.length === 0) return;
+  const textOf = (call: Uint8Array): string => Buffer.from(call).toString('latin1');
+  const begun = new Set(unfinished.map(textOf));
+  const call = calls.find((each) => begun.has(textOf(each)));
+  if (call === undefined) return;
+  throw new NoValue(
+    `its send or timer ${jsonOf(decodeShown(call)).slice(0, 60)} is "unfinished", and would repeat its inner calls and steps: ` +
+      'give --afresh to allow that, delete it from "sends" or "timers", or restore a backup, which goes on with it',
+  );
 }
 
 function checkSequel(open: Open, record: ObjectRecord): Open {

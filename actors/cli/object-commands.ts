@@ -7,7 +7,8 @@ import { type OperatorFlags, withContext } from './operating.js';
 const exportHelp = `
 Each line is one object: {"key":"ann","version":0,"state":{}}. It may have "collections", "timers" and waiting "sends".
 Beyond 1 MB of rows it has "more":true, and its rows go on in the next line. States are as stored, without upgrade and
-defaults. Failed messages, events, unfinished calls and sends that are still under way are left out.
+defaults. Failed messages, events, unfinished calls and sends that are still under way are left out. A send or timer that has
+run in part is also listed as "unfinished": only a backup has its journal.
 
 In a running domain each line is of its own moment. For one moment, export a backup.
 
@@ -46,11 +47,12 @@ export function withImportFlags(command: Command): Command {
     .option('--overwrite', 'replace existing objects, with all their rows and timers (default: keep them)')
     .option('--no-timers', "leave out the file's timers")
     .addOption(new Option('--sends <ACTION>', "what to do with the file's waiting sends").choices(['deliver', 'drop']))
+    .option('--afresh', 'run "unfinished" sends and timers from their start, which repeats their inner calls and steps')
     .option('--paused', 'start no timers and sends yet')
     .addOption(
       new Option('--start', "write nothing, but start the paused timers and sends of the file's objects")
         .conflicts(['paused', 'overwrite', 'timers'])
-        .implies({ sends: 'deliver' }),
+        .implies({ sends: 'deliver', afresh: true }),
     )
     .option('--dry-run', 'only check the file')
     .addHelpText('after', importHelp);

@@ -19,13 +19,13 @@ export interface ExportFlags {
 type Pages = AsyncIterable<readonly ObjectRecord[]>;
 
 /** What an export has met. */
-type Tally = Record<'objects' | 'rows' | 'timers' | 'sends' | 'failed', number>;
+type Tally = Record<'objects' | 'rows' | 'timers' | 'sends' | 'unfinished' | 'failed', number>;
 
 /** Writes to a file, or to the standard output. */
 export async function exportObjects(source: Source, type: string, file: string, flags: ExportFlags): Promise<void> {
   const { format, prefix = '', collection } = flags;
   const separator = flags.separator === 'semicolon' ? ';' : ',';
-  const tally = { objects: 0, rows: 0, timers: 0, sends: 0, failed: 0 };
+  const tally = { objects: 0, rows: 0, timers: 0, sends: 0, unfinished: 0, failed: 0 };
   const hasOnlyStates = format === 'csv' && collection === undefined;
   const pages = pagesOf(source, { prefix, ...(hasOnlyStates && { only: 'states' }) }, tally, collection);
   const texts = format === 'csv' ? (hasOnlyStates ? tableOfStates : tableOfRows)(pages, separator) : linesOf(pages);
@@ -37,6 +37,8 @@ export async function exportObjects(source: Source, type: string, file: string, 
     printEvent(flags.json, printable(text + left), { event: 'exported', type, file, ...tally });
   }
   if (collection !== undefined && tally.rows === 0) warn(`no object has a row in a collection '${collection}'`);
+  if (tally.unfinished > 0)
+    warn(`${tally.unfinished} of the sends and timers may have run in part, and only a restore goes on from there`);
   if (tally.failed > 0)
     warn(
       `'${type}' has ${counted(tally.failed, 'failed message')}, which no export holds: see nact-groups failed list`,
@@ -56,7 +58,7 @@ async function* pagesOf(source: Source, query: PageQuery, tally: Tally, collecti
   const narrowed = (record: ObjectRecord): ObjectRecord =>
     collection === undefined
       ? record
-      : { ...record, rows: record.rows.filter(([name]) => name === collection), timers: [], sends: [] };
+      : { ...record, rows: record.rows.filter(([name]) => name === collection), timers: [], sends: [], unfinished: [] };
   for await (const pageOf of source) {
     for (let next: ObjectPage['next'] = {}; next;) {
       const page: ObjectPage = await pageOf({ ...query, ...next });
@@ -64,7 +66,7 @@ async function* pagesOf(source: Source, query: PageQuery, tally: Tally, collecti
       page.objects.forEach(notice);
       for (const record of records) {
         if (!record.hasMore) tally.objects += 1;
-        for (const list of ['rows', 'timers', 'sends'] as const) tally[list] += record[list].length;
+        for (const list of ['rows', 'timers', 'sends', 'unfinished'] as const) tally[list] += record[list]?.length ?? 0;
       }
       next = page.next;
       if (!next) tally.failed += page.failed;

@@ -16,7 +16,7 @@ export function versionedIn(bytes: Versioned): [version: number, value: unknown]
 }
 
 /** The line for a record, without its end. */
-export function lineOfObject({ key, state, rows, timers, sends, hasMore }: ObjectRecord): string {
+export function lineOfObject({ key, state, rows, timers, sends, unfinished = [], hasMore }: ObjectRecord): string {
   const stored = state && versionedIn(state);
   const collections = Array.from(
     listsBy(rows, ([name]) => name),
@@ -28,6 +28,7 @@ export function lineOfObject({ key, state, rows, timers, sends, hasMore }: Objec
     ...(rows.length > 0 && { collections: Object.fromEntries(collections) }),
     ...(timers.length > 0 && { timers: timers.map(shownTimer) }),
     ...(sends.length > 0 && { sends: sends.map(decodeShown) }),
+    ...(unfinished.length > 0 && { unfinished: unfinished.map(decodeShown) }),
     ...(hasMore && { more: true }),
   });
 }
@@ -45,9 +46,9 @@ function shownTimer({ name, at, every, call }: TimerRecord): object {
 
 /** The record in a line that is not empty. Throws {@link NoValue}. */
 export function recordIn(line: string): ObjectRecord {
-  const optional = ['version', 'state', 'collections', 'timers', 'sends', 'more'];
+  const optional = ['version', 'state', 'collections', 'timers', 'sends', 'unfinished', 'more'];
   const fields = fieldsIn(revive(objectIn(line.trim(), form)), 'it', ['key'], optional);
-  const { key, version = null, state, collections, timers, sends, more = false } = fields;
+  const { key, version = null, state, collections, timers, sends, unfinished, more = false } = fields;
   if (typeof key !== 'string') throw wrong('its key', key, 'a string');
   if (typeof more !== 'boolean') throw wrong('"more"', more, 'true or false');
   try {
@@ -59,6 +60,7 @@ export function recordIn(line: string): ObjectRecord {
       ),
       timers: timersIn(timers),
       sends: listIn(sends, '"sends"').map(encodeShown),
+      unfinished: listIn(unfinished, '"unfinished"').map(encodeShown),
       hasMore: more,
     };
   } catch (error) {

@@ -23,6 +23,8 @@ export interface ObjectRecord {
   readonly timers: readonly TimerRecord[];
   /** The calls that wait in its inbox. */
   readonly sends: readonly Uint8Array[];
+  /** The calls of those timers and sends that have run without success. No record has their journals. */
+  readonly unfinished?: readonly Uint8Array[];
   readonly hasMore: boolean;
 }
 

@@ -1,13 +1,13 @@
 /** Reads the committed objects of one shard in pages, from a replica or a backup. It keeps nothing between two pages. */
 import { checkCount } from '../../common/checks.js';
-import type { ObjectPage, PageQuery, RowRecord, TimerRecord } from '../../common/object-records.js';
+import type { ObjectPage, ObjectRecord, PageQuery, RowRecord, TimerRecord } from '../../common/object-records.js';
 import { bytesOf, type Packed, sizeOf } from '../../common/packing.js';
 import type { Codec } from '../../api/index.js';
 import { decodeKeys } from '../collections/keys.js';
 import { ObjectItems } from '../collections/object-items.js';
 import { type Letter, type Slot, weightOf } from '../replica/records.js';
 import type { Rows } from '../rows/rows.js';
-import { dueAt, pausedSendAt } from './pausing.js';
+import { dueAt, sendsOf, timersOf } from './pausing.js';
 
 const pageMax = { objects: 1000, bytes: 1024 * 1024 };
 /** So many objects are fetched together, once the earlier ones have proved small. */
@@ -87,16 +87,23 @@ function readObject({ codec, rows, states }: ShardData, key: string, query: Page
       record: { key, state, rows: [], timers: [], sends: [], revision: '', hasMore: false },
       fromRow: undefined,
     };
-  const timed = isFirst ? [...rows.timers.range(key)] : [];
-  const timers = timed.filter(([, { at }]) => at !== pausedSendAt).map(([slot, timer]) => timerOf(codec, slot, timer));
-  const paused = timed.filter(([, { at }]) => at === pausedSendAt).sort(([, one], [, other]) => one.id - other.id);
-  const sends = Array.from(isFirst ? [...rows.inboxes.range(key), ...paused] : [], ([, { call }]) =>
-    bytesOf(codec, call),
-  );
+  const work = isFirst ? workOf(codec, rows, key) : { timers: [], sends: [] };
   const items = new ObjectItems(rows, key);
   const [found, fromRow] = rowsFrom(codec, items, query.fromRow);
   const hasMore = fromRow !== undefined;
-  return { record: { key, state, rows: found, timers, sends, revision: items.revision, hasMore }, fromRow };
+  return { record: { key, state, rows: found, ...work, revision: items.revision, hasMore }, fromRow };
+}
+
+function workOf(codec: Codec, rows: Rows, key: string): Pick<ObjectRecord, 'timers' | 'sends' | 'unfinished'> {
+  const [timers, sends] = [timersOf(rows, key), [...sendsOf(rows, key)]];
+  const callOf = ([, { call }]: readonly [Slot, Letter]): Uint8Array => bytesOf(codec, call);
+  // before the switch, a run that has failed after its inner calls leaves no journal
+  const unfinished = [...timers, ...sends].filter(([, { journal, failures }]) => journal !== undefined || failures > 0);
+  return {
+    timers: timers.map(([slot, timer]) => timerOf(codec, slot, timer)),
+    sends: sends.map(callOf),
+    ...(unfinished.length > 0 && { unfinished: unfinished.map(callOf) }),
+  };
 }
 
 function timerOf(codec: Codec, slot: Slot, timer: Letter): TimerRecord {

@@ -24,6 +24,16 @@ export const portingMutants: readonly Mutant[] = [
     title: 'no timer creates',
   },
   {
+    name: 'an import repeats a send that has run in part',
+    rule: 'B10',
+    why: 'Its inner calls and steps take effect twice.',
+    file: '../actors/cli/import-parts.js',
+    find: '!this.flags.afresh',
+    replace: '!this.flags.afresh && !hit()',
+    foundBy: 'actors/objects/porting/importing',
+    title: 'work that has run in part',
+  },
+  {
     name: 'an import keeps its draft through a removal',
     rule: 'B10',
     why: 'Rows of a removed object stay on disk.',

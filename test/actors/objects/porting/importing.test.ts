@@ -12,7 +12,7 @@ import { RequestFailed } from '../../../../actors/operating/requests.js';
 import type { TestDomain } from '../../../../actors/testkit/index.js';
 import { stageOf } from '../../../harness/stage.js';
 import { askingAt } from '../../operating/asking.js';
-import { domainOf } from '../scripted.js';
+import { domainOf, never } from '../scripted.js';
 import { person } from './people.js';
 
 /** Gives the report. A second passes after each request, and the connection ends after so many `writes`. */
@@ -47,6 +47,11 @@ async function started(t: ExecutionContext, durable = true) {
             await people.of('zoe').hear(what);
           },
           hear: (ctx, what: string): void => void ctx.state.heard.push(what),
+          async stumble(_, what: string, fails: boolean): Promise<void> {
+            await people.of('zoe').hear(what);
+            if (!fails) await never;
+            throw new Error('the courier is down');
+          },
           calm: (ctx): void => ctx.cancel('tick'),
         },
       });
@@ -145,3 +150,23 @@ test('overwriting mends an object whose upgrade throws, with its index and its w
   ]);
   await domain.until(people.of('bob').set({ mail: 'old' }));
 });
+
+for (const fails of [true, false]) {
+  for (const box of ['sends', 'timers'] as const) {
+    test(`work that has run in part is imported only afresh: ${box} that ${fails ? 'throw' : 'run'}`, async (t) => {
+      const { domain, heard } = await started(t);
+      const call = ['stumble', 'once', fails];
+      await imported(t, domain, [{ key: 'ann', [box]: [box === 'sends' ? call : { at: ann.timers[0]?.at, call }] }]);
+      t.deepEqual(await heard(), ['once']);
+      const { objects } = await askingAt(domain, 'a')('people+0of1', 'objects.page', { shard: 0 });
+      const lines = objects.map((record) => JSON.parse(lineOfObject(record)) as object);
+      const other = await started(t);
+      const message = /file:1: .*\["stumble","once",\w+\] is "unfinished".*--afresh.*nothing was imported/;
+      await t.throwsAsync(imported(t, other.domain, lines), { message });
+      await imported(t, other.domain, lines, box === 'sends' ? { sends: 'drop' } : { timers: false });
+      t.deepEqual(await other.heard(), ['once']);
+      await imported(t, other.domain, lines, { afresh: true });
+      t.deepEqual(await other.heard(), ['once', 'once']);
+    });
+  }
+}
