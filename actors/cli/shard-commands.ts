@@ -261,6 +261,8 @@ export async function showActor(context: CommandContext, name: string, text: str
   }
   for (const { failures, message } of context.flags.json ? [] : (inbox ?? []))
     await print(`inbox${failures > 0 ? `, after ${counted(failures, 'failure')}` : ''}: ${jsonOf(message)}\n`);
+  if (!context.flags.json && [...timers, ...(inbox ?? [])].some(({ isPaused }) => isPaused))
+    await print('the imported ones are paused: see nact-groups import --start\n');
   if (failed && !context.flags.json) await print(`${failed} failed: see nact-groups failed list ${name}\n`);
 }
 

@@ -9,6 +9,7 @@ import type { Coordinator, Site } from './coordinator.js';
 import { differencesIn } from './indexes/in-force.js';
 import type { Backpressure } from './mailboxes/backpressure.js';
 import { objectPage, type ShardData } from './porting/paging.js';
+import { dueAt, isPaused, sendsOf, timersOf } from './porting/pausing.js';
 import type { Control, Letter, Shared, Slot } from './replica/records.js';
 import { isBlank } from './rows/blank.js';
 import { MemoryRows } from './rows/memory.js';
@@ -46,13 +47,14 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   }
 
   list(shared: object, box: 'timers' | 'inbox' | 'failed', key = '', most = Infinity, from?: number): KeptMessage[] {
-    const { timers, inboxes: inbox, failed } = this.#rowsOf(shared);
+    const rows = this.#rowsOf(shared);
     const letters: Iterable<readonly [Slot, Letter]> =
-      box === 'failed' ? failed.range(from) : { timers, inbox }[box].range(key);
+      box === 'failed' ? rows.failed.range(from) : { timers: timersOf, inbox: sendsOf }[box](rows, key);
     const kept: KeptMessage[] = [];
     for (const [slot, letter] of letters) {
       const name = typeof slot === 'string' ? slot : null;
-      if (kept.push({ key, name, ...letter, message: () => unpack(this.codec, letter.call) }) >= most) break;
+      const pause = isPaused(letter) && { isPaused: true, at: box === 'inbox' ? 0 : dueAt(letter) };
+      if (kept.push({ key, name, ...letter, ...pause, message: () => unpack(this.codec, letter.call) }) >= most) break;
     }
     return kept;
   }

@@ -44,6 +44,7 @@ export interface ShownLetter {
   readonly failures: number;
   readonly why?: string | undefined;
   readonly isHeld: boolean;
+  readonly isPaused?: boolean;
 }
 
 /** The first of some items. With `hasMore` there are others, or the search has stopped early. */

@@ -67,10 +67,16 @@ export interface ActorRow {
   readonly version: number;
   /** Null for an object that has only sends or timers. */
   readonly state: EncodedValue | null;
-  readonly timers: readonly { readonly name: string | null; readonly dueIn: number; readonly message: EncodedValue }[];
+  readonly timers: readonly (LetterRow & { readonly name: string | null; readonly dueIn: number })[];
   /** Only for an object: its first waiting sends, and the number of its failed sends and timers. */
   readonly failed?: number;
-  readonly inbox?: readonly { readonly failures: number; readonly message: EncodedValue }[];
+  readonly inbox?: readonly (LetterRow & { readonly failures: number })[];
+}
+
+/** A timer or a send. One that `isPaused` waits for the end of an import. */
+interface LetterRow {
+  readonly message: EncodedValue;
+  readonly isPaused?: boolean;
 }
 
 /** A message that `BacklogFull` has stopped. `wasAsked`: its caller has got that error, unless it had a reply before. */

@@ -207,6 +207,8 @@ export interface KeptMessage {
   readonly at: number;
   readonly failures: number;
   readonly why?: string;
+  /** True if it waits for the end of an import. */
+  readonly isPaused?: boolean;
   /** Decodes the message. */
   readonly message: () => unknown;
 }

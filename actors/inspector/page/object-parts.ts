@@ -75,6 +75,7 @@ function letterItem(letter: Letter): HTMLElement {
     {},
     callOf(message),
     el('span', { class: 'soft' }, notes.filter(Boolean).join(' · ')),
+    ...(letter.isPaused ? [el('p', { class: 'warn' }, 'Paused until nact-groups import --start')] : []),
     ...troublesOf(letter),
   );
 }

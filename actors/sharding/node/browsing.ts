@@ -150,7 +150,7 @@ export class Browsing {
     return { timers: show(timers), inbox: show(inbox), failed: show(failed), journals: some(shown) };
   }
 
-  #letter({ name, at, failures, why, repeat, message }: Letter, isHeld: boolean): ShownLetter {
+  #letter({ name, at, failures, why, repeat, message, isPaused }: Letter, isHeld: boolean): ShownLetter {
     return {
       name,
       at,
@@ -159,6 +159,7 @@ export class Browsing {
       every: repeat?.[0],
       message: this.#shown(message()),
       isHeld,
+      ...(isPaused && { isPaused }),
     };
   }
 

@@ -199,13 +199,14 @@ function layeredIn(
 ): ActorRow | null {
   if (shard.shared === undefined) return null;
   const encode = (value: unknown): Uint8Array => encodeValue(value, host.refs);
-  const timers = monitor.list(shard.shared, 'timers', key).map(({ name, at, message }) => {
-    return { name, dueIn: Math.round(at - host.runtime.wall()), message: encode([key, message()]) };
+  const timers = monitor.list(shard.shared, 'timers', key).map(({ name, at, message, isPaused }) => {
+    const dueIn = Math.round(at - host.runtime.wall());
+    return { name, dueIn, message: encode([key, message()]), ...(isPaused && { isPaused }) };
   });
   const waiting = monitor.list(shard.shared, 'inbox', key, inboxShownMax).slice(0, inboxShownMax);
   const isStored = shard.actors.has(key);
   if (!isStored && timers.length + waiting.length + failed === 0) return null;
-  const inbox = waiting.map(({ failures, message }) => ({ failures, message: encode(message()) }));
+  const inbox = waiting.map(({ failures, message, isPaused }) => ({ failures, message: encode(message()), ...(isPaused && { isPaused }) }));
   const { version, state } = monitor.stored(shard.actors.get(key));
   timers.sort((one, other) => one.dueIn - other.dueIn);
   return { version, state: isStored ? encode(state) : null, timers, inbox, failed };

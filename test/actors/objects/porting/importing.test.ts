@@ -115,6 +115,13 @@ test('paused work waits for other files, is exported as it came, and can be canc
   await imported(t, domain, [ann], { paused: true });
   const { objects } = await askingAt(domain, 'a')('people+0of1', 'objects.page', { shard: 0 });
   t.like(JSON.parse(lineOfObject(objects[0]!)), { timers: ann.timers, sends: ann.sends });
+  const { actor } = await askingAt(domain, 'a')('people+0of1', 'actor.get', { key: 'ann' });
+  const paused = { isPaused: true };
+  t.like(actor, { timers: [paused, paused], inbox: [paused, paused] });
+  t.deepEqual(
+    actor?.timers.map(({ dueIn }) => dueIn < 0),
+    [true, true],
+  );
   await imported(t, domain, [zoe]);
   await domain.until(domain.node('a').actors.of('ann').calm());
   await t.throwsAsync(imported(t, domain, [ann], { start: true, sends: 'drop' }), { message: /starts all/ });
