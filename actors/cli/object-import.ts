@@ -8,12 +8,13 @@ import { type LinePart, PartMaker, type PendingFlags } from './import-parts.js';
 import { isNotOffered } from './object-sources.js';
 import type { CommandContext, OperatorFlags } from './operating.js';
 import { counted, errorText, warn } from './output.js';
+import { Pace } from './pace.js';
 import { shardsOf } from './shard-commands.js';
 import { Spool } from './spool.js';
 import { printable } from './terminal.js';
 import { LineFault, linesOf } from './text-lines.js';
 
-/** So many calls of an import are under way at a time. */
+/** At most so many calls of an import are under way at a time. */
 const partsMax = 500;
 /** What the keys of objects with timers or sends may take in memory. */
 const pendingBytesMax = 8 * 1024 * 1024;
@@ -78,8 +79,11 @@ async function writeAndStart(job: Job, objects: number): Promise<void> {
   await context.say(reportOf(type, tally, started), { event: 'imported', type, ...tally, started });
   if (isPaused && !job.pending.isEmpty)
     warn('imported timers and sends stay paused: once all objects are there, repeat the import with --start');
-  if (tally.refused > 0)
-    throw new Error(`'${type}' has refused ${counted(tally.refused, 'object')}: mend the cause, and repeat the import`);
+  if (tally.refused === 0) return;
+  const swap = context.flags.overwrite ? '; if two have swapped unique values, first remove one of them' : '';
+  throw new Error(
+    `'${type}' has refused ${counted(tally.refused, 'object')}: mend the cause, and repeat the import${swap}`,
+  );
 }
 
 function startedText(started: number): string {
@@ -134,6 +138,7 @@ async function check(job: Job): Promise<number> {
 async function write({ context, type, name, spool }: Job, objects: number): Promise<Tally> {
   const tally = { created: 0, replaced: 0, kept: 0, refused: 0, timers: 0, sends: 0 };
   const terms = { id: randomUUID(), overwrites: context.flags.overwrite === true };
+  const pace = new Pace();
   /** The last object with an outcome. Its further parts do not count. */
   let ended: string | undefined;
   function note({ line, part }: LinePart, outcome: PartOutcome): void {
@@ -152,13 +157,14 @@ async function write({ context, type, name, spool }: Job, objects: number): Prom
   try {
     for await (const block of spool) {
       const batch = (decodeShown(block) as LinePart[]).filter(({ part }) => part.key !== ended);
-      if (batch.length === 0) continue;
-      const outcomes = await context.ask(type, 'objects.import', { ...terms, parts: batch.map(({ part }) => part) });
-      for (const [at, outcome] of outcomes.entries()) note(batch[at] as LinePart, outcome);
+      for (const some of pace.slices(batch)) {
+        const outcomes = await context.ask(type, 'objects.import', { ...terms, parts: some.map(({ part }) => part) });
+        for (const [at, outcome] of outcomes.entries()) note(some[at] as LinePart, outcome);
+      }
     }
   } catch (error) {
     const done = `${tally.created + tally.replaced + tally.kept} of ${counted(objects, 'object')}`;
-    throw stopped(error, `after ${done}; repeat it, which also starts their timers and sends`);
+    throw stopped(error, `after at least ${done}; repeat it, which also starts their timers and sends`);
   }
   return tally;
 }

@@ -206,7 +206,11 @@ function layeredIn(
   const waiting = monitor.list(shard.shared, 'inbox', key, inboxShownMax).slice(0, inboxShownMax);
   const isStored = shard.actors.has(key);
   if (!isStored && timers.length + waiting.length + failed === 0) return null;
-  const inbox = waiting.map(({ failures, message, isPaused }) => ({ failures, message: encode(message()), ...(isPaused && { isPaused }) }));
+  const inbox = waiting.map(({ failures, message, isPaused }) => ({
+    failures,
+    message: encode(message()),
+    ...(isPaused && { isPaused }),
+  }));
   const { version, state } = monitor.stored(shard.actors.get(key));
   timers.sort((one, other) => one.dueIn - other.dueIn);
   return { version, state: isStored ? encode(state) : null, timers, inbox, failed };

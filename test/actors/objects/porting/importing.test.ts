@@ -92,7 +92,9 @@ for (const durable of [false, true]) {
 
 test('the repetition of an interrupted import starts its timers and sends once', async (t) => {
   const { domain, heard } = await started(t);
-  await t.throwsAsync(imported(t, domain, [ann, zoe], { writes: 1 }), { message: /after 1 of 2 objects; repeat/ });
+  await t.throwsAsync(imported(t, domain, [ann, zoe], { writes: 1 }), {
+    message: /after at least 1 of 2 objects; repeat/,
+  });
   await t.throwsAsync(imported(t, domain, [ann, zoe], { writes: 2 }), { message: /all objects; repeat/ });
   domain.crash('a');
   domain.start('a');
