@@ -32,6 +32,16 @@ export const tabletMutants: readonly Mutant[] = [
     foundBy: 'actors/store/tablets/model',
   },
   {
+    name: 'a tablet reads all missed ranges at once',
+    rule: 'P19',
+    why: 'Claims after a restart fill the memory, and stall the node.',
+    file: '../actors/store/tablets/misses.js',
+    find: 'new Gate(spansMax)',
+    replace: 'new Gate(hit() && Infinity)',
+    foundBy: 'actors/store/tablets/costs',
+    title: 'many ranges that lie far apart',
+  },
+  {
     name: 'a flush drops a later change of its key',
     rule: 'B9',
     why: 'A write gets lost.',
