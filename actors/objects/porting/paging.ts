@@ -95,7 +95,8 @@ function readObject({ codec, rows, states }: ShardData, key: string, query: Page
 }
 
 function workOf(codec: Codec, rows: Rows, key: string): Pick<ObjectRecord, 'timers' | 'sends' | 'unfinished'> {
-  const [timers, sends] = [timersOf(rows, key), [...sendsOf(rows, key)]];
+  const timers = timersOf(rows, key);
+  const sends = [...sendsOf(rows, key)];
   const callOf = ([, { call }]: readonly [Slot, Letter]): Uint8Array => bytesOf(codec, call);
   // before the switch, a run that has failed after its inner calls leaves no journal
   const unfinished = [...timers, ...sends].filter(([, { journal, failures }]) => journal !== undefined || failures > 0);
