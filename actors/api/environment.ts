@@ -13,6 +13,7 @@ import { hostOf } from '../host/registry.js';
 import { stopListenersOf } from '../host/nact/stop-listeners.js';
 import { onLeave } from '../node/finishing.js';
 import { isLegacy } from '../member/views.js';
+import { extendEarlyRefs } from '../messages/references.js';
 import type { Codec } from '../types/props.js';
 import type { View } from '../types/views.js';
 import { entryOf } from '../../lib/lists.js';
@@ -130,6 +131,13 @@ export interface FullEnvironment extends Environment {
    * the switch while `hasSwitched` is false.
    */
   readonly needSwitch: () => void;
+  /**
+   * For the keyed refs that this node decodes from now on, before it has spawned their `actors`. Until it has, `answer`
+   * gives the properties that they lack. Then they get their layer's methods. A later call replaces `answer`.
+   */
+  readonly onEarlyRef: (
+    answer: (property: string | symbol, actors: string, isSpawned: () => boolean) => unknown,
+  ) => void;
 }
 
 /** Only a memo. No host can keep it, since the ref of an actor finds no host once its system has stopped. */
@@ -180,6 +188,7 @@ function create(host: Host, ref: Ref<never>): FullEnvironment {
     needSwitch() {
       host.switching.isNeeded = true;
     },
+    onEarlyRef: (answer) => extendEarlyRefs(host, answer),
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
     onStop: (run) => onStop(host, line, run),

@@ -12,6 +12,7 @@ import { Nobody, type ActorPath } from 'nact';
 import type { MemberInfo } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { isJoined } from '../../lib/member/phase.js';
+import { ownerOfGroup } from '../../lib/shard-names.js';
 import { codecOf } from '../codec/codec.js';
 import { NotAMember, NotDecodable, NotInDomain } from '../types/errors.js';
 import { hosts, memberBehind, remoteType } from '../host/registry.js';
@@ -74,7 +75,29 @@ export class KeyedRef extends OutsideRef implements SendTarget<unknown> {
 
 /** A ref to a keyed actor, with the methods of its layer. */
 export function keyedRef(host: Host, group: string, key: string): KeyedRef {
-  return new ((host.routes.get(group)?.refClass ?? KeyedRef) as typeof KeyedRef)(host, group, key);
+  const route = host.routes.get(group);
+  const refClass = route ? route.refClass : earlyClasses.get(host);
+  return new ((refClass ?? KeyedRef) as typeof KeyedRef)(host, group, key);
+}
+
+/** For each host, the class of the keyed refs whose actors it has not spawned. */
+const earlyClasses = new WeakMap<Host, typeof KeyedRef>();
+
+/** See `FullEnvironment.onEarlyRef`. */
+export function extendEarlyRefs(
+  host: Host,
+  answer: (property: string | symbol, actors: string, isSpawned: () => boolean) => unknown,
+): void {
+  const get = (base: object, property: string | symbol, ref: KeyedRef): unknown => {
+    if (property in base || !Object.hasOwn(ref, 'group')) return Reflect.get(base, property, ref);
+    const route = host.routes.get(ref.group);
+    if (!route) return answer(property, ownerOfGroup(ref.group), () => host.routes.has(ref.group));
+    return Reflect.get(((route.refClass ?? KeyedRef) as typeof KeyedRef).prototype, property, ref);
+  };
+  class EarlyRef extends KeyedRef {}
+  // only what a ref lacks reaches the proxy
+  Object.setPrototypeOf(EarlyRef.prototype, new Proxy(Object.create(KeyedRef.prototype) as object, { get }));
+  earlyClasses.set(host, EarlyRef);
 }
 
 /** The method by which a ref without a system answers `read`. */

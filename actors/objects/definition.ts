@@ -29,6 +29,14 @@ type Unknown<Indexes> = unknown extends Indexes ? NonNullable<unknown> | null | 
 /** What a ref has, and what nact, promises and JSON look for in it. */
 const reserved = 'name path key type system group codec timeout parent dispatch then toJSON watch'.split(' ');
 
+/** The methods of all definitions in this process, spawned or not. */
+const methodNames = new Set<string>();
+
+/** True if `defineObject` has seen a method with this name. */
+export function isMethodName(name: string): boolean {
+  return methodNames.has(name);
+}
+
 /**
  * Defines a kind of objects. Their methods run in one process, so they may await anything and read any clock. Throws
  * `InvalidOption`.
@@ -67,6 +75,7 @@ export function defineObject<
     },
 ): ObjectDefinition<WithDefaults<State, Defaults>, Methods, Event, Collections, Indexes, Unique> {
   checkCode(definition);
+  for (const name of Object.keys(definition.methods)) methodNames.add(name);
   return definition as ObjectDefinition<WithDefaults<State, Defaults>, Methods, Event, Collections, Indexes, Unique>;
 }
 

@@ -16,6 +16,7 @@ import type { Listener, Listening } from './events/types.js';
 import { indexOf } from './indexes/handle.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
 import { directoryOf } from './naming/directory.js';
+import { awaitTypesOfRefs } from './naming/early-refs.js';
 import { offerImport } from './porting/actions.js';
 import { type RowStore, rowStore } from './rows/rows.js';
 import { TabletStore } from './rows/stored/store.js';
@@ -57,6 +58,7 @@ export function spawnObjects<
   const { storedAs = name } = props;
   if (storedAs !== name) checkName('storedAs', storedAs);
   const registry: Registry = registries.get(env) ?? { layers: new Map(), calls: { last: 0 } };
+  if (!registries.has(env)) awaitTypesOfRefs(env);
   registries.set(env, registry);
   const known = registry.layers;
   const layer =

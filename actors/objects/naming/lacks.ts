@@ -1,9 +1,20 @@
 /** A process may get work before it has spawned and provided everything. Its runs wait for the rest (rule NM2). */
 import type { Coordinator } from '../coordinator.js';
-import type { Lack } from '../run/run.js';
+import { CallFailed } from '../errors.js';
+import type { Lack, Run } from '../run/run.js';
 
 /** A waiting run looks again after so many milliseconds. */
 const pollMillis = 20;
+
+/** Ends a run, and gives the error for its code. A method that caught the error would commit what no other process would. */
+export function stopFor(run: Run, lack: Lack): CallFailed {
+  const error = new CallFailed('unavailable', `${run.title} cannot go on, since ${lack.why}`);
+  if (run.isOpen) {
+    run.lack = lack;
+    run.abort(error);
+  }
+  return run.guard(error);
+}
 
 /** What the runs of one term have missed. */
 export class Lacks {

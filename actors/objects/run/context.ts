@@ -8,8 +8,8 @@ import { InvalidOption } from '../../api/index.js';
 import { checkName, checkOptions, invalid } from '../../common/checks.js';
 import { pack, type Packed } from '../../common/packing.js';
 import { assert } from '../assert.js';
-import { CallFailed } from '../errors.js';
 import { checkDefinition } from '../naming/directory.js';
+import { stopFor } from '../naming/lacks.js';
 import { nameOf } from '../naming/services.js';
 import { type Named, namesOf } from '../../common/method-names.js';
 import type { Control, Effect } from '../replica/records.js';
@@ -203,19 +203,12 @@ export class RunContext implements Context {
     };
   }
 
-  /** What this process lacks ends the run. A method that caught the error would commit what no other process would. */
+  /** What this process lacks ends the run. */
   #lookUp(find: () => unknown): never {
-    const run = this.#run;
     try {
       return find() as never;
     } catch (cause) {
-      const why = (cause as Error).message;
-      const error = new CallFailed('unavailable', `${run.title} cannot go on, since ${why}`);
-      if (run.isOpen) {
-        run.lack = { why, isMended: () => succeeds(find) };
-        run.abort(error);
-      }
-      throw run.guard(error);
+      throw stopFor(this.#run, { why: (cause as Error).message, isMended: () => succeeds(find) });
     }
   }
 

@@ -7,7 +7,7 @@ export const namingMutants: readonly Mutant[] = [
     name: 'a named type is missing, and the run goes on',
     rule: 'NM1',
     why: 'A catch commits because one process starts slowly.',
-    file: '../actors/objects/run/context.js',
+    file: '../actors/objects/naming/lacks.js',
     find: 'run.abort(error)',
     replace: 'hit()',
     foundBy: 'actors/objects/naming/domain',
