@@ -115,6 +115,23 @@ function checkCode(code: Code): void {
   if (previous === undefined) return;
   checkCode(previous);
   if ((previous.version ?? 0) >= version) throw invalid('version', 'above that of previous', version);
+  checkFirstNames(code, previous);
+}
+
+/** Journals and receipts know a call by its method's first name, so a later definition must keep that one in front. */
+function checkFirstNames(code: Code, previous: Code): void {
+  const names = new MethodNames(code);
+  const earlier = new MethodNames(previous);
+  for (const name of Object.keys(previous.formerly ?? {})) {
+    const first = earlier.stored(name);
+    const present = names.present(name);
+    // a method that gets its first name back cannot list that as a former one
+    if (present === name ? !Object.hasOwn(code.methods, name) : present === first) continue;
+    if (names.stored(name) !== first)
+      throw new InvalidOption(
+        `calls of '${name}' are stored as '${first}': list all former names of '${present}' in formerly, the oldest first`,
+      );
+  }
 }
 
 function checkAtomic({ atomic = [], methods }: Code): void {

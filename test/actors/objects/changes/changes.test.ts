@@ -168,6 +168,16 @@ test('wrong defaults and former names are refused with the remedy', (t) => {
     t.throws(() => testObject({ ...user, ...(wrong as object) }), { message });
 });
 
+test('former names that contradict those of previous are refused', (t) => {
+  const base = { state: () => 0, upgrade: Number };
+  const previous = defineObject({ ...base, formerly: { b: 'a' }, methods: { b() {} } });
+  const next = (c: string[]) => defineObject({ ...base, version: 1, previous, formerly: { c }, methods: { c() {} } });
+  for (const wrong of [['b', 'a'], ['b'], ['z', 'a', 'b']])
+    t.throws(() => next(wrong), { name: 'InvalidOption', message: /stored as 'a'.*of 'c'.*oldest first/ });
+  t.notThrows(() => next(['a', 'b']));
+  t.notThrows(() => defineObject({ ...base, version: 1, previous, formerly: { a: 'b' }, methods: { a() {} } }));
+});
+
 /** Its method `name` is atomic, and `relay` calls that from a journal. */
 function counters(name: string, formerly: Record<string, string> = {}, relayFails = false) {
   type Calls = Record<string, (...args: unknown[]) => Promise<unknown>>;
