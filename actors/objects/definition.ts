@@ -73,10 +73,10 @@ export function defineObject<
       readonly atomic?: readonly (string extends Atomic ? Atomic : NoInfer<Names>)[] | undefined;
       readonly defaults?: Defaults & NoInfer<Fitting<Defaults, State>>;
     },
-): ObjectDefinition<WithDefaults<State, Defaults>, Methods, Event, Collections, Indexes, Unique> {
+): ObjectDefinition<WithDefaults<State, Defaults>, Methods, Event, Collections, Indexes, Unique, Defaults & object> {
   checkCode(definition);
   for (const name of Object.keys(definition.methods)) methodNames.add(name);
-  return definition as ObjectDefinition<WithDefaults<State, Defaults>, Methods, Event, Collections, Indexes, Unique>;
+  return definition as never;
 }
 
 function checkCode(code: Code): void {

@@ -60,3 +60,31 @@ export type Fitting<Defaults, State> = [keyof Defaults] extends [never]
           : State[Name]
         : unknown;
     };
+
+/**
+ * The fields that a default fills completely. A nested default may have only some of its object's fields.
+ *
+ * @inline
+ */
+type Filled<State, Defaults> = {
+  [Name in keyof State & keyof Defaults]: Defaults[Name] extends Record<string, unknown>
+    ? Defaults[Name] extends State[Name]
+      ? Name
+      : never
+    : Name;
+}[keyof State & keyof Defaults];
+
+/**
+ * A state that may lack what its defaults fill, also in nested objects.
+ *
+ * @inline
+ */
+export type Unfilled<State, Defaults> = [keyof Defaults] extends [never]
+  ? State
+  : State extends object
+    ? Omit<State, keyof Defaults> & {
+        [Name in keyof State & keyof Defaults]?: Defaults[Name] extends Record<string, unknown>
+          ? Unfilled<State[Name], Defaults[Name]>
+          : State[Name];
+      } & { [Name in keyof State as Exclude<Name & keyof Defaults, Filled<State, Defaults>>]: unknown }
+    : State;

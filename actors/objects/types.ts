@@ -242,6 +242,7 @@ export interface ObjectDefinition<
   Collections = unknown,
   Indexes = unknown,
   Unique = unknown,
+  Defaults extends object = object,
 > {
   /** Makes the state of an object that has none. */
   readonly state: (object: { readonly key: string }) => State;
@@ -259,7 +260,7 @@ export interface ObjectDefinition<
   /** Only gives the events a type: `emits: {} as Bid`. */
   readonly emits?: Event;
   /** New fields: `{ tags: [] as string[] }`. A state that lacks one gets a copy of this constant, also in nested objects. */
-  readonly defaults?: object | undefined;
+  readonly defaults?: Defaults | undefined;
   /** Renamed methods: `{ newName: 'oldName' }`, or a list with the oldest first. Keep it, since calls are stored under that name. */
   readonly formerly?: Readonly<Record<string, string | readonly string[]>> | undefined;
   /** Raise it when the state or a row gets another shape. Default 0. */

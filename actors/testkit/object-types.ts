@@ -1,6 +1,7 @@
 /** Objects under test as their users see them. */
 import type { RowOf } from '../objects/collections/types.js';
 import type { IndexKey } from '../objects/indexes/types.js';
+import type { Unfilled } from '../objects/inference.js';
 import type { ObjectDefinition, ObjectProps, ObjectRef, Service } from '../objects/types.js';
 
 /**
@@ -15,6 +16,7 @@ export interface TestObjectOptions<State, Collections = unknown, Unique = unknow
   ObjectProps,
   'timeLimit' | 'stateBytesMax'
 > {
+  /** It may leave out what `defaults` fills. */
   readonly initialState?: State;
   readonly initialRows?: { readonly [Name in keyof Collections]?: Iterable<Readonly<RowOf<Collections[Name]>>> };
   /** What an earlier program has stored, in place of those two. The object reads it through `upgrade` and `defaults`. */
@@ -72,11 +74,11 @@ export interface ObjectUnderTest<
   /** Whether it is stored. */
   readonly exists: boolean;
   /** The object that `ctx.objects(definition).of(key)` reaches. Give options before anything else names it. */
-  other<Other, Its, Emits, Rows = unknown, Orders = unknown, Unique = unknown>(
+  other<Other, Its, Emits, Rows = unknown, Orders = unknown, Unique = unknown, Defaults extends object = object>(
     this: void,
-    definition: ObjectDefinition<Other, Its, Emits, Rows, Orders, Unique>,
+    definition: ObjectDefinition<Other, Its, Emits, Rows, Orders, Unique, Defaults>,
     key: string,
-    options?: NoInfer<TestObjectOptions<Other, Rows, Unique>>,
+    options?: NoInfer<TestObjectOptions<Other | Unfilled<Other, Defaults>, Rows, Unique>>,
   ): ObjectUnderTest<Other, Its, Emits, Rows, Orders & Unique>;
   /** Gives all these objects a service, or the part of it that they use. */
   provide<Value>(

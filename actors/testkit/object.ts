@@ -14,6 +14,7 @@ import { type Code, Kind } from '../objects/definition.js';
 import { CallFailed } from '../objects/errors.js';
 import { existence } from '../objects/exists.js';
 import { NumberedCalls } from '../objects/former/numbered-calls.js';
+import type { Unfilled } from '../objects/inference.js';
 import { nameOf } from '../objects/naming/services.js';
 import type { Origin } from '../objects/origin.js';
 import { ProgressReader } from '../objects/progress/reader.js';
@@ -65,9 +66,12 @@ export function testObject<
   Collections = unknown,
   Indexes = unknown,
   Unique = unknown,
+  Defaults extends object = object,
 >(
-  definition: ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique>,
-  options: NoInfer<TestObjectOptions<State, Collections, Unique>> & { readonly key?: string } = {},
+  definition: ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique, Defaults>,
+  options: NoInfer<TestObjectOptions<State | Unfilled<State, Defaults>, Collections, Unique>> & {
+    readonly key?: string;
+  } = {},
 ): ObjectUnderTest<State, Methods, Event, Collections, Indexes & Unique> {
   checkOptions('testObject', options, ['key', ...optionNames]);
   return new World(makeObject).peerAt(definition, options.key ?? 'test', options).shown as never;

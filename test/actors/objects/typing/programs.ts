@@ -227,6 +227,8 @@ emitted(page.actor, () => 1); // error: ~events
 `;
 
 const changed = `
+import type { ObjectDefinition } from 'nact-groups/objects';
+import { testObject } from 'nact-groups/testkit';
 const state = () => ({ n: 0, plan: 'free' as 'free' | 'paid', tags: [] as string[], home: null as { town: string } | null });
 const previous = defineObject({
   state,
@@ -237,6 +239,19 @@ defineObject({ state, defaults: { n: 'x' }, methods: { f: (ctx) => ctx.state.n }
 defineObject({ state, defaults: { home: { town: 1 } }, methods: { f() {} } }); // error: not assignable
 defineObject({ version: 1, previous, state: () => 0, upgrade: (old: { n: number }) => old.n, methods: { f() {} } });
 const around = <Value,>(value: Value) => defineObject({ state: () => ({ value }), defaults: { n: 0 }, methods: { f() {} } });
+const themed = defineObject({
+  state: () => ({ prefs: { size: 1 } }),
+  defaults: { tags: [] as string[], prefs: { theme: 'dark' }, limits: { rows: 5 } },
+  methods: { f() {} },
+});
+const tested = testObject(themed, { initialState: { prefs: { size: 2 } } });
+tested.state.prefs.theme.concat(...tested.state.tags);
+tested.other(themed, 'k', { initialState: { prefs: { size: 2, theme: 'light' }, limits: {} } });
+testObject(previous, { initialState: { home: null } });
+testObject(themed, { initialState: { prefs: { theme: 'light' } } }); // error: size
+testObject(themed, { initialState: { tags: [] } }); // error: prefs
+testObject(themed, { initialState: { prefs: { size: 2 }, tags: [1] } }); // error: not assignable
+const begin = <State,>(code: ObjectDefinition<State, object>, initialState: State) => testObject(code, { initialState });
 `;
 
 function mistaken(right: string, wrong: string, error: string): string {
