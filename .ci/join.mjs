@@ -41,8 +41,8 @@ const forBrowsers = ['actors/inspector/page/overview.js'];
 /** Starts the processes that are measured. So it may load the commands of all benchmarks at once. */
 const conductor = 'bench/main.js';
 
-/** No user's program imports these joined files, so they are minified. */
-const minifiedName = /^(bench|actors\/cli|actors\/inspector\/page)\/.*-joined\.js$/;
+/** No user's program imports these files, so they are minified. */
+const minifiedName = /^bench\/.*\.js$|^actors\/(cli|inspector\/page)\/.*-joined\.js$/;
 
 const textOf = (file) => readFileSync(file, 'utf8');
 

@@ -1,4 +1,4 @@
-/** Minifies a joined file. Its top-level names stay, and so do its lines of imports and exports, which other steps read. */
+/** Minifies a built file. Its top-level names stay, and so do its lines of imports and exports, which other steps read. */
 import { transformSync } from 'esbuild';
 
 /** An import, the exports, or the comment that names the source of a part. */
