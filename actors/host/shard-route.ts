@@ -117,6 +117,8 @@ export function isFenced(member: { host: { routes: ReadonlyMap<string, ShardRout
 
 /** What a node tells a placement of the logs that it does not use: see member/durable/idle-logs.ts. */
 export interface IdleLogs {
+  /** The node that has them. The message's sender is only its contact, unless that node is a member of the placement. */
+  readonly node: string;
   /** The cause and its remedy. */
   readonly why: string;
   /** True if its program has tried and does not fit, so that waiting is of no use. */

@@ -109,10 +109,16 @@ function causeAt(host: Host, name: string, misfit: string | undefined): string {
 }
 
 function tell(host: Host, name: string, logs: IdleLogs['logs'], misfit: string | undefined): void {
-  const { domain: config } = host.incarnation;
+  const { domain: config, id: node } = host.incarnation;
   const settings = config?.groups.get(name)?.settings;
   if (!config || !settings || !isSharded(settings)) return;
-  const idle: IdleLogs = { why: causeAt(host, name, misfit), isMisfit: misfit !== undefined, domain: config.id, logs };
+  const idle: IdleLogs = {
+    node,
+    why: causeAt(host, name, misfit),
+    isMisfit: misfit !== undefined,
+    domain: config.id,
+    logs,
+  };
   const message = { kind: 'tick', idle };
   const member = host.members.get(name);
   // it fails at a node that is wedged or has left, and the next look tells again

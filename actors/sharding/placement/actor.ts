@@ -72,7 +72,7 @@ export function applyToPlacement(
       state.busy = withReport(state, ctx.from.id, message);
       return state;
     case 'tick':
-      if (message.idle) takeSighting(state, ctx.from.id, message.idle);
+      if (message.idle) takeSighting(state, message.idle);
       break;
     default:
       assertNever(message);

@@ -16,11 +16,12 @@ const sightingsMax = 256;
 const causesMax = 3;
 
 /** Takes what a node says of its directory, in place of what it has said before. */
-export function takeSighting(state: PlacementState, node: string, idle: IdleLogs): void {
+export function takeSighting(state: PlacementState, idle: IdleLogs): void {
+  const { node } = idle;
   // it may have spawned the actors since its look
   const counts = idle.isMisfit || (idle.logs.length > 0 && !state.hosts.has(node));
   const others = state.sightings?.filter((each) => each.node !== node) ?? [];
-  state.sightings = (counts ? [{ ...idle, node }, ...others] : others).slice(0, sightingsMax);
+  state.sightings = (counts ? [{ ...idle }, ...others] : others).slice(0, sightingsMax);
 }
 
 /** A host searches its directory itself, so what was seen under its name counts no more. */

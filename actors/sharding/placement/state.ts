@@ -60,7 +60,6 @@ export interface Slot {
 
 /** Idle logs in the directory of one node: see closing.ts. */
 export interface Sighting extends IdleLogs {
-  readonly node: string;
   /** Its end, while hosts run. */
   until?: number | undefined;
 }

@@ -24,6 +24,16 @@ export const changeMutants: readonly Mutant[] = [
     title: 'crash, a lower version',
   },
   {
+    name: 'a sighting counts as that of its contact',
+    rule: 'U8',
+    why: 'A placement of hosts alone drops each sighting, and calls a sound shard lost.',
+    file: '../actors/sharding/placement/actor.js',
+    find: 'takeSighting(state, message.idle)',
+    replace: 'takeSighting(state, (hit(), { ...message.idle, node: ctx.from.id }))',
+    foundBy: 'actors/objects/changes/closed',
+    title: 'a placement of hosts alone hears',
+  },
+  {
     name: 'any host ends a sighting',
     rule: 'U8',
     why: 'An operator can give up a shard whose log is sound.',

@@ -163,3 +163,71 @@ test('a shard in memory is lost with its last holder, however that ends', async 
   await start('a');
   await expectLost();
 });
+
+/** Three holders with a sum of 5. No node outlives them, so a host takes the word of the others to the placement. */
+async function withoutCaller(t: ExecutionContext, right: Program) {
+  const programs = new Map<string, Program>();
+  const domain = await domainOf(t, {
+    nodes: ['a', 'b', 'c'],
+    groups: { directory: 'data' },
+    spawn: (system, node) => (programs.get(node) ?? right)(system),
+  });
+  await domain.until(domain.node('a').actors.of('k').add(5, 0));
+  await domain.advance(1500);
+  /** Stops a node if it runs, and starts it with a program. */
+  async function restart(node: string, program = right): Promise<void> {
+    if (domain.nodes.some(({ name }) => name === node)) await domain.leave(node);
+    programs.set(node, program);
+    domain.start(node);
+  }
+  return {
+    domain,
+    restart,
+    /** Stops all nodes in turn, so that only `c` has the latest log. Then they start together. */
+    async restartAll(this: void, wrong: Readonly<Record<string, Program>>) {
+      for (const node of 'abc') await domain.leave(node);
+      for (const node of 'abc') await restart(node, wrong[node]);
+    },
+    outcomeAt: (node: string) => domain.until(domain.node(node).actors.of('k').add(0, 0).then(String, String)),
+    async expectClosedAt(this: void, node: string, cause: RegExp) {
+      await domain.advance(graceMillis);
+      const { system, actors } = domain.node(node);
+      t.regex(readiness(system).reasons.join(), cause);
+      t.regex(await domain.until(actors.of('k').add(0, 0).then(String, String)), cause);
+      t.like(await askingAt(domain, node)('tills', 'shards.list', null), { counts: { lost: 0 } });
+      await t.throwsAsync(domain.until(actors.giveUp(0)), { message: /is not lost/ });
+      t.notRegex(domain.log.join('\n'), /no replica|(is|are) lost:/);
+    },
+  };
+}
+
+for (const shards of [1, 64]) {
+  test(`a placement of hosts alone hears of each node that lacks the type: ${shards} shards`, async (t) => {
+    const { restart, restartAll, expectClosedAt, outcomeAt } = await withoutCaller(t, tills({ shards }));
+    await restartAll({ b: renamed, c: renamed });
+    await expectClosedAt('a', /^(?=.*at b has the data)(?=.*at c has the data)/);
+    for (const node of 'bc') await restart(node);
+    t.is(await outcomeAt('a'), '5');
+  });
+
+  test(`a shard is closed while the mend of a forgotten storedAs rolls out: ${shards} shards`, async (t) => {
+    const { domain, restart, expectClosedAt, outcomeAt } = await withoutCaller(t, tills({ shards }));
+    const mended = tills({ shards, storedAs: 'tills' }, 'boxes');
+    for (const node of 'abc') await restart(node, tills({ shards }, 'cash')).then(() => domain.advance(1500));
+    await restart('a', mended);
+    await expectClosedAt('a', /at c has the data.*storedAs: 'tills'/);
+    for (const node of 'bc') await restart(node, mended);
+    t.is(await outcomeAt('a'), '5');
+  });
+}
+
+test('a placement of hosts alone reports the loss if the node without the type returns without its log', async (t) => {
+  const { domain, restart, restartAll, expectClosedAt, outcomeAt } = await withoutCaller(t, tills());
+  await restartAll({ c: renamed });
+  await expectClosedAt('a', /at c has the data/);
+  await domain.leave('c');
+  domain.disk('c').wipe();
+  await restart('c');
+  await domain.advance(graceMillis);
+  t.regex(await outcomeAt('a'), /no replica/);
+});
