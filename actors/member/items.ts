@@ -5,6 +5,7 @@
 import { assertNever } from '../../lib/assert.js';
 import type { Delivery } from '../../lib/events.js';
 import { hasState, isCurrent, isDiscarding, isJoined, isLeaving } from '../../lib/member/phase.js';
+import { hasStoredShards } from '../../lib/membership/shards.js';
 import {
   kindCarried,
   kindClose,
@@ -203,6 +204,12 @@ export function leaveOutUnreadable(
   noteLeftOut(member, item, 'unreadable');
 }
 
+/** True if the group loses nothing by its initial state: a shard on record, or the placement of shards on disk. */
+function isKeptElsewhere({ host, group }: LocalMember): boolean {
+  const records = host.incarnation.core?.membership.ledger.groupRecords;
+  return host.routes.get(group)?.isRecorded() === true || (records !== undefined && hasStoredShards(records, group));
+}
+
 /** Handles every item that is not a message. */
 export function apply(
   member: LocalMember,
@@ -243,7 +250,7 @@ export function apply(
       member.membership.ancestry = undefined;
       sendDispatched(member);
       if (member.merging?.carried.length) return bootstrapWith(member, member.merging);
-      if (item.loud && !member.former?.hadState && !member.host.routes.get(member.group)?.isRecorded()) {
+      if (item.loud && !member.former?.hadState && !isKeptElsewhere(member)) {
         member.log.error(
           `no member with the state of '${member.group}' is left, if there ever was one; it starts from the initial state`,
         );

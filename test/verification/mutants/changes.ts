@@ -34,6 +34,16 @@ export const changeMutants: readonly Mutant[] = [
     title: 'a placement of hosts alone hears',
   },
   {
+    name: 'a new placement of stored shards reports a loss',
+    rule: 'U8',
+    why: 'After a mistake in a deploy, the log says that the state is gone.',
+    file: '../actors/member/items.js',
+    find: 'hasStoredShards(records, group)',
+    replace: '!hit()',
+    foundBy: 'actors/objects/changes/closed',
+    title: 'a placement that refused processes hand on',
+  },
+  {
     name: 'any host ends a sighting',
     rule: 'U8',
     why: 'An operator can give up a shard whose log is sound.',

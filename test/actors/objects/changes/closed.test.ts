@@ -231,3 +231,20 @@ test('a placement of hosts alone reports the loss if the node without the type r
   await domain.advance(graceMillis);
   t.regex(await outcomeAt('a'), /no replica/);
 });
+
+for (const [title, wrong] of [
+  ['other shards', tills({ shards: 2 })],
+  ['no durable', tills({ durable: false })],
+] as const)
+  test(`a placement that refused processes hand on reports no loss of state: ${title}`, async (t) => {
+    const { domain, restart, outcomeAt } = await withoutCaller(t, tills());
+    // a node must join just while the last member leaves
+    for (let millis = 0; millis < 12; millis++) {
+      await Promise.all(domain.nodes.map(async (node) => domain.leave(node)));
+      for (const node of 'abc') await restart(node, wrong).then(() => domain.advance(millis));
+      await domain.advance(3000);
+    }
+    t.notRegex(domain.log.join('\n'), /initial state/);
+    for (const node of 'abc') await restart(node);
+    t.is(await outcomeAt('a'), '5');
+  });
