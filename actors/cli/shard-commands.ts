@@ -1,11 +1,12 @@
 /** `nact-groups shards` and `actor`: shows shards and their keyed actors, splits groups, gives up lost ones, and sends messages. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { nameOf } from '../../lib/ids.js';
 import { nodeOf } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
 import { addressesOf } from '../../lib/shard-names.js';
 import { type AdminActions, RequestFailed, type ShardRow } from '../operating/requests.js';
 import { ifPossible } from '../disk/failures.js';
-import { unspawnedIn } from '../host/shards/unspawned.js';
+import { unplacedIn, unspawnedText } from '../host/shards/unspawned.js';
 import { valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
 import { decodeShown } from '../operating/values.js';
@@ -39,14 +40,33 @@ async function namesIn({ config, operator, flags }: CommandContext): Promise<str
   return [...names].sort();
 }
 
-/** A sentence for each stored type that no process spawns, if this operator may know them. */
-async function unspawnedOf({ ask, config }: CommandContext): Promise<string[]> {
+/** The stored types without a placement, if this operator may know them. */
+async function unplacedOf({ ask, config }: CommandContext): Promise<string[]> {
   try {
-    return unspawnedIn(new Set(await ask(null, 'groups.stored', { withMarks: true })), config.groups);
+    return unplacedIn(new Set(await ask(null, 'groups.stored', { withMarks: true })), config.groups);
   } catch (error) {
     if (error instanceof RequestFailed) return [];
     throw error;
   }
+}
+
+/** Why a stored type has no placement. A refused program leaves no group, so only its own node knows of it. */
+async function whyUnplaced({ config, operator, flags }: CommandContext, name: string): Promise<string> {
+  const request = { group: name, action: 'shards.refusal', args: null };
+  const causes = await Promise.all(
+    config.nodes.map(async (node) => {
+      try {
+        const why = await operator.sendTo(node, request, flags.wait * 1000);
+        return typeof why === 'string' ? `the program at ${nameOf(node.id)} is refused: ${why}` : undefined;
+      } catch (error) {
+        // release 0.4.0 lacks the action
+        if (error instanceof RequestFailed) return undefined;
+        throw error;
+      }
+    }),
+  );
+  const cause = causes.find((each) => each !== undefined);
+  return cause === undefined ? unspawnedText(name) : `'${name}' is stored, but ${cause}`;
 }
 
 /** Where the shards are. The error for an unknown name lists the known ones. */
@@ -58,8 +78,8 @@ async function placementOf(context: CommandContext, name: string) {
     return { ...listed, groups: listed.groups ?? groupForEach(name, listed.shards) };
   } catch (error) {
     if (!(error instanceof RequestFailed) || error.code !== 'missing') throw error;
-    const stored = (await unspawnedOf(context)).find((text) => text.startsWith(`'${name}' `));
-    if (stored !== undefined) throw new RequestFailed('missing', stored);
+    if ((await unplacedOf(context)).includes(name))
+      throw new RequestFailed('missing', await whyUnplaced(context, name));
     const names = (await namesIn(context)).map((each) => `'${each}'`);
     const others =
       names.length === 0
@@ -101,7 +121,8 @@ async function listSharded(context: CommandContext): Promise<void> {
       process.exitCode = 1;
     }
   }
-  for (const text of await unspawnedOf(context)) process.stderr.write(`${printable(`warning: ${text}`)}\n`);
+  for (const name of await unplacedOf(context))
+    process.stderr.write(`${printable(`warning: ${await whyUnplaced(context, name)}`)}\n`);
   if (rows.length === 0 && process.exitCode === 1) return;
   const packed = rows.some(({ shards, groups }) => groups < shards) ? (['groups'] as const) : [];
   const heads = [

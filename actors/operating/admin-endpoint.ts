@@ -78,6 +78,7 @@ function createServer(host: Host): AdminServer {
     ...backups(group),
     'groups.stored': { run: (args) => [...storedGroups(host), ...(args?.withMarks ? shardMarks(host) : [])] },
     'shards.names': { run: () => [...host.members.keys()].filter((name) => host.members.get(name)?.sharded) },
+    'shards.refusal': { run: () => host.refusals.get(group) ?? null },
     'group.delete': { changes: () => `deletes the group '${group}'`, run: () => deleteGroup(host, group) },
     'group.confirm': { run: () => confirmDeletion(host, group) },
     'group.repair': {

@@ -225,6 +225,8 @@ export interface AdminActions extends BrowsingActions {
 
   /** The names of the sharded actors that a node has spawned. It needs no group. */
   'shards.names': { args: null; answer: readonly string[] };
+  /** Why a node's program was refused under the group's name; null if it was not. The group need not exist: use `sendTo`. */
+  'shards.refusal': { args: null; answer: string | null };
   /** `nodes` are those that may hold shards. */
   'shards.list': {
     args: null;
@@ -300,6 +302,7 @@ export const reads: ReadonlySet<string> = new Set<Action>([
   'browse.object',
   'locks.list',
   'shards.names',
+  'shards.refusal',
   'shards.list',
   'actor.keys',
   'actor.get',

@@ -18,6 +18,7 @@ const impliedActions: ReadonlyMap<string, readonly string[]> = new Map([
   ['objects.page', ['actor.keys', 'actor.get', 'actor.rows']],
   ['objects.import', ['actor.send']],
   ['actor.remove', ['actor.send']],
+  ['shards.refusal', ['shards.list']],
 ]);
 
 type Actions = Readonly<Record<string, OperatorAction>>;

@@ -10,22 +10,24 @@ const graceMillis = 5000;
 /** What a node has found at its last look, and whether the next is due. */
 const findings = new WeakMap<Host, { missing: string[]; reported: string[]; isDue: boolean }>();
 
-/** A sentence with the remedies for each such type, by the entries of a ledger. */
-export function unspawnedIn(entries: ReadonlySet<string>, groups: Config['groups'] | undefined): string[] {
+/** The names of the stored types without a placement, by the entries of a ledger. */
+export function unplacedIn(entries: ReadonlySet<string>, groups: Config['groups'] | undefined): string[] {
   const firsts = [...entries].filter((group) => shardAt(group) === 0 && !placedShard(groups, group));
-  return firsts
-    .flatMap((group) => storedShard(entries, group) ?? [])
-    .map(({ name }) => {
-      const renamed = name.startsWith('tools.') ? '' : `, or give renamed objects storedAs: '${name}'`;
-      const remedy = `spawn it again as durable${renamed}; only if no program needs it, run nact-groups group delete ${name}`;
-      return `'${name}' is stored, but no process spawns it: ${remedy}`;
-    });
+  return firsts.flatMap((group) => storedShard(entries, group)?.name ?? []);
+}
+
+/** A sentence with the remedies for a type that no process spawns. */
+export function unspawnedText(name: string): string {
+  const renamed = name.startsWith('tools.') ? '' : `, or give renamed objects storedAs: '${name}'`;
+  const remedy = `spawn it again as durable${renamed}; only if no program needs it, run nact-groups group delete ${name}`;
+  return `'${name}' is stored, but no process spawns it: ${remedy}`;
 }
 
 /** A program that is refused does spawn its type, so it gets no advice to delete that. */
 function unspawnedNow({ incarnation, domain, refusals }: Host): string[] {
   const entries = [...(incarnation.core?.membership.ledger.groupRecords.keys() ?? [])];
-  return unspawnedIn(new Set(entries.filter((entry) => !refusals.has(ownerOfGroup(entry)))), domain.value?.groups);
+  const unrefused = new Set(entries.filter((entry) => !refusals.has(ownerOfGroup(entry))));
+  return unplacedIn(unrefused, domain.value?.groups).map(unspawnedText);
 }
 
 /** Call it after each change of the domain. It logs a type that two looks in a row have missed. */

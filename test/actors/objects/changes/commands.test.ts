@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { start } from 'nact';
+import { filter, firstValueFrom } from 'rxjs';
+import { hostOf } from '../../../../actors/host/registry.js';
 import { groups, leaveDomain } from '../../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { runCli } from '../../../harness/commands.js';
@@ -39,4 +41,25 @@ test('an operator removes an object that cannot be upgraded, and a type that nob
   t.regex(await said('export registers -'), /it has 'tills'; objects with storedAs go by that name/);
   t.regex(await said('group delete boxes --yes'), /^0 Deleted/);
   t.notRegex(await said('shards list'), /boxes/);
+});
+
+test('an operator is told why the program of a stored type is refused, and not to delete the type', async (t) => {
+  t.timeout(300_000);
+  const [domain, directory] = [freshDomain(), mkdtempSync(join(tmpdir(), 'changes-'))];
+  const { logger } = rememberingLogger();
+  const open = (name: string) => start({ name }, groups({ domain, directory, logger, ...patient }));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const old = open(`${domain}-old`);
+  await spawnObjects(old, till, 'tills', props).of('k').add();
+  await leaveDomain(old);
+  const system = open(domain);
+  t.teardown(() => leaveDomain(system));
+  const tills = spawnObjects(system, till, 'tills', { ...props, shards: 2 });
+  await t.throwsAsync(tills.of('k').add(), { message: /say shards: 1/ });
+  await firstValueFrom(hostOf(system).domain.pipe(filter((config) => config?.groups.has('tills') === false)));
+  for (const names of [[], ['tills']]) {
+    const { stderr } = await runCli('shards', 'list', ...names, '--domain', domain);
+    t.regex(stderr, /'tills' is stored, but the program at .* is refused: .*say shards: 1/);
+    t.notRegex(stderr, /no process spawns|storedAs|group delete/);
+  }
 });
