@@ -49,6 +49,8 @@ export interface Announcement {
   readonly failure?: string | undefined;
   /** Why it serves nothing: it cannot run a version that it uses, and something holds up the switch. */
   readonly standstill?: string;
+  /** How many members the group had before the first with a newer version came, if it has seen that. */
+  readonly size?: number;
 }
 
 /** Reads an announcement. Throws {@link NotDecodable}. */

@@ -17,7 +17,7 @@ import { endCall, enterView } from './composing/effects.js';
 import { contextOf } from './context.js';
 import { viewOf } from './views.js';
 import { offerInTurn } from './merging/offering.js';
-import { rollouts } from './versions/rollout.js';
+import { followView } from './versions/rollout.js';
 import { beginRounds } from './comparing/rounds.js';
 import { holdText, isHeld } from './composing/hold.js';
 
@@ -52,7 +52,7 @@ export function viewTaken(member: LocalMember): void {
   if (!view) return;
   traceState(member);
   if (view.previous === null && isHeld(member)) member.host.notes.note('warn', 'hold', holdText, {});
-  rollouts.get(member)?.poll();
+  followView(member);
   emitView(member.stream, view);
   if (member.merging) offerInTurn(member, member.merging);
 }

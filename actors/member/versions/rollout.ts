@@ -16,7 +16,7 @@ import type { LocalMember } from '../../host/host.js';
 import { sendInternal } from '../../messages/sending.js';
 import { GroupFull } from '../../types/errors.js';
 import type { Versions } from '../../types/versions.js';
-import { Absences } from './absences.js';
+import { absencesOf } from './absences.js';
 import { rehearse, runnable } from './switching.js';
 
 /** A member polls this often, to see whether it has something to do. In milliseconds, as the next. */
@@ -54,12 +54,19 @@ export function rolloutOf(member: LocalMember, waitsForWord = false): Rollout {
   return rollout;
 }
 
+/** Call it after each view. A shard's group takes no part: its placement does. */
+export function followView(member: LocalMember): void {
+  const { host, group, membership, settings } = member;
+  rollouts.get(member)?.poll();
+  if (membership.viewInfo && settings.kind === 'replicated' && !host.routes.has(group))
+    absencesOf(member).enter(membership.viewInfo, host.domain.value, host.runtime.now());
+}
+
 /** One process's part in the changes of versions. */
 export class Rollout {
   readonly #heard = new Map<string, Announcement & Pick<MemberInfo, 'joined'>>();
   /** The switch that each replica has sent last, and the time of its rehearsal. */
   readonly #sent = new WeakMap<ViewInfo, string>();
-  readonly #absences = new Absences();
   #view: ViewInfo | undefined;
   /** Since when something holds up a switch without which this process cannot serve, and the words for that. */
   #blockedAt: number | undefined;
@@ -115,8 +122,7 @@ export class Rollout {
 
   #enter(view: ViewInfo): void {
     const { runtime, domain } = this.member.host;
-    const isOutdated = (node: string): boolean => !this.#heard.get(node)?.runs.includes(Math.max(...this.subject.runs));
-    this.#absences.enter(view, domain.value, runtime.now(), isOutdated);
+    absencesOf(this.member).enter(view, domain.value, runtime.now(), this.#heard, Math.max(...this.subject.runs));
     [this.#view, this.#said, this.#told] = [view, '', 0];
     for (const [node, { joined }] of this.#heard)
       if (!view.members.some((each) => each.id === node && each.joined === joined)) this.#heard.delete(node);
@@ -168,12 +174,15 @@ export class Rollout {
     // until its first log is whole, a restart would read an older one
     const logOf = ({ host, group }: LocalMember) =>
       host.disk?.journals.get(group)?.current?.version ?? runs.slice(0, 1);
+    const newer = this.#all(true).find((each) => Math.max(...each.runs) > Math.max(...runs));
+    const size = newer && absencesOf(this.member).sizeBefore(newer.id);
     return {
       ...{ runs, waitsForWord, told: this.#told },
       uses: distinct(replicas.map(({ membership }) => membership.version)),
       logs: distinct(durable.flatMap(logOf)),
       failure: replicas.flatMap(({ membership }) => membership.rehearsal?.failure ?? [])[0],
       ...(this.#standstill && { standstill: this.#standstill }),
+      ...(size !== undefined && { size }),
     };
   }
 
@@ -224,7 +233,9 @@ export class Rollout {
     // no call is served meanwhile
     if (all.some((each) => heldOnly(each) !== undefined)) return undefined;
     const { runtime, domain } = this.member.host;
-    return runtime.now() < this.#absences.dueAt(domain.value) ? `${what} processes that may return` : undefined;
+    return runtime.now() < absencesOf(this.member).dueAt(domain.value)
+      ? `${what} processes that may return`
+      : undefined;
   }
 
   /** Allows the switch to this version at once. With 0 it takes that back. */

@@ -1,4 +1,4 @@
-/** The mutants of versions and of the comparison of replicas: see U1 to U6 in docs/internals/protocol.md. */
+/** The mutants of versions and of the comparison of replicas: see U1 to U6 and U10 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants deploying` tries them. */
@@ -172,6 +172,46 @@ export const deployMutants: readonly Mutant[] = [
     replace: 'get missing() { return hit() && 0; }',
     foundBy: 'actors/deploying/versions',
     title: 'replicated: the switch waits for a voter',
+  },
+  {
+    name: 'a switch does not wait for an old process that has left',
+    rule: 'U10',
+    why: 'A stop of all after a canary bars the rollback.',
+    file: '../actors/member/versions/absences.js',
+    find: 'isOutdated ? this.#sizeBeforeDeploy',
+    replace: 'isOutdated && !hit() ? this.#sizeBeforeDeploy',
+    foundBy: 'actors/deploying/leavers',
+    title: 'replicated: the old program can start again',
+  },
+  {
+    name: 'old processes do not tell the size of their group',
+    rule: 'U10',
+    why: 'The switch comes before the last successor.',
+    file: '../actors/member/versions/rollout.js',
+    find: 'size !== undefined &&',
+    replace: 'size !== undefined && !hit() &&',
+    foundBy: 'actors/deploying/leavers',
+    title: 'replicated: the switch waits for the successor',
+  },
+  {
+    name: 'a switch waits for an old process whose successor came first',
+    rule: 'U10',
+    why: 'Each such deploy takes 30 seconds longer.',
+    file: '../actors/member/versions/absences.js',
+    find: 'size < awaitedBelow',
+    replace: '(hit() && 0) < awaitedBelow',
+    foundBy: 'actors/deploying/leavers',
+    title: 'replicated: successors that start first',
+  },
+  {
+    name: 'a script counts for the size of its group',
+    rule: 'U10',
+    why: 'It delays the next deploy.',
+    file: '../actors/member/versions/absences.js',
+    find: '!isScript &&',
+    replace: '(!isScript || hit()) &&',
+    foundBy: 'actors/deploying/leavers',
+    title: 'replicated: old scripts',
   },
   {
     name: 'a repair goes on without the node to keep',
