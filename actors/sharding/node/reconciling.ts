@@ -125,8 +125,10 @@ export class Reconciler {
   lacks(version: number): void {
     const { settings, shards, end } = this.sharding;
     const own = settings.versions.map((each) => each.version);
-    if (settings.isHost && !end && !shards.some(historyOf))
-      this.#refuse(lackOf(version, own, settings.layer?.earlierVersions?.remedy));
+    if (!settings.isHost || end || shards.some(historyOf)) return;
+    // the refusal is told for the rest of this process's life, and may outlast its cause
+    const forGood = 'That was so when this process came, and it does not try again: restart it once that is mended';
+    this.#refuse(`${lackOf(version, own, settings.layer?.earlierVersions?.remedy)}. ${forGood}`);
   }
 
   #refuse(why: string): void {
