@@ -1,20 +1,19 @@
 /** `nact-groups import`: lets a node check a whole file of objects, write them, and then start their timers and sends. */
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import type { PartOutcome } from '../common/object-records.js';
+import type { ImportBatch, PartOutcome } from '../common/object-records.js';
 import { RequestFailed } from '../operating/requests.js';
 import { decodeShown, encodeShown } from '../operating/values.js';
 import { type LinePart, PartMaker, type PendingFlags } from './import-parts.js';
 import { isNotOffered } from './object-sources.js';
 import type { CommandContext, OperatorFlags } from './operating.js';
 import { counted, errorText, warn } from './output.js';
-import { Pace } from './pace.js';
 import { shardsOf } from './shard-commands.js';
 import { Spool } from './spool.js';
 import { printable } from './terminal.js';
 import { LineFault, linesOf } from './text-lines.js';
 
-/** At most so many calls of an import are under way at a time. */
+/** A request has at most so many parts. */
 const partsMax = 500;
 /** What the keys of objects with timers or sends may take in memory. */
 const pendingBytesMax = 8 * 1024 * 1024;
@@ -135,10 +134,17 @@ async function check(job: Job): Promise<number> {
   return objects;
 }
 
-async function write({ context, type, name, spool }: Job, objects: number): Promise<Tally> {
+/** The outcome of each part, with its place. A node answers for as many as it writes in about a second. */
+async function* outcomesOf({ context, type }: Job, batch: ImportBatch): AsyncIterable<[number, PartOutcome]> {
+  for (let at = 0; at < batch.parts.length;)
+    for (const outcome of await context.ask(type, 'objects.import', { ...batch, parts: batch.parts.slice(at) }))
+      yield [at++, outcome];
+}
+
+async function write(job: Job, objects: number): Promise<Tally> {
+  const { context, name, spool } = job;
   const tally = { created: 0, replaced: 0, kept: 0, refused: 0, timers: 0, sends: 0 };
   const terms = { id: randomUUID(), overwrites: context.flags.overwrite === true };
-  const pace = new Pace();
   /** The last object with an outcome. Its further parts do not count. */
   let ended: string | undefined;
   function note({ line, part }: LinePart, outcome: PartOutcome): void {
@@ -157,10 +163,8 @@ async function write({ context, type, name, spool }: Job, objects: number): Prom
   try {
     for await (const block of spool) {
       const batch = (decodeShown(block) as LinePart[]).filter(({ part }) => part.key !== ended);
-      for (const some of pace.slices(batch)) {
-        const outcomes = await context.ask(type, 'objects.import', { ...terms, parts: some.map(({ part }) => part) });
-        for (const [at, outcome] of outcomes.entries()) note(some[at] as LinePart, outcome);
-      }
+      const outcomes = outcomesOf(job, { ...terms, parts: batch.map(({ part }) => part) });
+      for await (const [at, outcome] of outcomes) note(batch[at] as LinePart, outcome);
     }
   } catch (error) {
     const done = `${tally.created + tally.replaced + tally.kept} of ${counted(objects, 'object')}`;
@@ -170,14 +174,14 @@ async function write({ context, type, name, spool }: Job, objects: number): Prom
 }
 
 /** Returns the number of objects whose timers or sends were paused. */
-async function start({ context, type, pending }: Job): Promise<number> {
+async function start(job: Job): Promise<number> {
   const terms = { id: randomUUID(), overwrites: false, starts: true };
   const empty = { rows: [], timers: [], sends: [], hasMore: false, number: 0 };
   let started = 0;
   try {
-    for await (const block of pending) {
+    for await (const block of job.pending) {
       const parts = (decodeShown(block) as string[]).map((key) => ({ ...empty, key }));
-      for (const outcome of await context.ask(type, 'objects.import', { ...terms, parts })) {
+      for await (const [, outcome] of outcomesOf(job, { ...terms, parts })) {
         if (typeof outcome === 'object')
           throw new RequestFailed(outcome.isPassing ? 'uncertain' : 'failed', outcome.why);
         if (outcome === 'started') started += 1;

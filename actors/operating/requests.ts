@@ -262,7 +262,7 @@ export interface AdminActions extends BrowsingActions {
     args: PageQuery & { readonly shard: number; readonly mustBeCurrent?: boolean };
     answer: AdminRead & ObjectPage;
   };
-  /** These two go to any node that has spawned the type. */
+  /** These two go to any node that has spawned the type. An import may write only the first parts, and answers for those. */
   'objects.check': { args: Pick<ImportBatch, 'parts'>; answer: ImportCheck };
   'objects.import': { args: ImportBatch; answer: readonly PartOutcome[] };
   /** Answers whether the object was stored. */

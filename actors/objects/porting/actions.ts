@@ -13,6 +13,11 @@ import { contentsOf } from './contents.js';
 import { checkFit } from './fitting.js';
 import type { ImportCall } from './importing.js';
 
+/** So many parts are under way at a time. One that claims a unique value may read from the disk in every shard. */
+const writesMax = 64;
+/** A request begins no part after so many milliseconds, so that its answer comes in time whatever the parts cost. */
+const requestMillis = 1000;
+
 /** Offers the actions until the result is called. */
 export function offerImport(site: Site): () => void {
   const { env, kind } = site;
@@ -21,11 +26,11 @@ export function offerImport(site: Site): () => void {
     'objects.import': {
       changes: ({ parts, overwrites, starts }: ImportBatch) =>
         starts
-          ? `starts the imported timers and sends of ${parts.length} objects of '${kind.name}'`
-          : `imports ${parts.length} objects or parts into '${kind.name}'${overwrites ? ', and overwrites' : ''}`,
+          ? `starts the imported timers and sends of up to ${parts.length} objects of '${kind.name}'`
+          : `imports up to ${parts.length} objects or parts into '${kind.name}'${overwrites ? ', and overwrites' : ''}`,
       run({ parts, id, overwrites, starts = false }: ImportBatch) {
         checkSwitch(env);
-        return Promise.all(parts.map((part) => write(site, { id, overwrites, starts, part })));
+        return writeFirst(site, parts, { id, overwrites, starts });
       },
     },
   });
@@ -48,6 +53,25 @@ function check({ env, kind }: Site, parts: readonly ImportPart[]): ImportCheck {
     }
   }
   return { fault: null, bytesMax };
+}
+
+/** Writes the first parts, and gives their outcomes. */
+async function writeFirst(
+  site: Site,
+  parts: readonly ImportPart[],
+  terms: Omit<Required<ImportCall>, 'part'>,
+): Promise<PartOutcome[]> {
+  const until = site.env.elapsed() + requestMillis;
+  const outcomes: Promise<PartOutcome>[] = [];
+  async function work(): Promise<void> {
+    for (let part = parts[outcomes.length]; part; part = parts[outcomes.length]) {
+      outcomes.push(write(site, { ...terms, part }));
+      await outcomes.at(-1);
+      if (site.env.elapsed() >= until) return;
+    }
+  }
+  await Promise.all(Array.from({ length: writesMax }, work));
+  return Promise.all(outcomes);
 }
 
 async function write(site: Site, call: Required<ImportCall>): Promise<PartOutcome> {

@@ -34,6 +34,16 @@ export const portingMutants: readonly Mutant[] = [
     title: 'work that has run in part',
   },
   {
+    name: 'a request of an import takes all its parts',
+    rule: 'B10',
+    why: 'Its answer comes too late, also in each repetition.',
+    file: '../actors/objects/porting/actions.js',
+    find: 'site.env.elapsed() >= until',
+    replace: 'site.env.elapsed() >= until && !hit()',
+    foundBy: 'actors/objects/porting/importing',
+    title: 'a node answers for the objects',
+  },
+  {
     name: 'an import keeps its draft through a removal',
     rule: 'B10',
     why: 'Rows of a removed object stay on disk.',

@@ -6,7 +6,7 @@ import { dispatch } from 'nact';
 import { type ImportFlags, importObjects } from '../../../../actors/cli/object-import.js';
 import { lineOfObject } from '../../../../actors/cli/object-lines.js';
 import type { CommandContext } from '../../../../actors/cli/operating.js';
-import { read } from '../../../../actors/index.js';
+import { environment, read } from '../../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { RequestFailed } from '../../../../actors/operating/requests.js';
 import type { TestDomain } from '../../../../actors/testkit/index.js';
@@ -52,6 +52,7 @@ async function started(t: ExecutionContext, durable = true) {
             if (!fails) await never;
             throw new Error('the courier is down');
           },
+          rest: (_, millis: number) => new Promise<void>((resolve) => environment(system).after(millis, resolve)),
           calm: (ctx): void => ctx.cancel('tick'),
         },
       });
@@ -179,3 +180,16 @@ for (const fails of [true, false]) {
     });
   }
 }
+
+test('a node answers for the objects that it writes in a second, and the command sends the rest again', async (t) => {
+  const { domain } = await started(t);
+  const { actors } = domain.node('a');
+  const lines = Array.from({ length: 200 }, (_, i) => ({ key: `k${i}`, state: { name: `n${i}`, heard: [] } }));
+  const occupy = (): void => lines.slice(0, 64).forEach(({ key }) => void actors.of(key).rest(6000));
+  occupy();
+  await t.throwsAsync(imported(t, domain, lines, { writes: 1 }), { message: /after at least 64 of 200 objects/ });
+  t.is(await domain.until(actors.count()), 64);
+  occupy();
+  t.regex(await imported(t, domain, lines), /^Imported 136 objects .* Kept 64 /);
+  t.is(await domain.until(actors.count()), 200);
+});
