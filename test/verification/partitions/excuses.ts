@@ -3,5 +3,4 @@ import type { Excuses } from '../excusing/tally.js';
 
 export const excuses = {
   quorum: 'half of the present nodes have crashed',
-  orphans: 'a node was excluded, and all others have gone',
 } as const satisfies Excuses;

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { hostOf } from '../../../actors/host/registry.js';
 import { domain as domainOf, explain } from '../../../actors/index.js';
 import { NotInTime } from '../../../actors/testkit/index.js';
-import { nameOf } from '../../../lib/ids.js';
 import { chance, pick } from '../../../transport/simulation/random.js';
 import { excuses } from './excuses.js';
 import { heal, partition, storm } from './faults.js';
@@ -91,23 +90,11 @@ function forceIfBereft(world: World): void {
     const living = domain?.nodes.filter(({ id }) => nodes.some((one) => one.id === id)) ?? [];
     return core?.quorate === false && 2 * living.length <= (domain?.nodes.length ?? 0) ? { name, system, living } : [];
   });
-  if (bereft.length === 0) return forceIfOrphaned(world);
+  if (bereft.length === 0) return;
   const { name, system, living } = pick(world.random, bereft);
   world.note('a quorum is lost for good', name);
   world.excused.push({ name: excuses.quorum, covers: [`the wait of ${living.map(({ id }) => id).join(' ')}`] });
   world.expect(name, 'forceOn', domainOf(system).forceOn(living.map((one) => one.name)));
-}
-
-/** The same if all nodes of the last view have ended. Those that it has excluded cannot know that. */
-function forceIfOrphaned(world: World): void {
-  const { nodes, trace } = world.domain;
-  const last = trace.findLast((record) => record.e === 'view' && record.g === '$domain' && record.primary);
-  if (world.setup.quorum !== 'majority' || last?.e !== 'view') return;
-  if (last.m.some((id) => world.names.includes(nameOf(id)))) return;
-  const { name, system } = pick(world.random, nodes);
-  world.note('all nodes of the last view have gone', name);
-  world.excused.push({ name: excuses.orphans, covers: [`the wait of ${nodes.map(({ id }) => id).join(' ')}`] });
-  world.expect(name, 'forceOn', domainOf(system).forceOn(world.names));
 }
 
 /** Counts what the faults have brought about. */

@@ -4,7 +4,6 @@ import { brotliDecompressSync } from 'node:zlib';
 import test from 'ava';
 import { check } from '../../../lib/trace/check.js';
 import type { Traced } from '../../../lib/trace/format.js';
-import { excuses } from './excuses.js';
 import { play, storyOf } from './run.js';
 
 for (const seed of [14, 6020, 20161573]) {
@@ -14,12 +13,6 @@ for (const seed of [14, 6020, 20161573]) {
     t.true(world.counts.has("records 'merge'"));
   });
 }
-
-test.serial('excluded nodes go on by force when the last member has left', async (t) => {
-  const { world, violation } = await play(17_989_660_360_002);
-  t.is(violation, undefined);
-  t.like(world.excused, [{ name: excuses.orphans }]);
-});
 
 test.serial('a seed of partitions gives the same run again', async (t) => {
   t.deepEqual(storyOf((await play(22)).world), storyOf((await play(22)).world));
