@@ -79,7 +79,8 @@ export class JournaledCalls implements InnerCalls {
     const title = `${client.kind.title(key)}.${method}`;
     const subject: Subject = { type: 'call', title, address, method, digest, place };
     const entry = this.#claim(subject, origin.user?.id);
-    return this.#answer(entry, client.kind, () => this.#call(entry, call));
+    const whenWatched = (then: () => void): void => client.port.whenWatched(key, then);
+    return this.#answer(entry, client.kind, () => this.#call(entry, call), whenWatched);
   }
 
   read(kind: Kind, key: string, read: () => Promise<unknown>): Promise<unknown> {
@@ -196,8 +197,16 @@ export class JournaledCalls implements InnerCalls {
     return madeAt;
   }
 
-  /** Gives the method the recorded answer, or else the one that `perform` gets. */
-  #answer(entry: Entry, { env: { codec }, errors }: Kind, perform: () => Promise<Delivery>): Promise<unknown> {
+  /**
+   * Gives the method the recorded answer, or else the one that `perform` gets. The recorded answer of a target waits for
+   * this process's watchers, as a new one does.
+   */
+  #answer(
+    entry: Entry,
+    { env: { codec }, errors }: Kind,
+    perform: () => Promise<Delivery>,
+    whenWatched?: (then: () => void) => void,
+  ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const deliver = ({ answer, error = errorIn(codec, answer, errors) }: Delivery): void => {
         this.#unanswered -= 1;
@@ -214,8 +223,10 @@ export class JournaledCalls implements InnerCalls {
         else deliver(delivery);
       };
       this.#unanswered += 1;
-      if (entry.answer) offer({ answer: entry.answer });
-      else perform().then(offer, reject);
+      const { answer } = entry;
+      if (!answer) perform().then(offer, reject);
+      else if (whenWatched && !entry.isLocal) whenWatched(() => offer({ answer }));
+      else offer({ answer });
     });
   }
 

@@ -1,9 +1,9 @@
 /** After a takeover, a method's inner calls and steps take effect as in one run. verification/methods tries many more. */
 import test, { type ExecutionContext } from 'ava';
 import { read } from '../../../actors/index.js';
-import { callAs, type ObjectProps } from '../../../actors/objects/index.js';
+import { callAs, type ObjectProps, watch } from '../../../actors/objects/index.js';
 import { askingAt } from '../operating/asking.js';
-import { fail, never, nodes, outcomes, script, started, upTo } from './scripted.js';
+import { fail, never, nodes, outcomes, script, seen, started, upTo } from './scripted.js';
 
 type Script = Parameters<typeof script>[0];
 type Twice = (ctx: Parameters<Script>[0], here: Parameters<Script>[1] & Stage) => unknown;
@@ -54,6 +54,22 @@ test('a later run does not read its own write', async (t) => {
     return before;
   });
   t.deepEqual(await domain.until(call), [0, []]);
+});
+
+test('the watchers of a later run have the effect of a call that it gets from the journal', async (t) => {
+  const { domain, call, lists } = await interrupted(t, async (_, { lists, sleep, crash }) => {
+    await sleep(20);
+    const states = seen(watch(lists.of('to')));
+    await lists.of('to').add(1);
+    const shown = states.at(-1);
+    // this call commits the answer of the first
+    await lists.of('other').add(1).then(crash);
+    return shown;
+  });
+  // in a busy shard, a watcher's first state takes a round
+  const keepBusy = (key: string): Promise<unknown> => lists.of(key).add(0).then(() => keepBusy(key));
+  void outcomes(['x', 'y'].map(keepBusy));
+  t.deepEqual(await domain.until(call), [1]);
 });
 
 test('a race has the same winner', async (t) => {

@@ -24,6 +24,16 @@ export const journalMutants: readonly Mutant[] = [
     title: 'a later run does not read',
   },
   {
+    name: 'a recorded answer overtakes the watchers',
+    rule: 'I3',
+    why: 'A later run finds a watcher without the effect of a call that it has awaited.',
+    file: '../actors/objects/journal/journaled-calls.js',
+    find: 'whenWatched && !entry.isLocal',
+    replace: 'whenWatched && !entry.isLocal && !hit()',
+    foundBy: 'actors/objects/journal',
+    title: 'the watchers of a later run',
+  },
+  {
     name: 'the next coordinator ignores the stragglers',
     rule: 'I1',
     why: 'The loser of a race never takes effect.',
