@@ -12,6 +12,7 @@ import { spawnReplicated } from '../../member/spawn.js';
 import { isDeleted } from '../../operating/deleting.js';
 import { GroupRefused } from '../../types/errors.js';
 import { isAssigned, type Slot } from '../placement/state.js';
+import { keepLastCopy, reviewLastCopy } from './last-copy.js';
 import { historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
 
 /** The pause after a member has ended by a fault, in milliseconds. */
@@ -23,7 +24,8 @@ const avoidMillis = 10_000;
 export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   const { host, settings } = sharding;
   const { member } = shard;
-  const isWanted = isAssigned(slot, host.incarnation.id);
+  reviewLastCopy(shard, slot);
+  const isWanted = isAssigned(slot, host.incarnation.id) || (shard.lastCopy !== undefined && slot.holders.length === 0);
   if (slot.holders.length > 0) shard.clash = undefined;
   if ((member || !isWanted) && shard.prefetch === 'done') shard.prefetch = 'due';
   if (!member) {
@@ -31,7 +33,9 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
   } else if (isJoined(member)) {
     if (historyOf(shard)) member.waitsForHolders = settings.waitsForHolders && !isRepeatable(sharding, slot);
     resumeEffects(shard, member);
-    if (isInTheWay(member, slot) || (!isWanted && isSpare(member, slot))) beginLeave(member);
+    const isLeaver = !isWanted && isSpare(member, slot);
+    shard.givesWay = isLeaver && slot.phase === 'begun' && !slot.isGathering;
+    if (isLeaver || isInTheWay(member, slot)) beginLeave(member);
   } else if (!isWanted && isReturning(shard, slot)) {
     const isReplaced = slot.staying.length >= (knownPlacement(sharding)?.terms ?? settings).replicas;
     if (isReplaced || sharding.isLeaving) beginLeave(member);
@@ -103,12 +107,14 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   const member = memberOf(
     spawnReplicated(outside(host.system.reference), f, shard.group, { ...props, waitForHolders }),
   );
-  Object.assign(shard, { member, wasFenced: true });
+  member.former = shard.lastCopy;
+  Object.assign(shard, { member, wasFenced: true, lastCopy: undefined });
   changesOf(member.stream).subscribe({
     next: () => sharding.wake(),
     complete() {
       shard.member = shard.flushed = shard.running = shard.totals = undefined;
       shard.rows?.review();
+      keepLastCopy(shard, member);
       const hasFailed = member.phase.kind === 'gone' && (member.phase.fault ?? '') !== '';
       const why = nameClash(shard.group);
       const cause = host.refusals.get(shard.group) ?? host.faults.get(shard.group);

@@ -67,7 +67,11 @@ test('the watchers of a later run have the effect of a call that it gets from th
     return shown;
   });
   // in a busy shard, a watcher's first state takes a round
-  const keepBusy = (key: string): Promise<unknown> => lists.of(key).add(0).then(() => keepBusy(key));
+  const keepBusy = (key: string): Promise<unknown> =>
+    lists
+      .of(key)
+      .add(0)
+      .then(() => keepBusy(key));
   void outcomes(['x', 'y'].map(keepBusy));
   t.deepEqual(await domain.until(call), [1]);
 });

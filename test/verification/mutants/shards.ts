@@ -86,6 +86,16 @@ export const shardMutants: readonly Mutant[] = [
     title: 'in memory: a shard whose replicas were all cut off',
   },
   {
+    name: 'a member that has given way drops the last copy',
+    rule: 'Z3',
+    why: 'The shard is lost, although a running process had all of it.',
+    file: '../actors/sharding/node/last-copy.js',
+    find: 'shard.lastCopy = member.former;',
+    replace: 'hit();',
+    foundBy: 'actors/sharding/rules',
+    title: 'Z3: a shard goes on with the copy',
+  },
+  {
     name: 'a leaver gets shards',
     rule: 'Z4',
     why: 'They move twice, or go with it.',
