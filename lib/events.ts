@@ -216,12 +216,16 @@ export type GroupItem =
   | { readonly kind: 'snapshot-continue'; readonly token: TransferToken }
   /** The joiner has the whole state, or does not need it any more: the donor may forget about this transfer. */
   | { readonly kind: 'snapshot-end'; readonly token: TransferToken }
-  /** `unsettled`, after an exclusion: the other members whose last messages were not stable. */
+  /**
+   * `unsettled`, after an exclusion: the other members whose last messages were not stable. `stays`: a tentative leave is
+   * called off.
+   */
   | {
       readonly kind: 'status';
       readonly status: GroupStatus;
       readonly why: string;
       readonly unsettled?: readonly NodeId[];
+      readonly stays?: true;
     }
   /**
    * This member's multicasts up to `accepted` were sent. Those up to `stable` are stable, with everything that they
@@ -327,8 +331,11 @@ type InGroup =
       /** True for a shard of keyed actors. */
       readonly isShard?: boolean;
     }
-  /** The user leaves a group. `abort`: the actor is gone or cannot give its state, so nobody waits for its state. */
-  | { readonly kind: 'leave-group'; readonly abort?: boolean }
+  /**
+   * The user leaves a group. `abort`: the actor is gone or cannot give its state, so nobody waits for its state.
+   * `isTentative`: the member stays if it becomes the last one.
+   */
+  | { readonly kind: 'leave-group'; readonly abort?: boolean; readonly isTentative?: boolean }
   /** A member multicasts. `message` counts up per group and incarnation, without a gap within a membership. */
   | {
       readonly kind: 'multicast';

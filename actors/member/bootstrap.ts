@@ -35,7 +35,7 @@ export function bootstrapState(member: LocalMember, resumes: boolean): Promise<v
         ? 'the domain goes on without the missing nodes'
         : 'an operator has forced the domain on'
       : former.wasAlone
-        ? 'nobody else was a member when it was excluded or has left'
+        ? 'nobody else was a member when it was excluded'
         : 'it is the latest that a running node has';
     member.log[isSoleSurvivor ? 'warn' : 'error'](
       `'${group}' goes on with the state of ${member.host.incarnation.id}: ${why}`,
@@ -85,17 +85,8 @@ async function withRest(member: LocalMember, membership: Membership): Promise<Me
   return earlier.membership;
 }
 
-/** What a member leaves behind that has sent everything. */
-export const nothingUnsent: Undelivered = {
-  forced: false,
-  isDisplaced: false,
-  unsent: [],
-  uncertain: [],
-  dispatched: [],
-};
-
-/** Keeps what the member had in the membership that is over, for `restore`. */
-export function rememberFormer(member: LocalMember, undelivered = nothingUnsent): void {
+/** Keeps what the member had in the incarnation that is over, for `restore`. */
+export function rememberFormer(member: LocalMember, undelivered: Undelivered): void {
   const { forced, isDisplaced, unsent, uncertain, dispatched } = undelivered;
   const { former, membership } = member;
   const { state, view } = membership;

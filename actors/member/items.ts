@@ -266,6 +266,7 @@ export function apply(
       return takeState(member, item);
     case 'status':
       if (item.unsettled) noteUnsettled(member, item.unsettled);
+      if (item.stays) advance(member, { kind: 'stay' });
       // no other replica sends these, and this one learns of no more syncs
       if (item.status === 'left') tellUpTo(member, Infinity);
       takeStatus(member, item.status, item.why);

@@ -54,6 +54,13 @@ export function beginLeave(member: LocalMember, fault?: string, isWithNode = fal
   advance(member, { kind: 'leave', fault, dropsTransfer, isWithNode });
 }
 
+/** Begins to leave because others have the state. An active member in memory stays if it turns out to have the last copy. */
+export function giveWay(member: LocalMember): void {
+  if (member.isDurable || member.phase.kind !== 'active' || !isCurrent(member)) return beginLeave(member);
+  if (member.gate) endHolding(member, true);
+  advance(member, { kind: 'give-way' });
+}
+
 /** Begins to leave at the user's wish. A member that has something to hand over does that first. */
 export function requestLeave(member: LocalMember): void {
   if (member.handOver) void member.handOver().then(() => beginLeave(member));
@@ -93,7 +100,7 @@ function perform(member: LocalMember, effect: MemberEffect): void {
     case 'join-group':
       return joinGroup(member);
     case 'leave-group':
-      return tell(host, { kind: 'leave-group', group, abort: effect.abort });
+      return tell(host, { ...effect, group });
     case 'send-held':
       return sendHeld(member);
     case 'abandon-transfer':

@@ -5,7 +5,6 @@ import type { Forced } from '../../lib/membership/outputs.js';
 import { formerNodeOf } from '../../lib/node/node.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { textOf } from '../host/logging/logging.js';
-import { nothingUnsent } from '../member/bootstrap.js';
 import { carryOver } from '../member/carrying.js';
 import { enqueueRestarted, takeLastWords } from '../member/group-actor.js';
 import { endFlushes } from '../member/flushes.js';
@@ -46,6 +45,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   old.rekeying?.close();
   const unsent = new Map<LocalMember, Undelivered>();
   for (const member of [...host.members.values()]) {
+    if (core?.copies.has(member.group)) advance(member, { kind: 'stay' });
     takeLastWords(member, ['progress']);
     if (!isLeaving(member)) unsent.set(member, { forced: forced !== undefined, isDisplaced, ...undelivered(member) });
     takeLastWords(member);
@@ -79,10 +79,12 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   host.loop.wake();
 }
 
+/** For a member that a subscriber spawned while the former incarnation was ending: it has left nothing behind. */
+const nothingUnsent: Undelivered = { forced: false, isDisplaced: false, unsent: [], uncertain: [], dispatched: [] };
+
 /**
  * Gives the member an outbox for the new incarnation. `node` is the id of the former incarnation, and `unsent` what the
- * member has left there: nothing, if a subscriber has spawned it while that was ending. Unless it waits for a predecessor,
- * the member joins its group again.
+ * member has left there. Unless it waits for a predecessor, the member joins its group again.
  */
 function beginAgain(member: LocalMember, node: NodeId, unsent = nothingUnsent): void {
   const { host, group, merging, outbox: former } = member;

@@ -1,7 +1,7 @@
 /**
  * How a member leaves its group. It first sends all multicasts that it has taken in, and waits until they are stable.
  * The last member with the state also waits for a joiner to take the state over. Only then does the member ask for the
- * configuration change by which it leaves.
+ * configuration change by which it leaves. A *tentative* leave is called off if the member becomes the last one.
  */
 import { ranksAsComplete } from '../membership/precedence.js';
 import { sendSpareReplies } from '../requests/serving.js';
@@ -24,7 +24,8 @@ import { restartWait } from '../membership/restart/presence.js';
  * The user leaves the group. The member leaves once everything that it has taken in is sent and stable. With `abort` it
  * does not wait to hand over its state.
  */
-export function leaveGroup(node: Node, group: Group, abort: boolean): void {
+export function leaveGroup(node: Node, group: Group, abort: boolean, isTentative = false): void {
+  group.isTentative = isTentative && group.leaving === 'no';
   // one that has asked would drain again after the next view, without an actor that could end that
   if (abort && (group.leaving === 'draining' || group.leaving === 'asked')) {
     group.leaving = 'aborting';
@@ -85,6 +86,7 @@ function mayHandOff(node: Node, group: Group): boolean {
 
 /** Asks for the configuration change by which this member leaves, once it has nothing left to do. */
 export function askToLeave(node: Node, group: Group): void {
+  if (group.isTentative && group.leaving === 'draining' && group.current?.size === 1) return stay(node, group);
   if (!mayGo(node, group)) return;
   const hasSuccessors = group.leaving === 'draining';
   group.leaving = hasSuccessors ? 'asked' : 'aborted';
@@ -94,6 +96,19 @@ export function askToLeave(node: Node, group: Group): void {
   const asksAgain = hasSuccessors && group.id !== 0;
   leaveGroupByConfigChange(node.membership, group.name, node.now, asksAgain);
   if (group.id === 0) endGroup(node, group, 'left', 'left before it was in');
+}
+
+/** Calls a tentative leave off: the members that were to keep the state have gone. */
+function stay(node: Node, group: Group): void {
+  group.leaving = 'no';
+  group.isTentative = false;
+  node.lastReplies.delete(group);
+  pass(node, group, {
+    kind: 'status',
+    status: group.status ?? 'active',
+    why: 'it has the last copy, and stays',
+    stays: true,
+  });
 }
 
 /**

@@ -14,7 +14,8 @@
  * Invariants, which test/lib/member-phases.test.ts checks in every order of events:
  * - The member asks the core to join only while it is out of the group.
  * - A replica that has missed a delivery is not used again before the member has joined anew.
- * - A member that has begun to leave never joins again, and ends. Any other becomes `active` once the faults stop.
+ * - A member that has begun to leave for good never joins again, and ends. One that has only begun a *tentative* leave
+ *   ends or stays. Any other becomes `active` once the faults stop.
  */
 import { assertNever } from '../assert.js';
 
@@ -52,8 +53,8 @@ export type MemberPhase =
   | At<'merging'>
   /** On its way out of the group, to join it again. */
   | (At<'rejoining'> & OwesMerge)
-  /** On its way out for good. It applies what the group still delivers, unless its replica is discarded. */
-  | (At<'leaving'> & Fault)
+  /** On its way out. It applies what the group still delivers, unless its replica is discarded. */
+  | (At<'leaving'> & Fault & { readonly isTentative?: true })
   | (At<'gone', Replica, 0> & Fault & { readonly error: Error });
 
 /** Events that only say what has become of the replica. They have no effects. */
@@ -86,6 +87,10 @@ export type MemberEvent =
    * its core leaves all groups by itself.
    */
   | ({ readonly kind: 'leave'; readonly dropsTransfer: boolean; readonly isWithNode: boolean } & Fault)
+  /** Others have the state, so the member may go. It stays after all if it may have the last copy (rule Z3). */
+  | { readonly kind: 'give-way' }
+  /** That is the case: it has become the only member, or its node was excluded. */
+  | { readonly kind: 'stay' }
   /** The actor has come to the core's word that the member is out of the group. */
   | { readonly kind: 'left'; readonly why: string }
   /** The member ends now. With a `fault` it is still in the group, and cannot leave in good order. */
@@ -99,7 +104,7 @@ export type MemberEffect =
   | { readonly kind: 'end-membership'; readonly why: string }
   | { readonly kind: 'join-group' }
   /** `abort`: no joiner may wait for this member's state. */
-  | { readonly kind: 'leave-group'; readonly abort: boolean }
+  | { readonly kind: 'leave-group'; readonly abort: boolean; readonly isTentative?: true }
   /** Send the multicasts that were held back, the states to merge first. */
   | { readonly kind: 'send-held' }
   | { readonly kind: 'abandon-transfer' }
@@ -146,6 +151,7 @@ export function stepMember(phase: MemberPhase, event: MemberEvent): Stepped {
     case 'offered':
       return phase.kind === 'merging' ? to(joined(phase.replica, phase.behind), { kind: 'send-held' }) : to(phase);
     case 'refetch':
+      if (isTentative(phase)) return stepLeave(phase, { ...plainLeave, dropsTransfer: true });
       if (phase.kind === 'waiting' ? phase.behind === 0 : !isJoined({ phase })) return to(phase);
       // the new incarnation gets a new state anyway
       if (phase.behind > 0) return to(withReplica(phase, 'discarded'));
@@ -161,6 +167,14 @@ export function stepMember(phase: MemberPhase, event: MemberEvent): Stepped {
       return to(joined(phase.replica, phase.behind + 1, event.hasToMerge), { kind: 'join-group' });
     case 'leave':
       return stepLeave(phase, event);
+    case 'give-way':
+      if (phase.kind !== 'active' || phase.behind > 0) return to(phase);
+      return to(
+        { ...phase, kind: 'leaving', fault: undefined, isTentative: true },
+        { kind: 'leave-group', abort: false, isTentative: true },
+      );
+    case 'stay':
+      return to(isTentative(phase) ? joined(phase.replica, phase.behind) : phase);
     case 'left':
       return stepLeft(phase, event.why);
     case 'end':
@@ -171,6 +185,12 @@ export function stepMember(phase: MemberPhase, event: MemberEvent): Stepped {
 }
 
 type Living = Exclude<MemberPhase, { kind: 'gone' }>;
+
+const plainLeave = { kind: 'leave', fault: undefined, dropsTransfer: false, isWithNode: false } as const;
+
+function isTentative(phase: MemberPhase): boolean {
+  return phase.kind === 'leaving' && phase.isTentative === true;
+}
 
 function stepHealed(phase: Living, why: string): Stepped {
   if (phase.kind === 'leaving') return to(phase, { kind: 'finish', why: phase.fault ?? 'it has left' });
@@ -197,7 +217,7 @@ function stepLeft(phase: Living, why: string): Stepped {
 
 function stepLeave(phase: Living, { fault, dropsTransfer, isWithNode }: MemberEvent & { kind: 'leave' }): Stepped {
   const abort = fault !== undefined;
-  if (phase.kind === 'leaving') {
+  if (phase.kind === 'leaving' && !phase.isTentative) {
     // the first reason stays
     if (!abort || phase.replica === 'discarded') return to(phase);
     return to(withReplica(phase, 'discarded'), { kind: 'leave-group', abort });

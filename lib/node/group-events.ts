@@ -56,7 +56,7 @@ export function stepGroup(node: Node, event: Extract<NodeEvent, { group: string 
   }
   switch (event.kind) {
     case 'leave-group':
-      return leaveGroup(node, group, event.abort ?? false);
+      return leaveGroup(node, group, event.abort ?? false, event.isTentative);
     case 'multicast':
       return takeMulticast(node, group, event);
     case 'direct':

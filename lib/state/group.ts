@@ -374,6 +374,8 @@ export class Group {
    * configuration change is under way.
    */
   leaving: 'no' | 'draining' | 'aborting' | 'asked' | 'aborted' = 'no';
+  /** True while it leaves only because others have the state (rule Z3). */
+  isTentative = false;
   /** True once the actor has been told that the membership is over. The actor gets nothing after that. */
   ended = false;
   /** True during a view change: the member sends nothing new. */

@@ -6,19 +6,21 @@ import test from 'ava';
 import { firstPhase, isSettled, type MemberEvent, type MemberPhase, stepMember } from '../../lib/member/phase.js';
 
 type Kind = 'replicated' | 'plain' | 'divisible';
-type Item = 'state' | 'delivery' | 'left' | 'healed' | 'boundary' | 'refetch';
+type Item = 'state' | 'delivery' | 'left' | 'healed' | 'boundary' | 'refetch' | 'stay';
 
 interface World {
   readonly kind: Kind;
   phase: MemberPhase;
   /** The member's place in the core, and the requests that the core has not seen yet. */
-  core: 'out' | 'in' | 'leaving';
-  inbox: ('join-group' | 'leave-group')[];
+  core: 'out' | 'in' | 'leaving' | 'tentative';
+  inbox: ('join-group' | 'leave-group' | 'tentative')[];
   mailbox: Item[];
   /** True if the actor has dropped a delivery since it got the group's state. */
   hasGap: boolean;
   isHolding: boolean;
   wasStopped: boolean;
+  /** True from a tentative leave until the member stays. */
+  mayEnd: boolean;
   /** How often the surroundings may still disturb the member. */
   faults: number;
 }
@@ -37,12 +39,15 @@ function join(world: World): void {
 function raise(world: World, event: MemberEvent): void {
   const { phase, effects } = stepMember(world.phase, event);
   world.phase = phase;
+  if (event.kind === 'give-way' || event.kind === 'stay')
+    world.mayEnd = phase.kind === 'leaving' && (world.mayEnd || effects.length > 0);
   for (const effect of effects) {
     if (effect.kind === 'join-group') {
       must(!world.wasStopped, 'a member that has begun to leave joins again');
       world.isHolding = phase.kind === 'merging';
     }
-    if (effect.kind === 'join-group' || effect.kind === 'leave-group') world.inbox.push(effect.kind);
+    if (effect.kind === 'leave-group' && effect.isTentative) world.inbox.push('tentative');
+    else if (effect.kind === 'join-group' || effect.kind === 'leave-group') world.inbox.push(effect.kind);
     else if (effect.kind === 'send-held') world.isHolding = false;
     else if (effect.kind === 'rejoin' && !effect.backsOff) join(world);
     else if (effect.kind === 'finish') raise(world, end);
@@ -51,8 +56,9 @@ function raise(world: World, event: MemberEvent): void {
 }
 
 function takeRequest(world: World): void {
-  if (world.inbox.shift() === 'leave-group') {
-    if (world.core === 'in') world.core = 'leaving';
+  const request = world.inbox.shift();
+  if (request !== 'join-group') {
+    if (world.core !== 'out') world.core = request === 'tentative' && world.core === 'in' ? request : 'leaving';
     return;
   }
   must(world.core === 'out', 'a member asks to join while it is in the group');
@@ -68,7 +74,7 @@ function takeItem(world: World): void {
   } else if (item === 'delivery') world.hasGap ||= world.phase.replica === 'discarded';
   else if (item === 'boundary') raise(world, { kind: 'caught-up', ownsState: world.kind === 'plain' });
   else if (item === 'left' || item === 'healed') raise(world, { kind: item, why: '' });
-  else if (item === 'refetch') raise(world, { kind: item });
+  else if (item === 'refetch' || item === 'stay') raise(world, { kind: item });
 }
 
 function out(world: World, item: Item): void {
@@ -85,6 +91,7 @@ function leave(world: World, fault: string | undefined, isWithNode = false): voi
 
 function exclude(world: World, waits = false): void {
   world.inbox = [];
+  if (world.core !== 'out') raise(world, { kind: 'stay' });
   out(world, 'boundary');
   raise(world, { kind: 'reincarnate', hasToMerge: world.kind === 'divisible', waits });
   if (world.phase.kind === 'leaving') raise(world, end);
@@ -96,7 +103,10 @@ const always = (): boolean => true;
 /** What happens by itself sooner or later. */
 const progress: Moves = {
   'the core takes a request': [({ inbox }) => inbox.length > 0, takeRequest],
-  'the core lets the member go': [({ core }) => core === 'leaving', (world) => out(world, 'left')],
+  'the core lets the member go': [
+    ({ core }) => core === 'leaving' || core === 'tentative',
+    (world) => out(world, 'left'),
+  ],
   'the actor takes an item': [({ mailbox }) => mailbox.length > 0, takeItem],
   'the wait is over': [({ phase }) => phase.kind === 'waiting', join],
   'the member offers': [(it) => it.phase.kind === 'merging' && isSettled(it), (it) => raise(it, { kind: 'offered' })],
@@ -123,6 +133,14 @@ const faults: Moves = {
   ],
   'the node is excluded': [always, exclude],
   'the node is excluded, and has rows to fetch': [({ kind }) => kind === 'replicated', (world) => exclude(world, true)],
+  'the member gives way': [({ kind }) => kind === 'replicated', (world) => raise(world, { kind: 'give-way' })],
+  'it becomes the last one': [
+    ({ core }) => core === 'tentative',
+    (world) => {
+      world.core = 'in';
+      world.mailbox.push('stay');
+    },
+  ],
   'the user leaves': [always, (world) => leave(world, undefined)],
   'the supervisor stops it': [always, (world) => leave(world, 'it threw')],
   'the node leaves': [always, (world) => leave(world, undefined, true)],
@@ -148,6 +166,7 @@ function explore(kind: Kind): { readonly states: number; readonly changes: Reado
     hasGap: false,
     isHolding: false,
     wasStopped: false,
+    mayEnd: false,
     faults: faultsMax,
   };
   const ways = new Map([[JSON.stringify(first), '']]);
@@ -162,7 +181,7 @@ function explore(kind: Kind): { readonly states: number; readonly changes: Reado
         play(world);
         changes.add(`${before.phase.kind} > ${world.phase.kind}`);
         if (world.phase.kind !== 'gone') check(world);
-        else must(world.wasStopped, 'a member ends that nobody has stopped');
+        else must(world.wasStopped || world.mayEnd, 'a member ends that nobody has stopped');
       } catch (error) {
         throw new Error(`${String(error)}, after: ${way}${name}`, { cause: error });
       }
@@ -181,6 +200,7 @@ const expected: Record<Kind, readonly string[]> = {
     'active > transferring',
     'active > waiting',
     'transferring > leaving',
+    'leaving > active',
   ],
   plain: [...common, 'waiting > active', 'waiting > transferring'],
   divisible: [...common, 'waiting > merging', 'merging > active', 'rejoining > merging', 'merging > leaving'],

@@ -7,12 +7,11 @@ import { memberOf } from '../../host/registry.js';
 import { isFenced, nameClash } from '../../host/shard-route.js';
 import { keepTime } from '../../member/composing/alarm.js';
 import { relay } from '../../member/composing/relay.js';
-import { beginLeave } from '../../member/lifecycle.js';
+import { beginLeave, giveWay } from '../../member/lifecycle.js';
 import { spawnReplicated } from '../../member/spawn.js';
 import { isDeleted } from '../../operating/deleting.js';
 import { GroupRefused } from '../../types/errors.js';
 import { isAssigned, type Slot } from '../placement/state.js';
-import { keepLastCopy, reviewLastCopy } from './last-copy.js';
 import { historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
 
 /** The pause after a member has ended by a fault, in milliseconds. */
@@ -24,8 +23,7 @@ const avoidMillis = 10_000;
 export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   const { host, settings } = sharding;
   const { member } = shard;
-  reviewLastCopy(shard, slot);
-  const isWanted = isAssigned(slot, host.incarnation.id) || (shard.lastCopy !== undefined && slot.holders.length === 0);
+  const isWanted = isAssigned(slot, host.incarnation.id);
   if (slot.holders.length > 0) shard.clash = undefined;
   if ((member || !isWanted) && shard.prefetch === 'done') shard.prefetch = 'due';
   if (!member) {
@@ -33,9 +31,8 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
   } else if (isJoined(member)) {
     if (historyOf(shard)) member.waitsForHolders = settings.waitsForHolders && !isRepeatable(sharding, slot);
     resumeEffects(shard, member);
-    const isLeaver = !isWanted && isSpare(member, slot);
-    shard.givesWay = isLeaver && slot.phase === 'begun' && !slot.isGathering;
-    if (isLeaver || isInTheWay(member, slot)) beginLeave(member);
+    if (isInTheWay(member, slot) || (!isWanted && (slot.phase === 'inside' || slot.isGathering))) beginLeave(member);
+    else if (!isWanted && isSpare(member, slot)) giveWay(member);
   } else if (!isWanted && isReturning(shard, slot)) {
     const isReplaced = slot.staying.length >= (knownPlacement(sharding)?.terms ?? settings).replicas;
     if (isReplaced || sharding.isLeaving) beginLeave(member);
@@ -74,8 +71,7 @@ function isInTheWay(member: LocalMember, { phase }: Slot): boolean {
  * True if the shard loses nothing with this member. Without holders it may have the last copy, as when its node comes
  * back from a partition. And a holder that has just died may be missing from its view before the placement knows.
  */
-function isSpare({ membership: { view } }: LocalMember, { holders, phase, isGathering }: Slot): boolean {
-  if (phase === 'inside' || isGathering) return true;
+function isSpare({ membership: { view } }: LocalMember, { holders }: Slot): boolean {
   return holders.length > 0 && holders.every((node) => view?.members.some(({ id }) => id === node) ?? true);
 }
 
@@ -107,14 +103,12 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   const member = memberOf(
     spawnReplicated(outside(host.system.reference), f, shard.group, { ...props, waitForHolders }),
   );
-  member.former = shard.lastCopy;
-  Object.assign(shard, { member, wasFenced: true, lastCopy: undefined });
+  Object.assign(shard, { member, wasFenced: true });
   changesOf(member.stream).subscribe({
     next: () => sharding.wake(),
     complete() {
       shard.member = shard.flushed = shard.running = shard.totals = undefined;
       shard.rows?.review();
-      keepLastCopy(shard, member);
       const hasFailed = member.phase.kind === 'gone' && (member.phase.fault ?? '') !== '';
       const why = nameClash(shard.group);
       const cause = host.refusals.get(shard.group) ?? host.faults.get(shard.group);

@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import type { Subject } from 'rxjs';
 import { must } from '../../../lib/assert.js';
 import { isSettled } from '../../../lib/member/phase.js';
-import type { FormerState, Host, LocalMember } from '../../host/host.js';
+import type { Host, LocalMember } from '../../host/host.js';
 import type { Timer } from '../../host/runtime/runtime.js';
 import type { RowTransfers } from '../../store/row-transfers.js';
 import type { ReplicatedFunc } from '../../types/composing.js';
@@ -75,10 +75,6 @@ export class LocalShard {
   givingUp: Promise<void> | undefined;
   /** This node's member, until it has ended. */
   member: LocalMember | undefined;
-  /** True while the member leaves because others hold the shard. */
-  givesWay = false;
-  /** See last-copy.ts. */
-  lastCopy: FormerState | undefined;
   /** See `ShardRoute.rows`. */
   rows: RowTransfers | undefined;
   /** How far the node has fetched rows for its next member. */

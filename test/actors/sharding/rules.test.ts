@@ -82,25 +82,6 @@ test('Z3: a silent holder gets no successor, however long it takes', async (t) =
   t.true((await statesAt(domain)).every((state) => state.startsWith('1')));
 });
 
-test('Z3: a shard goes on with the copy of a leaver whose successor has died', async (t) => {
-  const props = { shards: 2, replicas: 1, rebalanceAfter: 0 };
-  const spawn = (system: Ref<never>, node: string) => lists(system, { ...props, replica: node > 'c' });
-  const domain = await testDomain({ nodes: 4, spawn });
-  t.teardown(() => domain.stop());
-  await writeAll(domain, keys, 1);
-  domain.start('e');
-  t.is(await untilRecord(domain, 'leave'), 'd');
-  // the others learn of the death before they hear of the leave
-  domain.partition(['d']);
-  domain.crash('e');
-  await domain.advance(100);
-  domain.heal();
-  await settled(domain, 1);
-  await writeAll(domain, keys, 2);
-  t.deepEqual(await statesAt(domain), ['1,2']);
-  t.true(domain.log.some((line) => line.includes('goes on with the state of d#')));
-});
-
 // akka/akka-core#29549: the only node began to move its shards when it was shut down
 test('Z4: the only host leaves at once', async (t) => {
   const domain = await domainOf(t, 1, { shards: 3 });
