@@ -23,6 +23,7 @@ import type { Plan } from './plan.js';
 import { type Entry, isEffective, type Straggler, type Subject } from './records.js';
 import { originOf } from './recovery.js';
 import { endStraggler } from './stragglers.js';
+import { WatcherWaits } from './watcher-waits.js';
 import { WriteGate } from './write-gate.js';
 
 /** A later run waits for what it may never ask for: this share of its time limit, and at most so many milliseconds. */
@@ -48,6 +49,7 @@ export class JournaledCalls implements InnerCalls {
   /** True if the method has returned with debts, or a recorded step does not fit it. */
   hasDiverged = false;
   readonly #order: AnswerOrder;
+  #watcherWaits: WatcherWaits | undefined;
   /** The calls that have not left yet, and the reads and steps that have no answer yet. */
   readonly #held = new Lanes();
   readonly #reads = new Lanes();
@@ -79,8 +81,7 @@ export class JournaledCalls implements InnerCalls {
     const title = `${client.kind.title(key)}.${method}`;
     const subject: Subject = { type: 'call', title, address, method, digest, place };
     const entry = this.#claim(subject, origin.user?.id);
-    const whenWatched = (then: () => void): void => client.port.whenWatched(key, then);
-    return this.#answer(entry, client.kind, () => this.#call(entry, call), whenWatched);
+    return this.#answer(entry, client.kind, () => this.#call(entry, call), call);
   }
 
   read(kind: Kind, key: string, read: () => Promise<unknown>): Promise<unknown> {
@@ -205,7 +206,7 @@ export class JournaledCalls implements InnerCalls {
     entry: Entry,
     { env: { codec }, errors }: Kind,
     perform: () => Promise<Delivery>,
-    whenWatched?: (then: () => void) => void,
+    call?: InnerCall,
   ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const deliver = ({ answer, error = errorIn(codec, answer, errors) }: Delivery): void => {
@@ -225,9 +226,14 @@ export class JournaledCalls implements InnerCalls {
       this.#unanswered += 1;
       const { answer } = entry;
       if (!answer) perform().then(offer, reject);
-      else if (whenWatched && !entry.isLocal) whenWatched(() => offer({ answer }));
+      else if (call && !entry.isLocal) this.#whenWatched(call, () => offer({ answer }));
       else offer({ answer });
     });
+  }
+
+  #whenWatched(call: InnerCall, then: () => void): void {
+    this.#watcherWaits ??= new WatcherWaits(this.journal.coordinator.env, (millis) => this.run.extend(millis));
+    this.#watcherWaits.after(call, then);
   }
 
   #record(entry: Entry, outcome: Partial<Entry> & { answer: Answer }): Delivery {

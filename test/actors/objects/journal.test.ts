@@ -1,9 +1,10 @@
 /** After a takeover, a method's inner calls and steps take effect as in one run. verification/methods tries many more. */
 import test, { type ExecutionContext } from 'ava';
+import type { Ref } from 'nact';
 import { read } from '../../../actors/index.js';
 import { callAs, type ObjectProps, watch } from '../../../actors/objects/index.js';
 import { askingAt } from '../operating/asking.js';
-import { fail, never, nodes, outcomes, script, seen, started, upTo } from './scripted.js';
+import { fail, type Lists, never, nodes, outcomes, script, seen, spawnLists, started, upTo } from './scripted.js';
 
 type Script = Parameters<typeof script>[0];
 type Twice = (ctx: Parameters<Script>[0], here: Parameters<Script>[1] & Stage) => unknown;
@@ -74,6 +75,29 @@ test('the watchers of a later run have the effect of a call that it gets from th
       .then(() => keepBusy(key));
   void outcomes(['x', 'y'].map(keepBusy));
   t.deepEqual(await domain.until(call), [1]);
+});
+
+test('a later run keeps its time while its watchers wait for their shard', async (t) => {
+  const others = new Map<string, Lists>();
+  const spawn = (system: Ref<never>, node: string): Lists => {
+    others.set(node, spawnLists(system, node, { replica: node === 'h' }, 'others'));
+    return spawnLists(system, node, { replica: node < 'h', timeLimit: 500 });
+  };
+  const { domain, coordinator, act } = await started(t, {}, { nodes: [...nodes, 'h'], spawn });
+  for (const node of nodes) seen(watch(others.get(node)!.of('to')));
+  let isDue = false;
+  const call = act('k', async (_, { lists, node }) => {
+    await others.get(node)!.of('to').add(1);
+    await lists.of('other').add(1);
+    isDue = true;
+    return node === coordinator ? never : 'done';
+  });
+  await domain.until(() => isDue);
+  domain.crash(coordinator);
+  domain.pause('h');
+  await domain.advance(2500);
+  domain.resume('h');
+  t.deepEqual(await domain.until(outcomes([call])), ['done']);
 });
 
 test('a race has the same winner', async (t) => {
