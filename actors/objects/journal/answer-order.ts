@@ -5,9 +5,9 @@
  * The order only spares the run a conflict; rule I4 keeps it safe. So a run that leaves the script, as one does whose
  * cache is warm by now, gets its answers after a while all the same.
  */
-import type { Environment } from '../../api/index.js';
 import type { Cue } from './plan.js';
 import type { Entry } from './records.js';
+import type { Clock } from './replay-clock.js';
 
 /** Once a run has left its script, it is waited for only so many milliseconds at a time. */
 const shortPatience = 10;
@@ -23,7 +23,7 @@ export class AnswerOrder {
 
   /** It holds answers back for `patience` milliseconds, and gives the run that time by `extend`. */
   constructor(
-    private readonly env: Environment,
+    private readonly env: Clock,
     private readonly script: readonly Cue[],
     private patience: number,
     private readonly extend: (millis: number) => void,

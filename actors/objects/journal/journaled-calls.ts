@@ -22,8 +22,8 @@ import { Lanes, within } from './lanes.js';
 import type { Plan } from './plan.js';
 import { type Entry, isEffective, type Straggler, type Subject } from './records.js';
 import { originOf } from './recovery.js';
+import { ReplayClock } from './replay-clock.js';
 import { endStraggler } from './stragglers.js';
-import { WatcherWaits } from './watcher-waits.js';
 import { WriteGate } from './write-gate.js';
 
 /** A later run waits for what it may never ask for: this share of its time limit, and at most so many milliseconds. */
@@ -49,7 +49,7 @@ export class JournaledCalls implements InnerCalls {
   /** True if the method has returned with debts, or a recorded step does not fit it. */
   hasDiverged = false;
   readonly #order: AnswerOrder;
-  #watcherWaits: WatcherWaits | undefined;
+  readonly #clock: ReplayClock;
   /** The calls that have not left yet, and the reads and steps that have no answer yet. */
   readonly #held = new Lanes();
   readonly #reads = new Lanes();
@@ -70,8 +70,10 @@ export class JournaledCalls implements InnerCalls {
   ) {
     const { env, kind } = journal.coordinator;
     const millis = Math.min(patience.share * kind.limits.timeLimit, patience.most);
-    this.gate = new WriteGate(env, plan, millis);
-    this.#order = new AnswerOrder(env, plan?.script ?? [], millis, (waited) => run.extend(waited));
+    const extend = (waited: number): void => run.extend(waited);
+    this.#clock = new ReplayClock(env, extend);
+    this.gate = new WriteGate(this.#clock, plan, millis);
+    this.#order = new AnswerOrder(this.#clock, plan?.script ?? [], millis, extend);
     if (journal.isStored) this.#holdLateCalls();
   }
 
@@ -226,14 +228,9 @@ export class JournaledCalls implements InnerCalls {
       this.#unanswered += 1;
       const { answer } = entry;
       if (!answer) perform().then(offer, reject);
-      else if (call && !entry.isLocal) this.#whenWatched(call, () => offer({ answer }));
+      else if (call && !entry.isLocal) this.#clock.whenWatched(call, () => offer({ answer }));
       else offer({ answer });
     });
-  }
-
-  #whenWatched(call: InnerCall, then: () => void): void {
-    this.#watcherWaits ??= new WatcherWaits(this.journal.coordinator.env, (millis) => this.run.extend(millis));
-    this.#watcherWaits.after(call, then);
   }
 
   #record(entry: Entry, outcome: Partial<Entry> & { answer: Answer }): Delivery {

@@ -4,9 +4,9 @@
  * A debt holds back every write. A leftover of a lenient retry only holds back a new call of the same object and method,
  * which may be the same call with other arguments.
  */
-import type { Environment } from '../../api/index.js';
 import type { Plan } from './plan.js';
 import type { Entry } from './records.js';
+import type { Clock } from './replay-clock.js';
 
 /** The gate of one run. */
 export class WriteGate {
@@ -21,7 +21,7 @@ export class WriteGate {
 
   /** Writes wait for leftovers for `patience` milliseconds at a time. */
   constructor(
-    private readonly env: Environment,
+    private readonly env: Clock,
     plan: Plan | undefined,
     private readonly patience: number,
   ) {

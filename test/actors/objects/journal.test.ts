@@ -77,7 +77,7 @@ test('the watchers of a later run have the effect of a call that it gets from th
   t.deepEqual(await domain.until(call), [1]);
 });
 
-test('a later run keeps its time while its watchers wait for their shard', async (t) => {
+test('a later run keeps its time and its order while its watchers wait for their shard', async (t) => {
   const others = new Map<string, Lists>();
   const spawn = (system: Ref<never>, node: string): Lists => {
     others.set(node, spawnLists(system, node, { replica: node === 'h' }, 'others'));
@@ -85,19 +85,22 @@ test('a later run keeps its time while its watchers wait for their shard', async
   };
   const { domain, coordinator, act } = await started(t, {}, { nodes: [...nodes, 'h'], spawn });
   for (const node of nodes) seen(watch(others.get(node)!.of('to')));
+  const slow = script((_, { sleep }) => sleep(100).then(() => 'slow'));
   let isDue = false;
   const call = act('k', async (_, { lists, node }) => {
-    await others.get(node)!.of('to').add(1);
-    await lists.of('other').add(1);
+    const both = [others.get(node)!.of('to').add(1), lists.of('slow').act(slow)];
+    const winner = await Promise.race(both);
+    await Promise.all(both);
+    await lists.of('other').add(winner);
     isDue = true;
-    return node === coordinator ? never : 'done';
+    return node === coordinator ? never : winner;
   });
   await domain.until(() => isDue);
   domain.crash(coordinator);
   domain.pause('h');
   await domain.advance(2500);
   domain.resume('h');
-  t.deepEqual(await domain.until(outcomes([call])), ['done']);
+  t.deepEqual(await domain.until(outcomes([call])), [1]);
 });
 
 test('a race has the same winner', async (t) => {
