@@ -266,7 +266,7 @@ export function apply(
       return takeState(member, item);
     case 'status':
       if (item.unsettled) noteUnsettled(member, item.unsettled);
-      if (item.stays) advance(member, { kind: 'stay' });
+      if (item.stays) takeStay(member);
       // no other replica sends these, and this one learns of no more syncs
       if (item.status === 'left') tellUpTo(member, Infinity);
       takeStatus(member, item.status, item.why);
@@ -327,6 +327,15 @@ function takeRestart(member: LocalMember, undelivered: Undelivered): void {
   noteAway(member);
   // ends also the flushes that began since: they are about deliveries of the incarnation that is over
   catchUp(member, why);
+}
+
+/** A member that leaves concludes no poll, so one that stays after all does that now. */
+function takeStay(member: LocalMember): void {
+  advance(member, { kind: 'stay' });
+  const { viewInfo } = member.membership;
+  if (!viewInfo) return;
+  endDigestsOf(member, viewInfo);
+  endVerdictsOf(member, viewInfo);
 }
 
 function takeStatus(member: LocalMember, status: LocalMember['stream']['status'], why: string): void {

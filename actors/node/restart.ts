@@ -45,6 +45,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   old.rekeying?.close();
   const unsent = new Map<LocalMember, Undelivered>();
   for (const member of [...host.members.values()]) {
+    // the core may have called a leave off that the actor still takes for open
     if (core?.copies.has(member.group)) advance(member, { kind: 'stay' });
     takeLastWords(member, ['progress']);
     if (!isLeaving(member)) unsent.set(member, { forced: forced !== undefined, isDisplaced, ...undelivered(member) });

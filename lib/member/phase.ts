@@ -89,7 +89,7 @@ export type MemberEvent =
   | ({ readonly kind: 'leave'; readonly dropsTransfer: boolean; readonly isWithNode: boolean } & Fault)
   /** Others have the state, so the member may go. It stays after all if it may have the last copy (rule Z3). */
   | { readonly kind: 'give-way' }
-  /** That is the case: it has become the only member, or its node was excluded. */
+  /** The core has called that leave off, since the member has become the only one. */
   | { readonly kind: 'stay' }
   /** The actor has come to the core's word that the member is out of the group. */
   | { readonly kind: 'left'; readonly why: string }

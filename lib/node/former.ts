@@ -24,7 +24,7 @@ export function formerNodeOf({ membership, copies }: Node, isDisplaced: boolean)
 /** Notes the copy that a member keeps as its node's incarnation ends, and gives the actor the rest of it. */
 export function keepCopy(node: Node, group: Group): void {
   const { current, replica, leaving, settings } = group;
-  if (!node.domain || !current || replica.kind !== 'present' || (leaving !== 'no' && !group.isTentative)) return;
+  if (!node.domain || !current || replica.kind !== 'present' || leaving !== 'no') return;
   if (!isVolatile(settings)) return;
   const deliveries = current.isQuiet ? [] : restOf(node, group, current);
   for (const item of deliveries) if (item.request) noteServed(group, item.request, 1);

@@ -91,7 +91,7 @@ function leave(world: World, fault: string | undefined, isWithNode = false): voi
 
 function exclude(world: World, waits = false): void {
   world.inbox = [];
-  if (world.core !== 'out') raise(world, { kind: 'stay' });
+  if (world.core === 'in') raise(world, { kind: 'stay' });
   out(world, 'boundary');
   raise(world, { kind: 'reincarnate', hasToMerge: world.kind === 'divisible', waits });
   if (world.phase.kind === 'leaving') raise(world, end);

@@ -3,23 +3,20 @@ import test from 'ava';
 import type { Ref } from 'nact';
 import { multicast } from '../../../actors/index.js';
 import { type TestDomain, testDomain } from '../../../actors/testkit/index.js';
-import { upTo } from '../objects/scripted.js';
-import { first, keysUpTo, type Lists, lists, readAll, settled } from './kit.js';
+import { fail, upTo } from '../objects/scripted.js';
+import { first, keysUpTo, type Lists, lists, readAll, settled, writeAll } from './kit.js';
 
 type Fault = (domain: TestDomain<Lists>, leaver: string, successors: string[]) => Promise<void>;
 
-/** The successors die. The leaver is cut off for so long, so the others learn of the deaths before they hear of the leave. */
-function deaths(millis: number): Fault {
-  return async (domain, leaver, successors) => {
-    domain.partition([leaver]);
-    for (const node of successors) domain.crash(node);
-    await domain.advance(millis);
-  };
-}
+/** The leaver is cut off for a moment, so the others learn of the deaths before they hear of the leave. */
+const die: Fault = async (domain, leaver, successors) => {
+  domain.partition([leaver]);
+  for (const node of successors) domain.crash(node);
+  await domain.advance(100);
+};
 
 const faults: Record<string, Fault> = {
-  die: deaths(100),
-  'die and its leaver is excluded': deaths(5000),
+  die,
   'are cut off': async (domain, _, successors) => {
     domain.partition(successors);
     await domain.advance(5000);
@@ -75,3 +72,36 @@ for (const [what, fault] of Object.entries(faults))
       }
       t.notThrows(() => domain.check());
     });
+
+test('a member that stays goes on sending, although its function has thrown while it was leaving', async (t) => {
+  const spawn = (system: Ref<never>, node: string): Lists => {
+    const props = { shards: 2, replicas: 1, rebalanceAfter: 0, replica: node > 'c' };
+    const actors = lists(system, props, (message: string, ctx) => {
+      if (message === 'bad') fail();
+      if (message === 'send') ctx.send(actors.of(ctx.key), 'sent');
+    });
+    return actors;
+  };
+  const domain = await testDomain({ nodes: 4, spawn });
+  t.teardown(() => domain.stop());
+  await settled(domain, 1);
+  domain.start('z');
+  await untilRecord(domain, 'state-out');
+  const load = { isOn: true };
+  const annoy = async (node: string, key: string): Promise<void> => {
+    while (load.isOn) await Promise.allSettled([multicast(domain.node(node).actors.of(key), 'bad').delivered]);
+  };
+  const keys = keysUpTo(8);
+  for (const key of keys) for (const node of 'abc') void annoy(node, key);
+  await untilRecord(domain, 'leave');
+  load.isOn = false;
+  await die(domain, 'd', ['z']);
+  domain.heal();
+  await domain.advance(3000);
+  await writeAll(domain, keys, 'send');
+  await domain.advance(1000);
+  t.deepEqual(
+    await readAll(domain, keys),
+    keys.map(() => ['send', 'sent']),
+  );
+});
