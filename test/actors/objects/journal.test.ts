@@ -77,31 +77,32 @@ test('the watchers of a later run have the effect of a call that it gets from th
   t.deepEqual(await domain.until(call), [1]);
 });
 
-test('a later run keeps its time and its order while its watchers wait for their shard', async (t) => {
-  const others = new Map<string, Lists>();
-  const spawn = (system: Ref<never>, node: string): Lists => {
-    others.set(node, spawnLists(system, node, { replica: node === 'h' }, 'others'));
-    return spawnLists(system, node, { replica: node < 'h', timeLimit: 500 });
-  };
-  const { domain, coordinator, act } = await started(t, {}, { nodes: [...nodes, 'h'], spawn });
-  for (const node of nodes) seen(watch(others.get(node)!.of('to')));
-  const slow = script((_, { sleep }) => sleep(100).then(() => 'slow'));
-  let isDue = false;
-  const call = act('k', async (_, { lists, node }) => {
-    const both = [others.get(node)!.of('to').add(1), lists.of('slow').act(slow)];
-    const winner = await Promise.race(both);
-    await Promise.all(both);
-    await lists.of('other').add(winner);
-    isDue = true;
-    return node === coordinator ? never : winner;
+for (const timeout of [30_000, 1000])
+  test(`a later run keeps its time and its order while its watchers wait, with a timeout of ${timeout}`, async (t) => {
+    const others = new Map<string, Lists>();
+    const spawn = (system: Ref<never>, node: string): Lists => {
+      others.set(node, spawnLists(system, node, { replica: node === 'h', timeout }, 'others'));
+      return spawnLists(system, node, { replica: node < 'h', timeLimit: 500 });
+    };
+    const { domain, coordinator, act } = await started(t, {}, { nodes: [...nodes, 'h'], spawn });
+    for (const node of nodes) seen(watch(others.get(node)!.of('to')));
+    const slow = script((_, { sleep }) => sleep(100).then(() => 'slow'));
+    let isDue = false;
+    const call = act('k', async (_, { lists, node }) => {
+      const both = [others.get(node)!.of('to').add(1), lists.of('slow').act(slow)];
+      const winner = await Promise.race(both);
+      await Promise.all(both);
+      await lists.of('other').add(winner);
+      isDue = true;
+      return node === coordinator ? never : winner;
+    });
+    await domain.until(() => isDue);
+    domain.crash(coordinator);
+    domain.pause('h');
+    await domain.advance(2500);
+    domain.resume('h');
+    t.deepEqual(await domain.until(outcomes([call])), [1]);
   });
-  await domain.until(() => isDue);
-  domain.crash(coordinator);
-  domain.pause('h');
-  await domain.advance(2500);
-  domain.resume('h');
-  t.deepEqual(await domain.until(outcomes([call])), [1]);
-});
 
 test('a race has the same winner', async (t) => {
   const slow = script((ctx, { sleep }) => sleep(ctx.key === 'slow' ? 50 : 1).then(() => ctx.key));
