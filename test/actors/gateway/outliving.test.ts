@@ -119,11 +119,12 @@ test('a call says that headers has failed, and that it has not left', async (t) 
   await t.throwsAsync(clientOf('😀', { timeout: 100 }).rooms.of('hall').read(), { code: 'headers' });
 });
 
+// alone, since the file's other tests can hold an answer up until the client sends a probe, which would count too
 for (const [status, form] of [
   [429, 'seconds'],
   [503, 'a date'],
 ] as const)
-  test(`calls and streams wait for a Retry-After in ${form}`, async (t) => {
+  test.serial(`calls and streams wait for a Retry-After in ${form}`, async (t) => {
     const { clientOf, hooks } = await startChat(t);
     const openAt = Date.now() + 1900;
     const wait = form === 'seconds' ? '2' : new Date(openAt + 1100).toUTCString();
