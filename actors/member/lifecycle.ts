@@ -3,7 +3,7 @@
  *
  * A stopped nact actor is gone at once, but a member has to apply what its group still delivers. So a member that leaves
  * is taken out of nact's tree at once: its name is free, and dispatches to it end, as users of nact expect. nact's own
- * stop, with `afterStop`, follows when the member has left.
+ * stop, with `afterStop`, follows when the member has left. Only a member that gives way keeps its place, since it may stay.
  */
 import { assertNever } from '../../lib/assert.js';
 import { groupsLeftMax } from '../../lib/limits.js';

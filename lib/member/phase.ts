@@ -6,6 +6,8 @@
  * waiting ── join ──► transferring ◄──► active            leave, from any phase
  *    ▲          └───► merging ── offered ──┘                │
  *    └── left, healed ── rejoining ◄── refetch, heal        leaving ── end ──► gone
+ *
+ * active ── give-way ──► leaving (tentative) ── stay ──► active
  * ```
  *
  * Events come from two places. Those of the protocol core and the user are current. Those of the member's actor concern
