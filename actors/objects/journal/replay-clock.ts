@@ -9,18 +9,13 @@ import type { InnerCall } from '../run/run.js';
 /** What the order of the answers and the gate need of the time. */
 export type Clock = Pick<Environment, 'after' | 'elapsed' | 'soon'>;
 
-interface Standstill {
-  readonly since: number;
-  readonly most: number;
-  readonly cancel: () => void;
-  readonly waits: Set<{ readonly end: () => void }>;
-}
-
 /** The clock of one run. */
 export class ReplayClock implements Clock {
-  /** The milliseconds of the standstills that have ended. */
+  /** The number of answers that wait, and when it last changed. */
+  #waits = 0;
+  #since = 0;
+  /** The milliseconds that it has stood still until then. */
   #stood = 0;
-  #standstill: Standstill | undefined;
 
   /** It gives the run time by `extend`. */
   constructor(
@@ -46,39 +41,35 @@ export class ReplayClock implements Clock {
     this.env.soon(then);
   }
 
-  /** Stands still until the watchers have the effect of a call, or its timeout is over. */
+  /**
+   * Stands still until the watchers have the effect of a call, or its timeout is over. Watchers that still lag do not keep
+   * the run from its end: it may have had effects.
+   */
   whenWatched({ client, key }: InnerCall, then: () => void): void {
-    const standstill = this.#standstill ?? this.#stop(client.kind.limits.timeout);
-    const wait = { end: then };
-    standstill.waits.add(wait);
-    client.port.whenWatched(key, () => {
-      if (!standstill.waits.delete(wait)) return;
-      if (standstill.waits.size === 0) this.#goOn(standstill);
+    const { timeout } = client.kind.limits;
+    let isWaiting = true;
+    const end = (): void => {
+      if (!isWaiting) return;
+      isWaiting = false;
+      cancel();
+      this.#count(-1, timeout);
       then();
-    });
+    };
+    const cancel = this.env.after(timeout, end);
+    this.#count(1, timeout);
+    client.port.whenWatched(key, end);
   }
 
-  #stop(most: number): Standstill {
-    const cancel = this.env.after(most, () => this.#goOn(standstill));
-    const standstill: Standstill = { since: this.env.elapsed(), most, cancel, waits: new Set() };
-    this.#standstill = standstill;
-    this.extend(most);
-    return standstill;
-  }
-
-  /** Watchers that still lag do not keep the run from its end: it may have had effects. */
-  #goOn({ since, most, cancel, waits }: Standstill): void {
-    const millis = this.env.elapsed() - since;
-    const late = [...waits];
-    cancel();
-    waits.clear();
-    this.#standstill = undefined;
+  /** A wait begins or ends. The run gets the time that the clock has stood still, and borrows each open wait's timeout. */
+  #count(change: 1 | -1, timeout: number): void {
+    const millis = this.#lost - this.#stood;
     this.#stood += millis;
-    this.extend(millis - most);
-    for (const { end } of late) end();
+    this.#since = this.env.elapsed();
+    this.#waits += change;
+    this.extend(millis + change * timeout);
   }
 
   get #lost(): number {
-    return this.#stood + (this.#standstill ? this.env.elapsed() - this.#standstill.since : 0);
+    return this.#stood + (this.#waits > 0 ? this.env.elapsed() - this.#since : 0);
   }
 }

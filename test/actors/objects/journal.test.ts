@@ -104,6 +104,37 @@ for (const timeout of [30_000, 1000])
     t.deepEqual(await domain.until(outcomes([call])), [1]);
   });
 
+test('each recorded answer waits for its watchers up to its own timeout', async (t) => {
+  const types = new Map<string, { hasty: Lists; patient: Lists }>();
+  const spawn = (system: Ref<never>, node: string): Lists => {
+    const typeOf = (timeout: number) => spawnLists(system, node, { replica: node === 'h', timeout }, `in-${timeout}`);
+    types.set(node, { hasty: typeOf(300), patient: typeOf(30_000) });
+    return spawnLists(system, node, { replica: node < 'h', timeLimit: 500 });
+  };
+  const { domain, coordinator, act } = await started(t, {}, { nodes: [...nodes, 'h'], spawn });
+  for (const both of types.values()) for (const each of Object.values(both)) seen(watch(each.of('to')));
+  await domain.advance(100);
+  const answered: string[] = [];
+  let isDue = false;
+  const call = act('k', async (_, { lists, node }) => {
+    const add = async (name: 'hasty' | 'patient'): Promise<void> => {
+      await types.get(node)![name].of('to').add(1);
+      if (node !== coordinator) answered.push(name);
+    };
+    await Promise.all([add('hasty'), add('patient')]);
+    await lists.of('other').add(1);
+    isDue = true;
+    return node === coordinator ? never : 'done';
+  });
+  await domain.until(() => isDue);
+  domain.crash(coordinator);
+  domain.pause('h');
+  await domain.advance(2500);
+  t.deepEqual(answered, ['hasty']);
+  domain.resume('h');
+  t.deepEqual(await domain.until(outcomes([call])), ['done']);
+});
+
 test('a race has the same winner', async (t) => {
   const slow = script((ctx, { sleep }) => sleep(ctx.key === 'slow' ? 50 : 1).then(() => ctx.key));
   const { domain, call, list } = await interrupted(t, async (_, { lists, crash, sleep }) => {
