@@ -208,7 +208,7 @@ async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
     : run.refusal(`. So code that it has set off may not call ${target}: await that code; ${remedy}`);
   if (step) step.refusal = refusal;
   // each takeover stops methods in this way; only what outlasts their time is likely to be shared
-  const isRoutine = (run.phase === 'aborted' || run.phase === 'held') && run.timeLeft >= 0;
+  const isRoutine = (run.phase === 'aborted' || run.phase === 'held') && run.timeLimit.left >= 0;
   if (!isRoutine) client.env.warn(`stray ${client.kind.name}`, refusal.message);
   throw refusal;
 }

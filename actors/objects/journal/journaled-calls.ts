@@ -70,8 +70,8 @@ export class JournaledCalls implements InnerCalls {
   ) {
     const { env, kind } = journal.coordinator;
     const millis = Math.min(patience.share * kind.limits.timeLimit, patience.most);
-    const extend = (waited: number): void => run.extend(waited);
-    this.#clock = new ReplayClock(env, extend);
+    const extend = (waited: number): void => run.timeLimit.extend(waited);
+    this.#clock = new ReplayClock(env);
     this.gate = new WriteGate(this.#clock, plan, millis);
     this.#order = new AnswerOrder(this.#clock, plan?.script ?? [], millis, extend);
     if (journal.isStored) this.#holdLateCalls();
@@ -142,7 +142,7 @@ export class JournaledCalls implements InnerCalls {
     const steps = this.run.hasFailed && this.run.origin.root ? this.#steps.all() : undefined;
     const calls = this.#held.all();
     if (!this.#mayGoOn || (!steps && !calls)) return undefined;
-    return within(this.journal.coordinator.env, this.run.timeLeft, Promise.all([steps, calls]));
+    return within(this.journal.coordinator.env, this.run.timeLimit.left, Promise.all([steps, calls]));
   }
 
   /** Ends the changes to the journal, and hands the calls that are under way to the shard. */
@@ -228,9 +228,15 @@ export class JournaledCalls implements InnerCalls {
       this.#unanswered += 1;
       const { answer } = entry;
       if (!answer) perform().then(offer, reject);
-      else if (call && !entry.isLocal) this.#clock.whenWatched(call, () => offer({ answer }));
+      else if (call && !entry.isLocal) this.#whenWatched(call, () => offer({ answer }));
       else offer({ answer });
     });
+  }
+
+  #whenWatched(call: InnerCall, then: () => void): void {
+    // only now, so that a run without recorded answers sets its alarm once
+    this.run.timeLimit.follow(this.#clock);
+    this.#clock.whenWatched(call, then);
   }
 
   #record(entry: Entry, outcome: Partial<Entry> & { answer: Answer }): Delivery {

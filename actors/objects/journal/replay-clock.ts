@@ -2,6 +2,8 @@
  * The clock of a run that gets recorded answers (rule I3). Such an answer waits for this process's watchers of its key, as
  * a new one does, for up to the timeout of a call. The method has waited for that call once already. So the clock stands
  * still meanwhile, and the wait uses up neither the run's time limit nor its patience.
+ *
+ * Invariant: while an answer waits, none of the clock's timers runs.
  */
 import type { Environment } from '../../api/index.js';
 import type { InnerCall } from '../run/run.js';
@@ -9,32 +11,36 @@ import type { InnerCall } from '../run/run.js';
 /** What the order of the answers and the gate need of the time. */
 export type Clock = Pick<Environment, 'after' | 'elapsed' | 'soon'>;
 
+interface Timer {
+  /** When it fires, by this clock. */
+  readonly at: number;
+  readonly fire: () => void;
+  cancel?: () => void;
+}
+
 /** The clock of one run. */
 export class ReplayClock implements Clock {
-  /** The number of answers that wait, and when it last changed. */
+  readonly #timers = new Set<Timer>();
+  /** The number of answers that wait. */
   #waits = 0;
-  #since = 0;
-  /** The milliseconds that it has stood still until then. */
-  #stood = 0;
+  /** The time that it shows while any does. */
+  #stoppedAt = 0;
+  /** The milliseconds of the standstills that have ended. */
+  #lost = 0;
 
-  /** It gives the run time by `extend`. */
-  constructor(
-    private readonly env: Clock,
-    private readonly extend: (millis: number) => void,
-  ) {}
+  constructor(private readonly env: Clock) {}
 
   elapsed(): number {
-    return this.env.elapsed() - this.#lost;
+    return this.#waits > 0 ? this.#stoppedAt : this.env.elapsed() - this.#lost;
   }
 
-  after(millis: number, then: () => void): () => void {
-    const before = this.#lost;
-    let cancel = this.env.after(millis, () => {
-      const left = this.#lost - before;
-      if (left > 0) cancel = this.after(Math.max(1, left), then);
-      else then();
-    });
-    return () => cancel();
+  after(millis: number, fire: () => void): () => void {
+    const timer: Timer = { at: this.elapsed() + millis, fire };
+    this.#timers.add(timer);
+    if (this.#waits === 0) this.#start(timer, millis);
+    return () => {
+      if (this.#timers.delete(timer)) timer.cancel?.();
+    };
   }
 
   soon(then: () => void): void {
@@ -46,30 +52,36 @@ export class ReplayClock implements Clock {
    * the run from its end: it may have had effects.
    */
   whenWatched({ client, key }: InnerCall, then: () => void): void {
-    const { timeout } = client.kind.limits;
     let isWaiting = true;
     const end = (): void => {
       if (!isWaiting) return;
       isWaiting = false;
       cancel();
-      this.#count(-1, timeout);
+      this.#endWait();
       then();
     };
-    const cancel = this.env.after(timeout, end);
-    this.#count(1, timeout);
+    const cancel = this.env.after(client.kind.limits.timeout, end);
+    this.#beginWait();
     client.port.whenWatched(key, end);
   }
 
-  /** A wait begins or ends. The run gets the time that the clock has stood still, and borrows each open wait's timeout. */
-  #count(change: 1 | -1, timeout: number): void {
-    const millis = this.#lost - this.#stood;
-    this.#stood += millis;
-    this.#since = this.env.elapsed();
-    this.#waits += change;
-    this.extend(millis + change * timeout);
+  #beginWait(): void {
+    this.#stoppedAt = this.elapsed();
+    this.#waits += 1;
+    if (this.#waits === 1) for (const { cancel } of this.#timers) cancel?.();
   }
 
-  get #lost(): number {
-    return this.#stood + (this.#waits > 0 ? this.env.elapsed() - this.#since : 0);
+  #endWait(): void {
+    this.#waits -= 1;
+    if (this.#waits > 0) return;
+    this.#lost = this.env.elapsed() - this.#stoppedAt;
+    for (const timer of this.#timers) this.#start(timer, Math.max(0, timer.at - this.#stoppedAt));
+  }
+
+  #start(timer: Timer, millis: number): void {
+    timer.cancel = this.env.after(millis, () => {
+      this.#timers.delete(timer);
+      timer.fire();
+    });
   }
 }

@@ -42,7 +42,7 @@ export async function runImport(
     paused: [...rows.timers.range(key)].filter(([, timer]) => isPaused(timer)),
   });
   run.method = 'import';
-  run.since = env.elapsed();
+  run.timeLimit.start();
   run.before = stored;
   try {
     if (activation.round !== 0) await coordinator.confirmed();

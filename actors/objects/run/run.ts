@@ -28,6 +28,7 @@ import type { Later, OrderedTable } from '../rows/rows.js';
 import { AwaitSampler, type Spender } from './await-sampler.js';
 import { type Guarded, RejectionGuard } from './rejection-guard.js';
 import { copyState, leavesObject, stageState, type Staging } from './staging.js';
+import { TimeLimit } from './time-limit.js';
 
 /** How a run has ended. One that has failed, or has changed nothing, has no effects. */
 export interface Outcome {
@@ -165,7 +166,6 @@ export class Run implements Guarded, Staging {
   readonly code: Code;
   /** A transaction replaces it if its earlier calls have changed the object. */
   ground: Ground;
-  since = 0;
   method = '';
   /** The library has ended a run that is `aborted`, or `held` as a probe that would write. */
   phase: 'open' | 'returned' | 'thrown' | 'aborted' | 'held' = 'open';
@@ -202,10 +202,9 @@ export class Run implements Guarded, Staging {
   resumes = 0;
   /** See `Coordinator.times`. */
   isTimed = false;
-  #grace = 0;
+  readonly timeLimit: TimeLimit;
   #aborting: AbortController | undefined;
   #confirmed: Promise<void> | undefined;
-  #cancelAlarm: (() => void) | undefined;
   #resolve: ((outcome: Outcome) => void) | undefined;
 
   constructor(
@@ -218,11 +217,16 @@ export class Run implements Guarded, Staging {
     const code = runner.kind.versions.find(({ version = 0 }) => version === runner.version);
     this.code = must(code, 'a coordinator has the version that its shard runs');
     this.ground = runner;
+    this.timeLimit = new TimeLimit(runner.kind.env, runner.kind.limits.timeLimit);
   }
 
   /** The object and the method, as logs and errors show them. */
   get title(): string {
     return `${this.runner.kind.title(this.key)}.${Buffer.from(this.method.slice(0, 80)).toString()}`;
+  }
+
+  get since(): number {
+    return this.timeLimit.since;
   }
 
   /** Stands for the rows with which it began. */
@@ -273,7 +277,7 @@ export class Run implements Guarded, Staging {
     const { kind } = this.runner;
     assert(this.isOpen && this.before === undefined, 'a run begins once');
     guard.install();
-    this.since = kind.env.elapsed();
+    this.timeLimit.start();
     if (this.origin.isRemoval) return this.#remove(stored);
     try {
       const args = unpack(kind.env.codec, call) as unknown[];
@@ -326,12 +330,6 @@ export class Run implements Guarded, Staging {
   /** Gives the caller a value, or with undefined a gap. */
   report(value: Packed | undefined): void {
     if (this.isOpen) this.transcript?.add(value);
-  }
-
-  /** Gives back time for which the library has kept the method waiting. */
-  extend(millis: number): void {
-    this.#grace += millis;
-    if (this.isOpen && this.#cancelAlarm) this.#setAlarm();
   }
 
   /** The error for code that has outlived the run. It ends no process if nothing catches it. */
@@ -419,7 +417,7 @@ export class Run implements Guarded, Staging {
       this.#follow(result);
       if (!this.isOpen) return resolve(failure(this.runner.kind, this.error));
       this.runner.runs.add(this);
-      this.#setAlarm();
+      this.timeLimit.setAlarm(() => this.abort(this.#tooLate()));
     });
   }
 
@@ -446,17 +444,6 @@ export class Run implements Guarded, Staging {
     this.#follow(pump(this.runner.kind.env, this, stream));
   }
 
-  #setAlarm(): void {
-    this.#cancelAlarm?.();
-    this.#cancelAlarm = this.runner.kind.env.after(Math.max(0, this.timeLeft), () => this.abort(this.#tooLate()));
-  }
-
-  /** In milliseconds. */
-  get timeLeft(): number {
-    const { limits, env } = this.runner.kind;
-    return this.since + limits.timeLimit + this.#grace - env.elapsed();
-  }
-
   #tooLate(): Error {
     const { timeLimit } = this.runner.kind.limits;
     const remedy =
@@ -470,7 +457,7 @@ export class Run implements Guarded, Staging {
   }
 
   #settle(outcome: Outcome): Outcome {
-    this.#cancelAlarm?.();
+    this.timeLimit.cancelAlarm();
     this.runner.runs.delete(this);
     this.#resolve?.(outcome);
     return outcome;
@@ -482,7 +469,7 @@ export class Run implements Guarded, Staging {
       this.error = error;
       if (phase === 'thrown' && types.isNativeError(error) && error instanceof TypeError) this.#suspectNewFields();
       // one of them may be why the method has hung
-      if (phase === 'aborted' && this.timeLeft <= 0)
+      if (phase === 'aborted' && this.timeLimit.left <= 0)
         this.inner?.looseEnds?.unhandled.forEach((each, promise) => this.reportUnhandled(each, promise));
       // the listeners of the signal belong to this run, whoever ends it
       scopes.run({ run: this }, () => this.#aborting?.abort(phase === 'thrown' ? error : this.guard(error)));
@@ -501,7 +488,7 @@ export class Run implements Guarded, Staging {
     if (!this.isOpen) return failure(runner.kind, this.error);
     try {
       this.inner?.checkComplete();
-      if (this.timeLeft < 0) throw this.#tooLate();
+      if (this.timeLimit.left < 0) throw this.#tooLate();
       stageState(this);
       const answer = resultAnswer(runner.kind.env.codec, result);
       runner.kind.checkSize(this.key, 'the state, result and effects', weightOf(effects) + weightOf(answer));

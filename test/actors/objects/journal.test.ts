@@ -135,6 +135,41 @@ test('each recorded answer waits for its watchers up to its own timeout', async 
   t.deepEqual(await domain.until(outcomes([call])), ['done']);
 });
 
+test('a later run that fails while its answers wait for watchers holds its key only up to its time limit', async (t) => {
+  const others = new Map<string, Lists>();
+  const spawn = (system: Ref<never>, node: string): Lists => {
+    others.set(node, spawnLists(system, node, { replica: node === 'h' }, 'others'));
+    return spawnLists(system, node, { replica: node < 'h', timeLimit: 500 });
+  };
+  const { domain, coordinator, act } = await started(t, {}, { nodes: [...nodes, 'h'], spawn });
+  for (const node of nodes) seen(watch(others.get(node)!.of('to')));
+  await domain.advance(100);
+  let [isDue, laterRuns] = [false, 0];
+  const letter = script(async (ctx, { lists, node, sleep }) => {
+    const added = Promise.all(upTo(3).map((n) => others.get(node)!.of('to').add(n)));
+    if (node !== coordinator && ++laterRuns === 1) {
+      void lists.of('other').add(1);
+      ctx.step('hang', () => never).catch(() => undefined);
+      await sleep(100);
+      throw new Error('no');
+    }
+    await added;
+    await lists.of('other').add(1);
+    isDue = true;
+    return node === coordinator ? never : undefined;
+  });
+  await domain.until(act('k', (ctx, { self }) => void ctx.send(self).act(letter)));
+  await domain.until(() => isDue);
+  domain.crash(coordinator);
+  domain.pause('h');
+  await domain.until(() => laterRuns > 0);
+  const [from, next] = [domain.now, act('k', () => 1)];
+  await domain.advance(300);
+  domain.resume('h');
+  await domain.until(next);
+  t.true(domain.now - from < 1500, `${domain.now - from} ms`);
+});
+
 test('a race has the same winner', async (t) => {
   const slow = script((ctx, { sleep }) => sleep(ctx.key === 'slow' ? 50 : 1).then(() => ctx.key));
   const { domain, call, list } = await interrupted(t, async (_, { lists, crash, sleep }) => {
