@@ -20,6 +20,8 @@ export interface Interest {
 
 /** After so many bytes the session asks the server to confirm them. */
 const confirmBytes = 256 * 1024;
+/** By then the server has left a ping unanswered for a whole tick. */
+const overdueTicks = 2;
 
 /** A connection on which the server has let the node in. */
 export class NatsSession {
@@ -35,10 +37,12 @@ export class NatsSession {
   #confirmed = 0;
   #silentTicks = 0;
 
+  /** It calls `overdue` at each tick while {@link isOverdue} holds. */
   constructor(
     private readonly connection: NatsConnection,
     readonly server: NatsServer,
     private readonly interest: Interest,
+    private readonly overdue: (session: NatsSession) => void,
   ) {
     this.#info = connection.info;
     const timer = startTicks((weight) => this.#tick(weight));
@@ -59,6 +63,11 @@ export class NatsSession {
     return this.#published - this.#confirmed;
   }
 
+  /** True while the server owes an answer for over a second, and sends nothing else. */
+  get isOverdue(): boolean {
+    return this.#silentTicks >= overdueTicks;
+  }
+
   /** The servers of this one's cluster, as it announces them. They get the same credentials, so TLS stays required. */
   get cluster(): NatsServer[] {
     const info = this.#info;
@@ -71,9 +80,9 @@ export class NatsSession {
     for (const subject of this.interest.subscriptions) this.#subscribe(subject);
     for (const subject of this.interest.publications) this.publish(subject, new Uint8Array(0));
     if (this.payloadBytesMax < payloadBytesMin) {
-      this.#fail(new Error(`its max_payload is ${this.payloadBytesMax}: set at least ${payloadBytesMin}`));
+      this.fail(new Error(`its max_payload is ${this.payloadBytesMax}: set at least ${payloadBytesMin}`));
     }
-    if (!(await this.roundTrip())) this.#fail(new Error('it did not confirm the subscriptions'));
+    if (!(await this.roundTrip())) this.fail(new Error('it did not confirm the subscriptions'));
     // the server's objections came before its answer, but the client hands them over later
     await nextTurn();
     if (this.#fault !== undefined) throw this.#fault;
@@ -132,7 +141,8 @@ export class NatsSession {
     this.#info = this.connection.info ?? this.#info;
     this.#silentTicks += weight;
     if (this.#silentTicks < silentTicksMax) void this.#confirm();
-    else this.#fail(new Error(`silent for ${silentMillisMax / 1000} s`));
+    else this.fail(new Error(`silent for ${silentMillisMax / 1000} s`));
+    if (this.#hasBegun && this.isOverdue && this.#fault === undefined) this.overdue(this);
   }
 
   /**
@@ -142,11 +152,12 @@ export class NatsSession {
   async #watchErrors(): Promise<void> {
     for await (const status of this.connection.status()) {
       if (status.type !== 'error') continue;
-      if (!this.#hasBegun || !/maximum subscriptions/i.test(status.error.message)) this.#fail(status.error);
+      if (!this.#hasBegun || !/maximum subscriptions/i.test(status.error.message)) this.fail(status.error);
     }
   }
 
-  #fail(error: Error): void {
+  /** Ends the session for this reason. */
+  fail(error: Error): void {
     this.#fault ??= error;
     void this.close();
   }

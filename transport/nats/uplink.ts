@@ -3,6 +3,9 @@
  *
  * The client could reconnect by itself. But it waits until a silent server has taken all that was written, tells nobody
  * why an attempt failed, and does not renew a subscription that a server once denied.
+ *
+ * A node leaves a silent server as soon as another one answers. If none does, the fault may be the node's own network, and
+ * the session keeps all its time.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TransportError } from '../errors.js';
@@ -16,6 +19,8 @@ import { NatsSession, type Interest } from './session.js';
 /** Pauses between rounds of attempts. The nodes of a restarted server must all be back well within a detector's timeout. */
 const pauseMillisMin = 20;
 const pauseMillisMax = 250;
+/** While its server is silent, a node tries so many others at once. */
+const triedAtOnce = 4;
 
 /** What a node is opened with. */
 export interface NatsSetup {
@@ -33,6 +38,9 @@ export class Uplink {
   /** How often the node has lost its server. */
   losses = 0;
   readonly #closing = new AbortController();
+  #isLookingAround = false;
+  /** The server for which the node has left a silent one. */
+  #successor: NatsServer | undefined;
 
   constructor(
     private readonly setup: NatsSetup,
@@ -75,17 +83,43 @@ export class Uplink {
     await session?.close();
   }
 
+  /** All known servers but that of a session, in a random order: those of the options, and those that it has announced. */
+  #othersThan({ server: own, cluster }: NatsSession): Record<'given' | 'announced', NatsServer[]> {
+    const given = new Map(shuffled(this.setup.settings.servers).map((server) => [server.address, server]));
+    const announced = shuffled(cluster).filter(({ address }) => !given.has(address) && address !== own.address);
+    given.delete(own.address);
+    return { given: [...given.values()], announced };
+  }
+
+  /** Ends an overdue session if another server lets the node in. Never rejects. */
+  async #lookAround(session: NatsSession): Promise<void> {
+    if (this.#isLookingAround || this.#isClosed()) return;
+    this.#isLookingAround = true;
+    const attempt = async (server: NatsServer): Promise<void> => {
+      const connection = await logIn(this.setup.client, server, this.#closing.signal);
+      await connection.close();
+      if (session !== this.session || !session.isOverdue) return;
+      this.#successor ??= server;
+      session.fail(new Error(`silent, while ${server.address} answers`));
+    };
+    const { given, announced } = this.#othersThan(session);
+    await Promise.allSettled([...given, ...announced].slice(0, triedAtOnce).map(attempt));
+    this.#isLookingAround = false;
+  }
+
   /** Tries all known servers until one serves the node or the uplink is closed. */
-  async #replace({ server: lost, cluster }: NatsSession): Promise<NatsSession | undefined> {
-    const { settings, reporter } = this.setup;
-    const others = new Map(shuffled(settings.servers).map((server) => [server.address, server]));
+  async #replace(lost: NatsSession): Promise<NatsSession | undefined> {
+    const { reporter } = this.setup;
+    const { given, announced } = this.#othersThan(lost);
     // announced addresses come last: they may belong to a network that this node cannot reach
-    const announced = shuffled(cluster).filter(({ address }) => !others.has(address) && address !== lost.address);
-    others.delete(lost.address);
+    const all = [...given, lost.server, ...announced];
+    const first = this.#successor;
+    const servers = first ? [first, ...all.filter(({ address }) => address !== first.address)] : all;
+    this.#successor = undefined;
     const backoff = new Backoff(pauseMillisMin, pauseMillisMax);
     let reported = '';
     while (!this.#isClosed()) {
-      const session = await this.#tryEach([...others.values(), lost, ...announced]);
+      const session = await this.#tryEach(servers);
       if (typeof session !== 'string') return session;
       if (session !== reported) reporter.report('nats-refused', `${session}; this node keeps trying`);
       reported = session;
@@ -100,7 +134,7 @@ export class Uplink {
     for (const server of servers) {
       try {
         const connection = await logIn(this.setup.client, server, this.#closing.signal);
-        const session = new NatsSession(connection, server, this.interest);
+        const session = new NatsSession(connection, server, this.interest, (own) => void this.#lookAround(own));
         await session.begin();
         return session;
       } catch (error) {

@@ -89,6 +89,19 @@ const serverStopped: Scenario = {
   },
 };
 
+const serverStoppedUnnoticed: Scenario = {
+  ...serverStopped,
+  name: 'nats-server-left',
+  did: 'over NATS: the same with a timeout of 4 s, as the manual advises: nobody is excluded',
+  flags: () => ['--timeout', '4000'],
+  timesMin: 3,
+  silenceMax: 4000,
+  async play(stand, round) {
+    await serverStopped.play(stand, round);
+    await unchanged(stand.ground, stand.names);
+  },
+};
+
 /** Those that the test command plays. */
 export const firstNatsScenarios: readonly Scenario[] = [serverKilled, serverRestarted];
 
@@ -96,6 +109,7 @@ export const firstNatsScenarios: readonly Scenario[] = [serverKilled, serverRest
 export const natsScenarios: readonly Scenario[] = [
   ...firstNatsScenarios,
   serverStopped,
+  serverStoppedUnnoticed,
   ...['kill', 'restart', 'stopped', 'paused', 'busy', 'terminated', 'joiner-dies', 'behind'].map(overNats),
   ...['partition-3-2', 'partition-2-2-1', 'isolated', 'flapping', 'loss', 'forced'].map(overNats),
 ];
