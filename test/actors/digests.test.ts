@@ -21,7 +21,7 @@ import {
 } from '../../actors/index.js';
 import { memberOf } from '../../actors/host/registry.js';
 import type { Traced } from '../../lib/trace/format.js';
-import { append, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { append, patientSystem, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 interface Replica {
@@ -36,18 +36,19 @@ interface Replica {
 /** What it returns replaces what was appended: 0 for nothing. */
 type Spoil = (name: string, message: number) => number;
 const nothing: Spoil = () => 0;
-type Props = ReplicatedProps<readonly number[], number>;
+/** `startNode` is for a test that needs an exclusion. The others must outlast a stall of their process. */
+type Props = ReplicatedProps<readonly number[], number> & { startNode: typeof system };
 
 async function replica(
   t: ExecutionContext,
   hub: MemoryHub,
   name: string,
   spoil: Spoil = nothing,
-  props: Partial<Props> = {},
+  { startNode = patientSystem, ...props }: Partial<Props> = {},
 ): Promise<Replica> {
   const { logger, lines } = rememberingLogger();
   const records: Traced[] = [];
-  const node = system(t, hub, name, { logger, trace: (record) => void records.push(record) });
+  const node = startNode(t, hub, name, { logger, trace: (record) => void records.push(record) });
   await ready(node);
   const f = (state: readonly number[], message: number) => append(state, spoil(name, message) || message);
   const ref = spawnReplicated(node, f, 'g', { initialState: [] as readonly number[], digests: 10, ...props });
@@ -130,6 +131,7 @@ test.serial('replicas raise no alarm while members join, leave, are killed and c
   }));
   const props: Partial<Props> = {
     digests: 7,
+    startNode: system,
     onView: (state, view) => append(state, -view.members.length),
   };
   const replicas: Replica[] = [];
