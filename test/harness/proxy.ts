@@ -28,8 +28,12 @@ export function reset(socket: Socket): void {
   else socket.resetAndDestroy();
 }
 
-/** Opens a proxy; `delay` gives the milliseconds that each chunk waits. */
-export async function openProxy(t: ExecutionContext, target = '', delay: () => number = () => 0): Promise<Proxy> {
+/** Opens a proxy; `delay` gives the milliseconds that a chunk of so many bytes waits. */
+export async function openProxy(
+  t: ExecutionContext,
+  target = '',
+  delay: (bytes: number) => number = () => 0,
+): Promise<Proxy> {
   const pairs = new Set<{ near: Socket; far: Socket; frozen: boolean }>();
   const server = createServer({ noDelay: true }, (near) => {
     const { host, port } = parseAddress(proxy.target);
@@ -42,14 +46,14 @@ export async function openProxy(t: ExecutionContext, target = '', delay: () => n
     ] as const) {
       // each waits for the one before it: order is kept
       let line = Promise.resolve();
-      const later = (run: () => void): void => {
+      const later = (run: () => void, bytes = 0): void => {
         line = line.then(async () => {
-          const millis = delay();
+          const millis = delay(bytes);
           if (millis > 0) await new Promise((resolve) => setTimeout(resolve, millis));
           if (!pair.frozen) run();
         });
       };
-      from.on('data', (chunk: Buffer) => later(() => to.write(chunk)));
+      from.on('data', (chunk: Buffer) => later(() => to.write(chunk), chunk.length));
       from.on('end', () => later(() => to.end()));
       from.on('error', () => to.destroy());
       from.on('close', () => {

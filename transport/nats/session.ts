@@ -42,7 +42,7 @@ export class NatsSession {
     private readonly connection: NatsConnection,
     readonly server: NatsServer,
     private readonly interest: Interest,
-    private readonly overdue: (session: NatsSession) => void,
+    private readonly overdue?: (session: NatsSession) => void,
   ) {
     this.#info = connection.info;
     const timer = startTicks((weight) => this.#tick(weight));
@@ -63,7 +63,7 @@ export class NatsSession {
     return this.#published - this.#confirmed;
   }
 
-  /** True while the server owes an answer for over a second, and sends nothing else. */
+  /** True while the server owes an answer for over a second, and delivers no message. */
   get isOverdue(): boolean {
     return this.#silentTicks >= overdueTicks;
   }
@@ -142,7 +142,7 @@ export class NatsSession {
     this.#silentTicks += weight;
     if (this.#silentTicks < silentTicksMax) void this.#confirm();
     else this.fail(new Error(`silent for ${silentMillisMax / 1000} s`));
-    if (this.#hasBegun && this.isOverdue && this.#fault === undefined) this.overdue(this);
+    if (this.#hasBegun && this.isOverdue && this.#fault === undefined) this.overdue?.(this);
   }
 
   /**

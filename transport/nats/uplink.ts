@@ -4,8 +4,8 @@
  * The client could reconnect by itself. But it waits until a silent server has taken all that was written, tells nobody
  * why an attempt failed, and does not renew a subscription that a server once denied.
  *
- * A node leaves a silent server as soon as another one answers. If none does, the fault may be the node's own network, and
- * the session keeps all its time.
+ * A node leaves a silent server as soon as another one would serve it. If none would, the fault may be the node's own
+ * network, and the session keeps all its time.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TransportError } from '../errors.js';
@@ -19,8 +19,10 @@ import { NatsSession, type Interest } from './session.js';
 /** Pauses between rounds of attempts. The nodes of a restarted server must all be back well within a detector's timeout. */
 const pauseMillisMin = 20;
 const pauseMillisMax = 250;
-/** While its server is silent, a node tries so many others at once. */
-const triedAtOnce = 4;
+/** While its server is silent, a node begins to try so many others each second. */
+const trialsPerTick = 4;
+/** A trial's message has this long to reach the node, beyond the time that the trial has taken. */
+const echoMillisMin = 100;
 
 /** What a node is opened with. */
 export interface NatsSetup {
@@ -38,7 +40,8 @@ export class Uplink {
   /** How often the node has lost its server. */
   losses = 0;
   readonly #closing = new AbortController();
-  #isLookingAround = false;
+  /** The addresses that are being tried in place of a silent server. */
+  readonly #onTrial = new Set<string>();
   /** The server for which the node has left a silent one. */
   #successor: NatsServer | undefined;
 
@@ -91,20 +94,46 @@ export class Uplink {
     return { given: [...given.values()], announced };
   }
 
-  /** Ends an overdue session if another server lets the node in. Never rejects. */
-  async #lookAround(session: NatsSession): Promise<void> {
-    if (this.#isLookingAround || this.#isClosed()) return;
-    this.#isLookingAround = true;
-    const attempt = async (server: NatsServer): Promise<void> => {
-      const connection = await logIn(this.setup.client, server, this.#closing.signal);
-      await connection.close();
-      if (session !== this.session || !session.isOverdue) return;
-      this.#successor ??= server;
-      session.fail(new Error(`silent, while ${server.address} answers`));
-    };
+  /** Tries some more servers in place of an overdue session's. */
+  #lookAround(session: NatsSession): void {
     const { given, announced } = this.#othersThan(session);
-    await Promise.allSettled([...given, ...announced].slice(0, triedAtOnce).map(attempt));
-    this.#isLookingAround = false;
+    const untried = [...given, ...announced].filter(({ address }) => !this.#onTrial.has(address));
+    for (const server of untried.slice(0, trialsPerTick)) void this.#leaveFor(server, session);
+  }
+
+  /** Ends an overdue session if this other server would serve the node. */
+  async #leaveFor(server: NatsServer, session: NatsSession): Promise<void> {
+    this.#onTrial.add(server.address);
+    const serves = await this.#trial(server).then(
+      () => true,
+      () => false,
+    );
+    this.#onTrial.delete(server.address);
+    if (!serves || session !== this.session || !session.isOverdue) return;
+    this.#successor ??= server;
+    session.fail(new Error(`silent, while ${server.address} answers`));
+  }
+
+  /**
+   * Begins a session and ends it again. Rejects if the server objects, or if the uplink closes.
+   *
+   * A session begins with a message to the node's own subject, and the trial gives that time to arrive. So a server is no
+   * longer overdue if only its answers are late, behind what the node itself sends over a slow link.
+   */
+  async #trial(server: NatsServer): Promise<void> {
+    const { signal } = this.#closing;
+    const began = performance.now();
+    const connection = await logIn(this.setup.client, server, signal);
+    const close = (): void => void connection.close();
+    signal.addEventListener('abort', close);
+    try {
+      signal.throwIfAborted();
+      await new NatsSession(connection, server, { ...this.interest, take: () => undefined }).begin();
+    } finally {
+      signal.removeEventListener('abort', close);
+      close();
+    }
+    await sleep(performance.now() - began + echoMillisMin, undefined, { signal });
   }
 
   /** Tries all known servers until one serves the node or the uplink is closed. */
@@ -134,7 +163,7 @@ export class Uplink {
     for (const server of servers) {
       try {
         const connection = await logIn(this.setup.client, server, this.#closing.signal);
-        const session = new NatsSession(connection, server, this.interest, (own) => void this.#lookAround(own));
+        const session = new NatsSession(connection, server, this.interest, (own) => this.#lookAround(own));
         await session.begin();
         return session;
       } catch (error) {

@@ -1,6 +1,4 @@
 /** Tests of what NATS carries, and of what the transport says when servers and the ways between them fail. */
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { connect } from '@nats-io/transport-node';
 import test from 'ava';
@@ -141,24 +139,6 @@ test('a node holds little for a server that stalls, and moves to one that the cl
   t.true((a.transport.statistics()['datagramsDropped'] ?? 0) > 50);
   await exchange(t, [a, b]);
   t.regex(a.errors.join(), new RegExp(`silent, while ${second?.address ?? ''} answers`));
-});
-
-test('a node keeps a silent server for 5 s while no other answers', async (t) => {
-  const server = await startNats(stageOf(t));
-  const broken = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
-  t.teardown(() => void broken.close());
-  await once(broken, 'listening');
-  const servers = [server.address, `127.0.0.1:${(broken.address() as AddressInfo).port}`];
-  const [a, b] = await openPair(t, { servers }, { servers: server.address });
-  server.signal('SIGSTOP');
-  await once(broken, 'connection');
-  server.signal('SIGCONT');
-  await exchange(t, [a, b]);
-  t.is(a.transport.statistics()['serversLost'], 0);
-  server.signal('SIGSTOP');
-  await eventually(() => a.errors.length > 0, 'the loss of the server');
-  server.signal('SIGCONT');
-  t.regex(a.errors.join(), /silent for 5 s/);
 });
 
 test('a busy process keeps its streams and its server, though it reads no answer for many turns', async (t) => {

@@ -4,5 +4,6 @@ import { playAll } from '../../system/chaos/play-all.js';
 import './carrying.js';
 import './commands.js';
 import './frozen.js';
+import './silent-servers.js';
 
 playAll(firstNatsScenarios);
