@@ -27,6 +27,8 @@ const overdueTicks = 2;
 export class NatsSession {
   /** Resolves when the connection is over, with the reason if one is known. */
   readonly ended: Promise<unknown>;
+  /** While this is set, the session drops what it gets, since another one serves the node. */
+  isMuted = false;
   /** The client forgets this when the connection ends. */
   #info: ServerInfo | undefined;
   #fault: Error | undefined;
@@ -42,7 +44,7 @@ export class NatsSession {
     private readonly connection: NatsConnection,
     readonly server: NatsServer,
     private readonly interest: Interest,
-    private readonly overdue?: (session: NatsSession) => void,
+    private readonly overdue: (session: NatsSession) => void,
   ) {
     this.#info = connection.info;
     const timer = startTicks((weight) => this.#tick(weight));
@@ -102,7 +104,7 @@ export class NatsSession {
     return this.connection.subscribe(subject, {
       callback: (error, message) => {
         this.#silentTicks = 0;
-        if (error === null) this.interest.take(message.data, message.subject);
+        if (error === null && !this.isMuted) this.interest.take(message.data, message.subject);
       },
     });
   }
@@ -142,7 +144,7 @@ export class NatsSession {
     this.#silentTicks += weight;
     if (this.#silentTicks < silentTicksMax) void this.#confirm();
     else this.fail(new Error(`silent for ${silentMillisMax / 1000} s`));
-    if (this.#hasBegun && this.isOverdue && this.#fault === undefined) this.overdue?.(this);
+    if (this.#hasBegun && this.isOverdue && this.#fault === undefined) this.overdue(this);
   }
 
   /**

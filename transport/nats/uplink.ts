@@ -4,13 +4,14 @@
  * The client could reconnect by itself. But it waits until a silent server has taken all that was written, tells nobody
  * why an attempt failed, and does not renew a subscription that a server once denied.
  *
- * A node leaves a silent server as soon as another one would serve it. If none would, the fault may be the node's own
- * network, and the session keeps all its time.
+ * A late answer says little about the server: it may wait behind other data on a slow link. So the node logs in again, there
+ * and elsewhere. It moves early only if its own server ignores that too, and another one has begun to serve it.
  */
+import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TransportError } from '../errors.js';
 import type { Keyring } from '../keyring.js';
-import { Backoff } from '../waiting.js';
+import { Backoff, within } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
 import { explain, hintFor, logIn, type NatsClient } from './client.js';
 import type { NatsSettings, NatsServer } from './nats-options.js';
@@ -21,8 +22,8 @@ const pauseMillisMin = 20;
 const pauseMillisMax = 250;
 /** While its server is silent, a node begins to try so many others each second. */
 const trialsPerTick = 4;
-/** A trial's message has this long to reach the node, beyond the time that the trial has taken. */
-const echoMillisMin = 100;
+/** The node's own server may need this much longer for a login than another. */
+const graceMillis = 500;
 
 /** What a node is opened with. */
 export interface NatsSetup {
@@ -40,15 +41,18 @@ export class Uplink {
   /** How often the node has lost its server. */
   losses = 0;
   readonly #closing = new AbortController();
-  /** The addresses that are being tried in place of a silent server. */
-  readonly #onTrial = new Set<string>();
-  /** The server for which the node has left a silent one. */
-  #successor: NatsServer | undefined;
+  /** The servers that are being tried in place of a silent one, by address, with the session once there is one. */
+  readonly #trials = new Map<string, NatsSession | undefined>();
+  /** The session for which the node is leaving a silent server. */
+  #successor: NatsSession | undefined;
 
   constructor(
     private readonly setup: NatsSetup,
     readonly interest: Interest,
-  ) {}
+  ) {
+    // each login under way listens
+    setMaxListeners(0, this.#closing.signal);
+  }
 
   /** Connects. Rejects with a {@link TransportError} if no server serves the node. Later, calls `lost` for each loss. */
   async open(lost: (why: string) => void): Promise<NatsSession> {
@@ -62,6 +66,7 @@ export class Uplink {
   async close(): Promise<void> {
     const { session } = this;
     this.#closing.abort();
+    for (const other of [this.#successor, ...this.#trials.values()]) void other?.close();
     await session?.roundTrip();
     await session?.close();
   }
@@ -74,6 +79,7 @@ export class Uplink {
     let session: NatsSession | undefined = first;
     while (session !== undefined && !this.#isClosed()) {
       this.session = session;
+      session.isMuted = false;
       session.follow();
       const why = `lost ${this.#blame(session.server, await session.ended)}`;
       this.session = undefined;
@@ -94,57 +100,53 @@ export class Uplink {
     return { given: [...given.values()], announced };
   }
 
-  /** Tries some more servers in place of an overdue session's. */
+  /** Races a new login at an overdue session's server against logins at some others. */
   #lookAround(session: NatsSession): void {
     const { given, announced } = this.#othersThan(session);
-    const untried = [...given, ...announced].filter(({ address }) => !this.#onTrial.has(address));
-    for (const server of untried.slice(0, trialsPerTick)) void this.#leaveFor(server, session);
+    const untried = [...given, ...announced].filter(({ address }) => !this.#trials.has(address));
+    if (untried.length === 0) return;
+    let isSilent = true;
+    const answered = (): void => void (isSilent = false);
+    void this.#logIn(session.server).then((own) => {
+      answered();
+      return own.close();
+    }, answered);
+    const isDue = (): boolean =>
+      isSilent && session === this.session && session.isOverdue && this.#successor === undefined;
+    for (const server of untried.slice(0, trialsPerTick)) void this.#try(server, isDue);
   }
 
-  /** Ends an overdue session if this other server would serve the node. */
-  async #leaveFor(server: NatsServer, session: NatsSession): Promise<void> {
-    this.#onTrial.add(server.address);
-    const serves = await this.#trial(server).then(
-      () => true,
-      () => false,
-    );
-    this.#onTrial.delete(server.address);
-    if (!serves || session !== this.session || !session.isOverdue) return;
-    this.#successor ??= server;
-    session.fail(new Error(`silent, while ${server.address} answers`));
-  }
-
-  /**
-   * Begins a session and ends it again. Rejects if the server objects, or if the uplink closes.
-   *
-   * A session begins with a message to the node's own subject, and the trial gives that time to arrive. So a server is no
-   * longer overdue if only its answers are late, behind what the node itself sends over a slow link.
-   */
-  async #trial(server: NatsServer): Promise<void> {
-    const { signal } = this.#closing;
-    const began = performance.now();
-    const connection = await logIn(this.setup.client, server, signal);
-    const close = (): void => void connection.close();
-    signal.addEventListener('abort', close);
+  /** Begins a session with another server, and makes it the successor if a move is still due then. Never rejects. */
+  async #try(server: NatsServer, isDue: () => boolean): Promise<void> {
+    let trial: NatsSession | undefined;
+    this.#trials.set(server.address, undefined);
     try {
-      signal.throwIfAborted();
-      await new NatsSession(connection, server, { ...this.interest, take: () => undefined }).begin();
+      trial = await this.#logIn(server);
+      this.#trials.set(server.address, trial);
+      trial.isMuted = true;
+      await within(graceMillis, trial.ended, undefined);
+      if (isDue()) await trial.begin();
+      if (isDue() && !this.#isClosed()) {
+        this.#successor = trial;
+        return this.session?.fail(new Error(`silent, while ${server.address} answers`));
+      }
+    } catch {
+      // if the session is lost, the attempts that follow report this server's fault
     } finally {
-      signal.removeEventListener('abort', close);
-      close();
+      this.#trials.delete(server.address);
     }
-    await sleep(performance.now() - began + echoMillisMin, undefined, { signal });
+    await trial?.close();
   }
 
   /** Tries all known servers until one serves the node or the uplink is closed. */
   async #replace(lost: NatsSession): Promise<NatsSession | undefined> {
+    const successor = this.#successor;
+    this.#successor = undefined;
+    if (successor !== undefined) return successor;
     const { reporter } = this.setup;
     const { given, announced } = this.#othersThan(lost);
     // announced addresses come last: they may belong to a network that this node cannot reach
-    const all = [...given, lost.server, ...announced];
-    const first = this.#successor;
-    const servers = first ? [first, ...all.filter(({ address }) => address !== first.address)] : all;
-    this.#successor = undefined;
+    const servers = [...given, lost.server, ...announced];
     const backoff = new Backoff(pauseMillisMin, pauseMillisMax);
     let reported = '';
     while (!this.#isClosed()) {
@@ -162,8 +164,7 @@ export class Uplink {
     const faults: string[] = [];
     for (const server of servers) {
       try {
-        const connection = await logIn(this.setup.client, server, this.#closing.signal);
-        const session = new NatsSession(connection, server, this.interest, (own) => this.#lookAround(own));
+        const session = await this.#logIn(server);
         await session.begin();
         return session;
       } catch (error) {
@@ -171,6 +172,12 @@ export class Uplink {
       }
     }
     return `cannot use ${faults.join('; ')}`;
+  }
+
+  /** A session that has not begun. */
+  async #logIn(server: NatsServer): Promise<NatsSession> {
+    const connection = await logIn(this.setup.client, server, this.#closing.signal);
+    return new NatsSession(connection, server, this.interest, (own) => this.#lookAround(own));
   }
 
   #blame({ address }: NatsServer, error: unknown): string {

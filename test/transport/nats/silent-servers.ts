@@ -47,15 +47,20 @@ for (const [what, config] of Object.entries({
   });
 }
 
-test('a node keeps a server whose answers wait behind what the node sends over a slow link', async (t) => {
-  const { address } = await startNats(stageOf(t));
-  const millisPerByte = 0.01;
-  const ways = await Promise.all([1, 2].map(() => openProxy(t, address, (bytes) => bytes * millisPerByte)));
-  const [a, b] = await openPair(t, { servers: ways.map((way) => way.address) }, { servers: address });
-  for (let i = 0; i < 6; i++) a.transport.multicast(new Uint8Array(60_000));
-  await eventually(() => b.datagrams.length === 6 || a.errors.length > 0, 'all multicasts');
-  t.deepEqual(a.errors, []);
-});
+for (const [what, millisPerByte, count] of [
+  ['sends', 0.01, 6],
+  ['gets', 0.05, 1],
+] as const) {
+  test(`a node keeps a server whose answers wait behind what the node ${what} over a slow link`, async (t) => {
+    const { address } = await startNats(stageOf(t));
+    const ways = await Promise.all([1, 2].map(() => openProxy(t, address, (bytes) => bytes * millisPerByte)));
+    const [far, near] = await openPair(t, { servers: ways.map((way) => way.address) }, { servers: address });
+    const [from, to] = what === 'sends' ? [far, near] : [near, far];
+    for (let i = 0; i < count; i++) from.transport.multicast(new Uint8Array(60_000));
+    await eventually(() => to.datagrams.length === count || far.errors.length > 0, 'all multicasts');
+    t.deepEqual(far.errors, []);
+  });
+}
 
 test('a server that never answers does not keep a node from trying another one again', async (t) => {
   const stage = stageOf(t);
