@@ -107,10 +107,12 @@ export class Uplink {
     if (untried.length === 0) return;
     let isSilent = true;
     const answered = (): void => void (isSilent = false);
-    void this.#logIn(session.server).then((own) => {
-      answered();
-      return own.close();
-    }, answered);
+    this.#logIn(session.server)
+      .then((own) => {
+        answered();
+        return own.close();
+      })
+      .catch(answered);
     const isDue = (): boolean =>
       isSilent && session === this.session && session.isOverdue && this.#successor === undefined;
     for (const server of untried.slice(0, trialsPerTick)) void this.#try(server, isDue);
