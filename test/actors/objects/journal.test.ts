@@ -115,10 +115,13 @@ test('each recorded answer waits for its watchers up to its own timeout', async 
   for (const both of types.values()) for (const each of Object.values(both)) seen(watch(each.of('to')));
   await domain.advance(100);
   const answered: string[] = [];
+  // a later run gets its answers in the order of the first
+  const addAfter = (millis: number) => script((ctx, { sleep }) => sleep(millis).then(() => ctx.state.push(1)));
+  const jobs = { hasty: addAfter(1), patient: addAfter(100) };
   let isDue = false;
   const call = act('k', async (_, { lists, node }) => {
     const add = async (name: 'hasty' | 'patient'): Promise<void> => {
-      await types.get(node)![name].of('to').add(1);
+      await types.get(node)![name].of('to').act(jobs[name]);
       if (node !== coordinator) answered.push(name);
     };
     await Promise.all([add('hasty'), add('patient')]);
