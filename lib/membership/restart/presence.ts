@@ -8,7 +8,7 @@ import { rulesOf } from '../options.js';
 import { isOutside } from '../phase.js';
 import { absentFrom, areMostVoters, canRecover, confirmsDeaths, votersOf } from '../quorum.js';
 import { seatsOf } from '../roster.js';
-import { wayTo, hasPublicKeys, nodeOf, type Config, type Seat } from '../configuration.js';
+import { wayTo, hasFolder, hasPublicKeys, nodeOf, type Config, type Seat } from '../configuration.js';
 import { timesToCompare } from '../timing.js';
 import type { Caller, RecoveredState, Presence } from './recovered-state.js';
 
@@ -64,6 +64,18 @@ export function changedOptions(config: Config, caller: Caller): string[] {
 /** The remedy for nodes that are missing. */
 export const startThem =
   'Start these nodes without waiting for this one (in a StatefulSet: podManagementPolicy: Parallel), or run npx nact-groups force';
+
+/**
+ * The remedy for the nodes that a restart waits for. Without stated voters, their successors count only if they bring a
+ * folder, or if this node's own folder or its machine shows that the domain has not gone on elsewhere (J13).
+ */
+export function remedyFor(config: Config, { isOnDisk }: RecoveredState): string {
+  if (votersOf(config) > 0 || isOnDisk || config.nodes.some(hasFolder)) return startThem;
+  const otherwise = confirmsDeaths(config)
+    ? 'If they hang, end their processes. If they have ended'
+    : 'If they have ended, a restart does not help';
+  return `If these nodes still run, bring them back in reach. ${otherwise}: make that call of forceOn, or run npx nact-groups force`;
+}
 
 /** What a node waits for, and on which nodes that depends. */
 export interface RecoveryWait {

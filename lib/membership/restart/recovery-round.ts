@@ -29,7 +29,7 @@ import { takeConfigSnapshot } from './answering.js';
 import { endLineage, giveWay, isForming, isOver } from './ending.js';
 import { dropRound, type RecoveredState, type Presence } from './recovered-state.js';
 import { followInLedger } from './ledger.js';
-import { allPresent, callerOf, changedOptions, fits, presenceOf, restartWait, startThem } from './presence.js';
+import { allPresent, callerOf, changedOptions, fits, presenceOf, remedyFor, restartWait } from './presence.js';
 import { knownConfigChanges, knownConfig } from './votes.js';
 
 /** The tick of a node that has recovered acceptor state: it advances its recovery round, and repeats its call. */
@@ -219,13 +219,12 @@ function wait(m: Control, recovered: RecoveredState, config: Config, now: Millis
   recovered.isWaiting = true;
   if (now < recovered.tellAt || !isOutside(m)) return;
   recovered.tellAt = now + restartToldEvery;
-  const { what, who } = restartWait(m) ?? {
-    what: "more nodes with the domain's options and weight; here",
-    who: [m.id],
-  };
+  const missing = restartWait(m);
+  const { what, who } = missing ?? { what: "more nodes with the domain's options and weight; here", who: [m.id] };
+  const remedy = missing ? remedyFor(config, recovered) : 'Start such nodes, or run npx nact-groups force';
   const changed = changedOptions(config, callerOf(m)).join(', ');
   const hint = changed === '' ? '' : `. This node's options differ from the domain's: ${changed}`;
-  log(m, 'warn', `the restart waits for ${what}: ${who.join(', ')}. ${startThem}${hint}`, { founding: config.id });
+  log(m, 'warn', `the restart waits for ${what}: ${who.join(', ')}. ${remedy}${hint}`, { founding: config.id });
 }
 
 /** Ends the lineage when it is this node's turn, and tells the others. Processes with states in memory go first. */

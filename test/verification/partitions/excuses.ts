@@ -3,4 +3,6 @@ import type { Excuses } from '../excusing/tally.js';
 
 export const excuses = {
   quorum: 'half of the present nodes have crashed',
+  /** Only as `orphans.ts` defines it. */
+  orphans: 'a node was excluded, and all others have gone',
 } as const satisfies Excuses;

@@ -6,6 +6,7 @@ import { NotInTime } from '../../../actors/testkit/index.js';
 import { chance, pick } from '../../../transport/simulation/random.js';
 import { excuses } from './excuses.js';
 import { heal, partition, storm } from './faults.js';
+import { areOrphans, forceOrphansOn } from './orphans.js';
 import { look, send } from './traffic.js';
 import { type Seat, timeout, World } from './world.js';
 
@@ -73,7 +74,10 @@ async function recover(world: World): Promise<void> {
   const { domain, waits } = world;
   heal(world);
   const isWhole = (): boolean => domain.nodes.length === world.names.length && domain.missing() === undefined;
-  for (let tries = 0; tries < 4 && !(await comes(world, isWhole, patience / 4)); tries++) forceIfBereft(world);
+  for (let tries = 0; tries < 4 && !(await comes(world, isWhole, patience / 4)); tries++) {
+    if (areOrphans(world)) await forceOrphansOn(world);
+    else forceIfBereft(world);
+  }
   await domain.expectConverged(patience);
   for (const seat of world.seats) look(world, seat);
   assert(await comes(world, () => waits.size === 0), `${[...waits][0]?.what ?? ''} hangs`);

@@ -4,6 +4,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import test from 'ava';
 import { check } from '../../../lib/trace/check.js';
 import type { Traced } from '../../../lib/trace/format.js';
+import { excuses } from './excuses.js';
 import { play, storyOf } from './run.js';
 
 for (const seed of [14, 6020, 20161573]) {
@@ -13,6 +14,12 @@ for (const seed of [14, 6020, 20161573]) {
     t.true(world.counts.has("records 'merge'"));
   });
 }
+
+test.serial('J13: a seed whose last member leaves the excluded nodes behind is forced on', async (t) => {
+  const { world, violation } = await play(17989660360002);
+  t.is(violation, undefined);
+  t.deepEqual(world.excused, [{ name: excuses.orphans, covers: ['the wait for a#1'] }]);
+});
 
 test.serial('a seed of partitions gives the same run again', async (t) => {
   t.deepEqual(storyOf((await play(22)).world), storyOf((await play(22)).world));

@@ -1,0 +1,140 @@
+/** Excluded nodes whose domain has ended without them (J13): their wait, the log's advice, and what `cuts` excuses. */
+import test, { type ExecutionContext } from 'ava';
+import { domain as domainOf, explain, type GroupsOptions, multicast, spawnReplicated } from '../../../actors/index.js';
+import { testDomain } from '../../../actors/testkit/index.js';
+import { resumeStreams } from '../../../transport/simulation/medium.js';
+import { cut, mend } from '../../../transport/simulation/network.js';
+import { forceFromOutside } from '../../harness/operator.js';
+import { areOrphans, forceOrphansOn } from './orphans.js';
+import { World } from './world.js';
+
+type Domain = World['domain'];
+
+/** Starts these nodes in turn, so that the first is the oldest. */
+async function startInTurn(domain: Domain, names: string, start: (name: string) => unknown): Promise<void> {
+  for (const name of names) {
+    start(name);
+    await domain.expectConverged();
+  }
+}
+
+/** Nobody hears c, and then b, so a excludes both. They learn of that. Returns the repair of the network. */
+async function excludeTheYounger(domain: Domain): Promise<() => void> {
+  const { simulation } = domain;
+  const links: (readonly [string, string])[] = [];
+  for (const name of 'cb') {
+    const mute = simulation.processes.find((one) => one.name === name)!;
+    for (const other of simulation.processes.filter((one) => one !== mute)) {
+      cut(simulation.network, mute.address, other.address);
+      links.push([mute.address, other.address]);
+    }
+    await domain.advance(3000);
+  }
+  return () => {
+    for (const [from, to] of links) mend(simulation.network, from, to);
+    resumeStreams(simulation);
+  };
+}
+
+/** A domain with the sum 1, in which b and c are excluded. `strike` meets a before the network is repaired. */
+async function staged(t: ExecutionContext, strike: (domain: Domain) => unknown, groups: Partial<GroupsOptions> = {}) {
+  const domain: Domain = await testDomain({
+    nodes: ['a'],
+    groups: { quorum: 'majority', ...groups },
+    spawn: (system) => spawnReplicated(system, (sum: number, n: number) => sum + n, 'till', { initialState: 0 }),
+  });
+  t.teardown(() => domain.stop());
+  await startInTurn(domain, 'bc', (name) => domain.start(name));
+  await domain.until(multicast(domain.node('a').actors, 1).stable);
+  const repair = await excludeTheYounger(domain);
+  await strike(domain);
+  repair();
+  await domain.advance(35_000);
+  return domain;
+}
+
+const adviceOf = (domain: Domain): string =>
+  domain.log.findLast((line) => / b warn the restart waits/.test(line)) ?? '';
+
+async function expectWrites(t: ExecutionContext, domain: Domain): Promise<void> {
+  await domain.expectConverged();
+  await domain.until(multicast(domain.node('b').actors, 1, { uniform: true }).stable);
+  await domain.expectConverged();
+  for (const { actors } of domain.nodes) t.is(explain(actors).status, 'active');
+}
+
+const forcing: Readonly<Record<string, (domain: Domain) => Promise<unknown>>> = {
+  forceOn(domain) {
+    const [, names = ''] = /forceOn\(\['(.+?)'\]\)/.exec(adviceOf(domain)) ?? [];
+    return domain.until(domainOf(domain.node('b').system).forceOn(names.split("', '")));
+  },
+  'npx nact-groups force': forceFromOutside,
+};
+
+for (const [how, force] of Object.entries(forcing)) {
+  for (const isRestarted of [false, true]) {
+    test(`J13: the log advises ${how}, which ends the wait${isRestarted ? ' that a restart has not' : ''}`, async (t) => {
+      const domain = await staged(t, (each) => each.leave('a'));
+      t.regex(adviceOf(domain), /If they have ended, a restart does not help/);
+      t.true(adviceOf(domain).includes(how));
+      if (isRestarted) {
+        domain.start('a');
+        await domain.advance(20_000);
+      }
+      t.regex(explain(domain.node('b').actors).waiting.join(), /forceOn\(\['b', 'c'\]\).*missing: a#1/);
+      await force(domain);
+      await expectWrites(t, domain);
+    });
+  }
+}
+
+test('J13: the log advises to bring back a missing node that still runs, which ends the wait', async (t) => {
+  const domain = await staged(t, (each) => each.pause('a'));
+  t.regex(adviceOf(domain), /missing: a#1\. If these nodes still run, bring them back in reach/);
+  domain.resume('a');
+  await expectWrites(t, domain);
+});
+
+test('J13: where deaths are verified, the log advises to end a node that hangs, which ends the wait', async (t) => {
+  const domain = await staged(t, (each) => each.pause('a'), { quorum: 'verified-deaths' });
+  t.regex(adviceOf(domain), /missing: a#1\. .*If they hang, end their processes/);
+  domain.crash('a');
+  await expectWrites(t, domain);
+});
+
+test('J13: with directories, the log advises to start the missing node, which ends the wait', async (t) => {
+  const domain = await staged(t, (each) => each.crash('a'), { directory: 'data' });
+  t.regex(adviceOf(domain), /missing: a#1\. Start these nodes/);
+  domain.start('a');
+  await expectWrites(t, domain);
+});
+
+test('cuts excuses the wait only once the last member has ended, and while every running node was excluded', async (t) => {
+  const world = new World(1);
+  const { domain } = world;
+  t.teardown(() => domain.stop());
+  t.like(world.setup, { quorum: 'majority', isDurable: false });
+  await startInTurn(domain, 'abc', (name) => world.start(name));
+  const repair = await excludeTheYounger(domain);
+  t.false(areOrphans(world));
+  domain.crash('a');
+  repair();
+  await domain.advance(5000);
+  world.start('d');
+  t.false(areOrphans(world));
+  domain.crash('d');
+  await domain.advance(2000);
+  t.true(areOrphans(world));
+  for (const other of [
+    { hasVoters: true },
+    ...[{ isDurable: true }, { quorum: 'verified-deaths' }].map((setup) => ({ setup: { ...world.setup, ...setup } })),
+  ])
+    t.false(areOrphans(Object.create(world, Object.getOwnPropertyDescriptors(other)) as World), JSON.stringify(other));
+  await forceOrphansOn(world);
+  t.deepEqual(
+    world.excused.map(({ covers }) => covers),
+    [['the wait for a#1']],
+  );
+  await domain.expectConverged();
+  t.false(areOrphans(world));
+});
