@@ -1,12 +1,13 @@
 /** What `npm run verify` runs: one method of .ci/methods.mjs. Its exit status is the method's. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
-import { commandOf, methods, methodsHelp } from './methods.mjs';
+import { methods } from './methods.mjs';
+import { commandOf } from './runner.mjs';
 
+const lines = Object.entries(methods).map(([name, { what }]) => `  ${name.padEnd(12)} ${what}`);
 const usage = `npm run verify -- METHOD [options]
-${methodsHelp}
-  --help     this list; after a method, its options`;
+${lines.join('\n')}
+  --help       this list; after a method, its options`;
 
 const [name = '--help', ...args] = process.argv.slice(2);
 if (name === '--help') console.log(usage);
@@ -18,7 +19,7 @@ else if (!Object.hasOwn(methods, name)) {
   process.exitCode = args.includes('--help') ? 0 : 2;
 } else {
   const [command, ...rest] = commandOf(name, args);
-  const child = spawn(command, rest, { cwd: fileURLToPath(new URL('..', import.meta.url)), stdio: 'inherit' });
+  const child = spawn(command, rest, { stdio: 'inherit' });
   // a terminal sends SIGINT to the method too, which may need time to remove its processes and namespaces
   process.on('SIGINT', () => undefined).on('SIGTERM', () => child.kill());
   const [code] = await once(child, 'exit');

@@ -38,3 +38,8 @@ export function named<T extends { readonly name: string }>(all: readonly T[], on
   if (unknown !== undefined) throw new Error(`--only: there is no '${unknown}'`);
   return all.filter(({ name }) => only?.includes(name) ?? true);
 }
+
+/** Tells `npm run hunt` that a seed begins. So it can name the seed that fails, crashes or hangs. */
+export function announce(seed: number): void {
+  process.send?.(seed);
+}

@@ -1,6 +1,6 @@
 /** The command line of a simulation of whole nodes: plays seeds one by one, and ends with what went on in them. */
 import { openProgress } from '../../actors/cli/progress.js';
-import { readCommandLine, understood, wholeNumber } from './command-line.js';
+import { announce, readCommandLine, understood, wholeNumber } from './command-line.js';
 import { type Excused, type Excuses, Tally } from '../verification/excusing/tally.js';
 
 /** Plays the seeds that `npm run verify -- METHOD` asks for, and sets the exit code. */
@@ -21,6 +21,7 @@ export async function playSeeds<
   const tally = new Tally(excuses);
   const broken: number[] = [];
   for (let seed = first; seed < first + seeds && !(values.stop && broken.length > 0); seed++) {
+    announce(seed);
     const { world, violation } = await play(seed, values.voters);
     for (const [what, count] of world.counts) counts.set(what, (counts.get(what) ?? 0) + count);
     tally.add(`seed ${seed}`, world.excused ?? []);
@@ -28,7 +29,7 @@ export async function playSeeds<
     if (violation !== undefined) {
       broken.push(seed);
       const replay = `npm run verify -- ${method}${values.voters ? ' --voters' : ''} --seed ${seed} --verbose`;
-      progress.say(`seed ${seed} violates: ${violation}\nreplay: ${replay}`, process.stdout);
+      progress.say(`✘ seed ${seed} violates: ${violation}\nreplay: ${replay}`, process.stdout);
     }
     progress.to(seed - first + 1, `${broken.length} with violations`);
   }

@@ -28,7 +28,7 @@ function show({ name }: Target, failure: Failure): void {
   const why = failure.error instanceof Error ? (failure.error.stack ?? failure.error.message) : String(failure.error);
   const input = Buffer.from(failure.input).toString('base64');
   failures.push({ name, why, input });
-  say(`${name}: ${why}\nnpm run verify -- fuzz --only ${name} --input ${input}`);
+  say(`✘ ${name}: ${why}\nnpm run verify -- fuzz --only ${name} --input ${input}`);
 }
 
 function smallest(inputs: readonly Uint8Array[]): Uint8Array[] {

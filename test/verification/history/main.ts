@@ -1,6 +1,6 @@
 /** `npm run verify -- history`: plays deployments on several machines under faults, and checks that each has one history. */
 import { openProgress } from '../../../actors/cli/progress.js';
-import { readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
+import { announce, readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
 import { Tally } from '../excusing/tally.js';
 import { excuses } from './excuses.js';
 import { faults, faultsWith, leaseFaults } from './faults.js';
@@ -91,6 +91,7 @@ const seedsByTitle = new Map<string, number[]>();
 const tally = new Tally(excuses);
 const totals = { seeds: 0, failed: 0, writes: 0, grants: 0, reads: 0, quietReads: 0 };
 for (let seed = first; seed < first + seeds && !(values.stop && totals.failed > 0); seed++) {
+  announce(seed);
   const { world, problems, excused, quietReads } = await play(seed, choices);
   tally.add(`seed ${seed}`, excused);
   for (const title of new Set(problems.map(({ property }) => property)))
@@ -104,7 +105,7 @@ for (let seed = first; seed < first + seeds && !(values.stop && totals.failed > 
   const isTold = values.verbose || seeds === 1 || (hasFailed && totals.failed < timelines);
   if (hasFailed) totals.failed += 1;
   const lines = [
-    `seed ${seed}: ${describe(world.plan)}`,
+    `${hasFailed ? '✘ ' : ''}seed ${seed}: ${describe(world.plan)}`,
     ...(isTold ? timelineOf({ world, problems }, values.verbose) : []),
     ...firstOfEach(problems).map((each) => `  ${each.property} at ${(each.at / 1000).toFixed(3)} s: ${each.detail}`),
     replayOf(seed),

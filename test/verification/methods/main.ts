@@ -1,6 +1,6 @@
 /** `npm run verify -- methods`: generated methods with inner calls, under takeovers, repetitions and retries. */
 import { openProgress } from '../../../actors/cli/progress.js';
-import { readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
+import { announce, readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
 import { manners } from './case.js';
 import { courses } from './courses.js';
 import { commandOf, families, type Plan, play, type Verdict } from './round.js';
@@ -75,6 +75,7 @@ const progress = openProgress(rounds);
 const counts = new Map<string, number>();
 let violations = 0;
 for (let seed = first; seed < first + rounds && !(values.stop && violations > 0); seed++) {
+  announce(seed);
   const plan = understood(usage, () => planOf(seed));
   const all = await play(plan).catch((cause: unknown) => {
     throw new Error(`the round has failed; replay: ${commandOf(plan)}`, { cause });

@@ -6,7 +6,7 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { openProgress, type Progress } from '../../../actors/cli/progress.js';
 import type { Traced } from '../../../lib/trace/format.js';
-import { readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
+import { announce, readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
 import { Tally } from '../excusing/tally.js';
 import { excuses } from './excuses.js';
 import { libraryChecker, libraryCore } from './library.js';
@@ -100,8 +100,9 @@ async function playAll(options: Options, onPlayed: (played: Played) => boolean):
       const worker = new Worker(new URL('./worker.js', import.meta.url));
       const give = (): void => {
         const twice = next < options.seed + options.twice;
-        if (stopped || next >= end) void worker.terminate().then(() => resolve());
-        else worker.postMessage({ seed: next++, twice, voters: options.voters } satisfies Asked);
+        if (stopped || next >= end) return void worker.terminate().then(() => resolve());
+        announce(next);
+        worker.postMessage({ seed: next++, twice, voters: options.voters } satisfies Asked);
       };
       worker.on('message', (played: Played) => {
         if (!stopped && !onPlayed(played)) stopped = true;
@@ -142,14 +143,16 @@ async function playMany(options: Options): Promise<boolean> {
     if (result.violations.length === 0) return true;
     failed += 1;
     if (progress && failed <= 10) {
-      const lines = [`\nseed ${result.seed} violates:`, ...describe(result.violations)];
+      const lines = [`\n✘ seed ${result.seed} violates:`, ...describe(result.violations)];
       progress.say([...lines, `replay: ${replayOf(result, options)}`].join('\n'), process.stdout);
     }
     return !options.stop;
   });
   progress?.close();
   results.sort((a, b) => a.seed - b.seed);
-  const { lines, complaints } = summarize(results, options.voters);
+  const { lines, complaints: ofAll } = summarize(results, options.voters);
+  // a single seed may be a quiet one, and its replay must pass
+  const complaints = options.seeds === 1 ? [] : ofAll;
   const broken = results.filter((result) => result.violations.length > 0);
   if (options.json) {
     const violations = broken.map(({ seed, violations: list }) => ({ seed, ...list[0] }));

@@ -22,7 +22,7 @@ const ofOtherRuns = new Set([
   'MERGE-ONCE',
   'MERGE-ALL',
 ]);
-/** And rare moments over so many: what one night plays. */
+/** And rare moments over so many: `npm run verify -- sim --seeds 3000`. */
 export const seedsToMark = 3000;
 /** Of the median seed. */
 const viewsMin = 3;

@@ -3,7 +3,7 @@
  * prints it with the command that plays it again.
  */
 import { openProgress } from '../../../../actors/cli/progress.js';
-import { readCommandLine, understood, wholeNumber } from '../../../harness/command-line.js';
+import { announce, readCommandLine, understood, wholeNumber } from '../../../harness/command-line.js';
 import { Tally } from '../../../verification/excusing/tally.js';
 import { excuses } from './excuses.js';
 import { play } from './play.js';
@@ -39,13 +39,15 @@ async function playMany(first: number, count: number, tries: number): Promise<bo
   const failed: number[] = [];
   const tally = new Tally(excuses);
   for (let seed = first; seed < first + count; seed += 1) {
+    announce(seed);
     const program = programOf(seed, values.voters);
     const { problems, excused, log } = await play(program);
     tally.add(`seed ${seed}`, excused);
     progress.to(seed - first + 1, `${failed.length} fail`);
     if (problems.length === 0) continue;
     failed.push(seed);
-    progress.say(`\nseed ${seed} fails:\n${describe(await shrink({ program, problems, log }, tries))}`, process.stdout);
+    progress.say(`\n✘ seed ${seed} fails`, process.stdout);
+    progress.say(describe(await shrink({ program, problems, log }, tries)), process.stdout);
     if (values.stop) break;
   }
   progress.close();

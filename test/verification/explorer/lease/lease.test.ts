@@ -1,4 +1,4 @@
-/** The model check of the lease rule in its smallest worlds. A night searches larger ones, and tries all mutants. */
+/** The model check of the lease rule in its smallest worlds. `npm run verify -- explore --lease` searches larger ones. */
 import test from 'ava';
 import { mutantWorlds, search, small } from './search.js';
 
