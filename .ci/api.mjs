@@ -3,7 +3,7 @@
  * the built API differs, so that no change of the API goes unseen. `--update` writes the reports.
  */
 import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -64,9 +64,6 @@ for (const { name, config } of configs) {
   });
   if (!apiReportChanged) continue;
   if (update) {
-    // the extractor indents by itself, and keeps the tabs of the shipped declarations too
-    const file = path.join(root, reports, `${name}.api.md`);
-    writeFileSync(file, readFileSync(file, 'utf8').replaceAll('\t', ''));
     console.log(`${reports}/${name}.api.md is written: review the difference`);
   } else {
     same = false;

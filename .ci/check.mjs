@@ -26,7 +26,7 @@ const staticChecks = [
   ['site without warnings', [...script('docs'), '--', '--out', 'dist/site']],
   ['API as in its report', script('surface')],
   ['nothing unused', script('unused')],
-  ['the size of the source', ['node', '.ci/lines.mjs'], { isShown: true }],
+  ['sizes', ['node', '.ci/sizes.mjs'], { isShown: true }],
   ['no install scripts and no known vulnerabilities', ['node', '.ci/dependencies.mjs'], { isShown: true }],
   ['the package, installed into an empty project', ['node', '.ci/installed.mjs'], { isShown: true }],
 ];

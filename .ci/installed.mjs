@@ -1,14 +1,13 @@
 /**
  * Tries the package as its users get it. This packs it once, has publint and arethetypeswrong look at it, and installs
  * it into an empty project. There it uses the package by `import`, by `require`, from TypeScript, by its command and
- * with its test kit. It fails if the installed package is larger than 6 MB. It prints that size and the size of what
- * comes with the package, and with `--tree` every package of that.
+ * with its test kit. It prints the size of what comes with the package, and with `--tree` every package of that.
  *
  * With `--sources` it also tries the package as npm builds it: from the URL of this repository, as it was last
  * committed, and from this folder.
  *
  * From elsewhere it takes only the packages that nact-groups depends on, from npm's cache or registry. If it cannot get
- * them, it says so and passes.
+ * them, it prints why it has skipped the rest. Where the variable CI is set, it fails instead.
  */
 import { spawnSync } from 'node:child_process';
 import { lstatSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -19,8 +18,6 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const project = mkdtempSync(path.join(tmpdir(), 'nact-groups-installed-'));
 const { devDependencies } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
-/** The limit for the installed package, both for the sum of its files and for the blocks that it takes on disk. */
-const bytesMax = 6_000_000;
 const npm = ['--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error'];
 
 function run(command, args, options = {}) {
@@ -43,15 +40,11 @@ function bin(name) {
   return path.join(root, '.ci/node_modules/.bin', name);
 }
 
-/** The size of a folder: the sum of its files, and what `du` shows where a block has 4 KiB, as on ext4 and APFS. */
-function sizeOf(folder) {
+/** The bytes that `du` shows for a folder where a block has 4 KiB, as on ext4 and APFS. */
+function sizeOnDisk(folder) {
   const block = 4096;
-  const entries = readdirSync(folder, { recursive: true }).map((name) => lstatSync(path.join(folder, name)));
-  const sum = (numbers) => numbers.reduce((one, other) => one + other, 0);
-  return {
-    bytes: sum(entries.map((entry) => (entry.isFile() ? entry.size : 0))),
-    onDisk: block + sum(entries.map((entry) => Math.max(1, Math.ceil(entry.size / block)) * block)),
-  };
+  const sizes = readdirSync(folder, { recursive: true }).map((name) => lstatSync(path.join(folder, name)).size);
+  return sizes.reduce((sum, size) => sum + Math.max(1, Math.ceil(size / block)) * block, block);
 }
 
 /** A program that makes a group and reads its state; `load` is the code that imports the modules. */
@@ -157,12 +150,14 @@ function check() {
     if (!asked.ok) {
       const why =
         /^npm error (?:network )?(request to .*|code E.*)$/m.exec(asked.text)?.[1] ?? asked.text.split('\n')[0];
-      console.log(`not installed into an empty project: npm's registry cannot be reached: ${why}`);
+      const reason = `the package is not installed into an empty project: npm's registry cannot be reached: ${why}`;
+      if (process.env.CI) throw new Error(reason);
+      console.log(`skipped: ${reason}`);
       return;
     }
   }
   if (!installed.ok) throw new Error(`npm install:\n${installed.text}`);
-  report(packed);
+  reportDependencies();
 
   const load = `import { dispatch, start } from 'nact';\nimport { ${names} } from 'nact-groups';\nimport { spawnSharded } from 'nact-groups/sharding';\nimport { testDomain } from 'nact-groups/testkit';`;
   const required = `const { dispatch, start } = require('nact');\nconst { ${names} } = require('nact-groups');\nconst { spawnSharded } = require('nact-groups/sharding');\nconst { testDomain } = require('nact-groups/testkit');`;
@@ -214,22 +209,18 @@ function checkSources() {
   console.log('npm builds it from a repository and from a folder');
 }
 
-/** Prints the sizes, and throws if the package is too large. */
-function report({ size, entryCount }) {
+/** Prints the sizes of the packages that come with this one. */
+function reportDependencies() {
   const modules = path.join(project, 'node_modules');
   const { packages } = JSON.parse(readFileSync(path.join(modules, '.package-lock.json'), 'utf8'));
   const kB = (bytes) => `${Math.round(bytes / 1000)} kB`;
-  const own = sizeOf(path.join(modules, 'nact-groups'));
-  console.log(`nact-groups: ${kB(size)} packed; ${entryCount} files of ${kB(own.bytes)}, ${kB(own.onDisk)} on disk`);
-  // the blocks are never less than the sum
-  if (own.onDisk > bytesMax) throw new Error(`the installed package takes more than ${kB(bytesMax)}`);
   const others = Object.keys(packages)
     .filter((folder) => !/(^|\/)(nact-groups|@types\/node|undici-types)$/.test(folder))
-    .map((folder) => ({ name: path.basename(folder), ...sizeOf(path.join(project, folder)) }))
+    .map((folder) => ({ name: path.basename(folder), onDisk: sizeOnDisk(path.join(project, folder)) }))
     .sort((one, other) => other.onDisk - one.onDisk);
   const onDisk = others.reduce((sum, each) => sum + each.onDisk, 0);
   const largest = others.slice(0, 8).map((each) => `${each.name} ${kB(each.onDisk)}`);
-  console.log(`with ${others.length} packages of others, ${kB(onDisk)} on disk: ${largest.join(', ')}, ...`);
+  console.log(`it brings ${others.length} packages of others, ${kB(onDisk)} on disk: ${largest.join(', ')}, ...`);
   if (process.argv.includes('--tree')) console.log(must('npm ls', 'npm', ['ls', '--all', '--omit=dev']).trim());
 }
 

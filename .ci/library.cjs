@@ -1,8 +1,8 @@
 /**
- * Loads the library's ES modules where `require` cannot, above all in Jest. The build copies this file to dist/commonjs.
+ * Loads the library's ES modules where `require` cannot, above all in Jest. The build copies this file to dist/package/commonjs.
  *
  * It turns each module into a function as it reads it, so the package needs no second copy of the code. Patterns suffice
- * for that: the compiler writes each import and export on a line of its own, the modules import each other in no circle,
+ * for that: the bundler writes each import and export on a line of its own, the modules import each other in no circle,
  * and none exports a variable that changes. Every line keeps its number, so stack traces name the real files.
  */
 'use strict';
@@ -59,10 +59,6 @@ function convert(source) {
         exported.push(`${alias}: ${from ? `$require(${from}).` : ''}${name}`);
       }
       return from ? `$require(${from});` : '';
-    })
-    .replace(/^export ((?:const|class|(?:async )?function\*?) ([\w$]+))/gm, (_, head, name) => {
-      exported.push(name);
-      return `       ${head}`;
     });
   return `'use strict';${body}\nreturn { ${exported.join(', ')} };`;
 }
@@ -78,7 +74,7 @@ function load(file) {
   // without a flag Jest has no `import()` either
   const $import = async (name) => ({ default: $require(name), ...$require(name) });
   // a module finds the files beside it by its URL; only the one with host/nact/copies.ts asks which copy of the library it is
-  const $url = pathToFileURL(file.endsWith(path.join('actors', 'joined.js')) ? __filename : file).href;
+  const $url = pathToFileURL(file.endsWith(path.join('actors', 'core.js')) ? __filename : file).href;
   const scope = { ...globals, $require, $import, $url };
   const body = convert(readFileSync(file, 'utf8'));
   // unlike `node:vm`, `eval` stays in the caller's realm; the inner function may declare a name of the scope anew
@@ -89,4 +85,9 @@ function load(file) {
   return loaded.get(file);
 }
 
-module.exports = { convert, load: (file) => load(path.resolve(__dirname, file)) };
+/** The exports of an entry. The mark tells a compiler's helper for `import * as` that they need no wrapping. */
+function entry(file) {
+  return Object.defineProperty(load(path.resolve(__dirname, file)), '__esModule', { value: true });
+}
+
+module.exports = { convert, entry };

@@ -12,11 +12,11 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const compiler = fileURLToPath(new URL('../node_modules/@typescript/native/bin/tsc', import.meta.url));
 
 if (existsSync(compiler)) {
-  const parts = ['tsconfig.shipped.json', 'actors'];
+  const parts = ['actors/inspector/page', 'bench'];
   const { status } = spawnSync(process.execPath, [compiler, '-b', ...parts], { cwd: root, stdio: 'inherit' });
   process.exitCode = status ?? 1;
-  if (status === 0) for (const step of ['./join.mjs', './commonjs.mjs']) await import(step);
-} else if (!existsSync(fileURLToPath(new URL('../dist/actors/index.js', import.meta.url)))) {
+  if (status === 0) await import('./bundle.mjs');
+} else if (!existsSync(fileURLToPath(new URL('../dist/package/actors/index.js', import.meta.url)))) {
   console.error(
     `nact-groups is not built, and what builds it is not installed: run \`npm ci && npm run build\` in ${root} first`,
   );

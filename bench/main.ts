@@ -13,7 +13,7 @@ interface Module {
 
 interface Entry {
   readonly what: string;
-  /** Loads the module on demand. The build joins all commands, so each takes optional packages only by `import()`. */
+  /** Loads the module on demand. */
   readonly load: () => Promise<Module>;
 }
 

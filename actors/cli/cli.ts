@@ -22,7 +22,7 @@ import type { WatchCommand } from './watch.js';
 
 const misunderstood = 2;
 const failed = 1;
-const { version } = createRequire(import.meta.url)('../../../package.json') as { version: string };
+const { version } = createRequire(import.meta.url)('nact-groups/package.json') as { version: string };
 
 async function program(): Promise<Command> {
   const cli = new Command('nact-groups')

@@ -16,12 +16,13 @@ const types: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** The folder `dist` of the package. */
+/** The folder that has the built `actors` and `lib`. */
 const compiled = fileURLToPath(new URL('../..', import.meta.url));
-/** Files that are not compiled lie beside the sources. */
-const sources = path.join(compiled, '..', 'actors', 'inspector', 'page');
 
 const { resolve } = createRequire(import.meta.url);
+/** A file of the page that is not compiled. It lies beside the sources. */
+const source = (name: string): string =>
+  path.join(resolve('nact-groups/package.json'), '../actors/inspector/page', name);
 /** The files that were read, so that no request holds up the node with the disk again. */
 const contents = new Map<string, Buffer>();
 
@@ -39,8 +40,8 @@ export function fileAt(url: URL, traces: ReadonlyMap<string, () => string>): [ty
 }
 
 function whereIs(address: string): string | null {
-  if (address === '/') return path.join(sources, 'index.html');
-  if (address === '/page.css' || address === '/icon.svg') return path.join(sources, address);
+  if (address === '/') return source('index.html');
+  if (address === '/page.css' || address === '/icon.svg') return source(address);
   if (address === '/uplot.js') return resolve('uplot/dist/uPlot.iife.min.js');
   if (address === '/uplot.css') return resolve('uplot/dist/uPlot.min.css');
   // modules; the pattern allows only names, so that no path leads out of these folders

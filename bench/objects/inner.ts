@@ -1,5 +1,6 @@
 /** What journals cost: methods with two inner calls and with none, beside the same without journals. */
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -34,6 +35,12 @@ export const innerClaims: readonly Claim[] = loads.map(({ what, method }, at) =>
   goal: ['<=', method === 'add' ? 1 : 2],
 }));
 
+/** The URL of the built folder `actors` in a package of any version. */
+function libraryIn(folder: string): string {
+  const main = createRequire(path.resolve(folder, 'package.json')).resolve('nact-groups');
+  return new URL('.', pathToFileURL(main)).href;
+}
+
 /** For each load, the microseconds of this version and of the other. */
 export async function measureInner(plan: ObjectsPlan, isDurable: boolean): Promise<number[][]> {
   const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-bench-'));
@@ -52,7 +59,7 @@ export async function measureInner(plan: ObjectsPlan, isDurable: boolean): Promi
   };
   try {
     const own = new URL('../../actors/', import.meta.url).href;
-    const other = plan.against && pathToFileURL(path.join(plan.against, 'dist/actors/')).href;
+    const other = plan.against && libraryIn(plan.against);
     const callers = [await startDomain(own, {}), await startDomain(other || own, other ? {} : { switchWhen: 'told' })];
     const values: number[][] = [];
     for (const load of loads)

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
+import { root } from '../root.js';
 
 /** The stacks of JGroups 2.12, the last line with `FLUSH`: FIFO or total order, without or with virtual synchrony. */
 const stacks = ['jgroups-fifo', 'jgroups-fifo-flush', 'jgroups-total', 'jgroups-total-flush'] as const;
@@ -86,7 +87,7 @@ export const systemPath = { ...process.env, PATH: `${process.env.PATH ?? ''}:/us
 export function missing(name: PeerName, modules: string): string[] {
   const { commands, client } = catalogue[name];
   // the programs in C and Java are in the repository, but not in the installed package
-  if (client === null && !existsSync(new URL('../../../bench/peers/cpg.c', import.meta.url)))
+  if (client === null && !existsSync(path.join(root, 'bench/peers/cpg.c')))
     return ['npm run bench -- peers, in a clone of the repository'];
   const packages = commands.flatMap(({ command, args, packages }) =>
     spawnSync(command, args, { env: systemPath }).error === undefined ? [] : [packages],

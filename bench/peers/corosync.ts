@@ -10,8 +10,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { Assignment } from '../protocol.js';
+import { root } from '../root.js';
 import { systemPath } from './catalogue.js';
 import { relay, serveProgram } from './program.js';
 import { startBound } from './server.js';
@@ -82,7 +82,7 @@ function link(folder: string, index: number, pid: number): void {
 function prepare(folder: string, members: number): void {
   mkdirSync(folder, { recursive: true });
   writeFileSync(path.join(folder, 'conf'), configOf(members));
-  const source = fileURLToPath(new URL('../../../bench/peers/cpg.c', import.meta.url));
+  const source = path.join(root, 'bench/peers/cpg.c');
   system('cc', '-O2', '-o', path.join(folder, 'cpg'), source, '-lcpg');
 }
 

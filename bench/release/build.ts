@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { UsageError } from '../options.js';
+import { root } from '../root.js';
 
 /** The URL of this tree's folder of benchmarks. */
 export const ownPrograms = new URL('..', import.meta.url).href;
 
-const root = fileURLToPath(new URL('../..', ownPrograms));
 const releasesPage = path.join(root, 'CONTRIBUTING.md');
 
 /** False in an installed package, which has no history. */
@@ -35,11 +35,22 @@ export function buildCommit(commit: string): string {
   runIn(root, 'git', 'archive', '--output', path.join(folder, 'sources.tar'), commit);
   runIn(folder, 'tar', '-xf', 'sources.tar');
   symlinkSync(path.join(root, 'node_modules'), path.join(folder, 'node_modules'));
-  runIn(folder, process.execPath, 'node_modules/@typescript/native/bin/tsc', '-b', 'tsconfig.shipped.json');
-  runIn(folder, process.execPath, '.ci/join.mjs');
-  const programs = path.join(folder, 'dist/bench/');
+  const programs = path.join(folder, build(folder), 'bench/');
   cpSync(fileURLToPath(ownPrograms), programs, { recursive: true });
   return pathToFileURL(programs).href;
+}
+
+/** Builds the sources in a folder, and returns where the package's code lies. */
+function build(folder: string): string {
+  const node = (...args: readonly string[]): string => runIn(folder, process.execPath, ...args);
+  if (!existsSync(path.join(folder, '.ci/join.mjs'))) {
+    node('.ci/prepare.mjs');
+    return 'dist/package';
+  }
+  // the build of release 0.5.0 and earlier ones
+  node('node_modules/@typescript/native/bin/tsc', '-b', 'tsconfig.shipped.json');
+  node('.ci/join.mjs');
+  return 'dist';
 }
 
 function runIn(cwd: string, program: string, ...args: readonly string[]): string {

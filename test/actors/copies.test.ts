@@ -37,14 +37,7 @@ test("a system of another copy of nact does not start, and the error names the l
 });
 
 test('the error for a system of another copy of the library says that there are two copies', async (t) => {
-  const copy = folder(t);
-  for (const part of ['lib', 'transport', 'actors']) {
-    cpSync(path.join(compiled, part), path.join(copy, part), {
-      recursive: true,
-      filter: (file) => !/\.(map|d\.ts)$/.test(file),
-    });
-  }
-  const other = (await import(pathToFileURL(path.join(copy, 'actors/index.js')).href)) as typeof library;
+  const other = (await import(pathToFileURL(path.join(compiled, 'package/actors/index.js')).href)) as typeof library;
   const node = patientSystem(t, memoryHub(), 'a');
   const member = library.spawnReplicated(node, (sum: number, n: number) => sum + n, 'g', { initialState: 0 });
   const both = /two copies of nact-groups: .*--install-links/;

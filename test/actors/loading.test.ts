@@ -1,13 +1,10 @@
-/** What a program loads: a few joined files, each module once, and rarely used parts only when it needs them. */
+/** What a program loads: a few large files, and rarely used parts only when it needs them. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import { build } from 'esbuild';
-import * as library from '../../actors/index.js';
-import { groups } from '../../actors/node/plugin.js';
-import * as toolkit from '../../actors/toolkit/index.js';
 import { run, type Ended } from '../harness/commands.js';
 import { root } from '../harness/stage.js';
 import { freshDomain } from '../harness/waiting.js';
@@ -34,7 +31,7 @@ const imports = `
   const { groups, memory, memoryHub } = await import('nact-groups');
   const { sharedMap } = await import('nact-groups/toolkit');`;
 
-const dist = `${pathToFileURL(path.join(root, 'dist')).href}/`;
+const dist = `${pathToFileURL(path.join(root, 'dist/package')).href}/`;
 const ownOf = (urls: readonly string[]): string[] =>
   urls.flatMap((url) => (url.startsWith(dist) ? [url.slice(dist.length)] : [])).sort();
 const packagesOf = (urls: readonly string[]): string[] =>
@@ -54,16 +51,13 @@ test('an import and a start load a few files, and neither winston nor a server n
   );
   const [imported, started] = JSON.parse(stdout) as [string[], string[]];
   t.deepEqual(ownOf(started), [
-    'actors/common/thrown.js',
+    'actors/common/common.js',
+    'actors/core.js',
     'actors/host/logging/winston.cjs',
     'actors/index.js',
-    'actors/joined.js',
     'actors/toolkit/index.js',
-    'actors/toolkit/jobs/pool/kill.js',
-    'actors/toolkit/jobs/pool/options.js',
-    'actors/toolkit/joined.js',
-    'lib/joined.js',
-    'transport/joined.js',
+    'actors/toolkit/jobs/pool/starting.js',
+    'actors/toolkit/toolkit.js',
   ]);
   const ofCbor = /^(cbor-extract|detect-libc|node-gyp-build-optional-packages|@cbor-extract)$/;
   t.deepEqual(
@@ -118,17 +112,18 @@ for (const [entries, absent] of [
   });
 }
 
-test("a job's thread loads nothing of the library but its own files", async (t) => {
-  const entryPoints = ['dist/actors/toolkit/jobs/pool/entry.js'];
+test("a job's thread loads nothing of the library but its own file", async (t) => {
+  const entryPoints = ['dist/package/actors/toolkit/jobs/pool/entry.js'];
   const survey = { bundle: true, packages: 'external', format: 'esm', write: false, metafile: true } as const;
   const { metafile } = await build({ ...survey, entryPoints, absWorkingDir: root });
-  for (const input of Object.keys(metafile.inputs)) t.regex(input, /\/jobs\/pool\/|\/common\/thrown\.js$/);
+  t.deepEqual(Object.keys(metafile.inputs), entryPoints);
 });
 
 test('the first line is written before the process exits, without winston', async (t) => {
   const { stdout, stderr } = await runProgram(
     t,
-    `${imports}
+    `const { start } = await import('nact');
+    const { groups, memory, memoryHub } = await import('./dist/actors/index.js');
     const system = start({ name: 's' }, groups({ domain: 'd', transport: memory(memoryHub()) }));
     const { log } = (await import('./dist/actors/host/registry.js')).hosts.get('s');
     log.info('not written');
@@ -141,27 +136,9 @@ test('the first line is written before the process exits, without winston', asyn
 
 test('a bundler finds winston', async (t) => {
   const survey = { bundle: true, platform: 'node', format: 'esm', write: false, metafile: true } as const;
-  const entryPoints = ['dist/actors/host/logging/logging.js'];
+  const entryPoints = ['dist/package/actors/index.js'];
   const { metafile } = await build({ ...survey, packages: 'external', entryPoints, absWorkingDir: root });
   t.true(Object.values(metafile.inputs).some((input) => input.imports.some((each) => each.path === 'winston')));
-});
-
-test('an internal module gives the same objects as the public API', (t) => {
-  t.is(groups, library.groups);
-});
-
-test('joining adds no export to an entry, and renames no class', async (t) => {
-  for (const [entry, joined] of [
-    ['actors/index.js', library],
-    ['actors/toolkit/index.js', toolkit],
-  ] as const) {
-    const survey = { format: 'esm', write: false, metafile: true, absWorkingDir: root } as const;
-    // only a bundle knows the names behind `export *`
-    const whole = { bundle: true, platform: 'node', packages: 'external' } as const;
-    const { metafile } = await build({ ...survey, ...whole, entryPoints: [`dist/modules/${entry}`] });
-    t.deepEqual(Object.keys(joined).sort(), Object.values(metafile.outputs)[0]?.exports.sort());
-    for (const [name, value] of Object.entries(joined)) if (/^[A-Z]/.test(name)) t.is((value as Error).name, name);
-  }
 });
 
 test('only durable objects load the storage engine', async (t) => {

@@ -1,4 +1,4 @@
-/** The manual's size, and its links: each leads to a file that is there, and to a heading of it. */
+/** The manual's links: each leads to a file that is there, and to a heading of it. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import test from 'ava';
 
@@ -77,12 +77,6 @@ test('the README leads to each page of the manual and each example, and CONTRIBU
     files.filter((file) => file !== index && !textOf(new URL(index, root)).includes(`(${file})`));
   t.deepEqual(missingIn('README.md', [...manual, ...filesIn('examples/', '.ts')]), []);
   t.deepEqual(missingIn('CONTRIBUTING.md', internals), []);
-});
-
-test('the manual has at most 25 pages and 35,000 words', (t) => {
-  const words = manual.flatMap((page) => readFileSync(new URL(page, root), 'utf8').match(/\S+/g) ?? []);
-  t.true(manual.length <= 25, `${manual.length} pages`);
-  t.true(words.length <= 35_000, `${words.length} words`);
 });
 
 test('the pages that errors, docstrings and comments name are there', (t) => {

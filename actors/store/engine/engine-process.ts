@@ -29,7 +29,7 @@ function findProgram(): string {
   if (/^file:.*\/level-process\.js$/.test(beside) && existsSync(fileURLToPath(beside))) return fileURLToPath(beside);
   // this module is part of a bundle
   const manifest = createRequire(import.meta.url).resolve(['nact-groups', 'package.json'].join('/'));
-  return join(dirname(manifest), 'dist/actors/store/engine/level-process.js');
+  return join(dirname(manifest), 'dist/package/actors/store/engine/level-process.js');
 }
 
 function start(): ChildProcess {

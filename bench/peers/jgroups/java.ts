@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { Network } from '../../processes.js';
+import { root } from '../../root.js';
 import { jgroupsJar, type JGroupsName } from '../catalogue.js';
 
 type Program = 'Rates' | 'Events';
@@ -18,7 +18,7 @@ export function compiled(): string {
   if (known !== undefined) return known;
   const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-jgroups-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  const cwd = fileURLToPath(new URL('../../../../bench/peers/jgroups', import.meta.url));
+  const cwd = path.join(root, 'bench/peers/jgroups');
   execFileSync('javac', ['-cp', jgroupsJar, '-d', folder, 'Rates.java', 'Events.java'], { cwd, stdio: 'pipe' });
   return (process.env[classesVariable] = folder);
 }

@@ -16,7 +16,7 @@ if (!hasNamespaces) console.log('a machine without a network is not tried: it ne
     '-c',
     line,
     process.execPath,
-    `${root}/dist/actors/cli/cli.js`,
+    `${root}/dist/package/actors/cli/cli.js`,
   ]);
   t.regex(stderr, /^error: no node/m);
 });

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import test from 'ava';
 
 const entry = new URL('../../../actors/index.js', import.meta.url).href;
-const cli = fileURLToPath(new URL('../../../actors/cli/cli.js', import.meta.url));
+const cli = fileURLToPath(new URL('../../../package/actors/cli/cli.js', import.meta.url));
 /** Removes the function before anything is loaded. What remains equals Node.js 22.1. */
 const older = "import zlib from 'node:zlib'; delete zlib.crc32;";
 const preload = `data:text/javascript,${encodeURIComponent(older)}`;

@@ -1,4 +1,4 @@
-/** The client is small, needs nothing of Node.js, and works in Bun, Deno and React. */
+/** The client needs nothing of Node.js, and works in Bun, Deno and React. */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { gzipSync } from 'node:zlib';
 import test from 'ava';
 import { build } from 'esbuild';
 import ts from 'typescript';
@@ -15,16 +14,13 @@ import { closeBrowser, openPage, until, whyNoBrowser } from '../inspector/browse
 import { startSite } from './site.js';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
-const entry = path.join(root, 'dist/actors/client/index.js');
+const entry = path.join(root, 'dist/package/actors/client/index.js');
 const forBrowsers = { bundle: true, write: false, platform: 'browser', format: 'esm', metafile: true } as const;
 
 test.after.always(closeBrowser);
 
-test('the client takes less than 10 kB with gzip, and imports only itself', async (t) => {
-  const { outputFiles, metafile } = await build({ ...forBrowsers, entryPoints: [entry] });
-  const bytes = gzipSync(outputFiles[0]!.contents).length;
-  t.log(`${bytes} bytes`);
-  t.true(bytes < 10_000);
+test('the client imports only itself', async (t) => {
+  const { metafile } = await build({ ...forBrowsers, entryPoints: [path.join(root, 'dist/actors/client/index.js')] });
   t.deepEqual(
     Object.keys(metafile.inputs).filter((file) => !file.includes('actors/client/')),
     [],

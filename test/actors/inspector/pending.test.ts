@@ -114,7 +114,7 @@ test('the time of a timer has a unit that fits', (t) => {
 test('watch --json prints the timers and sends of another process', async (t) => {
   const domain = freshDomain();
   await ordersIn(patientSystem(t, memoryHub(), 'a', { domain, transport: udpMulticast() }), ['stock']);
-  const cli = fileURLToPath(new URL('../../../actors/cli/cli.js', import.meta.url));
+  const cli = fileURLToPath(new URL('../../../package/actors/cli/cli.js', import.meta.url));
   const watch = startEventProcess(stageOf(t), 'watch', process.execPath, [cli, 'watch', '--domain', domain, '--json']);
   t.like(await watch.event(({ event }) => event === 'pending', 'pending'), {
     group: 'orders',

@@ -130,7 +130,7 @@ test('the terminal shows the tables, without control characters', async (t) => {
 test('watch --json prints the tables of another process', async (t) => {
   const domain = freshDomain();
   await stockIn(patientSystem(t, memoryHub(), 'a', { domain, transport: udpMulticast() }));
-  const cli = fileURLToPath(new URL('../../../actors/cli/cli.js', import.meta.url));
+  const cli = fileURLToPath(new URL('../../../package/actors/cli/cli.js', import.meta.url));
   const watch = startEventProcess(stageOf(t), 'watch', process.execPath, [cli, 'watch', '--domain', domain, '--json']);
   t.like(await watch.event(({ event }) => event === 'summary', 'summary'), { group: 'stock', tables: inStock(0) });
 });

@@ -1,10 +1,12 @@
 /** The example of the auctions. */
 import test from 'ava';
-import { read } from '../../../actors/index.js';
+import { read } from 'nact-groups';
+import { testDomain } from 'nact-groups/testkit';
 import { auctionHouse, type SendMail } from '../../../examples/auctions.js';
 import { run, shows } from '../../harness/examples.js';
 import { freshDomain } from '../../harness/waiting.js';
-import { domainOf, upTo } from './scripted.js';
+
+const named = (stem: string, length: number): string[] => Array.from({ length }, (_, n) => `${stem}${n}`);
 
 test.serial(
   'a deploy of a new rule, under load and crashes, loses no money, and each winner gets one mail',
@@ -14,8 +16,9 @@ test.serial(
     const sendMail: SendMail = async ({ id, to, text }) => {
       if (mails.size < mails.set(id, `${to}: ${text}`).size) throw new Error('no answer');
     };
-    const domain = await domainOf(t, { nodes: 4, spawn: (system) => auctionHouse(system, sendMail) });
-    const [lots, bidders] = [upTo(5).map((n) => `lot${n}`), upTo(7).map((n) => `bidder${n}`)];
+    const domain = await testDomain({ nodes: 4, spawn: (system) => auctionHouse(system, sendMail) });
+    t.teardown(() => domain.stop());
+    const [lots, bidders] = [named('lot', 5), named('bidder', 7)];
     const accepted: string[] = [];
     let count = 0;
     await domain.deploy((system) => auctionHouse(system, sendMail, 5), {

@@ -11,8 +11,8 @@ import {
   spawnReplicated,
   switchVersion,
   versions,
-} from 'nact-groups';
-import { spawnSharded } from 'nact-groups/sharding';
+} from '../../../actors/index.js';
+import { spawnSharded } from '../../../actors/sharding/index.js';
 import {
   GuaranteeViolated,
   MembersStopped,
@@ -21,7 +21,7 @@ import {
   testDomain,
   type TestDomain,
   type TestNode,
-} from 'nact-groups/testkit';
+} from '../../../actors/testkit/index.js';
 import { hostOf } from '../../../actors/host/registry.js';
 
 type Till = GroupRef<number, number>;

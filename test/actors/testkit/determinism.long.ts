@@ -6,7 +6,12 @@ import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import test from 'ava';
-import { expectDeterministic, Misused, NotDeterministic, type DeterminismCheck } from 'nact-groups/testkit';
+import {
+  expectDeterministic,
+  Misused,
+  NotDeterministic,
+  type DeterminismCheck,
+} from '../../../actors/testkit/index.js';
 import { encode } from '../../../actors/codec/encoder.js';
 import { holdClock, replay, type Reducer, type Replayed } from '../../../actors/testkit/replay.js';
 import { noRefs } from '../../../actors/codec/wire-format.js';

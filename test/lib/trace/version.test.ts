@@ -1,7 +1,7 @@
 /** VERSION, on the trace of a real switch with a joiner and a replay, and on doctored copies of it. */
 import test from 'ava';
-import { multicast, spawnReplicated, switchVersion } from 'nact-groups';
-import { testDomain } from 'nact-groups/testkit';
+import { multicast, spawnReplicated, switchVersion } from '../../../actors/index.js';
+import { testDomain } from '../../../actors/testkit/index.js';
 import { check } from '../../../lib/trace/check.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { parseTrace } from '../../../lib/trace/parse.js';

@@ -34,7 +34,7 @@ test('CommonJS tests pass under Jest, and Jest exits', async (t) => {
 
 test('every export has its conditions for `require`', (t) => {
   for (const [key, { require, default: file }] of entries) {
-    t.like(require, { 'module-sync': file, module: file, bun: file }, `${key}: run node .ci/commonjs.mjs --update`);
+    t.like(require, { 'module-sync': file, module: file, bun: file }, key);
   }
 });
 
@@ -52,7 +52,7 @@ test('`require` gives Node.js and bundlers the same modules as `import`', async 
     metafile: true,
     logLevel: 'silent',
   });
-  t.regex(metafile.inputs['<stdin>']?.imports[0]?.path ?? '', /dist\/actors\//);
+  t.regex(metafile.inputs['<stdin>']?.imports[0]?.path ?? '', /dist\/package\//);
 });
 
 /** The literals of a text, but for those that could name a module: the loader repeats these. */
@@ -68,8 +68,8 @@ function literalsOf(text: string): string[] {
 }
 
 test("Jest's loader gives each module the exports that it has, and changes no string", async (t) => {
-  const loader = createRequire(import.meta.url)('../../../commonjs/library.cjs') as {
-    load(file: string): object;
+  const loader = createRequire(import.meta.url)('../../../package/commonjs/library.cjs') as {
+    entry(file: string): object;
     convert(source: string): string;
   };
   const entryPoints = entries.map(([, conditions]) => path.join(root, conditions.default));
@@ -78,7 +78,7 @@ test("Jest's loader gives each module the exports that it has, and changes no st
   for (const input of Object.keys(metafile.inputs).filter((each) => !each.endsWith('.cjs'))) {
     const file = path.join(root, input);
     const module = (await import(pathToFileURL(file).href)) as object;
-    t.deepEqual(Object.keys(loader.load(file)).sort(), Object.keys(module).sort(), input);
+    t.deepEqual(Object.keys(loader.entry(file)).sort(), Object.keys(module).sort(), input);
     const source = readFileSync(file, 'utf8');
     const strings = literalsOf(source);
     t.deepEqual(literalsOf(loader.convert(source)), ['use strict', ...strings], input);

@@ -14,6 +14,6 @@ maybe(`\`require\` gives Bun and Deno the same modules as \`import\`${lack}`, as
     [deno, 'eval'],
   ] as const) {
     const { stdout, stderr } = await run(command, [flag, source], { cwd: root });
-    t.is(stdout.trim(), path.join(root, 'dist/actors/index.js'), stderr);
+    t.is(stdout.trim(), path.join(root, 'dist/package/actors/index.js'), stderr);
   }
 });

@@ -42,12 +42,7 @@ test('a bundle uses the installed engine, or says what is missing', async (t) =>
 
   const installed = join(folder, 'node_modules/nact-groups');
   mkdirSync(installed, { recursive: true });
-  for (const part of [
-    'package.json',
-    'dist/actors/store/engine',
-    'dist/actors/disk/engine.js',
-    'dist/actors/disk/task-queue.js',
-  ])
+  for (const part of ['package.json', 'dist/package/actors/store/engine/level-process.js'])
     cpSync(join(root, part), join(installed, part), { recursive: true });
   t.regex(await output(), /^failed .*Cannot find package 'classic-level'.*optional dependencies/);
   t.false(existsSync(path));

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { start } from 'nact';
-import { backup, domain, groups, leaveDomain, versions } from 'nact-groups';
+import { backup, domain, groups, leaveDomain, versions } from '../../../actors/index.js';
 import { combineLatest, filter, firstValueFrom } from 'rxjs';
 import { unfinishedAt } from '../../verification/transactions/rest.js';
 import type { Word } from '../../verification/transactions/told.js';

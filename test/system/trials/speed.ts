@@ -29,7 +29,7 @@ export const speed: Trial = {
     const file = path.join(stage.folder, 'bench.json');
     const sizes = ['--sizes', '100,1k,10k', '--senders', 'one,all', '--orders', 'total'];
     const effort = length === 'long' ? [] : ['--quick'];
-    const script = path.join(root, 'dist/bench/main.js');
+    const script = path.join(root, 'dist/package/bench/main.js');
     const args = [script, ...sizes, ...effort, '--json', file];
     const { code, stdout, stderr } = await run(process.execPath, args, { millisMax: benchMillisMax });
     console.log(stdout);

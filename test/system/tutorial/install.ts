@@ -16,8 +16,7 @@ const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'
 export function pack(folder: string): string {
   // a copy without scripts: npm 10 runs `prepare` despite --ignore-scripts, which would rebuild under other tests
   const copy = path.join(folder, 'package');
-  const built = ['lib', 'transport', 'actors', 'commonjs', 'types'].map((part) => `dist/${part}`);
-  for (const part of built) cpSync(path.join(root, part), path.join(copy, part), { recursive: true });
+  cpSync(path.join(root, 'dist/package'), path.join(copy, 'dist/package'), { recursive: true });
   writeFileSync(path.join(copy, 'package.json'), JSON.stringify({ ...manifest, scripts: {} }));
   const args = ['pack', '--silent', '--offline', copy];
   return path.join(folder, execFileSync('npm', args, { cwd: folder, encoding: 'utf8' }).trim());

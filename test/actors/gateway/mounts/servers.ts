@@ -38,7 +38,7 @@ function writeNextProject({ folder }: Stage): string {
   const routes = path.join(project, 'app/api/[...path]');
   mkdirSync(routes, { recursive: true });
   symlinkSync(path.join(root, 'node_modules'), path.join(folder, 'node_modules'));
-  for (const part of ['package.json', 'dist/lib', 'dist/transport', 'dist/actors'])
+  for (const part of ['package.json', 'dist/package'])
     cpSync(path.join(root, part), path.join(project, 'node_modules/nact-groups', part), { recursive: true });
   symlinkSync(toolFile('next'), path.join(project, 'node_modules/next'));
   const app = readFileSync(new URL('./app.js', import.meta.url), 'utf8').replace(/\/\/# source.*/, '');

@@ -1,6 +1,16 @@
 /** Applies the steps of a program to its processes, and tells the ledger. */
 import { dispatch } from 'nact';
-import { ask, flush, groupRef, leave, leaveDomain, multicast, read, type View, views } from 'nact-groups';
+import {
+  ask,
+  flush,
+  groupRef,
+  leave,
+  leaveDomain,
+  multicast,
+  read,
+  type View,
+  views,
+} from '../../../../actors/index.js';
 import { cutOnly } from '../../../harness/simulated-faults.js';
 import { mayDie, mayLeave, mayStandStill } from './guard.js';
 import type { Said } from './ledger.js';

@@ -1,6 +1,6 @@
 /** One incarnation of a process in a program: a node of the test kit with its condition. */
-import type { GroupRef, View } from 'nact-groups';
-import type { TestNode } from 'nact-groups/testkit';
+import type { GroupRef, View } from '../../../../actors/index.js';
+import type { TestNode } from '../../../../actors/testkit/index.js';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { knownConfig } from '../../../../lib/membership/restart/votes.js';
 

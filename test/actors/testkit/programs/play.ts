@@ -8,7 +8,7 @@
  * - LEAVE: a `leaveDomain` ends within `leaveWithin`; with a last copy and no quorum, {@link handOverWithin} later,
  *   or {@link restWithin} after the quorum's return.
  */
-import { read } from 'nact-groups';
+import { read } from '../../../../actors/index.js';
 import { hostOf } from '../../../../actors/host/registry.js';
 import type { Excused } from '../../../verification/excusing/tally.js';
 import { excuses } from './excuses.js';

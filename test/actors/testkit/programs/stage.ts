@@ -1,7 +1,7 @@
 /** The stage of a program: a simulated domain, its processes, and its time. */
 import type { Ref } from 'nact';
-import { spawnReplicated, type Context } from 'nact-groups';
-import { testDomain, type TestDomain } from 'nact-groups/testkit';
+import { spawnReplicated, type Context } from '../../../../actors/index.js';
+import { testDomain, type TestDomain } from '../../../../actors/testkit/index.js';
 import { Ledger } from './ledger.js';
 import { createIncarnation, type Incarnation, type Log } from './incarnation.js';
 import { hasReached } from './moments.js';

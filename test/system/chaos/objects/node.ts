@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { start } from 'nact';
-import { domain, groups, leaveDomain, versions } from 'nact-groups';
+import { domain, groups, leaveDomain, versions } from '../../../../actors/index.js';
 import { combineLatest, filter, firstValueFrom } from 'rxjs';
 import { allSteps, sightOf, steps } from '../../../actors/splitting/steps.js';
 import { leftoversAt, removeOrphansAt } from '../../../verification/objects/leftovers.js';

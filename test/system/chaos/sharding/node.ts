@@ -5,8 +5,8 @@
 import { randomInt } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { dispatch, start } from 'nact';
-import { ask, domain, groups, leaveDomain, multicast, read } from 'nact-groups';
-import { type KeyedContext, type SpawnedSharded, spawnSharded } from 'nact-groups/sharding';
+import { ask, domain, groups, leaveDomain, multicast, read } from '../../../../actors/index.js';
+import { type KeyedContext, type SpawnedSharded, spawnSharded } from '../../../../actors/sharding/index.js';
 import { filter, firstValueFrom } from 'rxjs';
 import { monotonic } from '../../../harness/waiting.js';
 import { type Call, due, reads, type Result, sent, type Setup, writes } from './told.js';
