@@ -321,6 +321,8 @@ function explainMember(member: LocalMember): Explanation {
   if (unstable > received) waiting.push(`${unstable - received} multicasts wait for all members to receive them`);
   if (received > 0)
     waiting.push(`${received} multicasts, which all members have received, wait for this member's own function`);
+  const pauses = host.checkpointPauses.explain(ownerOfGroup(member.group));
+  if (pauses !== undefined) waiting.push(pauses);
   waiting.push(...(member.sharded?.waiting() ?? []));
   for (const { why } of member.membership.comparing.differences?.values() ?? []) waiting.push(why);
   const rollout = rollouts.get(member);

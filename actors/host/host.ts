@@ -39,6 +39,7 @@ import type { Runtime, Timer } from './runtime/runtime.js';
 import type { ShardLane, ShardRoute } from './shard-route.js';
 import type { Ticker } from './runtime/ticker.js';
 import type { Role } from './role.js';
+import type { CheckpointPauses } from './journal/checkpoint-pauses.js';
 import type { Disk } from './journal/journal.js';
 import type { Merging } from './replica/merging.js';
 import type { ShardedStatus } from './sharded-status.js';
@@ -169,6 +170,7 @@ export interface Host {
   readonly lanes: Map<string, ShardLane>;
   /** The rows of its stored shards, and their cache. */
   readonly tablets: Tablets;
+  readonly checkpointPauses: CheckpointPauses;
   readonly layers: LayerExchange;
   readonly sendHolds: SendHolds;
   readonly deletions: Deletions;

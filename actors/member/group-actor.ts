@@ -9,6 +9,7 @@
 import type { GroupItem, RequestId } from '../../lib/events.js';
 import { isCurrent, isGone } from '../../lib/member/phase.js';
 import { consumeQuietly } from '../../lib/node/group-events.js';
+import { ownerOfGroup } from '../../lib/shard-names.js';
 import { hasPending } from '../host/replica/system-state.js';
 import { type LocalMember, schedule, tell } from '../host/host.js';
 import type { Budget } from '../host/runtime/run-loop.js';
@@ -91,7 +92,7 @@ export function enqueueOver(member: LocalMember, status: 'left' | 'excluded', wh
 export function runBatch(member: LocalMember, budget: Budget): void {
   if (isGone(member)) return;
   member.batch = 'running';
-  if (member.isDurable && awaitsFlush(member)) return pause(member);
+  if (member.isDurable && awaitsFlush(member)) return pauseForCheckpoint(member);
   applyItems(member, budget);
 }
 
@@ -119,6 +120,15 @@ function isFull({ host: { incarnation } }: LocalMember, { client }: RequestId): 
 
 function pause(member: LocalMember): void {
   member.host.runtime.after(1, () => endBatch(member));
+}
+
+function pauseForCheckpoint(member: LocalMember): void {
+  const { runtime, checkpointPauses } = member.host;
+  const since = runtime.now();
+  runtime.after(1, () => {
+    checkpointPauses.note(ownerOfGroup(member.group), since);
+    endBatch(member);
+  });
 }
 
 /** Such items leave the state alone. They are frequent, and would use up the credit of the mutation guard. */

@@ -10,6 +10,7 @@ import { hosts, logFieldsOf, registerHost } from '../host/registry.js';
 import type { Host } from '../host/host.js';
 import { beginLeaveDomain, wrapSystem } from './leave-domain.js';
 import { outside, type NactActor, type NactSystem } from '../host/nact/nact-internals.js';
+import { CheckpointPauses } from '../host/journal/checkpoint-pauses.js';
 import { actorLogger, withFields } from '../host/logging/logging.js';
 import { limitedLog } from '../host/logging/log-limit.js';
 import { resolveOptions } from '../host/options/options.js';
@@ -113,6 +114,11 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       deadLettersTo: new Map(),
       routes: new Map(),
       tablets: new Tablets({ bytesMax: options.cacheBytesMax }),
+      checkpointPauses: new CheckpointPauses(
+        options.cacheBytesMax,
+        () => runtime.now(),
+        (text) => log.warn(text),
+      ),
     };
     Object.assign(host, { refs: refCodec(host) });
     registerHost(host);

@@ -41,6 +41,7 @@ export interface Site {
   readonly quota: Quota;
   readonly room: Room;
   readonly notices: Notices;
+  readonly pauses: Runner['pauses'];
   readonly report: Report;
   readonly tally: Tally;
   readonly turns: Turns;
@@ -182,6 +183,10 @@ export class Coordinator implements Runner {
 
   warn(topic: string, text: string): void {
     this.site.notices.warn(topic, text);
+  }
+
+  get pauses(): Runner['pauses'] {
+    return this.site.pauses;
   }
 
   spend(millis: number): void {

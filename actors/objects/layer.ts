@@ -1,6 +1,7 @@
 /** The objects of one name in one process: its clients, its replicas and its coordinators, as a layer over keyed actors. */
 import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
 import { domain, type FullEnvironment } from '../api/index.js';
+import { checkpointPausesOf } from '../api/tablets.js';
 import type { Cells, Connection, KeyedContext, FullPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { layerBrowser } from '../common/browsing.js';
 import { invalid } from '../common/checks.js';
@@ -84,6 +85,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   readonly quota: Quota;
   readonly room: Room;
   readonly notices: Notices;
+  readonly pauses: Site['pauses'];
   readonly report: Report;
   readonly turns: Turns;
   readonly directory: Directory;
@@ -115,6 +117,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     this.quota = new Quota(kind);
     this.room = new Room(this, registry.layers);
     this.notices = new Notices(kind);
+    this.pauses = checkpointPausesOf(env.system);
     kind.onFailedUpgrade = (key, why) => this.notices.warnOfObject('upgrade', key, why);
     this.report = new Report(kind, this.notices, (place) => this.clientAt(place));
     this.monitor = new Monitor(env.codec, this.#clients, this);

@@ -106,6 +106,8 @@ export interface Runner extends Spender, Pick<Term<never, never, never>, 'addres
   load<T>(trial: () => unknown, then: () => T): Later<T | undefined>;
   /** Tells the log and `explain` of a doubtful method. */
   warn(topic: string, text: string): void;
+  /** Describes the node's recent pauses for checkpoints, if they explain a delay. */
+  readonly pauses?: { within(millis: number): string | undefined } | undefined;
   /** The context for the span of a send, if spans are recorded. */
   traceOf?(method: string): Uint8Array | undefined;
 }
@@ -446,10 +448,12 @@ export class Run implements Guarded, Staging {
 
   #tooLate(): Error {
     const { timeLimit } = this.runner.kind.limits;
-    const remedy =
+    const usual =
       this.resumes > 0
         ? 'the whole stream counts, so raise timeLimit in the options of spawnObjects'
         : 'raise timeLimit, or use a jobs queue';
+    const pauses = this.runner.pauses?.within(timeLimit);
+    const remedy = pauses === undefined ? usual : `at its node, ${pauses}; if the method itself is slow, ${usual}`;
     return new CallFailed(
       'time-limit',
       `${this.title} has taken more than ${timeLimit} ms, and commits nothing: ${remedy}`,

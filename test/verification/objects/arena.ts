@@ -44,6 +44,8 @@ export abstract class Arena<Actors extends Player = Player, Word extends { event
   openSplits = 0;
   /** The promises of a killed process still settle, but it tells nothing. */
   readonly #killed = new Set<string>();
+  /** The nodes whose disks get their speed back at the next rest, with their usual times for a sync. */
+  readonly #slowed = new Map<string, readonly [number, number]>();
   #processes = 0;
 
   constructor(
@@ -158,6 +160,16 @@ export abstract class Arena<Actors extends Player = Player, Word extends { event
     this.domain[how](node);
   }
 
+  /**
+   * Makes a node's disk slow. With the default cache it stays so. Behind a reduced cache it would keep the actors paused
+   * for checkpoints (CP6), and the workload would outrun them, so there it recovers at the next rest.
+   */
+  slowDisk(node: string): void {
+    const disk = this.domain.disk(node);
+    if (this.plan.cacheBytesMax !== undefined && !this.#slowed.has(node)) this.#slowed.set(node, disk.syncDelay);
+    disk.syncDelay = [2, 15];
+  }
+
   /** Lets a node leave. Its open calls must still succeed. */
   async leave(node: string): Promise<void> {
     const { actors, system } = this.domain.node(node);
@@ -173,6 +185,8 @@ export abstract class Arena<Actors extends Player = Player, Word extends { event
     this.boot();
     await this.until(() => this.#unrest());
     for (const outage of this.outages) outage.until = Math.min(outage.until, this.domain.now);
+    for (const [node, syncDelay] of this.#slowed) this.domain.disk(node).syncDelay = syncDelay;
+    this.#slowed.clear();
   }
 
   #unrest(): string | undefined {

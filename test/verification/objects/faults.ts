@@ -117,7 +117,7 @@ const roughOnDisk: Readonly<Record<string, Fault>> = {
   ...rough,
   'kill of several': async (world) => kill(world, await several(world)),
   async 'power loss of all hosts'(world) {
-    for (const node of world.hosts) world.domain.disk(node).syncDelay = [2, 15];
+    for (const node of world.hosts) world.slowDisk(node);
     await aim(world);
     await kill(world, world.hosts, 'losePower');
   },
