@@ -16,8 +16,8 @@ process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const logs = 'dist/logs';
 /** A program that is stopped has so long to remove its processes and namespaces. */
 const graceMillis = 5000;
-/** With this mark a program tells of a failure, although it goes on. */
-const failureMark = /^ *✘.*/m;
+/** With this mark a program tells of a failure, although it goes on. After a colon the next line has the cause. */
+const failureMark = /^ *✘(.*:\n)?.*/m;
 
 export const inMinutes = (minutes) => performance.now() + 60_000 * minutes;
 export const clock = (millis) => new Date(millis).toISOString().slice(11, 19);
@@ -110,7 +110,7 @@ export async function run(job, { until = Infinity, deadline = Infinity } = {}) {
   else signal(-child.pid, 'SIGKILL');
   await closed;
   const isWhole = end.verdict === 'passed' && !end.isStopped;
-  const why = isWhole ? undefined : (failureMark.exec(output)?.[0].trim() ?? end.why);
+  const why = isWhole ? undefined : (failureMark.exec(output)?.[0].trim().replace(/\s+/g, ' ') ?? end.why);
   const seedsPassed = isWhole ? seeds.length : Math.max(0, seeds.length - 1);
   const verdict = why ? 'failed' : end.verdict;
   return { title, verdict, why, seedsPassed, seed: seeds.at(-1), millis: performance.now() - from, log, output };

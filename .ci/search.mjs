@@ -36,7 +36,7 @@ export async function search(names, { until, deadline, cores, tree }) {
     const result = await run(job, { until: turnEnd, deadline });
     tally.millis += result.millis - turnMillis;
     tally.passed += playsSeeds ? result.seedsPassed : Number(result.verdict === 'passed');
-    report(playsSeeds ? { ...result, title: `${name}: ${result.seedsPassed} seeds have passed` } : result);
+    report(playsSeeds ? { ...result, title: `${name}: ${result.seedsPassed} passed` } : result);
     if (result.verdict !== 'failed') return;
     tally.hasFailed = true;
     keepFailure(job, result, tree);
@@ -54,9 +54,9 @@ export async function search(names, { until, deadline, cores, tree }) {
     if (isAlone || running.size >= cores) await Promise.race(running);
   }
   await Promise.all(running);
-  console.log('\nmethod        weight  time      passed');
+  console.log('\nmethod        weight  time      seeds or runs');
   for (const { name, millis, passed, hasFailed } of tallies) {
-    const count = `${passed} ${methods[name].playsSeeds ? 'seeds' : 'runs'}${hasFailed ? ', then it failed' : ''}`;
+    const count = `${passed} passed${hasFailed ? ', 1 failed' : ''}`;
     console.log(`${name.padEnd(14)}${String(weightOf(name)).padEnd(8)}${clock(millis)}  ${count}`);
   }
   return tallies;

@@ -12,7 +12,7 @@ test('a hunt ends after its minutes, plays no seed twice, and says how far it go
   t.true(performance.now() - from >= 1800);
   const seeds = clone.noted('passes').map(([seed]) => seed);
   t.is(new Set(seeds).size, seeds.length);
-  const passed = Number(/\ncalm +1 +\S+ +(\d+) seeds\n/.exec(stdout)?.[1]);
+  const passed = Number(/\ncalm +1 +\S+ +(\d+) passed\n/.exec(stdout)?.[1]);
   t.true(passed > 0 && passed <= seeds.length && passed < 1000, stdout);
   t.true(stdout.endsWith(`\n${passed} passed, 0 failed\n`));
   t.is(status, 0);
@@ -69,7 +69,7 @@ test('an interruption keeps a failure whose program still runs, blames no other 
   t.is((await ended).status, 130);
   t.deepEqual(
     clone.failures().map(({ replay, why }) => [replay, why]),
-    [['npm run verify -- bad --input AAAA', '✘ a promise is broken']],
+    [['npm run verify -- bad --input AAAA', '✘ broken: TOTAL']],
   );
   t.deepEqual(pids.filter(isRunning), []);
 });

@@ -28,7 +28,7 @@ const manners: Record<string, () => void> = {
   crashes: () => process.kill(process.pid, 'SIGKILL'),
   hangs: hang,
   'fails-slowly'() {
-    console.log('✘ a promise is broken\nagain with --input AAAA');
+    console.log('✘ broken:\n  TOTAL\nagain with --input AAAA');
     hang();
   },
   'hangs-on-hosts'() {
