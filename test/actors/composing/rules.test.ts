@@ -1,7 +1,4 @@
-/**
- * One scenario for each part of the rules M1 to M9 in docs/internals/protocol.md. `npm run verify -- mutants composing` takes
- * each part out, and its scenario must fail.
- */
+/** One scenario for each part of the rules M1 to M9 in docs/internals/protocol.md. */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref } from 'nact';
 import {

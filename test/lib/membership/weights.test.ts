@@ -43,3 +43,14 @@ test('a node without weight changes nothing in a domain that lacks weight', (t) 
   w.run(10_000);
   t.is(w.get('a').membership.config, config);
 });
+
+test('D17: nodes leave only while those that stay have more than the minimum weight', (t) => {
+  const w = new World(1, { minimumWeight: 2 });
+  w.startAll(['a', 'b', 'c', 'd']);
+  w.until('four', () => w.settled(), 5000);
+  w.run(300);
+  w.leave('c');
+  w.leave('d');
+  w.run(500);
+  t.is(w.get('a').membership.config?.nodes.length, 3);
+});

@@ -3,7 +3,7 @@
  * to what must not be is a scenario that shows it.
  */
 import test from 'ava';
-import { mutants } from '../mutants/list.js';
+import { mutants } from '../mutants/all.js';
 import { libraryChecker, libraryCore } from '../simulation/library.js';
 import type { Checker } from '../simulation/run.js';
 import { type Start, begin } from './begin.js';

@@ -77,7 +77,7 @@ const options = {
 } as const;
 async function main(): Promise<boolean> {
   const { values, positionals } = readCommandLine(usage, options, true);
-  // a mutant's folder has no mutants of its own
+  // only this needs the compiler
   if (values.mutants) return (await import('./mutants.js')).tryMutants(positionals, values.out, values.json);
   const task = understood(usage, () => readTask(values));
   return run(task, values.json, values.out);

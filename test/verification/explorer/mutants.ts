@@ -6,15 +6,15 @@
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { discard, prepare } from '../mutants/build.js';
-import { type Mutant, mutants } from '../mutants/list.js';
+import { mutantCalled } from '../mutants/all.js';
+import type { Mutant } from '../mutants/mutant.js';
+import { inSandbox } from '../mutants/sandbox.js';
 
 /** Worlds in which mutants are looked for, and those that are missed in each. */
 export const worlds: readonly { readonly options: string; readonly mutants: readonly string[] }[] = [
   {
     options: '--members 3 --joins 0 --crashes 1',
     mutants: [
-      'the shortcut is taken although ack vectors differ',
       'the cut is the least instead of the most',
       'have-all is said without having all',
       'buffers are freed before all have received',
@@ -30,7 +30,7 @@ export const worlds: readonly { readonly options: string; readonly mutants: read
   },
   {
     options: '--joins 0 --multicasts fifo,fifo --astray 1',
-    mutants: ['gaps are skipped', 'duplicates are taken in again'],
+    mutants: ['duplicates are taken in again'],
   },
   {
     options: '--joins 0 --crashes 1 --mistakes 1 --multicasts none',
@@ -71,8 +71,7 @@ export async function tryMutants(words: readonly string[], out: string | undefin
   for (const world of worlds) {
     for (const name of world.mutants) {
       if (words.length > 0 && !words.some((word) => name.includes(word))) continue;
-      const mutant = mutants.find((each) => each.name === name);
-      if (mutant === undefined) throw new Error(`no mutant is called: ${name}`);
+      const mutant = mutantCalled(name);
       const summary = await tryOne(mutant, world.options.split(' '));
       const isFound = typeof summary?.violation?.property === 'string' && summary.isShown;
       isWell &&= isFound;
@@ -95,17 +94,12 @@ function show({ rule, name }: Mutant, summary: Summary | undefined, isFound: boo
   return `${head} ${what}, ${states} states, ${seconds.toFixed(1)} s`;
 }
 
-async function tryOne(mutant: Mutant, args: readonly string[]): Promise<Summary | undefined> {
-  const folder = prepare(mutant);
-  try {
-    return await exploreIn(folder, args);
-  } finally {
-    discard(folder);
-  }
+function tryOne(mutant: Mutant, args: readonly string[]): Promise<Summary | undefined> {
+  return inSandbox((sandbox) => sandbox.withMutant(mutant, () => exploreIn(sandbox.folder, args)));
 }
 
 async function exploreIn(folder: string, args: readonly string[]): Promise<Summary | undefined> {
-  const main = path.join(folder, 'test/verification/explorer/main.js');
+  const main = path.join(folder, 'dist/test/verification/explorer/main.js');
   const child = spawn(process.execPath, [main, '--json', ...args], { stdio: ['ignore', 'pipe', 'inherit'] });
   const timer = setTimeout(() => child.kill('SIGKILL'), patience);
   let text = '';

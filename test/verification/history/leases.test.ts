@@ -1,5 +1,5 @@
 /**
- * One scenario for each part of the rules of leases, as callers see it. test/verification/mutants/leases.ts names them.
+ * One scenario for each part of the rules of leases, as callers see it.
  * Unless a scenario says otherwise, a is the proposer and the sequencer, and c has a lease.
  */
 import type { Ref } from 'nact';

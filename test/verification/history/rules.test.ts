@@ -1,4 +1,4 @@
-/** One scenario for each rule of "One history" in docs/internals/protocol.md, as callers see it. test/verification/mutants/history.ts names them. */
+/** One scenario for each rule of "One history" in docs/internals/protocol.md, as callers see it. */
 import test from 'ava';
 import { domain as domainOf, DomainRefused, groupRef, multicast, ready } from '../../../actors/index.js';
 import { cutOnly } from '../../harness/simulated-faults.js';

@@ -1,4 +1,4 @@
-/** A short form of `npm run verify -- methods`. Its seeds are fixed, since mutants rely on it. */
+/** A short form of `npm run verify -- methods`. Its seeds are fixed. */
 import test from 'ava';
 import { courses } from './courses.js';
 import { commandOf, type Plan, play } from './round.js';

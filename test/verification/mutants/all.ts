@@ -1,75 +1,33 @@
 /** Joins the lists of mutants. */
-import { type Mutant, mutants as ofCore } from './list.js';
-import { backupMutants } from './backups.js';
-import { storedBackupMutants } from './stored-backups.js';
-import { copyMutants } from './copies.js';
-import { packingMutants } from './packing.js';
-import { burstMutants } from './bursts.js';
-import { durableMutants } from './durable.js';
-import { toolMutants } from './toolkit.js';
-import { partitionMutants } from './partitions.js';
-import { aggregationMutants } from './ack-aggregation.js';
-import { historyMutants } from './history.js';
-import { audienceMutants } from './audiences.js';
-import { chainMutants } from './chains.js';
-import { composingMutants } from './composing.js';
-import { shardSendMutants } from './shard-sends.js';
-import { deployMutants } from './deploying.js';
-import { seatMutants } from './seats.js';
-import { switchMutants } from './switching.js';
-import { checkpointMutants } from './checkpoints.js';
-import { growingMutants } from './growing.js';
-import { laneMutants } from './lanes.js';
-import { leaseMutants } from './leases.js';
-import { phaseMutants } from './phases.js';
-import { relayingMutants } from './relaying.js';
-import { mountMutants } from './mounts.js';
-import { tabMutants } from './tabs.js';
-import { gatewayMutants } from './gateway.js';
-import { queryMutants } from './queries.js';
-import { streamMutants } from './streams.js';
-import { peersMutants } from './peers.js';
-import { objectMutants } from './objects.js';
-import { operatingShardMutants } from './operating-shards.js';
-import { shardMutants } from './shards.js';
-import { batchMutants } from './batches.js';
-import { changeMutants } from './changes.js';
+import { mutants as disks } from './disks.js';
+import { mutants as gateway } from './gateway.js';
+import { mutants as history } from './history.js';
+import { mutants as membership } from './membership.js';
+import { mutants as multicasts } from './multicasts.js';
+import type { Mutant } from './mutant.js';
+import { mutants as objects } from './objects.js';
+import { mutants as sends } from './sends.js';
+import { mutants as shards } from './shards.js';
+import { mutants as toolkit } from './toolkit.js';
+import { mutants as transactions } from './transactions.js';
 
-/** The mutants of all lists. */
+/** About one mutant for each safety rule. */
 export const mutants: readonly Mutant[] = [
-  ...ofCore,
-  ...durableMutants,
-  ...backupMutants,
-  ...copyMutants,
-  ...packingMutants,
-  ...storedBackupMutants,
-  ...partitionMutants,
-  ...batchMutants,
-  ...burstMutants,
-  ...relayingMutants,
-  ...aggregationMutants,
-  ...historyMutants,
-  ...checkpointMutants,
-  ...growingMutants,
-  ...laneMutants,
-  ...leaseMutants,
-  ...audienceMutants,
-  ...chainMutants,
-  ...composingMutants,
-  ...shardSendMutants,
-  ...deployMutants,
-  ...changeMutants,
-  ...switchMutants,
-  ...seatMutants,
-  ...operatingShardMutants,
-  ...shardMutants,
-  ...objectMutants,
-  ...mountMutants,
-  ...tabMutants,
-  ...gatewayMutants,
-  ...queryMutants,
-  ...streamMutants,
-  ...peersMutants,
-  ...toolMutants,
-  ...phaseMutants,
+  ...membership,
+  ...history,
+  ...multicasts,
+  ...disks,
+  ...sends,
+  ...shards,
+  ...objects,
+  ...transactions,
+  ...gateway,
+  ...toolkit,
 ];
+
+/** The mutant of that name. Throws if there is none. */
+export function mutantCalled(name: string): Mutant {
+  const mutant = mutants.find((each) => each.name === name);
+  if (mutant === undefined) throw new Error(`no mutant is called: ${name}`);
+  return mutant;
+}

@@ -1,75 +1,61 @@
-/** The mutants are still changes of this core: `npm run verify -- mutants` takes minutes, that it has something to do is seen at once. */
-import { readFileSync } from 'node:fs';
+/** The mutants still fit the sources, and the runner counts only a real failure as a find. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
 import test from 'ava';
-import { locate } from './build.js';
-import { mutants as all } from './all.js';
-import { burstMutants } from './bursts.js';
-import { phaseMutants } from './phases.js';
-import { queryMutants } from './queries.js';
-import { toolMutants } from './toolkit.js';
+import { mutants } from './all.js';
+import { compile, type Mutant, root } from './mutant.js';
+import { judge, parseReport } from './trial.js';
 
-const withoutNumberedRule = new Set([...toolMutants, ...burstMutants, ...phaseMutants, ...queryMutants]);
-const mutants = all.filter((mutant) => !withoutNumberedRule.has(mutant));
-
-test('at least 95 % of the mutants must be found, however well the others are explained', (t) => {
-  t.true(all.filter(({ survives }) => survives === undefined).length >= 0.95 * all.length);
-});
-
-// a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
-for (const mutant of all) {
-  test(`it has one place, and its new text can run there and counts its hits: ${mutant.name}`, (t) => {
-    t.notThrows(() => locate(mutant));
-  });
+/** The codes of the rules in docs/internals, and the pages of the manual. */
+function statedRules(): Set<string> {
+  const internals = path.join(root, 'docs/internals');
+  const codes = readdirSync(internals, { recursive: true, encoding: 'utf8' })
+    .filter((page) => page.endsWith('.md'))
+    .flatMap((page) => readFileSync(path.join(internals, page), 'utf8').match(/(?<=^- \*\*)[A-Z]+\d+(?=\.)/gm) ?? []);
+  return new Set([...codes, ...readdirSync(path.join(root, 'docs'))]);
 }
 
-test('each mutant breaks a rule in docs/internals, and no two have one name', (t) => {
-  const pages = ['protocol', 'transactions', 'indexes', 'unique', 'errors'].map((page) =>
-    readFileSync(new URL(`../../../../docs/internals/${page}.md`, import.meta.url), 'utf8'),
-  );
-  const stated = new Set([...pages.join('\n').matchAll(/^- \*\*([A-Z]+\d+)\.\*\*/gm)].map(([, rule]) => rule));
-  for (const { name, rule } of mutants) t.true(stated.has(rule), `${name}: rule ${rule}`);
-  t.is(new Set(mutants.map(({ name }) => name)).size, mutants.length);
+test('each mutant has a name of its own, a stated rule, a test file, and a text that occurs once', (t) => {
+  const rules = statedRules();
+  const faults: string[] = [];
+  for (const mutant of mutants) {
+    const { name, rule } = mutant;
+    if (mutants.find((each) => each.name === name) !== mutant) faults.push(`two mutants are called '${name}'`);
+    if (!rules.has(rule)) faults.push(`mutant '${name}': the docs state no rule ${rule}`);
+    if (!mutant.test.endsWith('.test.ts') || !existsSync(path.join(root, mutant.test)))
+      faults.push(`mutant '${name}': there is no test file ${mutant.test}`);
+    try {
+      compile(mutant);
+    } catch (error) {
+      faults.push((error as Error).message);
+    }
+  }
+  t.deepEqual(faults, []);
 });
 
-test('there is a mutant for each rule that a counterexample stands behind', (t) => {
-  const broken = new Set(mutants.map(({ rule }) => rule));
-  const rules = [
-    ...[
-      'D1',
-      'D2',
-      'D4',
-      'D5',
-      'D6',
-      'D7',
-      'D8',
-      'D10',
-      'D11',
-      'D17',
-      'D18',
-      'D19',
-      'S3',
-      'S7',
-      'O4',
-      'O5',
-      'O6',
-      'O7',
-      'T2',
-    ],
-    ...['E1', 'E2', 'E3', 'E4', 'E5', 'E6', 'E7', 'E8', 'E9', 'E10', 'E11'],
-    ...['J1', 'J2', 'J3', 'J4', 'J5', 'J6', 'J7', 'J9', 'J13', 'J14'],
-    ...['Q1', 'Q2', 'Q3', 'Q4', 'Q5', 'Q6', 'H1', 'H2', 'H3', 'H4', 'H5'],
-    ...['K1', 'K2', 'K3', 'K4', 'K5', 'K6', 'K7', 'K9'],
-    ...['P1', 'P2', 'P3', 'P4', 'P5', 'P6', 'P7', 'P8', 'P9', 'P10', 'P12', 'P13', 'P14'],
-    ...['X1', 'X2', 'X3', 'X4', 'X5', 'X6', 'X7', 'X8', 'X9'],
-    ...['N1', 'N2', 'N3', 'N4', 'N5', 'N6'],
-    ...['M1', 'M2', 'M3', 'M4', 'M5', 'M6', 'M7', 'M8', 'M9'],
-    ...['Z1', 'Z2', 'Z3', 'Z4', 'Z5', 'Z6', 'Z7', 'Z12', 'Z13'],
-    ...['B1', 'B2', 'B3', 'B4', 'B5'],
-    ...['I1', 'I2', 'I3', 'I4', 'I5', 'I6', 'I7', 'I8', 'I9'],
-    ...['U1', 'U2', 'U3', 'U4', 'U5', 'U6'],
-    ...['Y1', 'Y2', 'Y3', 'Y4', 'Y5', 'Y6', 'Y7'],
-    ...['W1', 'W2', 'W3', 'W4', 'W5'],
-    ...['F1', 'F2', 'F4', 'F5', 'F6', 'F7', 'F8', 'F10', 'F13'],
-  ];
-  for (const rule of rules) t.true(broken.has(rule), `rule ${rule}`);
+test('a mutant is refused if its text is missing or ambiguous, or if its change does not compile', (t) => {
+  const mutant = mutants[0] as Mutant;
+  t.throws(() => compile({ ...mutant, find: 'no such text' }), { message: /occurs 0 times/ });
+  t.throws(() => compile({ ...mutant, find: 'const' }), { message: /occurs \d+ times/ });
+  t.throws(() => compile({ ...mutant, replace: '} ) {' }), { message: /with the mutant/ });
+});
+
+const passes = 'TAP version 13\nok 1 - it holds\n\n1..1\n';
+const fails = (title: string, details: string): string =>
+  `not ok 1 - ${title}\n# a log\n  ---\n\n    ${details}\n  ...\n`;
+const asserts = fails('it holds', 'name: AssertionError');
+const verdictOf = (without: string, mutated: string) => judge(parseReport(without), parseReport(mutated));
+
+test('a test finds a mutant if it passes without it and fails with it', (t) => {
+  t.deepEqual(verdictOf(passes, asserts), { isFound: true, detail: 'it holds' });
+  t.like(verdictOf(passes, passes), { isFound: false, detail: 'its test passes' });
+  t.like(verdictOf(asserts, asserts), { isFound: false, detail: 'this fails without the mutant: it holds' });
+  t.like(verdictOf('ok 1 - it holds # SKIP\n', asserts), { isFound: false, detail: 'no test with that title has run' });
+});
+
+test('code that does not load, cannot run or hangs is no find', (t) => {
+  t.false(verdictOf(passes, fails('Error: Cannot find module', 'name: Error')).isFound);
+  t.false(verdictOf(passes, fails('it holds', 'ReferenceError: old is not defined')).isFound);
+  t.false(verdictOf(passes, fails('it holds', 'message: Test timeout exceeded')).isFound);
+  t.false(verdictOf(passes, '').isFound);
 });

@@ -132,13 +132,11 @@ async function playMany(options: Options): Promise<boolean> {
   const results: RunResult[] = [];
   let failed = 0;
   let millis = 0;
-  let hits = 0;
   const progress = options.json ? null : openProgress(options.seeds);
   await playAll(options, (played) => {
     const { result } = played;
     results.push(result);
     millis += played.millis;
-    hits += played.hits;
     if (progress) showProgress(progress, results.length, options.seeds, failed, from);
     if (result.violations.length === 0) return true;
     failed += 1;
@@ -156,7 +154,7 @@ async function playMany(options: Options): Promise<boolean> {
   const broken = results.filter((result) => result.violations.length > 0);
   if (options.json) {
     const violations = broken.map(({ seed, violations: list }) => ({ seed, ...list[0] }));
-    console.log(JSON.stringify({ seeds: results.length, hits, violations, complaints }));
+    console.log(JSON.stringify({ seeds: results.length, violations, complaints }));
     return broken.length === 0;
   }
   const tally = new Tally(excuses);

@@ -10,13 +10,6 @@ export interface Played {
   readonly result: RunResult;
   /** Milliseconds of this thread. */
   readonly millis: number;
-  /** How often the changed line of a mutant has run. */
-  readonly hits: number;
-}
-
-declare global {
-  /** Counted up by a mutant's changed line, see test/verification/mutants. */
-  var mutantHits: number | undefined;
 }
 
 /** Asked of a worker. */
@@ -31,9 +24,8 @@ export interface Asked {
 /** Plays a seed and takes the time. */
 export function play({ seed, twice, voters }: Asked): Played {
   const from = performance.now();
-  globalThis.mutantHits = 0;
   const { result: played, world } = run(seed, libraryCore, libraryChecker, voters);
   const differs = twice && hashOf(world.trace) !== hashOf(run(seed, libraryCore, libraryChecker, voters).world.trace);
   const result = differs ? { ...played, violations: [...played.violations, difference] } : played;
-  return { result, millis: performance.now() - from, hits: globalThis.mutantHits };
+  return { result, millis: performance.now() - from };
 }

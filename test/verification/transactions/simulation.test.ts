@@ -41,28 +41,10 @@ async function passToken({ domain }: World): Promise<void> {
     await domain.until(Promise.allSettled(scripts.map(call)));
 }
 
-let crossed: ReturnType<typeof play> | undefined;
-
-// a test for each, so that a mutant can name the anomaly that it must cause
-for (const anomaly of [
-  'LOST-UPDATE',
-  'READ-SKEW',
-  'WRITE-SKEW',
-  'ABORTED-READ',
-  'WATCH',
-  'LAG',
-  'TWO-HOLDERS',
-  'NOT-TAKEN',
-  'DUPLICATE',
-  'violation at all',
-]) {
-  test.serial(`crossing pairs show no ${anomaly}`, async (t) => {
-    const { violation = '' } = await (crossed ??= play(1, false, (world) =>
-      crossPairs(world).then(() => passToken(world)),
-    ));
-    t.notRegex(violation, anomaly === 'violation at all' ? /./ : new RegExp(`^${anomaly}:`, 'm'));
-  });
-}
+test.serial('crossing pairs show no violation', async (t) => {
+  const { violation } = await play(1, false, (world) => crossPairs(world).then(() => passToken(world)));
+  t.is(violation, undefined);
+});
 
 test.serial('npm run verify -- transactions --seed 11', async (t) => {
   t.is((await play(11)).violation, undefined);

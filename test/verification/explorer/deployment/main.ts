@@ -83,7 +83,7 @@ function replay(setup: Setup, course: readonly Step[]): boolean {
 }
 
 async function main(): Promise<boolean> {
-  // a mutant's folder has no mutants of its own
+  // only this needs the compiler
   if (values.mutants) return (await import('./mutants.js')).tryMutants(positionals);
   const plan = understood(usage, () => readPlan(values));
   const { course } = values;

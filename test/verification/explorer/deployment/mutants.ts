@@ -1,8 +1,8 @@
 /** The search is tried on cores that lack one rule each, in a deployment that is just large enough to miss it. */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
-import { discard, prepare } from '../../mutants/build.js';
-import { historyMutants } from '../../mutants/history.js';
+import { mutantCalled } from '../../mutants/all.js';
+import { inSandbox } from '../../mutants/sandbox.js';
 import { playCourse, readCourse } from './course.js';
 import { readWords } from './plan.js';
 
@@ -15,7 +15,6 @@ export const sought: Readonly<Record<string, string>> = {
   'a new incarnation forgets the votes of the last': '--whole-boot --faults 2 --crashes 0',
   'a group does not wait for its holders': '--whole-boot --faults 1 --hasty 1',
   'a group resumes from the earliest copy': '--whole-boot --folders --faults 3 --crashes 1',
-  'a lone voter that hears nobody keeps the others from bootstrapping': '--faults 0',
 };
 
 interface Summary {
@@ -27,30 +26,32 @@ interface Summary {
 const patience = 20 * 60;
 
 /** Looks for the mutants whose names contain one of the words. True if all are found. */
-export function tryMutants(words: readonly string[]): boolean {
+export async function tryMutants(words: readonly string[]): Promise<boolean> {
   const chosen = Object.entries(sought).filter(
     ([name]) => words.length === 0 || words.some((word) => name.includes(word)),
   );
-  return chosen.map(tryOne).every(Boolean);
+  let areFound = true;
+  for (const [name, options] of chosen) if (!(await tryOne(name, options))) areFound = false;
+  return areFound;
 }
 
-function tryOne([name, options]: readonly [string, string]): boolean {
-  const mutant = historyMutants.find((each) => each.name === name);
-  if (mutant === undefined) throw new Error(`no mutant is called: ${name}`);
-  const folder = prepare(mutant);
-  try {
-    const main = path.join(folder, 'test/verification/explorer/deployment/main.js');
-    const args = [main, '--json', '--seconds', String(patience), ...options.split(' ')];
-    const { stdout } = spawnSync(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'], encoding: 'utf8' });
-    const { states, counterexamples } = JSON.parse(stdout) as Summary;
-    const [first] = counterexamples;
-    const { setup } = readWords(options);
-    // the course counts only if the real core gets through it
-    const isFound = first !== undefined && playCourse(setup, readCourse(first.course, setup)).violation === null;
-    const what = first ? `${first.property} by '${first.course}'` : 'nothing';
-    console.log(`${isFound ? '✔' : '✘'} ${mutant.rule.padEnd(4)} ${name}: ${what}, ${states} states, ${options}`);
-    return isFound;
-  } finally {
-    discard(folder);
-  }
+async function tryOne(name: string, options: string): Promise<boolean> {
+  const mutant = mutantCalled(name);
+  const { states, counterexamples } = await inSandbox((sandbox) =>
+    sandbox.withMutant(mutant, () => searchIn(sandbox.folder, options)),
+  );
+  const [first] = counterexamples;
+  const { setup } = readWords(options);
+  // the course counts only if the real core gets through it
+  const isFound = first !== undefined && playCourse(setup, readCourse(first.course, setup)).violation === null;
+  const what = first ? `${first.property} by '${first.course}'` : 'nothing';
+  console.log(`${isFound ? '✔' : '✘'} ${mutant.rule.padEnd(4)} ${name}: ${what}, ${states} states, ${options}`);
+  return isFound;
+}
+
+function searchIn(folder: string, options: string): Summary {
+  const main = path.join(folder, 'dist/test/verification/explorer/deployment/main.js');
+  const args = [main, '--json', '--seconds', String(patience), ...options.split(' ')];
+  const { stdout } = spawnSync(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'], encoding: 'utf8' });
+  return JSON.parse(stdout) as Summary;
 }

@@ -1,0 +1,59 @@
+/** With verified deaths a survivor may go on alone. These rules keep it from contradicting what the dead have decided. */
+import test from 'ava';
+import { noteDeath } from '../../../lib/membership/membership.js';
+import { World } from './world.js';
+
+/** A settled domain of a, b and c, in that order of age. */
+function trio(): World {
+  const w = new World(1, { quorum: 'verified-deaths', process: 'a process' });
+  for (const name of ['a', 'b', 'c']) {
+    w.start(name);
+    w.until('in', () => w.settled(), 2000);
+  }
+  w.run(2000);
+  return w;
+}
+
+/** Kills a and b, and lets the system confirm that to c. */
+function killAllButC(w: World): void {
+  const c = w.get('c');
+  const dead = ['a', 'b'].map((name) => w.get(name).membership.id);
+  w.crash('a');
+  w.crash('b');
+  w.run(300);
+  for (const id of dead) w.step(c, () => noteDeath(c.membership, id, w.now));
+  w.run(3000);
+}
+
+const sizeAt = (w: World, name: string) => w.get(name).membership.config?.nodes.length;
+const lineageAt = (w: World, name: string) => w.get(name).membership.config?.id;
+
+test('D14: a majority decides nothing without the vote of a node that it hears', (t) => {
+  const w = trio();
+  w.rule = ({ message }, to) => (message.kind === 'accept' && to.name === 'c' ? 'drop' : 'pass');
+  w.joinGroup('a', 'stock');
+  w.run(500);
+  t.false(w.get('a').membership.config?.groups.has('stock'));
+  w.rule = () => 'pass';
+  w.until('the group', () => w.get('a').membership.config?.groups.has('stock') === true, 2000);
+});
+
+test('D15: a survivor that was awake goes on alone in its lineage', (t) => {
+  const w = trio();
+  const lineage = lineageAt(w, 'c');
+  killAllButC(w);
+  t.is(sizeAt(w, 'c'), 1);
+  t.is(lineageAt(w, 'c'), lineage);
+});
+
+test('D15: a survivor that has slept through its exclusion decides nothing more in its lineage', (t) => {
+  const w = trio();
+  w.rule = (_, to) => (to.name === 'c' ? 'drop' : 'pass');
+  w.stall('c', 3000);
+  w.run(2990);
+  t.is(sizeAt(w, 'a'), 2);
+  const lineage = lineageAt(w, 'a');
+  killAllButC(w);
+  t.is(sizeAt(w, 'c'), 1);
+  t.not(lineageAt(w, 'c'), lineage);
+});
