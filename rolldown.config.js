@@ -56,6 +56,7 @@ const measured = [
 /** Each chunk takes these modules, and all that they import and that no chunk above it has taken. */
 const chunks = {
   'actors/core': ['actors/index'],
+  // this finds the pool's program beside itself
   'actors/toolkit/jobs/pool/starting': ['actors/toolkit/jobs/pool/options'],
   'actors/common/common': ['actors/common/'],
   'actors/toolkit/toolkit': ['actors/toolkit/index'],
@@ -66,6 +67,8 @@ const chunks = {
 
 /** The name of a compiled file below dist. */
 const nameOf = (id) => path.relative('dist', id).replaceAll(path.sep, '/');
+
+/** True for an import of another package, or of Node.js. */
 export const isPackage = (specifier) => !specifier.startsWith('.') && !path.isAbsolute(specifier);
 
 /** Copies a CommonJS module as it is. Its `require` loads a package late, and users' bundlers must still see that. */
@@ -112,6 +115,7 @@ export default defineConfig([
   bundleOf([...entries.map(({ module }) => module).filter((name) => name !== client), ...programs, ...measured], {
     plugins: [keepCommonjs, commonjsEntries],
     output: {
+      // any other chunk lies beside the module that imports the rest of it
       chunkFileNames: ({ name, facadeModuleId, moduleIds }) =>
         name in chunks ? '[name].js' : `${path.posix.dirname(nameOf(facadeModuleId ?? moduleIds.at(-1)))}/[name].js`,
       codeSplitting: {

@@ -1,4 +1,5 @@
 /** The bundle in dist/package means what the compiler's output means, and no test loads both. */
+// @alone because it loads both the bundle and the compiler's output
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';

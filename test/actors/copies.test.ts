@@ -2,6 +2,7 @@
  * Two copies of nact, or of this library, in one process. The copies are real and lie in folders of their own. The
  * error says what is wrong and what to do.
  */
+// @alone because it loads both the bundle and the compiler's output
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';

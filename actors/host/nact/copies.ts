@@ -60,5 +60,5 @@ export function otherCopy(name: string): string | undefined {
 
 /** The folder of the package, or the file of the bundle that contains it. */
 function folderOf(url: string): string {
-  return url.startsWith('file:') ? fileURLToPath(url).replace(/[/\\]dist[/\\]package[/\\].*$/, '') : url;
+  return url.startsWith('file:') ? fileURLToPath(url).replace(/[/\\]dist[/\\]package[/\\]actors[/\\].*$/, '') : url;
 }

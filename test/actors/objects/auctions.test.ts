@@ -1,4 +1,5 @@
 /** The example of the auctions. */
+// @alone because it loads the bundle
 import test from 'ava';
 import { read } from 'nact-groups';
 import { testDomain } from 'nact-groups/testkit';

@@ -1,4 +1,5 @@
 /** The only member of a group keeps its state after a pause for which its node is excluded. */
+// @alone because it loads the bundle
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { read, spawnReplicated, type GroupRef } from 'nact-groups';

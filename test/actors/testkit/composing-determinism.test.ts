@@ -1,4 +1,5 @@
 /** `expectDeterministic` compares sends and timers, and finds a plain `dispatch` or `setTimeout`. */
+// @alone because it loads the bundle
 import test from 'ava';
 import { check, line, testRefusal } from './composing-checks.js';
 

@@ -1,4 +1,5 @@
 /** The simulated domain for users' tests: faults, time, convergence, and errors that say how to repeat the run. */
+// @alone because it loads the bundle
 import { createHash } from 'node:crypto';
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';

@@ -1,4 +1,5 @@
 /** Jest loads the library by `require`, and nobody else takes the build that it gets. */
+// @alone because it loads the bundle
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';

@@ -1,4 +1,5 @@
 /** The market's business rules, tested as a user would: from their own modules, without a domain. */
+// @alone because it loads the bundle
 import test from 'ava';
 import { callAs, NotUnique } from 'nact-groups/objects';
 import { testObject } from 'nact-groups/testkit';
