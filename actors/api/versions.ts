@@ -32,12 +32,12 @@ export async function switchVersion(ref: GroupRef<never>): Promise<number> {
 }
 
 /**
- * Switches the domain to this release of the library now, also with the option `switchWhen: 'told'`. From then on it
- * refuses release 0.4.0. The call waits for a quorum, and rejects if a node of the domain runs 0.4.0.
+ * Switches the domain to the forms of release 0.5.0 now, also with the option `switchWhen: 'told'`. From then on release
+ * 0.4.0 cannot open its data. The call waits for a quorum.
  *
  * @example
  * ```ts
- * await switchRelease(system); // there is no way back
+ * await switchRelease(system); // there is no way back to 0.4.0
  * ```
  */
 export async function switchRelease(system: Ref<never>): Promise<void> {

@@ -49,9 +49,7 @@ export async function importObjects(context: CommandContext, type: string, file:
   try {
     const objects = await check(job).catch((error: Error) => {
       // a read that fails does not name its file
-      const why = isNotOffered(error)
-        ? `'${type}' are no objects, or their nodes run release 0.4.0`
-        : errorText(Object.assign(error, { path: file }));
+      const why = isNotOffered(error) ? `'${type}' are no objects` : errorText(Object.assign(error, { path: file }));
       throw new Error(`${why}; nothing was imported`);
     });
     if (context.flags.dryRun)

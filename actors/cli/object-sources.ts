@@ -12,7 +12,7 @@ export type Source = AsyncIterable<(query: PageQuery) => Promise<ObjectPage>>;
 /** The pause before a page is asked for again, in milliseconds. */
 const pauseMillis = 200;
 
-/** A node of release 0.4.0 knows no such action, and neither do sharded actors that are no objects. */
+/** True for the error of sharded actors that are no objects. */
 export function isNotOffered(error: unknown): error is RequestFailed {
   return error instanceof RequestFailed && error.message.includes('offers no action');
 }
@@ -32,8 +32,7 @@ export async function* inDomain(context: CommandContext, name: string): Source {
         end ??= Date.now() + context.flags.wait * 1000;
         const mayPass = error instanceof RequestFailed && (error.code === 'missing' || error.code === 'silent');
         if (mayPass && Date.now() < end) await sleep(pauseMillis);
-        else
-          throw isNotOffered(error) ? new Error(`${error.message}: if it runs release 0.4.0, export a backup`) : error;
+        else throw error;
       }
     }
   }

@@ -68,7 +68,7 @@ export function addOperatorCommands(cli: Command): void {
   addJobs(family('jobs', 'list, retry and remove the jobs of a queue, or pause it', queue));
   addFailed(family('failed', 'list, retry and remove failed messages, sends and timers', group));
   addVersions(family('versions', "show the versions of an actor's function, or switch to the newest", group));
-  addRelease(family('release', 'show whether the domain has switched to this release, or switch'));
+  addRelease(family('release', 'show whether the domain has switched to release 0.5.0, or switch'));
   command('repair', 'make replicas equal again, and set the losing states aside', repair)
     .addArgument(group)
     .option('--keep <NODE>', 'keep the states of this node (default: those of most replicas, or else of the oldest)');

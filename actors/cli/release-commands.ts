@@ -1,6 +1,6 @@
-/** `nact-groups release`: shows or orders the domain's switch to this release. */
+/** `nact-groups release`: shows or orders the domain's switch to release 0.5.0. */
 import type { NodeInfo } from '../../lib/membership/configuration.js';
-import { isFormerNode } from '../../lib/wire/capabilities.js';
+import { predatesSwitch } from '../../lib/wire/capabilities.js';
 import { type AdminActions, RequestFailed } from '../operating/requests.js';
 import { refuseFormerNodes } from '../operating/switching.js';
 import type { CommandContext } from './operating.js';
@@ -30,7 +30,7 @@ export async function showRelease(context: CommandContext): Promise<void> {
 
 async function reportOf({ operator }: CommandContext, node: NodeInfo): Promise<Report> {
   const without = (reason: string): Report => ({ hasSwitched: false, isNeeded: false, waiting: [reason] });
-  if (isFormerNode(node)) return without(`${node.id} runs release 0.4.0`);
+  if (predatesSwitch(node)) return without(`${node.id} runs release 0.4.0`);
   try {
     return (await operator.sendTo(node, { group: null, action: 'release.show', args: null }, answerMillis)) as Report;
   } catch (error) {

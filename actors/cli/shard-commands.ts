@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { nameOf } from '../../lib/ids.js';
 import { nodeOf } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
-import { addressesOf } from '../../lib/shard-names.js';
 import { type AdminActions, RequestFailed, type ShardRow } from '../operating/requests.js';
 import { ifPossible } from '../disk/failures.js';
 import { unplacedIn, unspawnedText } from '../host/shards/unspawned.js';
@@ -59,7 +58,7 @@ async function whyUnplaced({ config, operator, flags }: CommandContext, name: st
         const why = await operator.sendTo(node, request, flags.wait * 1000);
         return typeof why === 'string' ? `the program at ${nameOf(node.id)} is refused: ${why}` : undefined;
       } catch (error) {
-        // release 0.4.0 lacks the action
+        // a node that is silent or refuses names no cause
         if (error instanceof RequestFailed) return undefined;
         throw error;
       }
@@ -75,7 +74,7 @@ async function placementOf(context: CommandContext, name: string) {
     const listed = await context.ask(name, 'shards.list', null);
     if (listed.misfit !== undefined)
       process.stderr.write(`${printable(`warning: shards of '${name}' are closed, since ${listed.misfit}`)}\n`);
-    return { ...listed, groups: listed.groups ?? groupForEach(name, listed.shards) };
+    return listed;
   } catch (error) {
     if (!(error instanceof RequestFailed) || error.code !== 'missing') throw error;
     if ((await unplacedOf(context)).includes(name))
@@ -87,14 +86,6 @@ async function placementOf(context: CommandContext, name: string) {
         : `it has ${names.slice(0, 20).join(', ')}; objects with storedAs go by that name`;
     throw new RequestFailed('missing', `domain '${context.flags.domain}' has no sharded actors '${name}'; ${others}`);
   }
-}
-
-/** The groups at a node of release 0.4.0, which names no coordinators. */
-function groupForEach(name: string, shards: readonly ShardRow[]): GroupOfShards[] {
-  return addressesOf(name, shards.length).map((group, shard) => {
-    const { status, holders } = shards[shard] as ShardRow;
-    return { group, first: shard, last: shard, status, holders, coordinator: null };
-  });
 }
 
 /** Throws if the actors have no such shard. */

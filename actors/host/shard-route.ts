@@ -99,7 +99,7 @@ export interface Whereabouts {
 export function groupHolding({ routes, incarnation }: Whereabouts, address: string): string | undefined {
   const route = routes.get(address);
   const groups = incarnation.domain?.groups;
-  // release 0.4.0 checks no range, and a node that is joining may be about to meet it (rule V14)
+  // before the switch each shard has a group, and a node that is joining may be about to meet such a domain (rule V14)
   const checksRanges = groups !== undefined && incarnation.domain?.isSwitched === true;
   const listed = route?.group;
   if (listed === address || (listed !== undefined && checksRanges)) return listed;

@@ -104,7 +104,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       layers: new LayerExchange(),
       sendHolds: new SendHolds(),
       deletions: new Deletions(),
-      switching: { isNeeded: false, orders: 0, isDone: false },
+      switching: { isNeeded: false, isRequired: false, orders: 0, isDone: false },
       readiness: { probes: new Set(), wasReady: false },
       watcher: undefined,
       meter: undefined,

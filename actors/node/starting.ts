@@ -1,6 +1,7 @@
 /** Begins a node's incarnation: creates the core with the options from the user and the transport. */
 import { nodeId } from '../../lib/ids.js';
 import { encryptedSectionBytes } from '../../lib/keying/group-keys.js';
+import type { SwitchWish } from '../../lib/membership/options.js';
 import type { Forced } from '../../lib/membership/outputs.js';
 import { bareIdMark } from '../../lib/membership/deaths.js';
 import { withTimes, asReturning } from '../../lib/wire/capabilities.js';
@@ -94,8 +95,9 @@ export function startCore(host: Host, former?: FormerNode): void {
   );
 }
 
-function switchWishOf({ switching }: Host): 'needed' | 'told' | undefined {
+function switchWishOf({ switching }: Host): SwitchWish | undefined {
   if (switching.orders > 0) return 'told';
+  if (switching.isRequired) return 'required';
   return switching.isNeeded ? 'needed' : undefined;
 }
 

@@ -167,10 +167,6 @@ export class Coordinator implements Runner {
     return this.site.refOf(key);
   }
 
-  hasSwitched(): boolean {
-    return this.env.hasSwitched();
-  }
-
   isStored(key: string): boolean {
     return this.activations.get(key)?.stored !== undefined;
   }

@@ -1,5 +1,4 @@
 /** Checks the code and the limits of a kind of objects, and converts their states to bytes and back. */
-import { types } from 'node:util';
 import { type Environment, InvalidOption, NotEncodable } from '../api/index.js';
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
 import type { Inferred } from '../common/inferring.js';
@@ -164,8 +163,6 @@ export class Kind {
   schemas: ReadonlyMap<number, Schema> = new Map();
   /** What the other holders learn of those. */
   offer = offerOf(this.schemas);
-  /** The methods that are generators in each definition. Others may return one. */
-  generators: ReadonlySet<string> = new Set();
   names = new MethodNames();
   /** Is told of each state or row that this process fails to upgrade. */
   onFailedUpgrade: ((key: string, why: string) => void) | undefined;
@@ -201,11 +198,6 @@ export class Kind {
     this.offer = offerOf(this.schemas);
     this.isDurable = Boolean(props.durable);
     this.hasCollections = this.versions.some(({ collections }) => collections !== undefined);
-    const isGenerator = (name: string): boolean =>
-      this.versions.every(({ methods }) =>
-        types.isGeneratorFunction(Reflect.get(methods, name) ?? Reflect.get(code.methods, name)),
-      );
-    this.generators = new Set(Object.keys(code.methods).filter(isGenerator));
     this.errors = new ErrorCodec(
       this.env,
       this.name,

@@ -5,7 +5,7 @@
  */
 import { inEmptyContext } from '../common/async-context.js';
 import { type Packed, unpack } from '../common/packing.js';
-import { erasedAnswer, errorIn, isError } from './answer.js';
+import { erasedAnswer, errorIn } from './answer.js';
 import { assert } from './assert.js';
 import { AtomicCalls } from './atomic/atomic-calls.js';
 import { awaitPinnable } from './atomic/pins.js';
@@ -15,8 +15,6 @@ import { Drafts } from './drafts.js';
 import { tagOf } from './erasing/leads.js';
 import { withheldJournal } from './erasing/withheld.js';
 import { CallFailed, failedAfter, listed } from './errors.js';
-import { numberedCallsMark } from './former/memo-rules.js';
-import { NumberedCalls } from './former/numbered-calls.js';
 import type { IndexSet } from './indexes/index-set.js';
 import type { Job, JobRunner } from './job.js';
 import { type Ending, endJournal } from './journal/ending.js';
@@ -30,9 +28,8 @@ import { isOfEarlierUse, type Origin } from './origin.js';
 import { runImport } from './porting/importing.js';
 import { RecentTranscripts } from './progress/transcript.js';
 import { journalIn } from './replica/journals.js';
-import { type Memo, ticksFor } from './replica/records.js';
 import { RunContext } from './run/context.js';
-import { failure, type InnerCalls, methodOf, type Outcome, Run } from './run/run.js';
+import { failure, methodOf, type Outcome, Run } from './run/run.js';
 import { gainedBy, storedBefore } from './unique/values.js';
 
 /** A run that waits for room looks again after so many milliseconds. */
@@ -53,8 +50,6 @@ export class Executor implements JobRunner {
   #transactions: Transactions | undefined;
   #lacks: Lacks | undefined;
   readonly #tickets: Tickets;
-  /** The tick of the last mark of numbered calls, and its confirmation. */
-  #mark: { readonly tick: number; readonly confirmed: Promise<unknown> } | undefined;
 
   constructor(
     readonly coordinator: Coordinator,
@@ -101,7 +96,7 @@ export class Executor implements JobRunner {
       this.coordinator,
       activation.key,
       job.origin,
-      (own) => this.#innerCalls(activation, job, own),
+      (own) => new JournaledCalls(own, new Journal(this.coordinator, activation, job, this.#tickets)),
       job.onStream,
     );
     if (job.origin.isImport) return this.#import(activation, job, run);
@@ -115,28 +110,6 @@ export class Executor implements JobRunner {
   async #import(activation: Activation, job: Job, run: Run): Promise<void> {
     await this.#admit(activation, job, run, await runImport(this.coordinator, activation, run, job.call));
     if (run.effects.length > 0) await this.coordinator.confirmed();
-  }
-
-  #innerCalls(activation: Activation, job: Job, run: Run): InnerCalls {
-    const { coordinator } = this;
-    // another node may have learnt of the switch first
-    if (coordinator.env.hasSwitched() || job.origin.ticket !== undefined || job.generation !== undefined)
-      return new JournaledCalls(run, new Journal(coordinator, activation, job, this.#tickets));
-    return new NumberedCalls(run, () => this.#markNumberedCalls(activation));
-  }
-
-  /** Tells later coordinators that this one may still be calling without a ticket. */
-  #markNumberedCalls(activation: Activation): Promise<unknown> {
-    const { coordinator } = this;
-    const { tick } = coordinator.rows.counters;
-    if (this.#mark?.tick !== tick) {
-      const { timeLimit, timeout } = coordinator.kind.limits;
-      const ticks = ticksFor(timeLimit + 2 * timeout);
-      const memo: Memo = { digest: '', answer: ['result', 0], attempt: undefined, ticks, root: undefined };
-      coordinator.stage(activation, [{ kind: 'memo', id: numberedCallsMark, memo }]);
-      this.#mark = { tick, confirmed: coordinator.confirmed() };
-    }
-    return this.#mark.confirmed;
   }
 
   async #continue(activation: Activation, job: Job, record: JournalRecord): Promise<void> {
@@ -202,8 +175,7 @@ export class Executor implements JobRunner {
     const end = (outcome: Outcome): Promise<void> | void => {
       if (this.coordinator.times(run)) port.timeRun(run, true);
       span?.end(errorIn(env.codec, outcome.answer));
-      // without a journal, nothing would keep its steps from doubling
-      if (!run.lack || run.inner instanceof NumberedCalls) return this.#finish(activation, job, run, outcome);
+      if (!run.lack) return this.#finish(activation, job, run, outcome);
       this.#lacks ??= new Lacks(this.coordinator);
       return this.#lacks
         .untilMended(run.lack)
@@ -357,25 +329,15 @@ export class Executor implements JobRunner {
     if (coordinator.isOver) return journaled?.closed(false);
     // only a call with a key, or one that goes on from its journal, can be asked for after its end in this term
     if (run.transcript && !run.hasFailed && !job.origin.isFirst) this.transcripts.keep(job.origin.id, run.transcript);
-    if (!journaled?.journal.isStored) return job.end(this.#endingWithoutJournal(run, outcome), run);
+    if (!journaled?.journal.isStored) return job.end(endingWithoutJournal(run, outcome), run);
     const ending = endJournal(journaled, outcome, job.hasCaller?.() ?? true);
     job.end(ending, run);
     this.journals.set(job.origin.id, ending.kept);
     void coordinator.confirmed().then((isSafe) => journaled.closed(isSafe));
   }
+}
 
-  #endingWithoutJournal(run: Run, { answer, effects }: Outcome): Ending {
-    const { inner } = run;
-    if (run.phase === 'held') return { answer, effects, verdict: 'held' };
-    if (!(inner instanceof NumberedCalls)) return { answer, effects, verdict: effects.length > 0 ? 'done' : 'none' };
-    const { kind, site } = this.coordinator;
-    const hasEffects = effects.length + inner.effective > 0;
-    const needsJournal = inner.hasSteps || run.isAfresh || kind.limits.retries === 'strict';
-    if (needsJournal && hasEffects) {
-      const what = "ctx.step, ctx.afresh and retries: 'strict' need journals, which begin when the domain has switched";
-      site.notices.warn('switch', `${run.title} runs as in release 0.4.0: ${what}; see docs/deploying.md`);
-    }
-    const verdict = hasEffects ? (isError(answer) ? 'partial' : 'done') : 'none';
-    return { answer, effects, verdict, isFinal: needsJournal && hasEffects, release: inner.releases.release };
-  }
+function endingWithoutJournal({ phase }: Run, { answer, effects }: Outcome): Ending {
+  if (phase === 'held') return { answer, effects, verdict: 'held' };
+  return { answer, effects, verdict: effects.length > 0 ? 'done' : 'none' };
 }

@@ -77,8 +77,7 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   }
 
   afresh(id: number): Control {
-    if (this.site?.env.hasSwitched()) return { $object: 'retry', id, isAfresh: true };
-    throw new Error('--afresh needs journals, which begin when the domain has switched: see docs/deploying.md');
+    return { $object: 'retry', id, isAfresh: true };
   }
 
   warnings(): readonly string[] {

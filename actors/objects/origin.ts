@@ -1,4 +1,4 @@
-/** Where a call comes from, and the ids that follow from that. Release 0.4.0 reads the same fields and derives the same ids. */
+/** Where a call comes from, and the ids that follow from that. Stored memos and journals hold these fields and ids. */
 import { hash } from 'node:crypto';
 import type { Packed } from '../common/packing.js';
 import type { Serial } from './receipts/serial.js';

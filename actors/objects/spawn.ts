@@ -4,6 +4,7 @@ import { map, Observable } from 'rxjs';
 import { type Environment, environment, type Previous } from '../api/index.js';
 import { tabletsOf } from '../api/tablets.js';
 import { spawnSharded } from '../sharding/index.js';
+import { onlyAfterSwitch } from '../common/after-switch.js';
 import { checkFunction, checkName, checkOptions, invalid } from '../common/checks.js';
 import type { ShardClient } from './calls/shard-client.js';
 import { removeAt } from './changes/removing.js';
@@ -82,7 +83,7 @@ export function spawnObjects<
       version,
       previous,
       layer,
-      packed: true,
+      ...{ packed: true, [onlyAfterSwitch]: true },
       immutable: true,
       compare: false,
     });

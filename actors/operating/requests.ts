@@ -100,12 +100,12 @@ export interface AdminActions extends BrowsingActions {
   /** The steps of a backup: see `backup/cutting.ts`. Use `sendTo`. A hold answers with its configuration's number. */
   'backup.hold': { args: { id: string; prepares?: true }; answer: number };
   'backup.pin': {
-    /** Release 0.4.0 gives none of the optional fields. */
+    /** The command of release 0.4.0 lacks `knowsSwitch`, and would write a backup that hides the switch. */
     args: { id: string; least: number; knowsSwitch?: true };
     answer: {
-      isSwitched?: boolean;
+      isSwitched: boolean;
       stored: string[];
-      marks?: string[];
+      marks: string[];
       /** For `splitAt` see `Children`. `needs` is a group that has to be among them. */
       logs: {
         group: string;
@@ -237,8 +237,7 @@ export interface AdminActions extends BrowsingActions {
       readonly replicas: number;
       readonly counts: ShardCounts;
       readonly shards: readonly ShardRow[];
-      /** Release 0.4.0 has a group for each shard, and does not say so. */
-      readonly groups?: readonly GroupOfShards[];
+      readonly groups: readonly GroupOfShards[];
     };
   };
   /** Answers when the shard works again. */

@@ -68,7 +68,7 @@ function requestIn(value: unknown): AdminRequest {
   throw new RequestFailed('failed', 'the request is malformed');
 }
 
-/** Preparing a backup needs the right to take one. It travels as `backup.end`, which does nothing at a node of 0.4.0. */
+/** Preparing a backup needs the right to take one. It travels as `backup.end`, as in release 0.5.0. */
 function asMeant(request: AdminRequest): AdminRequest {
   const { prepares } = (request.args ?? {}) as { prepares?: unknown };
   return request.action === 'backup.end' && prepares ? { ...request, action: 'backup.hold' } : request;

@@ -1,7 +1,7 @@
-/** Shows and orders the domain's switch to this release, for a program or an operator. */
+/** Shows and orders the domain's switch to release 0.5.0, for a program or an operator. */
 import type { Config } from '../../lib/membership/configuration.js';
 import { obstaclesIn } from '../../lib/membership/switching.js';
-import { isFormerNode } from '../../lib/wire/capabilities.js';
+import { predatesSwitch } from '../../lib/wire/capabilities.js';
 import type { Host } from '../host/host.js';
 import { InvalidOption, NotInDomain } from '../types/errors.js';
 import type { AdminActions } from './requests.js';
@@ -10,7 +10,8 @@ const pollMillis = 20;
 
 /** What this node knows of the switch. */
 export function describeSwitch({ switching, incarnation }: Host): AdminActions['release.show']['answer'] {
-  const { isDone, isNeeded } = switching;
+  const { isDone } = switching;
+  const isNeeded = switching.isNeeded || switching.isRequired;
   const membership = incarnation.core?.membership;
   if (isDone || !membership?.config) return { hasSwitched: isDone, isNeeded, waiting: [] };
   const lack = incarnation.core?.quorate ? [] : [`${incarnation.id} hears no quorum`];
@@ -35,6 +36,6 @@ export async function orderSwitch(host: Host): Promise<void> {
 
 /** Throws {@link InvalidOption} if a node's release rules the switch out. */
 export function refuseFormerNodes(config: Config | undefined): void {
-  const former = config?.nodes.find(isFormerNode);
+  const former = config?.nodes.find(predatesSwitch);
   if (former) throw new InvalidOption(`the domain cannot switch: ${former.id} runs release 0.4.0; upgrade or stop it`);
 }

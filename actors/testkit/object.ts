@@ -13,7 +13,6 @@ import { RowCodec } from '../objects/collections/row-codec.js';
 import { type Code, Kind } from '../objects/definition.js';
 import { CallFailed } from '../objects/errors.js';
 import { existence } from '../objects/exists.js';
-import { NumberedCalls } from '../objects/former/numbered-calls.js';
 import type { Unfilled } from '../objects/inference.js';
 import { nameOf } from '../objects/naming/services.js';
 import type { Origin } from '../objects/origin.js';
@@ -28,6 +27,7 @@ import { methodOf, type Outcome, Run, type Runner, type Scope, scopes } from '..
 import type { Caller, ObjectDefinition, ObjectRef } from '../objects/types.js';
 import { Misused } from './errors.js';
 import { beginningOf } from './object-beginning.js';
+import { DirectCalls } from './object-calls.js';
 import type { Peer, Peers } from './object-peers.js';
 import { TakenValues } from './object-taken.js';
 import { type Begin, Branch, type Party, transact } from './object-transaction.js';
@@ -105,7 +105,6 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     runs: new Set(),
     directory: world,
     refOf: () => ref,
-    hasSwitched: () => true,
     isStored: () => stored !== undefined,
     itemsOf: () => items,
     load: (_trial, then) => then(),
@@ -161,8 +160,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
   /** `first` commits with the method. */
   const run = async (turn: Turn, method: string, begin: Begin, first: Effect[] = []): Promise<Outcome> => {
     if (definition.atomic?.includes(kind.names.present(method))) return transact(party, turn, begin, first);
-    // nothing interrupts or retries an ordinary method here, so it needs no journal
-    const outcome = await begin([], (each) => new NumberedCalls(each));
+    const outcome = await begin([], (each) => new DirectCalls(each));
     const refusal = party.refusalOf([{ party, effects: outcome.effects }]);
     if (refusal) return refusal;
     if (!isError(outcome.answer)) party.commit([...first, ...outcome.effects]);
@@ -194,7 +192,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     now = end;
   };
   const call = (name: string, args: readonly unknown[], caller: Caller = {}): Promise<unknown> => {
-    const reader = new ProgressReader(kind, name, caller);
+    const reader = new ProgressReader(kind, caller);
     const from = scopeOfCalls()?.run;
     // as in a domain, a method gets no values of its inner calls
     if (from) reader.miss();

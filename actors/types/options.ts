@@ -259,8 +259,8 @@ export interface GroupsOptions {
   /** Whether an excluded node comes back as a new incarnation. Default true. */
   readonly rejoin?: boolean | undefined;
   /**
-   * While a node with `'told'` is in the domain, the switch to this release waits for {@link switchRelease}. So you can
-   * roll back to release 0.4.0 until then. Default `'ready'`.
+   * While a node with `'told'` is in the domain, its switch to newer forms waits for {@link switchRelease}. Objects and
+   * sharded maps do not wait: their forms are those of release 0.5.0, so you can still roll back. Default `'ready'`.
    */
   readonly switchWhen?: 'ready' | 'told' | undefined;
   /**

@@ -18,7 +18,7 @@ export interface App {
   sweep(): Promise<number>;
   /** Resolves when all servers hold their copies, and nothing moves. */
   settled(): Promise<void>;
-  /** Where the first type is. Release 0.4.0 names no `groups`, since each shard is one. */
+  /** Where the first type is. A `--commit` before release 0.5.0 names no `groups`, since each shard is one. */
   layout(): Promise<Partial<GroupedPlacement>>;
 }
 

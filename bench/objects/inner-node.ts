@@ -12,7 +12,7 @@ export interface InnerAssignment extends ReturnType<typeof privateNetwork> {
   /** The URL of the library's folder `actors`. */
   readonly library: string;
   readonly shards: number;
-  readonly options: Pick<Groups.GroupsOptions, 'name' | 'directory' | 'switchWhen'>;
+  readonly options: Pick<Groups.GroupsOptions, 'name' | 'directory'>;
 }
 
 /** A method without inner calls, and one that awaits two. */

@@ -1,4 +1,4 @@
-/** What journals cost: methods with two inner calls and with none, beside the same without journals. */
+/** Methods with two inner calls and with none, beside the same in another version if one is given. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -22,7 +22,7 @@ interface Load {
 }
 
 const loads: readonly Load[] = [
-  { what: 'µs with two inner calls, against no journal', method: 'transfer', lanes: 1 },
+  { what: 'µs with two inner calls', method: 'transfer', lanes: 1 },
   { what: '  for each of 48 under way', method: 'transfer', lanes: 48 },
   { what: 'µs with no inner call', method: 'add', lanes: 1 },
   { what: '  for each of 48 under way', method: 'add', lanes: 48 },
@@ -31,7 +31,7 @@ const loads: readonly Load[] = [
 /** The lines for {@link measureInner}. */
 export const innerClaims: readonly Claim[] = loads.map(({ what, method }, at) => ({
   what,
-  sides: [2 * at, 2 * at + 1],
+  sides: [at, loads.length + at],
   goal: ['<=', method === 'add' ? 1 : 2],
 }));
 
@@ -41,15 +41,15 @@ function libraryIn(folder: string): string {
   return new URL('.', pathToFileURL(main)).href;
 }
 
-/** For each load, the microseconds of this version and of the other. */
+/** The microseconds of this version for each load, and then those of the other version. */
 export async function measureInner(plan: ObjectsPlan, isDurable: boolean): Promise<number[][]> {
   const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-bench-'));
   const hosts: Host[] = [];
-  const startDomain = async (library: string, held: InnerAssignment['options']): Promise<Host> => {
+  const startDomain = async (library: string): Promise<Host> => {
     const network = privateNetwork();
     const directory = isDurable ? path.join(folder, String(hosts.length)) : undefined;
     for (let count = 1; ; count++) {
-      const options = { name: `host-${count}`, directory, ...held };
+      const options = { name: `host-${count}`, directory };
       const assignment: InnerAssignment = { ...network, library, shards: plan.shards, options };
       const host = startRemote<InnerNode>(`host ${count}`, new URL('inner-node.js', import.meta.url), assignment);
       hosts.push(host);
@@ -60,16 +60,16 @@ export async function measureInner(plan: ObjectsPlan, isDurable: boolean): Promi
   try {
     const own = new URL('../../actors/', import.meta.url).href;
     const other = plan.against && libraryIn(plan.against);
-    const callers = [await startDomain(own, {}), await startDomain(other || own, other ? {} : { switchWhen: 'told' })];
-    const values: number[][] = [];
+    const callers = [await startDomain(own), ...(other ? [await startDomain(other)] : [])];
+    const byLoad: number[][][] = [];
     for (const load of loads)
-      values.push(
-        ...(await inTurns(
+      byLoad.push(
+        await inTurns(
           plan,
           callers.map((host) => (millis) => timeOf(host, load, millis)),
-        )),
+        ),
       );
-    return values;
+    return callers.flatMap((_, side) => byLoad.map((sides) => sides[side] as number[]));
   } finally {
     await Promise.all(hosts.map((host) => host.kill()));
     rmSync(folder, { recursive: true });

@@ -6,7 +6,7 @@
 import type { Millis, NodeId } from '../ids.js';
 import { changesPerProposalMax, configChangeBytesMax, heartbeatsHeardFor } from '../limits.js';
 import { listsBy } from '../lists.js';
-import { isFormerNode } from '../wire/capabilities.js';
+import { predatesSwitch } from '../wire/capabilities.js';
 import { ripeJoins } from './admitting.js';
 import { reasonOf } from './authorizing.js';
 import { unicast, memberOf, wake, type Control } from './control.js';
@@ -210,7 +210,7 @@ function stillMeant(m: Control, config: Config, id: NodeId, { at, changes }: Cha
 /** True for the switch, and for the join of a node that stands in its way. */
 function settlesSwitch(change: Change): boolean {
   if (change.kind !== 'join') return change.kind === 'switch';
-  return isFormerNode(change) || change.capabilities.holdsSwitch;
+  return predatesSwitch(change) || change.capabilities.holdsSwitch;
 }
 
 function isMove(change: Change): change is Change & { kind: 'group-join' | 'group-leave' } {

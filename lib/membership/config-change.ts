@@ -8,7 +8,7 @@
 import { assert, assertNever } from '../assert.js';
 import { nodeId, type ConfigNumber, type NodeId, type ViewId } from '../ids.js';
 import { creationsPerProposalMax, groupIdsPerConfig, groupsMax, joinsPerProposalMax, nodesMax } from '../limits.js';
-import { isFormerNode } from '../wire/capabilities.js';
+import { predatesSwitch } from '../wire/capabilities.js';
 import { versionAfter } from './protocol.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
 import { membershipIn, profileOf, sameSettings } from './configuration.js';
@@ -88,7 +88,7 @@ function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
   const { name, incarnation, address, version } = change;
   if (draft.nodes.length >= nodesMax || draft.joins >= joinsPerProposalMax || version < draft.config.version)
     return false;
-  if (draft.isSwitched && isFormerNode(change)) return false;
+  if (draft.isSwitched && predatesSwitch(change)) return false;
   const taken = (node: NodeInfo) => node.name === name || node.address === address || node.incarnation === incarnation;
   if (draft.nodes.some(taken)) return false;
   draft.nodes.push({ id: nodeId(name, incarnation), ...profileOf(change), joined: draft.number });
@@ -99,14 +99,14 @@ function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
 /** V9: switches. The nodes that go by the same configuration change count too, since they have to read it. */
 function makeSwitch(draft: Draft, isTold: boolean): boolean {
   const nodes = [...draft.config.nodes, ...draft.nodes];
-  if (draft.isSwitched || nodes.some(isFormerNode)) return false;
+  if (draft.isSwitched || nodes.some(predatesSwitch)) return false;
   draft.isSwitched = isTold || !nodes.some(({ capabilities }) => capabilities.holdsSwitch);
   return draft.isSwitched;
 }
 
-/** Q9: names a seat that a joiner inherits. A node of 0.4.0 would skip this change, so beside one all nodes do. */
+/** Q9: names a seat that a joiner inherits. Release 0.4.0 skips this change, so all do if its nodes are named. */
 function nameSeat({ config, nodes, inherited }: Draft, id: NodeId): boolean {
-  const isUnderstood = config.nodes.every((node) => !isFormerNode(node));
+  const isUnderstood = config.nodes.every((node) => !predatesSwitch(node));
   if (!isUnderstood || inherited.has(id) || nodes.some((node) => node.id === id)) return false;
   inherited.add(id);
   return true;

@@ -7,6 +7,7 @@
  */
 import type { DomainId, Millis } from '../ids.js';
 import { heartbeatsHeardFor, discoveredDomainsMax } from '../limits.js';
+import { isOutdatedNode } from '../wire/capabilities.js';
 import { holdUntil } from './backoff.js';
 import { lastResort, log, wake, type Control } from './control.js';
 import { isComponent } from './domain-ids.js';
@@ -16,7 +17,6 @@ import type { ControlMessageOf, Ranking } from './messages.js';
 import { type Precedence, DiscoveredDomain } from './peers.js';
 import { endOrLeave, isOutside, noteDomainHeard } from './phase.js';
 import { votersOf } from './quorum.js';
-import { isOutdatedFor } from './releases.js';
 import { endLineage, giveWay } from './restart/ending.js';
 import { presenceOf, unaccountedFor } from './restart/presence.js';
 import { isProvisional, saysProvisional } from './restart/provisional.js';
@@ -78,7 +78,7 @@ function hasLostMajority(m: Control, config: Config, other: DiscoveredDomain, no
 
 function createDiscoveredDomain(m: Control, domain: DomainId, now: Millis): DiscoveredDomain {
   const left = m.profile.capabilities.isReturning ? knownConfig(m) : null;
-  const hasOutdatedNode = left?.id === domain && left.nodes.some((node) => isOutdatedFor(m, node));
+  const hasOutdatedNode = left?.id === domain && left.nodes.some(isOutdatedNode);
   const avoidedUntil = hasOutdatedNode ? now + lastResort(m) : -Infinity;
   return Object.assign(new DiscoveredDomain(domain), { hasOutdatedNode, avoidedUntil });
 }

@@ -8,6 +8,9 @@ import type { Votes } from './restart/votes-form.js';
 import type { Rules, Profile } from './configuration.js';
 import type { DetectorTimeouts } from './detector.js';
 
+/** `needed`: the program has a use for the switch. `required`: it cannot run without. `told`: an operator orders it. */
+export type SwitchWish = 'needed' | 'required' | 'told';
+
 /** What one incarnation of a process passes to the next: see `restart/votes.ts`. */
 export interface FormerIncarnation extends Sequel {
   /** The acceptor state; null if the folder keeps it. */
@@ -39,8 +42,8 @@ export interface ControlOptions
   readonly isLocal?: boolean;
   /** The versions of the protocol that this node can speak. */
   readonly versions: Versions;
-  /** `needed`: the program has a use for the switch. `told`: an operator orders it (`switching.ts`). */
-  readonly switchWish?: () => 'needed' | 'told' | undefined;
+  /** Why this node asks for the switch now, if it does (`switching.ts`). */
+  readonly switchWish?: () => SwitchWish | undefined;
   /** True if the program may hold forms from after the switch, although it has told of no write (V14). */
   readonly mayHoldNewForms?: () => boolean;
   /** Decides which nodes may join. */

@@ -1,28 +1,21 @@
 /**
  * A release runs beside the one before it (V4 to V6). A node of an earlier release is *outdated*: it would apply
- * messages by other rules. After the switch (`switching.ts`) a node of 0.4.0 is outdated too.
+ * messages by other rules.
  *
  * Invariant: this node installs no configuration in which an outdated node is in a group. Configurations from disk may
- * name outdated nodes, and so may one that a proposer of release 0.4.0 has made. Such nodes do no harm if they have
+ * name outdated nodes, and so may one that a proposer of release 0.5.0 has made. Such nodes do no harm if they have
  * ended.
  */
 import type { Millis } from '../ids.js';
 import { heartbeatsHeardFor, restartToldEvery } from '../limits.js';
-import { isFormerNode, isOutdatedNode } from '../wire/capabilities.js';
+import { isOutdatedNode } from '../wire/capabilities.js';
 import { wayTo, isInGroup, type Config, type ConfigChange, type Profile } from './configuration.js';
 import { log, unicast, isMember, peerOf, type Control } from './control.js';
 import { domainTag } from './domain-ids.js';
 import { endOrLeave, isOutside } from './phase.js';
 
-/** True if this node cannot run beside the other. */
-export function isOutdatedFor(m: Control, other: Profile): boolean {
-  return m.switching.isKnown ? isFormerNode(other) : isOutdatedNode(other);
-}
-
-function outdated(m: Control, who: string): string {
-  if (m.switching.isKnown)
-    return `${who} runs release 0.4.0 or earlier, and the domain's data has switched to release 0.5.0 for good: upgrade that node`;
-  return `${who} runs release 0.3.0 or earlier: skip no release, and upgrade all nodes to release 0.4.0 before any goes further`;
+function outdated(who: string): string {
+  return `${who} runs release 0.4.0 or earlier: skip no release, and upgrade all nodes to release 0.5.0 before any goes further`;
 }
 
 /** Logs an error, but not for each packet. */
@@ -34,8 +27,8 @@ function tell(m: Control, text: string, now: Millis): void {
 
 /** Why this node has nothing to do with a joiner or a caller; null if their releases fit. Logs the reason. */
 export function turnAway(m: Control, other: Profile, now: Millis): string | null {
-  if (!isOutdatedFor(m, other)) return null;
-  const why = outdated(m, `the node '${other.name}'`);
+  if (!isOutdatedNode(other)) return null;
+  const why = outdated(`the node '${other.name}'`);
   tell(m, `turned away: ${why}`, now);
   return why;
 }
@@ -64,11 +57,10 @@ export function refusesFirst(m: Control, config: Config, { changes }: ConfigChan
 export function stepsOut(m: Control, config: Config, isNew: boolean): boolean {
   const node = config.nodes.find(
     (one) =>
-      isOutdatedFor(m, one) &&
-      (m.peers.get(one.incarnation)?.tag === domainTag(config.id) || isInGroup(config, one.id)),
+      isOutdatedNode(one) && (m.peers.get(one.incarnation)?.tag === domainTag(config.id) || isInGroup(config, one.id)),
   );
   if (node === undefined) return false;
-  const why = outdated(m, `the node '${node.name}'`);
+  const why = outdated(`the node '${node.name}'`);
   if (!isNew) log(m, 'error', `this node waits outside its domain: ${why}`);
   endOrLeave(m, { kind: isNew ? 'refused' : 'restart', why });
   return true;
@@ -80,7 +72,7 @@ export function avoidOutdated(m: Control, now: Millis): void {
   const heard = [...m.discoveredDomains];
   const [id] = heard.find(([, { hasOutdatedNode }]) => hasOutdatedNode) ?? [];
   if (id === undefined) return;
-  const why = outdated(m, `a node of the domain ${id}`);
+  const why = outdated(`a node of the domain ${id}`);
   const isNew = isOutside(m) && !m.profile.capabilities.isReturning;
   if (isNew && heard.every(([, { hasOutdatedNode }]) => hasOutdatedNode)) endOrLeave(m, { kind: 'refused', why });
   else tell(m, `this node stays apart: ${why}`, now);

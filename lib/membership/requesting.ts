@@ -305,7 +305,7 @@ function* groupPendingChanges(m: Control): Iterable<Change> {
       yield { kind: 'group-join', group, node, settings: readableIn(config, settings) };
 }
 
-/** Until the switch, a node of release 0.4.0 may have to read the settings. */
+/** Until the switch, votes keep a format that has no such settings. */
 function readableIn(config: Config | null, settings: GroupSettings): GroupSettings {
   const { kind, order, codec, hasCoordinator } = settings;
   return hasCoordinator && !config?.isSwitched ? { kind, order, codec } : settings;

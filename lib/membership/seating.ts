@@ -3,13 +3,12 @@
  * other the first vacant one (`roster.ts`). So the proposer moves the seats that its joiners inherit to the front.
  */
 import { incarnationOf, type Incarnation } from '../ids.js';
-import { isFormerNode } from '../wire/capabilities.js';
-import { applyChange, applyConfigChange, Draft } from './config-change.js';
-import { hasFolder, nodeOf, succeeds } from './configuration.js';
-import type { Change, Config, ConfigChange, Profile, Seat } from './configuration.js';
+import { applyChange, Draft } from './config-change.js';
+import { hasFolder, succeeds } from './configuration.js';
+import type { Change, Config, Profile, Seat } from './configuration.js';
 import { signalsOf, type Control } from './control.js';
 import { hasEnded } from './fates.js';
-import { isQuorum, isVoter, votersOf, votingIn } from './quorum.js';
+import { isVoter, votersOf, votingIn } from './quorum.js';
 import { rosterAfter, seatsOf } from './roster.js';
 
 /** A domain may have admitted an incarnation that never learned of it. So an offer names so many of the latest too. */
@@ -31,8 +30,6 @@ function needsSeat(config: Config, joiner: Profile): boolean {
 export function awaitsSeat(m: Control, config: Config, join: Change, going: ReadonlySet<Seat['id']>): boolean {
   const offer = join.kind === 'join' ? m.admission.offers.get(join.incarnation) : undefined;
   if (offer === undefined || !needsSeat(config, offer)) return false;
-  // its seat could not be named afterwards either (Q10)
-  if (config.nodes.some(isFormerNode)) return false;
   return votingIn(config).some((node) => {
     if (!offer.inherits.includes(node.incarnation) || going.has(node.id) || node.id === m.id) return false;
     // the predecessor lives on if the joiner has a copy of its folder
@@ -62,24 +59,4 @@ export function seating(
     .map(({ id }): Change => ({ kind: 'seat', node: id }))
     .filter((change) => applyChange(draft, change));
   return vacant() === otherwise ? [] : named;
-}
-
-/**
- * Q10: where no seat can be named, a successor takes the first vacant one. That may be a silent voter's instead of its
- * predecessor's. Then the silent voter stays for now, and a later change makes its seat vacant.
- *
- * It thereby outlasts the other members of its groups. So no copy of those may be left, on disk or in memory.
- */
-export function sparingSeat(config: Config, configChange: ConfigChange, dead: ReadonlySet<Incarnation>): ConfigChange {
-  const next = applyConfigChange(config, configChange);
-  const isDead = ({ id }: Seat): boolean => dead.has(incarnationOf(id));
-  const [silent, another] = config.nodes.filter((node) => !nodeOf(next, node.id) && !isDead(node));
-  if (!silent || another || !isVoter(silent) || next.nodes.some((node) => succeeds(node, silent))) return configChange;
-  const vacant = next.roster?.vacant ?? [];
-  if (!vacant.some(isDead) || vacant.some(({ id }) => id === silent.id)) return configChange;
-  const draft = new Draft(config);
-  const changes = configChange.changes.filter((one) => one.kind !== 'exclude' || one.node !== silent.id);
-  const sparing = { ...configChange, changes };
-  const isPossible = changes.every((one) => applyChange(draft, one));
-  return isPossible && isQuorum(applyConfigChange(config, sparing), (id) => id !== silent.id) ? sparing : configChange;
 }

@@ -8,8 +8,8 @@
 import type { Rank } from '../ids.js';
 import { entryOf } from '../lists.js';
 import { shardsMax } from '../limits.js';
-import { isFormerNode, isSharded } from '../wire/capabilities.js';
-import { type Config, type GroupState, membershipIn, type NodeInfo } from './configuration.js';
+import { isSharded } from '../wire/capabilities.js';
+import { type Config, type GroupState, membershipIn } from './configuration.js';
 import { placedShard } from './shards.js';
 
 /** The rank of a group's sequencer. In a group that is no shard it is the oldest member. */
@@ -27,16 +27,12 @@ function chosenIn({ groups, nodes, turns }: Config, group: GroupState, isSpread:
   const holders = placed ? nodes.filter(({ id }) => membershipIn(group, id)) : [];
   if (!placed || holders.length < 2) return 0;
   const { name, shards } = placed;
-  const shard = isSpread || holders.some(isBeforeSwitch) ? placed.shard : 0;
+  // a node that holds the switch back could name no coordinator
+  const shard = isSpread || holders.some(({ capabilities }) => capabilities.holdsSwitch) ? placed.shard : 0;
   const first = turns?.get(name);
   const turn =
     first === undefined ? turnByDigits(shard, holders.length) : first + turnByHalving(shard, shards, holders.length);
   return group.members.findIndex(({ node }) => node === holders[turn % holders.length]?.id);
-}
-
-/** Release 0.4.0 spreads the sequencers of all shards. A node that holds the switch back could name no coordinator. */
-function isBeforeSwitch(node: NodeInfo): boolean {
-  return isFormerNode(node) || node.capabilities.holdsSwitch;
 }
 
 /**

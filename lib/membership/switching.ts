@@ -9,9 +9,10 @@
  * - Only a process without writes forgets a switch, as it gives its lineage up for another.
  */
 import type { ConfigNumber, Millis } from '../ids.js';
-import { isFormerNode } from '../wire/capabilities.js';
-import { nodeOf, succeeds, type Change, type Config, type Seat } from './configuration.js';
+import { isFormerNode, predatesSwitch } from '../wire/capabilities.js';
+import { nodeOf, succeeds, type Change, type Config, type NodeInfo, type Seat } from './configuration.js';
 import { log, type Control } from './control.js';
+import type { SwitchWish } from './options.js';
 import type { Votes } from './restart/votes-form.js';
 import { namedIn } from './roster.js';
 
@@ -39,7 +40,7 @@ export function followInSwitching(m: Control, config: Config, now: Millis): void
 function formerNodesGone(before: Config | null, config: Config): readonly Seat[] {
   const known = new Set(before ? namedIn(before).map(({ id }) => id) : []);
   const unknown = namedIn(config).filter(({ id }) => !known.has(id));
-  return [...(before?.nodes.filter(isFormerNode) ?? []), ...unknown].filter(({ id }) => !nodeOf(config, id));
+  return [...(before?.nodes.filter(predatesSwitch) ?? []), ...unknown].filter(({ id }) => !nodeOf(config, id));
 }
 
 /** The tick: gives up waiting for the nodes that have not come back in time. */
@@ -65,8 +66,8 @@ export function inheritSwitch({ switching }: Control, all: readonly Votes[]): vo
 }
 
 /**
- * V14: forgets the switch of a lineage that this node gives up, so that it can join nodes of 0.4.0. Any write rules that
- * out: a group that the other lineage lacks would go on from it, and 0.4.0 could join that group.
+ * V14: forgets the switch of a lineage that this node gives up, so that it does not force it on one that holds it
+ * back. Any write rules that out: a group that the other lineage lacks would go on from it, with the new forms.
  */
 export function forgetUnusedSwitch(m: Control): void {
   const { switching, options } = m;
@@ -81,7 +82,7 @@ export function isAheadOfLineage({ switching, config }: Control): boolean {
 }
 
 /** What this node's program wants. A component never switches. */
-function wishOf({ options }: Control): 'needed' | 'told' | undefined {
+function wishOf({ options }: Control): SwitchWish | undefined {
   return options.lineage === undefined ? options.switchWish?.() : undefined;
 }
 
@@ -91,16 +92,27 @@ export function switchRequestOf(m: Control): Change | null {
   if (config === null || config.isSwitched) return null;
   const wish = isAheadOfLineage(m) ? 'told' : wishOf(m);
   // a proposer of 0.4.0 could not read the request
-  if (wish === undefined || config.nodes.some(isFormerNode)) return null;
+  if (wish === undefined || config.nodes.some(predatesSwitch)) return null;
   if (wish === 'needed' && obstaclesIn(m, config).length > 0) return null;
-  return { kind: 'switch', node: m.id, isTold: wish === 'told' };
+  if (wish === 'required' && (!m.complete || formerNodesHoldingSwitch(config).length > 0)) return null;
+  // only an order overrules `switchWhen: 'told'`
+  const isTold = wish === 'told' || config.nodes.some(({ capabilities }) => capabilities.holdsSwitch);
+  return { kind: 'switch', node: m.id, isTold };
+}
+
+/**
+ * V15: the nodes of release 0.5.0 that keep the way back to 0.4.0 open. A node of this release cannot go back that far, so
+ * its own `switchWhen: 'told'` yields to a program that requires the switch.
+ */
+export function formerNodesHoldingSwitch({ nodes }: Config): readonly NodeInfo[] {
+  return nodes.filter((node) => isFormerNode(node) && node.capabilities.holdsSwitch);
 }
 
 /** What keeps a domain from switching by itself, in sentences for operators. */
 export function obstaclesIn({ switching, complete }: Control, { nodes }: Config): readonly string[] {
   const holding = nodes.filter(({ capabilities }) => capabilities.holdsSwitch);
   return [
-    ...nodes.filter(isFormerNode).map(({ id }) => `${id} runs release 0.4.0`),
+    ...nodes.filter(predatesSwitch).map(({ id }) => `${id} runs release 0.4.0`),
     ...holding.map(({ id }) => `${id} has the option switchWhen: 'told'`),
     ...switching.awaited.map(({ id }) => `${id} has just gone, and may come back with release 0.4.0`),
     ...(complete ? [] : ['the domain has not had its minimum of nodes']),

@@ -22,7 +22,7 @@ export interface Times {
 
 /** What a node's release and options let it do. They never change during an incarnation. */
 export interface Capabilities {
-  /** The node's release, by its place among all releases: 4 for 0.4.0, 5 for 0.5.0. */
+  /** The node's release, by its place among all releases: 5 for 0.5.0, 6 for 0.6.0. */
   readonly release: number;
   /** True if the node keeps its votes on disk. */
   readonly hasFolder: boolean;
@@ -37,7 +37,9 @@ export interface Capabilities {
 }
 
 /** This release, as {@link Capabilities} counts. A release that nodes have to tell from the one before raises it. */
-const thisRelease = 5;
+const thisRelease = 6;
+/** The first release whose nodes can read the switch. */
+const firstWithSwitch = 5;
 /** The first release whose nodes state traits. */
 const firstWithTraits = 3;
 
@@ -116,6 +118,11 @@ export function asReturning(metadata: string): string {
 /** A node, as far as it has capabilities. */
 interface Capable {
   readonly capabilities: Capabilities;
+}
+
+/** True if the node cannot read the switch. Votes on disk may name such nodes, and a node of 0.5.0 may admit one. */
+export function predatesSwitch({ capabilities }: Capable): boolean {
+  return capabilities.release < firstWithSwitch;
 }
 
 /** True if the node's release is older than this. */

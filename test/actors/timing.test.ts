@@ -88,7 +88,7 @@ test('a node states its times beside the longest metadata', async (t) => {
 });
 
 test('a node that states no times cannot be beside one with other times', (t) => {
-  // only release 0.4.0 still leaves them out, if its metadata is long
+  // votes on disk may name a node of release 0.4.0, which left them out if its metadata was long
   const node = (times?: Times) => ({ capabilities: { ...capabilitiesOf(''), times } });
   const domainOf = (...nodes: object[]) => ({ rules: { quorum: 'verified-deaths', ...quick }, nodes }) as never;
   const refusal = /timeout of \d+ ms, this node .* shorten its metadata/;

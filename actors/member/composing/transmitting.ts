@@ -139,7 +139,7 @@ function load(channel: Channel, open: OpenBatches): void {
   open.set(holder, batch);
 }
 
-/** Never for two of one shard: release 0.4.0 knows no further sections. */
+/** True if two batches may travel as one. Two of one shard never do. */
 function canShare(one: Batch, next: Batch, bytesMax: number): boolean {
   if (one.loads.at(-1)?.part === next.loads[0].part) return false;
   return one.epoch === next.epoch && one.origin === next.origin && one.bytes + next.bytes <= bytesMax;

@@ -51,7 +51,7 @@ export function watchIdleLogs(host: Host, millis = soonMillis): void {
   const look = (): void => {
     watch.due.delete(millis);
     if (host.phase !== 'running' || host.isFinishing) return;
-    const found = logsAt(host, (name) => !host.members.get(name)?.sharded?.isHost);
+    const found = logsAt(host, (name) => !hosts(host, name));
     if (!found) return watchIdleLogs(host, repeatMillis);
     for (const name of new Set([...watch.told, ...found.keys()]))
       tell(host, name, found.get(name) ?? [], host.refusals.has(name) ? watch.misfits.get(name) : undefined);
@@ -59,6 +59,11 @@ export function watchIdleLogs(host: Host, millis = soonMillis): void {
     if (found.size > 0) watchIdleLogs(host, repeatMillis);
   };
   host.runtime.after(millis, look, 'background');
+}
+
+function hosts({ members }: Host, name: string): boolean {
+  const sharded = members.get(name)?.sharded;
+  return sharded?.isHost === true && sharded.switchRefusal() === undefined;
 }
 
 /** Tells at once why this node is refused as a host of these actors, since its process may end now. */
@@ -104,7 +109,10 @@ function logsAt(host: Host, matters: (name: string) => boolean): Map<string, Idl
 function causeAt(host: Host, name: string, misfit: string | undefined): string {
   const program = `the program at ${nameOf(host.incarnation.id)}`;
   if (misfit !== undefined) return `${program} does not fit what is stored: ${misfit}`;
-  if (host.members.get(name)?.sharded) return `${program} has the data, but says replica: false; start it without that`;
+  const sharded = host.members.get(name)?.sharded;
+  const unswitched = sharded?.switchRefusal();
+  if (unswitched !== undefined) return `${program} has the data, but ${unswitched}`;
+  if (sharded) return `${program} has the data, but says replica: false; start it without that`;
   return `${program} has the data, but does not spawn it: start one that does; renamed objects need storedAs: '${name}'`;
 }
 

@@ -101,7 +101,7 @@ function takeBeginning(member: LocalMember, journal: Journal, item: GroupItem): 
   }
 }
 
-/** The release by whose rules members apply their views. Release 0.5.0 has changed none of them. */
+/** The release by whose rules members apply their views. No later release has changed them. */
 const presentRules = 4;
 
 function takeView(member: LocalMember, journal: Journal, item: GroupItem & { kind: 'view' }): void {

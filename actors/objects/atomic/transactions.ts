@@ -128,10 +128,6 @@ export class Transactions {
     const { env, kind } = this.#coordinator;
     const { timeout, timeLimit } = kind.limits;
     const millis = Math.max(timeLimit, timeout - timeLimit);
-    if (!env.hasSwitched()) {
-      const why = 'atomic methods begin when the domain has switched from release 0.4.0: see docs/deploying.md';
-      return new CallFailed('unavailable', `${kind.title(key)}.${method} is atomic, but ${why}`);
-    }
     if (env.elapsed() - since <= millis) return undefined;
     const why = `has waited ${millis} ms for locks or full inboxes, and commits nothing: explain names them`;
     return new CallFailed('busy', `${kind.title(key)}.${method} ${why}`);

@@ -32,8 +32,6 @@ export interface Request {
 interface OpenCall {
   readonly request: Request;
   readonly until: number;
-  /** True if its origin may ask for what release 0.4.0 would ignore. A node that gives up its domain may join such a one. */
-  readonly needsSwitch: boolean;
   readonly resolve: (reply: Reply) => void;
   readonly reject: (error: CallFailed) => void;
   /** The incarnation of this node that has sent it. */
@@ -100,8 +98,7 @@ export class ShardClient {
   /** Makes a call. Calls `reject` only if no coordinator has answered. */
   begin(request: Request, resolve: OpenCall['resolve'], reject: OpenCall['reject']): void {
     const until = this.env.elapsed() + this.kind.limits.timeout;
-    const needsSwitch = (request.isOfTransaction ?? request.origin !== undefined) && this.env.hasSwitched();
-    const open = { request, until, needsSwitch, resolve, reject, sentBy: undefined, timesSent: 0, reply: undefined };
+    const open = { request, until, resolve, reject, sentBy: undefined, timesSent: 0, reply: undefined };
     this.counter.last += 1;
     const number = this.counter.last;
     if (this.#open.set(number, open).size === 1) this.#lowest = number;
@@ -187,7 +184,7 @@ export class ShardClient {
     for (const [number, open] of this.#open) {
       if (open.reply) continue;
       const isSameNode = (open.sentBy ?? connection.client) === connection.client;
-      if (isSameNode && (!open.needsSwitch || this.env.hasSwitched())) this.#send(connection, number, open);
+      if (isSameNode) this.#send(connection, number, open);
       else this.#end(number, open, new Error('this node was excluded'));
     }
   }

@@ -6,7 +6,6 @@ import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { addressOf, digestOf, type Origin } from '../origin.js';
 import { ProgressReader } from '../progress/reader.js';
-import { ofOtherUser } from '../receipts/receipts.js';
 import { serialIn } from '../receipts/serial.js';
 import { promiseFor } from '../run/context.js';
 import { type Run, type Scope, scopes } from '../run/run.js';
@@ -61,7 +60,7 @@ export function callMethod(
   const method = client.kind.names.stored(name);
   const span = client.port.span(method);
   const scope = scopeOfCalls();
-  const reader = new ProgressReader(client.kind, name, caller);
+  const reader = new ProgressReader(client.kind, caller);
   // no journal has the values, so a method that saw them might go another way in its next run
   if (scope) reader.miss();
   let result: Promise<unknown>;
@@ -113,8 +112,6 @@ function packOrigin({ client: { env, kind }, key, call }: Call, origin: Partial<
 
 function callPlainly(made: Call, reader?: ProgressReader): Promise<unknown> {
   const { client, key, call, caller, trace } = made;
-  // a coordinator of release 0.4.0 would run it
-  if (caller?.onlyRecalls && !client.env.hasSwitched()) throw ofOtherUser(client.kind.title(key));
   const origin = caller && packOrigin(made, originFor(caller, client.kind, key));
   return new Promise((resolve, reject) => {
     const settle = ({ answer, progressEnd }: Reply): void => {
@@ -193,7 +190,7 @@ async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
   const { client, key, method, call, caller, trace } = made;
   if (run.phase === 'returned') await run.closing;
   if (run.phase === 'returned' && !run.isAtomic) return callPlainly(made);
-  if (client.env.hasSwitched() && run.origin.mode !== 'stray') {
+  if (run.origin.mode !== 'stray') {
     const origin = packOrigin(made, { user: caller?.user, mode: 'stray' });
     const reply = await client.request({ key, call, origin, trace });
     if (!(reply instanceof CallFailed) && reply.verdict !== 'held')

@@ -1,4 +1,4 @@
-/** The messages between a process and a shard's coordinator, and their cells. Release 0.4.0 ignores the cells that it lacks. */
+/** The messages between a process and a shard's coordinator, and their cells. A release ignores the cells that it lacks. */
 import type { Cells } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
@@ -30,7 +30,7 @@ export interface CallMessage {
   /** Only a call of a method or of `callAs` has this. */
   readonly origin: Packed | undefined;
   readonly trace: Uint8Array | undefined;
-  /** The caller's cursor, or ''. Without it, as from a method or from release 0.4.0, the caller gets no progress. */
+  /** The caller's cursor, or ''. Without it, as from a method, the caller gets no progress. */
   readonly progressAfter: string | undefined;
 }
 

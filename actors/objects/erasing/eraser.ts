@@ -47,7 +47,7 @@ export class Eraser {
     const { env, kind, term, rows } = coordinator;
     this.#leads = new Leads(kind);
     // no file has objects that live in memory
-    if (kind.isDurable) coordinator.amend = (key, effects) => (env.hasSwitched() ? this.#amend(key, effects) : effects);
+    if (kind.isDurable) coordinator.amend = (key, effects) => this.#amend(key, effects);
     coordinator.onRemoved = () => {
       this.#isRemovalNew = true;
       this.#wake();
@@ -69,10 +69,8 @@ export class Eraser {
   }
 
   #wake(): void {
-    const { env, kind } = this.coordinator;
-    if (!env.hasSwitched()) return;
     this.#reap();
-    if (!kind.isDurable) return;
+    if (!this.coordinator.kind.isDurable) return;
     this.#retryMillis = pauseMillis;
     this.#answers();
     this.#memos();

@@ -16,8 +16,8 @@ export interface Stretch {
   readonly cursors: Cursors;
   /** The count up to which this process has had the key's events. */
   reached(): number;
-  /** Undefined if the coordinator cannot answer it. */
-  readonly recall: ((lowest: number, highest: number) => void) | undefined;
+  /** Asks the coordinator for the events that listeners with counts in this range have missed. */
+  recall(lowest: number, highest: number): void;
 }
 
 /** A recall under way: the counts of those who await it, and the events so far. */
@@ -127,7 +127,7 @@ export class Listeners {
       if (!this.#waiting.has(seat)) continue;
       const from = seat.cursor === undefined ? reached : stretch.cursors.countIn(seat.cursor);
       if (from !== undefined && from >= this.#quietSince && from <= reached) this.#admit(seat, stretch, []);
-      else if (from !== undefined && stretch.recall) unknown.set(seat, from);
+      else if (from !== undefined) unknown.set(seat, from);
       else this.#admit(seat, stretch, undefined);
     }
     if (unknown.size > 0 && !this.#recalling && !this.isIdle && this.#stretch) this.#recall(unknown, stretch);
@@ -141,7 +141,7 @@ export class Listeners {
       highest = Math.max(highest, count);
     }
     this.#recalling = { seats, past: [] };
-    stretch.recall?.(lowest, highest);
+    stretch.recall(lowest, highest);
   }
 
   /** Makes a listener live, after the events that it has missed. If those are not known, it gets a gap. */

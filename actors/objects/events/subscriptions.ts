@@ -23,8 +23,6 @@ interface Audience {
 export class Subscriptions {
   readonly #audiences = new Map<string, Audience>();
   #connection: Connection | undefined;
-  /** A name of the connection. It stands in for the epoch that a coordinator of release 0.4.0 does not tell. */
-  #connectionName = '';
   /** All live keys have come this far. */
   #count = 0;
 
@@ -48,7 +46,6 @@ export class Subscriptions {
   /** Resumes over a new connection, or waits for one. */
   use(connection: Connection | undefined): void {
     this.#connection = connection;
-    if (connection) this.#connectionName = `${connection.client} ${this.kind.env.elapsed()}`;
     for (const audience of this.#audiences.values()) {
       audience.listeners.disconnect();
       if (audience.isLive) audience.count = this.#reachedBy(audience);
@@ -110,15 +107,15 @@ export class Subscriptions {
     for (const each of [...audience.subscribers]) each.next({ kind: 'gap' });
   }
 
-  #takeLive(audience: Audience, count: number, epoch: string | undefined): void {
+  #takeLive(audience: Audience, count: number, epoch: string): void {
     const { key } = audience;
     const recall = (lowest: number, highest: number): void => this.#send({ kind: 'recall', key, lowest, highest });
     audience.count = count;
     audience.isLive = true;
     audience.listeners.resume({
-      cursors: new Cursors(this.kind.name, key, epoch ?? this.#connectionName),
+      cursors: new Cursors(this.kind.name, key, epoch),
       reached: () => this.#reachedBy(audience),
-      recall: epoch === undefined ? undefined : recall,
+      recall,
     });
     this.#dropIfEmpty(audience);
   }

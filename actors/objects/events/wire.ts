@@ -3,7 +3,7 @@ import type { Cells } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
 import { assertNever } from '../assert.js';
 
-/** Asks for the past events of a key, for listeners whose counts lie in this range. Release 0.4.0 must not get it. */
+/** Asks for the past events of a key, for listeners whose counts lie in this range. */
 export interface Recall {
   readonly kind: 'recall';
   readonly key: string;
@@ -18,13 +18,13 @@ export type ToFeed =
   | Recall;
 
 /**
- * What a feed says of a key, or with `all` of all live keys. `live` ends the answer to `listen`; release 0.4.0 names no
- * epoch. `past` and `recalled` answer `recall`, for the listeners whose counts are at least `floor`.
+ * What a feed says of a key, or with `all` of all live keys. `live` ends the answer to `listen`. `past` and `recalled`
+ * answer `recall`, for the listeners whose counts are at least `floor`.
  */
 export type FromFeed = { readonly key: string; readonly count: number } & (
   | { readonly kind: 'event' | 'past'; readonly event: Packed }
   | { readonly kind: 'gap' | 'all' }
-  | { readonly kind: 'live'; readonly epoch: string | undefined }
+  | { readonly kind: 'live'; readonly epoch: string }
   | { readonly kind: 'recalled'; readonly floor: number }
 );
 

@@ -1,5 +1,5 @@
 /**
- * The rules for memos without a ticket, which release 0.4.0 and runs before the switch have written. The first run with
+ * The rules for memos without a ticket, which releases up to 0.5.0 have written before the switch. The first run with
  * a journal gives its calls the same ids, so these memos answer it too.
  *
  * A call that has returned with effects never runs again. Nor does one whose retry may have had effects. Any other call

@@ -12,12 +12,12 @@ import type { Effect } from '../replica/records.js';
 import type { Audit } from '../unique/audit.js';
 import { isUnchecked } from '../unique/values.js';
 import { Build, type Builds } from './build.js';
-import { type Catalog, catalogIn, failedTag, separator, type Stamps } from './entries.js';
+import { type Catalog, catalogIn, failedTag, separator } from './entries.js';
 import { lendersOf, stampsInForce } from './in-force.js';
 import { IndexSet } from './index-set.js';
 import { whyHeld } from './intents.js';
 import type { LiveRanges } from './live-ranges.js';
-import { type Index, type Schema, uniqueTag } from './schema.js';
+import { type Index, uniqueTag } from './schema.js';
 
 /** While a new version is to come, an idle shard looks for it after so many milliseconds. */
 const pollMillis = 1000;
@@ -89,25 +89,19 @@ export class Indexer {
   /** Follows the holders' agreement and the code that the shard runs. Both may change within a term. */
   refresh(): IndexSet | undefined {
     const { coordinator, catalog, set } = this;
-    const { env, kind, term, site, isOver } = coordinator;
+    const { kind, term, site, isOver } = coordinator;
     const schema = kind.schemas.get(term.version);
     if (!schema || isOver) return set;
     const agreement = site.port.agreement();
-    this.isCurrent = agreement !== undefined || !env.hasSwitched();
+    this.isCurrent = agreement !== undefined;
     if (set && (!this.isCurrent || (schema === set.schema && agreement === this.#agreement))) return set;
     this.#agreement = agreement;
     const known = catalog?.stamps ?? [];
-    const stamps = this.#stampsFor(schema, known);
+    const stamps = agreement ? stampsInForce(agreement, coordinator.version, known, set?.borrowed.length !== 0) : known;
     if (schema === set?.schema && [known, set.stamps].every((each) => each.join() === stamps.join())) return set;
     this.set = new IndexSet(coordinator, schema, stamps);
     if (catalog || (agreement && stamps.length > 0)) this.#adopt(this.set);
     return this.set;
-  }
-
-  #stampsFor({ indexes }: Schema, known: Stamps): Stamps {
-    const { env, version } = this.coordinator;
-    if (this.#agreement) return stampsInForce(this.#agreement, version, known, this.set?.borrowed.length !== 0);
-    return env.hasSwitched() ? known : indexes.map(({ name, stamp }) => [name, stamp]);
   }
 
   /** True if the listings of these states of an object are known. Only then may one of them be staged. */

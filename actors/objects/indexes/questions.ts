@@ -15,11 +15,6 @@ export interface Asker {
   onEnd(error: Error, isFault: boolean): void;
 }
 
-const unswitched: Finding = {
-  kind: 'later',
-  why: 'begins when the domain has switched from release 0.4.0: see docs/deploying.md',
-};
-
 /** It sends the unanswered ones to each new coordinator. */
 export class Questions {
   readonly #unanswered = new Map<number, Asker>();
@@ -64,8 +59,7 @@ export class Questions {
   }
 
   #send(number: number, question: Question | undefined): void {
-    if (!this.env.hasSwitched()) this.env.soon(() => this.#answer(number, unswitched));
-    else this.connection?.send(encode({ kind: 'index', number, data: question && JSON.stringify(question) }));
+    this.connection?.send(encode({ kind: 'index', number, data: question && JSON.stringify(question) }));
   }
 
   #answer(number: number, finding: Finding): void {

@@ -35,11 +35,6 @@ interface Delivery {
   readonly error?: Error | undefined;
 }
 
-/** False for an object of another domain that has not switched. */
-function takesTickets({ place }: Entry, { client }: InnerCall): boolean {
-  return place?.kind !== undefined || client.env.hasSwitched();
-}
-
 /** The calls of one run. */
 export class JournaledCalls implements InnerCalls {
   readonly gate: WriteGate;
@@ -303,7 +298,7 @@ export class JournaledCalls implements InnerCalls {
   async #awaitGate(entry: Entry, call: InnerCall): Promise<Delivery | undefined> {
     const { journal, run, gate } = this;
     if (this.#admits(entry)) return undefined;
-    if (!isEffective(entry) && takesTickets(entry, call)) {
+    if (!isEffective(entry)) {
       const { verdict } = entry;
       const delivery = await this.#send(entry, call, false);
       if (this.#isSealed) throw run.refusal();
@@ -339,8 +334,7 @@ export class JournaledCalls implements InnerCalls {
     const { id, ticket, place = { kind: undefined, key } } = entry;
     const isFirst = inner.origin.isFirst && this.#fresh.has(entry);
     const mode = mayWrite ? undefined : 'probe';
-    const own = takesTickets(entry, inner) ? originOf(journal, entry) : { id };
-    const origin = pack(client.env.codec, { ...inner.origin, ...own, isFirst, mode });
+    const origin = pack(client.env.codec, { ...inner.origin, ...originOf(journal, entry), isFirst, mode });
     const committed = this.#commit(entry, mayWrite);
     if (mayWrite && this.#mayGoOn)
       this.#underWay.set(entry, { id, ticket, journal: run.origin.id, place, call, origin });
@@ -363,7 +357,7 @@ export class JournaledCalls implements InnerCalls {
     const followsNumberedCalls = !origin.isFirst && coordinator.rows.derived.totals.hasNumberedCalls;
     const isSole = this.#fresh.has(entry) && !followsNumberedCalls && !(reply instanceof CallFailed);
     const release = (): void => {
-      if (isSole && takesTickets(entry, inner)) this.releases.add(() => client.release(id, ticket));
+      if (isSole) this.releases.add(() => client.release(id, ticket));
     };
     const straggler = this.#underWay.get(entry);
     this.#underWay.delete(entry);

@@ -1,5 +1,5 @@
 /** What `nact-groups import` asks of a node. Only these calls have `isImport`, so no message and no page can make one. */
-import { type FullEnvironment, serveOperators } from '../../api/index.js';
+import { serveOperators } from '../../api/index.js';
 import type { ImportBatch, ImportCheck, ImportPart, PartOutcome } from '../../common/object-records.js';
 import { pack, sizeOf } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
@@ -29,21 +29,14 @@ export function offerImport(site: Site): () => void {
           ? `starts the imported timers and sends of up to ${parts.length} objects of '${kind.name}'`
           : `imports up to ${parts.length} objects or parts into '${kind.name}'${overwrites ? ', and overwrites' : ''}`,
       run({ parts, id, overwrites, starts = false }: ImportBatch) {
-        checkSwitch(env);
         return writeFirst(site, parts, { id, overwrites, starts });
       },
     },
   });
 }
 
-function checkSwitch(env: FullEnvironment): void {
-  if (!env.hasSwitched())
-    throw new Error('imports begin when the domain has switched from release 0.4.0: see docs/deploying.md');
-}
-
-function check({ env, kind }: Site, parts: readonly ImportPart[]): ImportCheck {
+function check({ kind }: Site, parts: readonly ImportPart[]): ImportCheck {
   const { bytesMax, versions } = kind;
-  checkSwitch(env);
   for (const [at, part] of parts.entries()) {
     try {
       checkFit(kind, versions[0] as Code, part);

@@ -29,7 +29,6 @@ export class ProgressReader {
 
   constructor(
     private readonly kind: Kind,
-    private readonly method: string,
     caller: Caller | undefined,
   ) {
     this.#cursor = cursorIn(caller?.progressAfter);
@@ -57,13 +56,13 @@ export class ProgressReader {
     if (value !== undefined) this.#add(cursor, value);
   }
 
-  /** Call it before the caller gets a result. See `Reply.progressEnd`, which a coordinator of release 0.4.0 never sets. */
+  /** Call it before the caller gets a result. See `Reply.progressEnd`. */
   complete(end: string | undefined): void {
     if (end) return this.take(cursorIn(end));
     const hasRead = this.#cursor.count > 0;
     // nothing tells whether the values so far are of the run that has committed
     if (hasRead) this.#begin(beginning.run);
-    if (end === '' || hasRead || this.kind.generators.has(this.method)) this.miss();
+    if (end === '' || hasRead) this.miss();
   }
 
   /** Says that values may be missing. */

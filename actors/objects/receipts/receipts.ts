@@ -20,7 +20,7 @@ import { bytesOf, receiptIn, uncommittedPrefix } from './table.js';
 const uncommittedShare = 1 / 8;
 
 /** The failure of a repetition that must not run as its user. A gateway knows it by its cause. */
-export function ofOtherUser(title: string): CallFailed {
+function ofOtherUser(title: string): CallFailed {
   const why = `another user may have made this call of ${title}, so it is not repeated: make a new one`;
   return new CallFailed('conflict', why, false, { cause: 'other-user' });
 }
@@ -112,8 +112,7 @@ export class Receipts {
     // for an error the replicas look at the call's journal, which needs a load
     const kind = isNew && !isError(answer) && coordinator.rows.expiry ? 'new-receipt' : 'receipt';
     const all: Effect[] = [...effects, { kind, user: hasCommitted ? owner : uncommittedPrefix + owner, id, receipt }];
-    if (serial && coordinator.env.hasSwitched())
-      all.push({ kind: 'serial', user: owner, serial, kept: { id: isKeyChosen ? null : id, ticks: until } });
+    if (serial) all.push({ kind: 'serial', user: owner, serial, kept: { id: isKeyChosen ? null : id, ticks: until } });
     stage(all);
     if (coordinator.isOver) return;
     if (serial) this.#authors.set(callName(serial, serial.number), owner);

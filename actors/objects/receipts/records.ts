@@ -40,6 +40,6 @@ export interface Clients {
 export interface ReceiptTable {
   bytes: number;
   readonly byUser: Map<string, { readonly bytes: number; readonly calls: Map<string, Receipt> }>;
-  /** Absent until the domain has switched. */
+  /** Absent until a call has had a serial. */
   clients?: Clients;
 }

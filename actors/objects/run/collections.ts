@@ -7,7 +7,6 @@ import type { ObjectItems } from '../collections/object-items.js';
 import { overlaid, pageOf, type Query, queryOf } from '../collections/queries.js';
 import { RowCodec } from '../collections/row-codec.js';
 import type { Collection, RowRange } from '../collections/types.js';
-import { CallFailed } from '../errors.js';
 import type { Write } from '../replica/records.js';
 import { SortedPages } from '../rows/sorted-pages.js';
 import { type Run, scopes } from './run.js';
@@ -48,7 +47,6 @@ export class RunCollections {
   }
 
   #write(write: Write): void {
-    this.#checkSwitch();
     if (this.run.isRemoved && write[1] !== null) {
       const remedy = 'delete the old rows instead, or set the new ones in a later call';
       throw new InvalidOption(`${this.run.title} sets a row after ctx.remove(), which would lose it: ${remedy}`);
@@ -95,7 +93,6 @@ export class RunCollections {
   async #fetch<Result>(f: (items: ObjectItems) => Result): Promise<Result> {
     const { run } = this;
     const { runner } = run;
-    this.#checkSwitch();
     scopes.getStore()?.step?.readsRows();
     this.#rowsRead += 1;
     if (this.#rowsRead > rowsPerTurn) {
@@ -109,11 +106,5 @@ export class RunCollections {
     if (!found && run.isOpen) run.replace();
     if (!found || !run.isOpen) throw run.refusal();
     return found[0];
-  }
-
-  #checkSwitch(): void {
-    if (this.run.runner.hasSwitched()) return;
-    const why = 'collections begin when the domain has switched from release 0.4.0: see docs/deploying.md';
-    throw new CallFailed('unavailable', `${this.run.title} uses a collection, but ${why}`);
   }
 }

@@ -98,7 +98,6 @@ export interface Runner extends Spender, Pick<Term<never, never, never>, 'addres
   readonly runs: Set<Run>;
   readonly directory: Directory;
   refOf(key: string): unknown;
-  hasSwitched(): boolean;
   /** Whether an object with a run exists, and its rows. Their `revision` is loaded if its code has collections. */
   isStored(key: string): boolean;
   itemsOf(key: string): ObjectItems;

@@ -38,10 +38,6 @@ export async function claimValues(
   end: (verdict: Verdict) => Promise<void> | void,
 ): Promise<void> {
   const { env, kind, site } = workplace.coordinator;
-  if (!env.hasSwitched()) {
-    const why = 'unique indexes begin when the domain has switched from release 0.4.0: see docs/deploying.md';
-    return end(new CallFailed('unavailable', `${run.title} sets a unique value, but ${why}`));
-  }
   const age = { since: env.now(), call: run.origin.id, root: { kind: kind.name, key: run.key }, method: run.method };
   const millis = Math.max(kind.limits.timeLimit, kind.limits.timeout - kind.limits.timeLimit);
   const isPatient = patienceOf(workplace.coordinator, millis / 2);

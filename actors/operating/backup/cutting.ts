@@ -60,7 +60,7 @@ export class Cut {
     const least = Math.max(...(await this.#askAll('backup.hold', { id })));
     const pinned = await this.#askAll('backup.pin', { id, least, knowsSwitch: true });
     this.isSwitched = pinned.some(({ isSwitched }) => isSwitched);
-    this.marks = [...new Set(pinned.flatMap(({ marks }) => marks ?? []))];
+    this.marks = [...new Set(pinned.flatMap(({ marks }) => marks))];
     const released = await this.#askAll('backup.release', { id });
     if (released.some(({ hasLapsed, nodes }) => hasLapsed || nodes.some((node) => !nodeOf(config, node))))
       throw new RequestFailed('failed', 'nodes are too slow, or keep joining; try again when the domain is calmer');
@@ -136,7 +136,7 @@ export class Cut {
   #ask<A extends Action>(node: NodeInfo, action: A, args: AdminActions[A]['args'], group: string | null = null) {
     return this.operator.sendTo(node, { group, action, args }, answerMillis).catch((error: unknown) => {
       if (!(error instanceof RequestFailed)) throw error;
-      if (error.code === 'missing') throw new Error(`${node.id} cannot take part in a backup; upgrade it to 0.4.0`);
+      if (error.code === 'missing') throw new Error(`${node.id} cannot take part in a backup; upgrade it to 0.5.0`);
       // a hold ends by itself, so nothing is left in doubt
       throw error.code === 'uncertain' ? new RequestFailed('silent', `${node.id} has not answered in time`) : error;
     }) as Promise<AdminActions[A]['answer']>;

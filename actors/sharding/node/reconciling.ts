@@ -23,6 +23,7 @@ import { reportOf } from './reporting.js';
 import { currentPlacement, historyOf, isOnDisk, type LocalShard, type Sharding } from './sharding.js';
 import { lackOf } from '../../host/callbacks/versioning.js';
 import { Splits } from './splits.js';
+import { awaitsSwitch, switchRefusal } from './switching.js';
 import { otherKind } from '../shard/kinds.js';
 import { tellRefusal } from '../../member/durable/idle-logs.js';
 import { sightingsOf } from '../placement/closing.js';
@@ -33,6 +34,8 @@ const graceMillis = 2000;
 const restartGraceMillis = 20_000;
 /** The pause after a report has failed, in milliseconds. */
 const retryMillis = 100;
+/** A node that awaits the switch looks this often, in milliseconds. */
+const switchPollMillis = 50;
 
 /** The rounds of one node. */
 export class Reconciler {
@@ -40,6 +43,7 @@ export class Reconciler {
   readonly #splits: Splits;
   #isDue = false;
   #isReporting = false;
+  #isSwitchHeld = false;
   #hosts = 0;
   #alarm: { readonly at: number; readonly timer: Timer } | undefined;
 
@@ -83,6 +87,7 @@ export class Reconciler {
     this.#isDue = false;
     const state = currentPlacement(sharding);
     if (sharding.end) return;
+    this.#watchSwitch();
     if (state && sharding.host.phase === 'running') {
       const why = disagreement(sharding, state);
       if (why !== undefined) return this.#refuse(why);
@@ -98,12 +103,24 @@ export class Reconciler {
     sharding.rounds.next();
   }
 
+  /** Once the switch turns out to be held back, tells the operator and fails the calls that wait. */
+  #watchSwitch(): void {
+    const { sharding } = this;
+    if (awaitsSwitch(sharding)) this.wake(switchPollMillis);
+    const refusal = switchRefusal(sharding);
+    if (refusal && !this.#isSwitchHeld) {
+      sharding.placement.log.error(refusal.message);
+      for (const { group } of sharding.shards) tell(sharding.host, { kind: 'abandon', group, why: refusal.message });
+    }
+    this.#isSwitchHeld = refusal !== undefined;
+  }
+
   #act(state: PlacementState): void {
     const { sharding } = this;
     if (state.terms) for (const shard of sharding.heads) follow(sharding, shard, slotFor(sharding, state, shard));
     if (state.terms) for (const shard of sharding.heads) this.#splits.advance(state, shard);
+    if (awaitsSwitch(sharding)) return;
     this.#logs.review(state);
-    if (this.#splits.awaitsSwitch(state)) return;
     const report = this.#logs.found && reportOf(sharding, state, this.#logs.found);
     if (report) void this.#send({ ...report, ...(state.clearings && { clearings: state.clearings }) });
   }

@@ -19,6 +19,7 @@ import { mayLag, statesIn, storeOf } from '../shard/store.js';
 import { backlogOf } from './layer-backlog.js';
 import { historyOf, isOnDisk, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { whyLate } from './slow-keys.js';
+import { switchRefusal } from './switching.js';
 import { lackOf, upgraded } from '../../host/callbacks/versioning.js';
 import { filter, firstValueFrom, map, merge, Observable } from 'rxjs';
 import { decodeValue } from '../../codec/values.js';
@@ -132,12 +133,14 @@ export class Route implements ShardRoute {
 
   refusal(): Error | undefined {
     const { head } = this.shard;
-    return head.isRefusing ? this.failure(false) : head.clash;
+    return switchRefusal(this.sharding) ?? (head.isRefusing ? this.failure(false) : head.clash);
   }
 
   failure(maybeDone: boolean): Error | undefined {
     const { end, settings } = this.sharding;
     if (end instanceof GroupRefused) return end;
+    const unswitched = maybeDone ? undefined : switchRefusal(this.sharding);
+    if (unswitched) return unswitched;
     const slot = knownPlacement(this.sharding)?.slots[this.shard.head.number];
     const why = end ? undefined : whyClosed(knownPlacement(this.sharding), this.shard.head.number);
     // a refusal would say that the call has had no effect

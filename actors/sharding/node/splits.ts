@@ -1,5 +1,4 @@
 /** What a node does to begin a split, and to bring it to its end (rules Z15 and Z16). */
-import { isFormerNode } from '../../../lib/wire/capabilities.js';
 import { multicast } from '../../api/members.js';
 import { ifPossible } from '../../disk/failures.js';
 import { outside } from '../../host/nact/nact-internals.js';
@@ -15,41 +14,13 @@ import { checkedShard, currentPlacement, historyOf, type LocalShard, type Shardi
 
 /** A step that has had no effect is tried again after so many milliseconds. */
 const retryMillis = 500;
-/** New actors wait so long for a switch that no running node holds up, in milliseconds. Their calls wait too. */
-const switchMillisMax = 5000;
 
 /** The steps of one node. */
 export class Splits {
   /** By group: the history in which this node has last taken a step, and when it may take that again. */
   readonly #taken = new Map<LocalShard, { readonly history: History | undefined; readonly until: number }>();
-  #waitsUntil: number | undefined;
-  #hasWarned = false;
 
   constructor(private readonly sharding: Sharding) {}
-
-  /** True while the first host should not report yet: before the switch each shard would get a group of its own, for good. */
-  awaitsSwitch({ terms, name }: PlacementState): boolean {
-    const { host, settings, shards } = this.sharding;
-    if ((terms && name === undefined) || !settings.isPacked || host.switching.isDone) return false;
-    if (host.incarnation.domain?.nodes.some((node) => isFormerNode(node) || node.capabilities.holdsSwitch))
-      return false;
-    if (storedGroups(host).includes(shards.at(-1)?.group ?? '')) return false;
-    this.#waitsUntil ??= host.runtime.now() + switchMillisMax;
-    const waits = host.runtime.now() < this.#waitsUntil;
-    if (waits) this.sharding.wake(retryMillis / 10);
-    else if (shards.length > 1) this.#warnOfGroups();
-    return waits;
-  }
-
-  #warnOfGroups(): void {
-    const { placement, settings } = this.sharding;
-    if (this.#hasWarned) return;
-    this.#hasWarned = true;
-    placement.log.warn(
-      `'${settings.name}' gets a group for each shard, which is slower, since the domain has not switched to release 0.5.0: ` +
-        'see nact-groups release show, and spawn new types after the switch',
-    );
-  }
 
   /** Takes the step that is due in the group that begins at this shard, if it is this node's. */
   advance({ slots }: PlacementState, shard: LocalShard): void {

@@ -10,6 +10,7 @@ import { InvalidOption } from '../../types/errors.js';
 import { placementOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isLost, type PlacementMessage, type PlacementState } from '../placement/state.js';
 import { checkedShard, currentPlacement, knownPlacement, type LocalShard, type Sharding, until } from './sharding.js';
+import { switchRefusal } from './switching.js';
 import { whyClosed } from '../placement/closing.js';
 import { groupsIn } from '../placement/table.js';
 import { isVacant } from '../placement/vacancies.js';
@@ -20,10 +21,13 @@ const pollMillis = 10;
 const successorMillisMax = 3000;
 const newMillis = 1000;
 
-/** Resolves when every shard has begun or is lost. Rejects if another group has the name of one. */
+/** Resolves when every shard has begun or is lost. Rejects if another group has the name of one, or the switch is held back. */
 export async function untilReady(sharding: Sharding): Promise<void> {
-  await until(sharding, () => hasBegun(currentPlacement(sharding)) || sharding.shards.some(({ clash }) => clash));
-  for (const { clash } of sharding.shards) if (clash) throw clash;
+  const obstacle = (): Error | undefined =>
+    switchRefusal(sharding) ?? sharding.shards.find(({ clash }) => clash)?.clash;
+  await until(sharding, () => hasBegun(currentPlacement(sharding)) || obstacle() !== undefined);
+  const error = obstacle();
+  if (error) throw error;
 }
 
 function hasBegun(state: PlacementState | undefined): boolean {
@@ -109,8 +113,6 @@ export async function giveUp(sharding: Sharding, number: number): Promise<void> 
   const { settings } = sharding;
   const named = checkedShard(sharding, number);
   const placement = outside<PlacementMessage>(sharding.placement.ref);
-  // a node of release 0.4.0 sends no tick when a sighting's time is up
-  if (knownPlacement(sharding)?.sightings) await multicast(placement, { kind: 'tick' }).delivered;
   const { shards, nodes, groups } = await read(placement, (state) => placementOf(state as PlacementState), {
     linearizable: true,
   });

@@ -58,7 +58,7 @@ export function applyToPlacement(
       break;
     case 'give-up': {
       const slot = state.slots[message.shard];
-      // the shard need not count as lost. Replicas of release 0.4.0 apply this message by the same rule
+      // the shard need not count as lost
       if (slot?.phase === 'begun' && slot.holders.length === 0) giveUp(slot);
       break;
     }

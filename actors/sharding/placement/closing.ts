@@ -2,7 +2,7 @@
  * A durable shard without a holder is *closed*, not lost, while its log is known to lie idle on a disk (rule U8). The
  * placement has a *sighting* for each such disk, from a node that finds logs there.
  *
- * Invariant: no plan depends on sightings, since release 0.4.0 ignores them.
+ * Invariant: no plan depends on sightings.
  */
 import { nameOf, type NodeId } from '../../../lib/ids.js';
 import { entryOf } from '../../../lib/lists.js';

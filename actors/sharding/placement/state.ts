@@ -14,7 +14,6 @@ export interface Terms {
   readonly waitsForHolders: boolean;
   readonly moves: number;
   readonly rebalanceAfter: number;
-  /** Release 0.4.0 does not say. */
   readonly hasLayer?: boolean;
 }
 

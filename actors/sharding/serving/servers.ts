@@ -7,6 +7,7 @@ import { outside } from '../../host/nact/nact-internals.js';
 import { isFenced } from '../../host/shard-route.js';
 import { flush, readMember } from '../../api/members.js';
 import { knownPlacement, type LocalShard, type Sharding } from '../node/sharding.js';
+import { awaitsSwitch } from '../node/switching.js';
 import { partAt, type ShardState } from '../shard/state.js';
 
 export type ServiceName = 'watch' | 'term';
@@ -19,7 +20,7 @@ export function serverOf(sharding: Sharding, { head }: LocalShard, service: Serv
   const { group, number } = head;
   const { incarnation } = sharding.host;
   const state = incarnation.domain?.groups.get(group);
-  if (!incarnation.domain || !state) return undefined;
+  if (!incarnation.domain || !state || awaitsSwitch(sharding)) return undefined;
   const holders = knownPlacement(sharding)?.slots[number]?.holders ?? [];
   const able = state.members.filter(({ node }) => holders.includes(node));
   const own = service === 'watch' ? able.find(({ node }) => node === incarnation.id) : undefined;

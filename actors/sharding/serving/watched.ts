@@ -25,7 +25,7 @@ export type ToWatcher =
   | readonly [wants: number];
 
 /** Stands for a view that is undefined. */
-export const noView = new Uint8Array();
+const noView = new Uint8Array();
 
 /** Room for the name of the actors, and the other fields of a frame. */
 const frameHeadBytes = 256;

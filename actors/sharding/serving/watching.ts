@@ -5,7 +5,7 @@ import { GroupRefused, NotEncodable } from '../../types/errors.js';
 import type { Connection } from '../layer.js';
 import type { LocalShard, Sharding } from '../node/sharding.js';
 import type { Connections } from './connections.js';
-import { noView, type ToHolder, type ToWatcher } from './watched.js';
+import type { ToHolder, ToWatcher } from './watched.js';
 
 /** The subscribers of a key's state, or of one view. One is live from its first state on. */
 interface Audience {
@@ -45,8 +45,7 @@ export class Watching {
   /** Gives a subscriber the encoded states of a key, or a layer's view of it. */
   subscribe(key: string, subscriber: Subscriber<Uint8Array>, view?: string): void {
     const known = this.#find(key, view);
-    // a holder of release 0.4.0 sends no view
-    const audience: Audience = known ?? { view, isLive: new Map(), ...(view !== undefined && { last: noView }) };
+    const audience: Audience = known ?? { view, isLive: new Map() };
     if (!known) this.#audiences.set(key, (this.#audiences.get(key) ?? []).concat(audience));
     audience.isLive.set(subscriber, false);
     subscriber.add(() => {
@@ -56,8 +55,6 @@ export class Watching {
       if (others.length > 0) this.#audiences.set(key, others);
       else this.#audiences.delete(key);
       this.#say(['drop', key, view]);
-      // that holder has dropped the state instead
-      if (view !== undefined && this.#find(key, undefined)) this.#want(key, undefined);
     });
     const begin = (error?: unknown): void => {
       if (error) subscriber.error(error);

@@ -10,7 +10,6 @@
  */
 import { incarnationOf, type Incarnation, type Millis } from '../../ids.js';
 import { heartbeatsHeardFor, restartToldEvery, timeoutsToHearNeighbour } from '../../limits.js';
-import { isFormerNode } from '../../wire/capabilities.js';
 import { holdUntil } from '../backoff.js';
 import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot } from '../consensus.js';
 import { log, unicast, jittered, multicast, wake, type Control } from '../control.js';
@@ -22,7 +21,7 @@ import { isRunning } from '../meeting.js';
 import { end, isOutside } from '../phase.js';
 import { absentFrom, canGoOn, canRecover, keepsWeight, votersOf } from '../quorum.js';
 import { holdersOf, holdsOnlyPlacements, releaseOf, seatsOf } from '../roster.js';
-import { seating, sparingSeat } from '../seating.js';
+import { seating } from '../seating.js';
 import { exclusionOf, nodeOf, wayTo } from '../configuration.js';
 import type { Change, ConfigChange, Config, Seat } from '../configuration.js';
 import { takeConfigSnapshot } from './answering.js';
@@ -167,13 +166,9 @@ function replacing(m: Control, recovered: RecoveredState, config: Config, now: M
   const releases = [...ended, ...callers].map(({ id }) => releaseOf(id));
   const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
   if (changes.length === 0 || !canGoOn(config, draft.nodes) || !keepsWeight(config, draft.nodes)) return null;
-  const configChange = { number: draft.number, changes };
-  // the round may need the vote of a process that could not read a seat (Q10)
-  const isMixed = [...config.nodes, ...answers.map(({ who }) => who)].some(isFormerNode);
-  if (isMixed) return m.ledger.groupRecords.size > 0 ? configChange : sparingSeat(config, configChange, taken);
   const inherited = new Map(answers.map(({ who, incarnations }) => [who.incarnation, incarnations]));
   const seats = seating(m, config, changes, (joiner) => inherited.get(joiner));
-  return { ...configChange, changes: [...changes, ...seats] };
+  return { number: draft.number, changes: [...changes, ...seats] };
 }
 
 /** The incarnations whose folders other processes have taken over. */

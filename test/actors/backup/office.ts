@@ -23,7 +23,7 @@ export const thisLibrary = { backup, defineObject, sharedMap, spawnObjects, spaw
 
 /** These fall into all four shards. */
 export const keys = [...'abcdefghij'];
-/** A domain with these options gives each shard a group. */
+/** With these options, a domain of the last release gives each shard a group. */
 export const unswitched = { directory: 'data', switchWhen: 'told' } as const;
 /** The props of all that has shards. */
 export const props = { shards: 4, durable: true } as const;
@@ -64,6 +64,9 @@ export function spawnOffice(system: Ref<never>, library = thisLibrary) {
 
 /** The program in this release. */
 export const office = (system: Ref<never>) => spawnOffice(system);
+
+/** The program in either release. */
+export const officeIn = (system: Ref<never>, _node: string, library = thisLibrary) => spawnOffice(system, library);
 
 /** Nodes that run the program. */
 export type Office = TestDomain<ReturnType<typeof spawnOffice>>;

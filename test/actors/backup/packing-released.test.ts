@@ -18,7 +18,6 @@ import {
   spawnOffice,
   startRestored,
   type thisLibrary,
-  unswitched,
 } from './office.js';
 import { backupUnderLoad, expectPackedMap, hour, outcomesOf, pack, recordsIn } from './packing.js';
 
@@ -58,7 +57,7 @@ needing(test.serial, '0.4.0')('a map of release 0.4.0 is packed', async (t) =>
 );
 
 test.serial('the kept objects of an old directory go on when they are packed', async (t) => {
-  const groups = { ...unswitched, directory: 'objects' };
+  const groups = { directory: 'objects' };
   const old = await testDomain({ nodes: [], groups, spawn: (system) => spawnNotes(system, false) });
   startFrom(old, unpack(t, 'objects-3'), 'objects');
   await old.until(old.node('a').actors.count());

@@ -4,14 +4,16 @@ import { join } from 'node:path';
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
-import { explain, multicast, read, spawnReplicated, switchRelease, versions } from '../../../actors/index.js';
+import { explain, multicast, read, spawnReplicated, versions } from '../../../actors/index.js';
 import { snapshotSoon } from '../../../actors/member/durable/snapshots.js';
-import { callAs, defineObject, spawnObjects } from '../../../actors/objects/index.js';
+import { callAs, defineObject } from '../../../actors/objects/index.js';
 import { halved } from '../../../actors/packing/planning.js';
 import { type ShardLayer, spawnSharded } from '../../../actors/sharding/index.js';
 import { shardOf } from '../../../actors/sharding/keys.js';
-import { type TestDomain, testDomain } from '../../../actors/testkit/index.js';
+import type { TestDomain } from '../../../actors/testkit/index.js';
 import { runCli } from '../../harness/commands.js';
+import { lastRelease, needing } from '../../system/processes/release.js';
+import { lastLibrary, upgraded } from '../deploying/last-release.js';
 import { placementOf } from '../sharding/kit.js';
 import {
   expectPayments,
@@ -19,6 +21,7 @@ import {
   lastBackup,
   newFolder,
   office,
+  officeIn,
   openVaults,
   props,
   restoreAnew,
@@ -26,18 +29,19 @@ import {
   thisLibrary,
   unswitched,
 } from './office.js';
-import { backupUnderLoad, expectPackedMap, hour, outcomesOf, pack, recordsIn } from './packing.js';
+import { backupUnderLoad, hour, outcomesOf, pack, recordsIn } from './packing.js';
+
+const withRelease = needing(test.serial, lastRelease);
+const present = { ...thisLibrary, spawnSharded };
 
 async function snapshotAll(domain: TestDomain<unknown>): Promise<void> {
   for (const { system } of domain.nodes) for (const member of hostOf(system).members.values()) snapshotSoon(member);
   await domain.advance(500);
 }
 
-test.serial('after the switch it packs by default, and each pending send arrives once and in order', async (t) => {
+withRelease('after the switch it packs by default, and each pending send arrives once and in order', async (t) => {
   for (const seed of [1, 2, 3]) {
-    const old = await testDomain({ seed, groups: unswitched, spawn: office });
-    await openVaults(old);
-    await old.until(switchRelease(old.node('a').system));
+    const old = await upgraded({ seed, spawn: officeIn }, openVaults);
     const { folder, confirmed } = await backupUnderLoad(t, old);
     const made = await restoreAnew(t, folder);
     t.deepEqual(outcomesOf(made), { tills: 1, vaults: 1 });
@@ -45,10 +49,8 @@ test.serial('after the switch it packs by default, and each pending send arrives
   }
 });
 
-test.serial('a packed directory gives way to one that has the shards of the same backup apart', async (t) => {
-  const old = await testDomain({ groups: unswitched, spawn: office });
-  await openVaults(old);
-  await old.until(switchRelease(old.node('a').system));
+withRelease('a packed directory gives way to one that has the shards of the same backup apart', async (t) => {
+  const old = await upgraded({ spawn: officeIn }, openVaults);
   const { folder, confirmed } = await backupUnderLoad(t, old);
   const plain = newFolder(t);
   t.regex((await runCli('restore', folder, plain, '--no-pack')).stdout, /keeps its 4 groups: packing is turned off/);
@@ -58,9 +60,7 @@ test.serial('a packed directory gives way to one that has the shards of the same
   await expectPayments(t, await startRestored(t, [plain, directory], office), confirmed);
 });
 
-test.serial('a map keeps its entries, their ends and its time', (t) => expectPackedMap(t, thisLibrary));
-
-function spawnOrders(system: Ref<never>, version: number, isMended = false) {
+function spawnOrders(system: Ref<never>, version: number, library = present, isMended = false) {
   const order = defineObject({
     state: (): string[] => [],
     methods: {
@@ -76,15 +76,13 @@ function spawnOrders(system: Ref<never>, version: number, isMended = false) {
   });
   const next = { version, upgrade: (list: string[]) => list, previous: isMended ? undefined : order };
   const code: typeof order = { ...order, ...(version > 0 && next) };
-  const orders = spawnObjects(system, code, 'orders', { ...props, attempts: 1, timeLimit: hour });
+  const orders = library.spawnObjects(system, code, 'orders', { ...props, attempts: 1, timeLimit: hour });
   return orders;
 }
 
 for (const place of ['logs', 'snapshots']) {
-  test.serial(`receipts, journals, failed letters and the version come along from ${place}`, async (t) => {
-    const old = await testDomain({ nodes: 1, groups: unswitched, spawn: (system) => spawnOrders(system, 0) });
-    await old.expectConverged();
-    await old.until(switchRelease(old.node('a').system));
+  withRelease(`receipts, journals, failed letters and the version come along from ${place}`, async (t) => {
+    const old = await upgraded({ nodes: 1, spawn: (system, _, library) => spawnOrders(system, 0, library) });
     await old.deploy((system) => spawnOrders(system, 1), { atOnce: true });
     await old.until(() => versions(old.node('a').actors).unneeded.includes(0));
     const addOnce = (at: typeof old, key: string) =>
@@ -99,7 +97,7 @@ for (const place of ['logs', 'snapshots']) {
     const made = await restoreAnew(t, await lastBackup(t, old));
     t.deepEqual(outcomesOf(made), { orders: 1 });
 
-    const domain = await startRestored(t, [made.directory], (system) => spawnOrders(system, 1, true));
+    const domain = await startRestored(t, [made.directory], (system) => spawnOrders(system, 1, present, true));
     await domain.expectConverged();
     const orders = domain.node('a').actors;
     const listOf = (key: string) => domain.until(read(orders.of(key), (list) => list));
@@ -110,7 +108,7 @@ for (const place of ['logs', 'snapshots']) {
     }
   });
 
-  test.serial(
+  withRelease(
     `what may need a user's function stays as it is in ${place}, and so does an incomplete type`,
     async (t) => {
       const last = (_: unknown, message: unknown): unknown => message;
@@ -124,16 +122,16 @@ for (const place of ['logs', 'snapshots']) {
             [['state', 1]],
           ),
       };
-      const spawn = (system: Ref<never>) => [
+      const spawn = (system: Ref<never>, _: string, library = present) => [
         ...[0, 1].map((i) =>
-          spawnReplicated(system, last, `own+${i}of2`, { initialState: 0, durable: true, compare: false }),
+          library.spawnReplicated(system, last, `own+${i}of2`, { initialState: 0, durable: true, compare: false }),
         ),
-        spawnSharded(system, last, 'keyed', own).of('a'),
-        spawnSharded(system, last, 'tools.map.keyed', own).of('a'),
-        spawnSharded(system, last, 'layered', { ...own, layer }).of('a'),
-        spawnOrders(system, 0).of('a'),
+        library.spawnSharded(system, last, 'keyed', own).of('a'),
+        library.spawnSharded(system, last, 'tools.map.keyed', own).of('a'),
+        library.spawnSharded(system, last, 'layered', { ...own, layer }).of('a'),
+        spawnOrders(system, 0, library).of('a'),
       ];
-      const old = await testDomain({ nodes: 1, groups: unswitched, spawn });
+      const old = await upgraded({ nodes: 1, spawn });
       for (const ref of old.node('a').actors) await old.until(multicast(ref as Ref<unknown>, ['add', 'tea']).delivered);
       await old.expectConverged();
       if (place === 'snapshots') await snapshotAll(old);
@@ -147,16 +145,20 @@ for (const place of ['logs', 'snapshots']) {
   );
 }
 
-test.serial('a large type is halved until each range fits', async (t) => {
-  const spawn = (system: Ref<never>) => spawnOrders(system, 0);
-  const old = await testDomain({ nodes: 1, groups: unswitched, spawn });
+withRelease('a large type is halved until each range fits', async (t) => {
+  const library = await lastLibrary();
+  const old = await library.testDomain({
+    nodes: 1,
+    groups: unswitched,
+    spawn: (system) => spawnOrders(system, 0, library),
+  });
   const many = Array.from({ length: 400 }, (_, i) => String(i));
   const large = many.filter((key) => shardOf(key, 4) < 2).slice(0, 90);
   for (const key of large) await old.until(old.node('a').actors.of(key).add('x'.repeat(200_000)));
   for (const key of keys) await old.until(old.node('a').actors.of(key).add('x'));
-  const { directory } = await restoreAnew(t, await lastBackup(t, old), pack);
+  const { directory } = await restoreAnew(t, await lastBackup(t, old, {}, library), pack);
   t.is(readdirSync(join(directory, 'restored')).filter((name) => name.endsWith('.log')).length, 3);
-  const domain = await startRestored(t, [directory], spawn);
+  const domain = await startRestored(t, [directory], (system) => spawnOrders(system, 0));
   const orders = domain.node('a').actors;
   t.is(await domain.until(orders.count()), large.length + keys.length);
   t.deepEqual(
@@ -165,12 +167,16 @@ test.serial('a large type is halved until each range fits', async (t) => {
   );
 });
 
-test.serial('a restored type keeps its name before any process has spawned it', async (t) => {
-  for (const groups of [unswitched, { directory: 'data' }]) {
-    const old = await testDomain({ nodes: 1, groups, spawn: (system) => spawnOrders(system, 0) });
+withRelease('a restored type keeps its name before any process has spawned it', async (t) => {
+  for (const library of [await lastLibrary(), present]) {
+    const old = await library.testDomain({
+      nodes: 1,
+      groups: unswitched,
+      spawn: (system) => spawnOrders(system, 0, library),
+    });
     await old.until(old.node('a').actors.of('a').add('tea'));
     await old.expectConverged();
-    const { directory, sharded } = await restoreAnew(t, await lastBackup(t, old), pack);
+    const { directory, sharded } = await restoreAnew(t, await lastBackup(t, old, {}, library), pack);
     t.like(sharded, [{ groups: 1 }]);
     const spawn = (system: Ref<never>) => spawnReplicated(system, (n: number) => n, 'orders', { initialState: 0 });
     const domain = await startRestored(t, [directory], spawn);

@@ -18,7 +18,6 @@ import {
   startPaying,
   startRestored,
   thisLibrary,
-  unswitched,
 } from './office.js';
 
 /** The options of a restore that packs. */
@@ -50,14 +49,13 @@ export async function backupUnderLoad(t: ExecutionContext, domain: Office, libra
   return { confirmed: [...paid], folder: await lastBackup(t, domain, {}, library) };
 }
 
-/** Packs a map that this release has written. */
+/** Packs a map that release 0.4.0 has written. */
 export async function expectPackedMap(t: ExecutionContext, library: typeof thisLibrary): Promise<void> {
   const mapIn =
     ({ sharedMap }: typeof library) =>
     (system: Ref<never>) =>
       sharedMap<string>(system, 'prices', props);
-  const groups = library === thisLibrary ? unswitched : { directory: 'data' };
-  const old = await library.testDomain({ nodes: 1, groups, spawn: mapIn(library) });
+  const old = await library.testDomain({ nodes: 1, groups: { directory: 'data' }, spawn: mapIn(library) });
   for (const key of keys) {
     await old.until(old.node('a').actors.set(key, key, { ttl: hour }));
     await old.until(old.node('a').actors.set(`${key} stays`, key));

@@ -1,7 +1,6 @@
 /** A backup from any step of a split has each call and send once, and its restore finishes the split. */
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
-import { switchRelease } from '../../../actors/index.js';
 import { backupActions } from '../../../actors/operating/backup/pinning.js';
 import { readManifest } from '../../../actors/operating/backup/manifest.js';
 import type { AdminActions } from '../../../actors/operating/requests.js';
@@ -11,16 +10,18 @@ import { replay } from '../../../actors/packing/replaying.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { placementOf } from '../sharding/kit.js';
+import { lastRelease, needing } from '../../system/processes/release.js';
+import { upgraded } from '../deploying/last-release.js';
 import {
   expectPayments,
   lastBackup,
   office,
+  officeIn,
   type Office,
   openVaults,
   restoreAnew,
   startPaying,
   startRestored,
-  unswitched,
 } from './office.js';
 
 const groups = { directory: 'data' };
@@ -68,11 +69,9 @@ test.serial('a backup under load may begin at any moment of a split', async (t) 
   t.deepEqual([...steps].sort(), ['done', 'frozen', 'in both', 'whole']);
 });
 
-test.serial('a type is packed while the target of its sends is in a split', async (t) => {
+needing(test.serial, lastRelease)('a type is packed while the target of its sends is in a split', async (t) => {
   for (const millis of [20, 23, 26]) {
-    const domain = await testDomain({ groups: unswitched, spawn: office });
-    await domain.expectConverged();
-    await domain.until(switchRelease(domain.node('a').system));
+    const domain = await upgraded({ spawn: officeIn });
     await openVaults(domain);
     const paid = startPaying(domain, 10);
     await domain.advance(millis);

@@ -1,7 +1,4 @@
-/**
- * V9 to V13: the switch. Here a node only says that it runs release 0.4.0.
- * test/system/processes/switch-upgrade.test.ts has the real release, which mutants cannot reach.
- */
+/** V9 to V13: the switch. switch-first.test.ts has nodes of the last release. */
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import {
@@ -21,19 +18,15 @@ import { holdBack } from '../../harness/simulated-faults.js';
 type Options = NonNullable<TestDomainOptions<unknown>['groups']>;
 
 const voters = { voters: 3, directory: 'data' };
-const refusal = /is not let into.*runs release 0.4.0 or earlier.*switched/;
 
-/** Nodes a, b and c. Those in `old` start as 0.4.0. `seen` tells for each message whether its node had switched. */
-async function started(t: ExecutionContext, options: Options, oldNames = '', isNeeded = true) {
-  const old = new Set(oldNames);
+/** Nodes a, b and c. `seen` tells for each message whether its node had switched. */
+async function started(t: ExecutionContext, options: Options, isNeeded = true) {
   const seen: boolean[] = [];
   const domain = await testDomain({
     groups: options,
-    spawn(system, name) {
+    spawn(system) {
       const env = environment(system);
-      const own = hostOf(system).options;
-      if (old.has(name)) Object.assign(own, { metadata: own.metadata.replace(/\r?\t\t\n/, '\t\n') });
-      else if (isNeeded) env.needSwitch();
+      if (isNeeded) env.needSwitch();
       const add = (sum: number, n: number): number => {
         seen.push(env.hasSwitched());
         return sum + n;
@@ -53,7 +46,7 @@ async function started(t: ExecutionContext, options: Options, oldNames = '', isN
     return disk.read(disk.files().find((file) => file.includes('votes'))!)[14];
   };
   const waiting = (): string => describeSwitch(hostOf(systemOf('a'))).waiting.join();
-  return { domain, old, seen, systemOf, switchedAfter, formatAt, waiting };
+  return { domain, seen, systemOf, switchedAfter, formatAt, waiting };
 }
 
 for (const options of [{}, voters]) {
@@ -75,50 +68,22 @@ for (const options of [{}, voters]) {
   });
 }
 
-test('a domain that has no use for the switch stays open to 0.4.0', async (t) => {
-  const { domain, old, switchedAfter, formatAt } = await started(t, voters, '', false);
+test('a domain that has no use for the switch keeps the format of its votes', async (t) => {
+  const { switchedAfter, formatAt } = await started(t, voters, false);
   t.is(await switchedAfter(70_000), '');
   t.is(formatAt('a'), 2);
-  old.add('d');
-  domain.start('d');
-  await domain.expectConverged();
-  t.is(domain.nodes.length, 4);
 });
 
-test('a voter may restart with 0.4.0, and its upgrade brings the switch', async (t) => {
-  const { domain, old, systemOf, switchedAfter, waiting } = await started(t, voters, 'ac');
-  await t.throwsAsync(switchRelease(systemOf('b')), { message: /a#\d+ runs release 0.4.0; upgrade or stop it/ });
-  old.delete('a');
-  domain.crash('a');
-  domain.start('a');
-  t.is(await switchedAfter(10_000), '');
-  t.regex(waiting(), /^c#\d+ runs release 0.4.0$/);
+test('a node waits a minute for an absent voter whose release it has never seen', async (t) => {
+  const weights = { a: 1, b: 1, c: 1, z: 0 };
+  const { domain, switchedAfter } = await started(t, { ...voters, weights }, false);
   domain.crash('c');
-  t.is(await switchedAfter(30_000, 'ab'), '');
-  t.regex(waiting(), /^c#\d+ has just gone/);
-  domain.start('c');
-  t.is(await switchedAfter(70_000), '');
-  old.delete('c');
-  domain.crash('c');
-  domain.start('c');
-  t.is(await switchedAfter(2500), 'abc');
-});
-
-test('a voter that stays away is waited for a minute, and then refused', async (t) => {
-  const { domain, switchedAfter } = await started(t, voters, 'a');
-  domain.partition(['a'], ['b', 'c']);
-  t.is(await switchedAfter(55_000, 'bc'), '');
-  t.is(await switchedAfter(10_000, 'bc'), 'bc');
-  domain.heal();
   await domain.advance(5000);
-  t.regex(domain.log.join('\n'), refusal);
-});
-
-test('a node without a seat is waited for a few seconds', async (t) => {
-  const { domain, switchedAfter } = await started(t, {}, 'a');
-  await domain.leave('a');
-  t.is(await switchedAfter(1000, 'bc'), '');
-  t.is(await switchedAfter(3000, 'bc'), 'bc');
+  const { system } = await domain.join('z');
+  environment(system).needSwitch();
+  t.is(await switchedAfter(55_000, 'abz'), '');
+  t.regex(describeSwitch(hostOf(system)).waiting.join(), /^c#\d+ has just gone/);
+  t.is(await switchedAfter(10_000, 'abz'), 'abz');
 });
 
 test('a held domain switches when it is told, and its votes then have format 6', async (t) => {
@@ -164,19 +129,6 @@ test('a node that misses the switch gets no later multicast before it has caught
   news.release();
   await domain.advance(1000);
   t.deepEqual(seen, [true, true, true]);
-});
-
-test('a lineage that 0.4.0 has begun behind a partition never mixes with a switched one', async (t) => {
-  const { domain, old, switchedAfter } = await started(t, {});
-  await domain.until(multicast(domain.node('a').actors, 1).stable);
-  old.add('d');
-  domain.start('d');
-  domain.partition(['a', 'b', 'c'], ['d']);
-  await domain.advance(5000);
-  await domain.until(multicast(domain.node('d').actors, 1).stable);
-  domain.heal();
-  t.is(await switchedAfter(10_000), 'abc');
-  t.regex(domain.log.join('\n'), refusal);
 });
 
 test('a wrong switchWhen is refused', (t) => {

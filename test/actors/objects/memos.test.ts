@@ -1,27 +1,13 @@
 /** A method's calls of other objects take effect once, also if it repeats them itself, and are remembered only while needed. */
-import ava, { type ExecutionContext } from 'ava';
+import test from 'ava';
 import { dispatch } from 'nact';
-import { numberedCallsMark } from '../../../actors/objects/former/memo-rules.js';
 import type { CallFailed } from '../../../actors/objects/index.js';
 import type { Shared } from '../../../actors/objects/replica/records.js';
-import { fail, type Lists, never, nodes, outcomes, script, spawnLists, started as start, upTo } from './scripted.js';
-
-const held = ', before the switch';
-
-/** Declares a test with journals, and the same under the rules of release 0.4.0. */
-function test(title: string, run: (t: ExecutionContext) => Promise<void>): void {
-  ava(title, run);
-  ava(title + held, run);
-}
-
-const started: typeof start = (t, props, options) => {
-  const switchWhen = t.title.endsWith(held) ? 'told' : 'ready';
-  return start(t, props, { ...options, groups: { switchWhen, ...(props?.durable && { directory: 'data' }) } });
-};
+import { fail, type Lists, never, nodes, outcomes, script, spawnLists, started, upTo } from './scripted.js';
 
 /** The number of calls that have a memo. */
 function countOf({ memos }: Shared): number {
-  return memos.size - Number(memos.has(numberedCallsMark));
+  return memos.size;
 }
 
 /** A send that repeats a call until one try succeeds. Its first attempt then fails, and its second keeps the result. */

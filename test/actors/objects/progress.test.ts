@@ -101,7 +101,7 @@ test('no result overtakes its progress at a holder', async (t) => {
   }
 });
 
-test('a caller without a cursor, as one of release 0.4.0, is told nothing of progress', async (t) => {
+test('a caller without a cursor is told nothing of progress', async (t) => {
   const { domain, lists } = await started(t);
   const client = (lists.of('k') as unknown as { [clientOf](key: string): ShardClient })[clientOf]('k');
   const call = pack(client.env.codec, ['act', counting]);

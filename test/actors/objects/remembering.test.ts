@@ -92,11 +92,3 @@ test('one object may use the room of all shards, and explain names the refusal',
   t.is(await send('one more', { user: { id: 'bob' } }), 21);
   t.regex(JSON.stringify(explain(domain.node(coordinator).actors)), /has refused a call.*rememberBytesMax/);
 });
-
-test('before the switch a shard keeps every result, in the forms that release 0.4.0 knows', async (t) => {
-  const { call, send, replica } = await withClient(t, {}, { groups: { switchWhen: 'told' } });
-  const closed = await call();
-  await call();
-  t.deepEqual([await send(closed), replica().shared.receipts?.clients], [1, undefined]);
-  t.is(await send(closed, { onlyRecalls: true }), 'conflict');
-});

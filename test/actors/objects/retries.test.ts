@@ -2,15 +2,14 @@
 import { once } from 'node:events';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
-import { explain, switchRelease } from '../../../actors/index.js';
+import { explain } from '../../../actors/index.js';
 import { callAs, defineObject, type ObjectProps, spawnObjects } from '../../../actors/objects/index.js';
 import { askingAt } from '../operating/asking.js';
-import { fail, never, nodes, outcomes, script, started } from './scripted.js';
+import { fail, outcomes, script, started } from './scripted.js';
 
 const group = 'lists+0of1';
 const refund = script((ctx) => ctx.state.push('refund'));
 const pop = script((ctx) => ctx.state.pop());
-const held = { groups: { switchWhen: 'told' } } as const;
 
 /** A transfer whose first deposit fails. */
 function transfer(undo: number, how: 'afresh' | 'rethrow' | 'step'): number {
@@ -28,8 +27,8 @@ function transfer(undo: number, how: 'afresh' | 'rethrow' | 'step'): number {
   });
 }
 
-async function sent(t: ExecutionContext, job: number, props: ObjectProps = {}, options = {}) {
-  const all = await started(t, props, options);
+async function sent(t: ExecutionContext, job: number, props: ObjectProps = {}) {
+  const all = await started(t, props);
   dispatch(all.lists.of('k'), ['act', job]);
   await all.domain.advance(1000);
   const ask = askingAt(all.domain, 'z');
@@ -116,65 +115,6 @@ test('a timer that is cancelled, replaced or removed takes its journal along', a
   await domain.until(act('y', (ctx, { self }) => ctx.after(0, self, { name: 't' }).list()));
   await domain.until(act('z', (ctx) => ctx.remove()));
   t.is(replica().shared.journals?.size, 0);
-});
-
-test('before the switch, a send that needs a journal waits for an operator', async (t) => {
-  const { domain, books, retry, replica } = await sent(t, transfer(refund, 'afresh'), {}, held);
-  t.deepEqual([await books(), replica().shared.journals], ['withdraw refund', undefined]);
-  await t.throwsAsync(retry('failed.afresh'), { message: /--afresh needs journals/ });
-  await domain.until(switchRelease(domain.node('a').system));
-  await retry('failed.afresh');
-  t.is(await books(), 'withdraw refund withdraw deposit');
-});
-
-test('memos of before the switch book nothing twice if the calls come in another order', async (t) => {
-  let runs = 0;
-  const tea = script((ctx) => (runs === 1 ? fail() : ctx.state.push('tea')));
-  const cake = script((ctx) => ctx.state.push('cake'));
-  const job = script((_, { lists }) =>
-    Promise.all((++runs === 2 ? [cake, tea] : [tea, cake]).map((each) => lists.of('to').act(each))),
-  );
-  const { domain, books, retry } = await sent(t, job, { attempts: 1 }, held);
-  await domain.until(switchRelease(domain.node('a').system));
-  await retry('failed.retry');
-  t.is(await books(), 'cake');
-  await retry('failed.retry');
-  t.is(await books(), 'cake tea');
-});
-
-test('a conflict with such a memo fails no retry, although its reply comes after the run', async (t) => {
-  let runs = 0;
-  const tea = script((ctx) => (runs === 1 ? fail() : ctx.state.push('tea')));
-  const cake = script((ctx) => ctx.state.push('cake'));
-  const job = script((_, { lists, sleep }) => {
-    const calls = (++runs === 2 ? [cake, tea] : [tea, cake]).map((each) => lists.of('to').act(each));
-    return Promise.all([...calls, runs === 2 && sleep(50).then(() => fail())]);
-  });
-  const { domain, act, books, retry } = await sent(t, job, { attempts: 1 }, held);
-  await domain.until(switchRelease(domain.node('a').system));
-  void act('to', (_, { sleep }) => sleep(500));
-  await retry('failed.retry');
-  await retry('failed.retry');
-  t.is(await books(), 'cake tea');
-});
-
-test('a repetition after the switch gets the answers of its try before it', async (t) => {
-  const { domain, lists, list, coordinator, cohorts, replica } = await started(t, {}, { nodes, ...held });
-  let runs = 0;
-  const pay = script(async (_, here) => {
-    const isUnused = (await here.lists.of('voucher').list()).length === 0;
-    await here.lists.of(isUnused ? 'voucher' : 'card').add(1);
-    return ++runs === 1 ? never : here.lists.of('to').add(1);
-  });
-  void outcomes([callAs(domain.node(coordinator).actors.of('k'), { idempotencyKey: 'one' }).act(pay)]);
-  await domain.until(() => runs === 1);
-  await domain.until(switchRelease(domain.node('z').system));
-  domain.crash(coordinator);
-  await domain.until(callAs(lists.of('k'), { idempotencyKey: 'one', isRepetition: true }).act(pay));
-  await domain.advance(1000);
-  t.deepEqual([await list('voucher'), await list('card')], [[1], []]);
-  // the first run might still make the last call
-  t.is([...replica(cohorts[0]).shared.memos.values()].filter(({ ticket }) => ticket).length, 1);
 });
 
 test('calls that have cancelled out stay if a lasting effect rests on them', async (t) => {

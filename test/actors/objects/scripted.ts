@@ -55,9 +55,18 @@ export const nodes = ['a', 'b', 'c', 'z'];
 /** The props of all {@link Lists} in this process, unless a test gives others. */
 export const defaultProps: ObjectProps = { shards: 1 };
 
+/** What objects in tests need of a release. */
+const thisLibrary = { defineObject, environment, spawnObjects };
+
 /** Spawns {@link Lists}. */
-export function spawnLists(system: Ref<never>, node: string, props: ObjectProps = {}, name = 'lists'): Lists {
-  const sleep = (millis: number) => new Promise<void>((resolve) => environment(system).after(millis, resolve));
+export function spawnLists(
+  system: Ref<never>,
+  node: string,
+  props: ObjectProps = {},
+  name = 'lists',
+  library = thisLibrary,
+): Lists {
+  const sleep = (millis: number) => new Promise<void>((resolve) => library.environment(system).after(millis, resolve));
   const methods: Methods = {
     add: (ctx, item) => (ctx.emit(item), ctx.state.push(item)),
     list: (ctx) => ctx.state,
@@ -65,8 +74,8 @@ export function spawnLists(system: Ref<never>, node: string, props: ObjectProps 
       return scripts[number]?.(ctx, { self: this, lists, node, system, sleep });
     },
   };
-  const list = defineObject<unknown[], Methods, unknown>({ state: () => [], methods });
-  const lists: Lists = spawnObjects(system, list, name, { ...defaultProps, replica: node !== 'z', ...props });
+  const list = library.defineObject<unknown[], Methods, unknown>({ state: () => [], methods });
+  const lists: Lists = library.spawnObjects(system, list, name, { ...defaultProps, replica: node !== 'z', ...props });
   return lists;
 }
 

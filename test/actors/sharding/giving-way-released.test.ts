@@ -1,49 +1,35 @@
-/** Rule Z3 beside release 0.4.0: the successors of a tentative leaver run that release, and fail just as it begins to leave. */
+/** Rule Z3 beside the last release: the successors of a tentative leaver run that, and fail just as it begins to leave. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { multicast, read, ready } from '../../../actors/index.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
-import { testDomain } from '../../../actors/testkit/index.js';
-import type { ActorActivity } from '../../../actors/testkit/simulation.js';
 import { check } from '../../../lib/trace/check.js';
-import { load, needing } from '../../system/processes/release.js';
+import { lastRelease, needing } from '../../system/processes/release.js';
+import { mixedDomain } from '../deploying/last-release.js';
 import { upTo } from '../objects/scripted.js';
 import { keysUpTo, type Lists, placementOf } from './kit.js';
 
-const thisLibrary = { multicast, read, ready, spawnSharded, testDomain };
-type Library = typeof thisLibrary;
+const thisLibrary = { multicast, read, ready, spawnSharded };
 
-/** The first five only call, and are a quorum. */
-function domainOf(library: Library, replicas: number) {
+/** The first five nodes only call, and are a quorum. */
+async function mixed(t: ExecutionContext, replicas: number, oldNames: string) {
   const keep = (got: unknown[], message: unknown): unknown[] => [...got, message];
   const props = { initialState: [], shards: replicas + 1, replicas, rebalanceAfter: 0 };
-  const spawn = (system: Ref<never>, node: string): Lists =>
+  const spawn = (system: Ref<never>, node: string, library = thisLibrary): Lists =>
     library.spawnSharded(system, keep, 'lists', { ...props, replica: node > 'e' });
-  return library.testDomain({ nodes: [], seed: 1, spawn });
-}
-
-/** The test kits of both releases, whose nodes all live in the simulation of this tree's. */
-async function mixed(t: ExecutionContext, replicas: number, oldNames: string) {
-  const former = await load<Library>('0.4.0', 'index.js', 'sharding/index.js', 'testkit/index.js');
-  const [domain, old] = [await domainOf(thisLibrary, replicas), await domainOf(former, replicas)];
-  const { simulation } = domain;
-  const activities = [domain, old].map((each) => Reflect.get(each.simulation, 'activity') as () => ActorActivity);
-  const activity = () => activities.map((each) => each()).find((each) => each !== 'none') ?? 'none';
-  Object.assign(simulation, { activity, skip: () => false });
-  old.simulation.processOf = (name) => simulation.processOf(name);
+  const { domain, last: old, library: former } = await mixedDomain(t, { seed: 1, spawn });
   const kitOf = (name: string) => (oldNames.includes(name) ? old : domain);
   const nodes = () => [...domain.nodes, ...old.nodes];
-  t.teardown(() => nodes().forEach(({ name }) => kitOf(name).crash(name)));
   return {
     domain,
     kitOf,
     nodes,
     libraryOf: (name: string) => (oldNames.includes(name) ? former : thisLibrary),
     trace: () => [...domain.trace, ...old.trace].sort((x, y) => x.t - y.t),
-    /** Waits until a node writes a record of this kind about a shard, and returns it. */
+    /** Waits for a record of this kind about a shard, and returns it. A leave counts only if it is of this tree. */
     untilRecord: async (kind: 'state-out' | 'leave') => {
       const [from, oldFrom] = [domain.trace.length, old.trace.length];
-      const recent = () => [...domain.trace.slice(from), ...old.trace.slice(oldFrom)];
+      const recent = () => [...domain.trace.slice(from), ...(kind === 'leave' ? [] : old.trace.slice(oldFrom))];
       const found = () => recent().find((each) => each.e === kind && each.g?.startsWith('lists+'));
       await domain.until(() => found() !== undefined);
       return found() as { p: string; g: string };
@@ -52,14 +38,13 @@ async function mixed(t: ExecutionContext, replicas: number, oldNames: string) {
 }
 
 const setups = [
-  { replicas: 1, oldNames: 'z', what: 'the successor runs' },
   { replicas: 1, oldNames: 'abcdez', what: 'all but the leaver run' },
   { replicas: 2, oldNames: 'abcdefz', what: 'two successors and all callers run' },
 ];
 
 for (const { replicas, oldNames, what } of setups)
   for (const fault of ['a crash', 'a partition'])
-    needing(test.serial, '0.4.0')(`a shard stays whole after ${fault} if ${what} release 0.4.0`, async (t) => {
+    needing(test.serial, lastRelease)(`a shard stays whole after ${fault} if ${what} the last release`, async (t) => {
       const { domain, kitOf, nodes, libraryOf, trace, untilRecord } = await mixed(t, replicas, oldNames);
       for (const name of 'abcdefg'.slice(0, 5 + replicas))
         await domain.until(libraryOf(name).ready(kitOf(name).start(name).system));
@@ -78,7 +63,6 @@ for (const { replicas, oldNames, what } of setups)
       const { p, g } = await untilRecord('leave');
       writing.isOn = false;
       const leaver = p.split('#')[0]!;
-      t.false(oldNames.includes(leaver));
       const successors = nodes().flatMap(({ name }) => (name > 'e' && name !== leaver ? name : []));
       // a leaver that is cut off for a moment lets the others learn of the deaths before they hear of the leave
       domain.simulation.separate([fault === 'a crash' ? [leaver] : successors]);

@@ -4,8 +4,6 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { keysUpTo, lists, orderedBy, started, writeAll } from './kit.js';
-import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
-import { askingAt } from '../operating/asking.js';
 import { sequencerOf } from '../../../lib/membership/sequencers.js';
 import { shardedMark } from '../../../lib/wire/capabilities.js';
 
@@ -21,40 +19,20 @@ test('one holder orders all shards of keyed actors, also after a rolling restart
   }
 });
 
-test('each holder orders a third of the shards of old objects, whose settings say so after the switch', async (t) => {
-  const counter = defineObject({ state: () => 0, methods: { add: (ctx) => ++ctx.state } });
-  const domain = await testDomain({
-    groups: { switchWhen: 'told' },
-    spawn: (system) => spawnObjects(system, counter, 'counters', { shards: 12 }),
-  });
-  t.teardown(() => domain.stop());
-  await domain.expectConverged();
-  const { groups } = hostOf(domain.node('a').system).incarnation.domain!;
-  t.false(
-    [...groups.values()].some(({ settings }) => settings.hasCoordinator),
-    'release 0.4.0 can read all settings',
-  );
-  t.deepEqual(domain.nodes.map(orderedBy), [4, 4, 4]);
-  await askingAt(domain, 'a')(null, 'release.switch', null);
-  for (const name of ['b', 'a']) {
-    await domain.leave(name);
-    await domain.join(name);
-    await domain.expectConverged();
-    t.deepEqual(domain.nodes.map(orderedBy), [4, 4, 4]);
-    t.true(hostOf(domain.node(name).system).incarnation.domain?.groups.get('counters+5of12')?.settings.hasCoordinator);
-  }
-});
-
-test('a coordinator or a holder of release 0.4.0 spreads the sequencers', (t) => {
-  const ranks = (release: number, hasCoordinator: boolean) => {
-    const nodes = ['a', 'b', 'c'].map((id) => ({ id, node: id, capabilities: { release: id === 'b' ? release : 5 } }));
+test('a coordinator or a holder that holds the switch back spreads the sequencers', (t) => {
+  const ranks = (holdsSwitch: boolean, hasCoordinator: boolean) => {
+    const nodes = ['a', 'b', 'c'].map((id) => ({
+      id,
+      node: id,
+      capabilities: { holdsSwitch: holdsSwitch && id === 'b' },
+    }));
     const config = { nodes, groups: new Map([['x', { settings: { codec: shardedMark } }]]) };
     const groupOf = (shard: number) => ({ name: `x+${shard}of4`, members: nodes, settings: { hasCoordinator } });
     return [0, 1, 2, 3].map((shard) => sequencerOf(config as never, groupOf(shard) as never));
   };
-  t.deepEqual(ranks(5, false), [0, 0, 0, 0]);
-  t.deepEqual(ranks(4, false), [0, 1, 2, 1]);
-  t.deepEqual(ranks(5, true), [0, 1, 2, 1]);
+  t.deepEqual(ranks(false, false), [0, 0, 0, 0]);
+  t.deepEqual(ranks(true, false), [0, 1, 2, 1]);
+  t.deepEqual(ranks(false, true), [0, 1, 2, 1]);
 });
 
 test('the oldest member orders a group that only has the name of a shard', async (t) => {

@@ -1,6 +1,5 @@
-/** With how many groups a new type begins while one of three voters is absent (rules V10 and Z14). */
+/** With how many groups a new type begins while one of three voters is absent (rules V15 and Z14). */
 import test, { type ExecutionContext } from 'ava';
-import { switchRelease } from '../../../actors/index.js';
 import { spawnObjects } from '../../../actors/objects/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { placementOf } from '../sharding/kit.js';
@@ -50,12 +49,9 @@ test('a voter of this release that has gone holds nothing up, also after restart
   }
 });
 
-test('a node that has never seen the absent voter serves calls and warns, and an order helps the next type', async (t) => {
+test('a node that has never seen the absent voter does not wait for it', async (t) => {
   const { domain, spawnAt, groupsOf, loseVoter } = await started(t, 'abc');
   await loseVoter();
   domain.start('z');
-  t.is(await groupsOf(spawnAt('z')), 4);
-  await domain.until(switchRelease(domain.node('z').system));
-  t.is(await groupsOf(spawnAt('z', 'later')), 1);
-  t.is(domain.log.filter((line) => line.includes('gets a group for each shard')).length, 1);
+  t.is(await groupsOf(spawnAt('z')), 1);
 });

@@ -10,8 +10,8 @@ const none = { release: 1, hasFolder: false, voters: 0, isReturning: false, hold
 test('capabilities are white space around the metadata', (t) => {
   const times = { heartbeat: 5, timeout: 40 };
   const metadata = withTimes(asReturning(`{}${traitsMark({ voters: 3, isReturning: false })}${folderMark}`), times);
-  t.is(metadata, '\r\n\r \r\n\r\n\n\n {}\t\t\n\r\r\r\n\t ');
-  const all = { release: 5, hasFolder: true, voters: 3, isReturning: true, holdsSwitch: false };
+  t.is(metadata, '\r\n\r \r\n\r\n\n\n {}\t\t\t\n\r\r\r\n\t ');
+  const all = { release: 6, hasFolder: true, voters: 3, isReturning: true, holdsSwitch: false };
   t.deepEqual(capabilitiesOf(metadata), { ...all, times });
 });
 

@@ -1,4 +1,4 @@
-/** V4 to V11: a node runs beside release 0.4.0, and never beside an earlier one. */
+/** V4 to V11: a node runs beside release 0.5.0, and never beside an earlier one. */
 import test from 'ava';
 import { nodeId, type DomainId } from '../../../lib/ids.js';
 import { metadataBytesMax } from '../../../lib/limits.js';
@@ -16,9 +16,10 @@ const metadataOf = {
   '0.2.0': '{} ',
   '0.3.0': `{}${traitsMark(traits, 3)}${laterMark}`,
   '0.4.0': `{}${traitsMark(traits, 4)}${laterMark}`,
+  '0.5.0': `{}${traitsMark(traits, 5)}${laterMark}`,
   full: JSON.stringify({ a: 'x'.repeat(metadataBytesMax - 8) }) + traitsMark(traits) + laterMark,
 };
-const remedy = /upgrade all nodes to release 0\.4\.0/;
+const remedy = /upgrade all nodes to release 0\.5\.0/;
 const old = { name: 'old', incarnation: 7, address: 'at-old', metadata: '{} ', capabilities: capabilitiesOf('{} ') };
 
 /** A domain of a and b, with the errors that its nodes log and the kinds of messages that b sends. */
@@ -53,7 +54,7 @@ function hearOld(w: World, process: Process, message: ControlMessage): void {
   w.step(process, () => receive(process.membership, old, message, w.now));
 }
 
-for (const release of ['0.1.0', '0.2.0', '0.3.0'] as const) {
+for (const release of ['0.1.0', '0.2.0', '0.3.0', '0.4.0'] as const) {
   test(`V4: a joiner of release ${release} is refused, and the domain stays as it is`, (t) => {
     const { w, a, errors, number } = two();
     t.regex(refusalOf(startAs(w, 'old', release)), remedy);
@@ -134,9 +135,9 @@ test('V6: a domain does not give way to a larger outdated one, and says so once'
   t.is(errors.filter((error) => remedy.test(error)).length, 1);
 });
 
-test('V7: a domain takes full metadata beside release 0.4.0', (t) => {
+test('V7: a domain takes full metadata beside release 0.5.0', (t) => {
   const { w } = two();
-  startAs(w, 'c', '0.4.0');
+  startAs(w, 'c', '0.5.0');
   startAs(w, 'd', 'full');
   t.true(w.settled(['a', 'b', 'c', 'd']));
 });

@@ -1,4 +1,4 @@
-/** Q10: release 0.4.0 never derives another roster than this one. */
+/** Q10: a roster follows from its votes as in release 0.5.0, also if those name nodes of 0.4.0. */
 import test from 'ava';
 import { nameOf } from '../../../lib/ids.js';
 import { applyConfigChange } from '../../../lib/membership/config-change.js';
@@ -20,6 +20,6 @@ test('Q10: votes are closed to release 0.4.0 only while they accept a seat', (t)
   t.is(formatOf({ ...votes, configChanges: [configChange], accepted: null }), 2);
 });
 
-test('Q10: release 0.4.0 gets a proposed seat in another form than a decided one', (t) => {
+test('Q10: a proposed seat has another form than a decided one', (t) => {
   t.not(bytesOf(forms.proposal, configChange), bytesOf(forms.configChange, configChange));
 });

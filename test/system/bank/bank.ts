@@ -4,7 +4,7 @@ import type { ExecutionContext } from 'ava';
 import { stageOf } from '../../harness/stage.js';
 import { eventually, patience } from '../../harness/waiting.js';
 import { machines } from '../processes/deployment.js';
-import { compiled, thisTree } from '../processes/release.js';
+import { compiled, lastRelease, type Release, thisTree } from '../processes/release.js';
 import { audit, type Records } from './audit.js';
 import { Clients, lanes } from './clients.js';
 import { Servers } from './servers.js';
@@ -20,10 +20,16 @@ export interface Fault {
   readonly killsClients?: boolean;
   /** The services answer a process that leaves. Otherwise its methods outlast its grace. */
   readonly isGentle?: boolean;
-  /** The domain switches between the first half of the methods and the fault. */
-  readonly switches?: boolean;
   /** The folder of the programs that start afterwards. */
   readonly release: string;
+}
+
+/** How a bank begins. */
+interface Opening {
+  /** Unless the run is thorough, clients begin no orders while a server starts. */
+  readonly isThorough: boolean;
+  /** Of all servers and of one client. Default: the last. */
+  readonly release?: Release;
 }
 
 /** Servers, clients of both releases, and outside services. */
@@ -36,15 +42,15 @@ export class Bank {
     readonly isThorough: boolean,
   ) {}
 
-  /** Starts all servers on release 0.4.0. Unless the run is thorough, clients begin no orders while a server starts. */
-  static async open(t: ExecutionContext, { isThorough }: { readonly isThorough: boolean }): Promise<Bank> {
+  /** Starts all servers. */
+  static async open(t: ExecutionContext, { isThorough, release = lastRelease }: Opening): Promise<Bank> {
     // each wait has its own limit; on a very busy machine they add up
     t.timeout(15 * patience);
     const stage = stageOf(t);
     const services = new Services();
     const servers = await Servers.open(stage, await services.listen(stage));
-    await servers.start(compiled('0.4.0'), machines);
-    return new Bank(t, servers, new Clients(stage, servers.urls, [compiled('0.4.0'), thisTree]), services, isThorough);
+    await servers.start(compiled(release), machines);
+    return new Bank(t, servers, new Clients(stage, servers.urls, [compiled(release), thisTree]), services, isThorough);
   }
 
   /** Strikes when half of the open orders wait for a service; the others are anywhere. Resolves with the victims. */
@@ -54,7 +60,6 @@ export class Bank {
     if (this.isThorough) await clients.progress();
     services.hold(machines);
     await eventually(() => this.#halfDoneAt(machines) >= lanes, 'methods that wait for a service');
-    if (fault.switches) await Promise.all(machines.map((name) => servers.command(name, 'switch')));
     const busiest = (fault.among ?? machines).toSorted((a, b) => this.#halfDoneAt([b]) - this.#halfDoneAt([a]));
     const victims = fault.strikesAll ? busiest : busiest.slice(0, 1);
     const story = `${fault.signal} of ${victims.join(', ')} with ${this.#halfDoneAt(victims)} orders half done`;

@@ -1,32 +1,30 @@
 /** What happens to the bank. */
 import { eventually } from '../../harness/waiting.js';
 import { machines } from '../processes/deployment.js';
-import { compiled, thisTree } from '../processes/release.js';
+import { compiled, lastRelease, thisTree } from '../processes/release.js';
 import type { Bank } from './bank.js';
 import { branchingKinds, simpleKinds, strictKinds } from './orders.js';
 
 /**
- * A rolling upgrade from 0.4.0, and the switch. Until then clients use only methods that are correct on 0.4.0, and
- * afterwards all. Overnight orders are debited by 0.4.0, and credited after the switch.
+ * A rolling upgrade from the last release, under orders of all kinds. That release debits the overnight orders, and this
+ * tree credits them.
  * A thorough upgrade kills a process of each release at each stage, and lets methods outlast each leaver.
  */
 export async function upgrade(bank: Bank): Promise<void> {
   const { clients, services, isThorough } = bank;
   clients.order([...simpleKinds, 'overnight']);
   await eventually(() => services.uncleared.size >= 3, 'overnight orders that are half done');
-  clients.order(simpleKinds);
+  clients.order([...simpleKinds, ...branchingKinds, ...strictKinds]);
   const upgraded: string[] = [];
   while (upgraded.length < machines.length) {
     const old = machines.filter((name) => !upgraded.includes(name));
     if (isThorough || upgraded.length === 1)
-      await bank.strike({ signal: 'SIGKILL', among: old, release: compiled('0.4.0') });
+      await bank.strike({ signal: 'SIGKILL', among: old, release: compiled(lastRelease) });
     if (isThorough && upgraded.length > 0) await bank.strike({ signal: 'SIGKILL', among: upgraded, release: thisTree });
     upgraded.push(...(await bank.strike({ signal: 'SIGTERM', among: old, isGentle: !isThorough, release: thisTree })));
   }
-  await bank.strike({ signal: 'SIGKILL', switches: true, release: thisTree });
   services.isClearing = true;
-  clients.order([...simpleKinds, ...branchingKinds, ...strictKinds]);
-  // an order from before the switch needs a client that lives
+  // an overnight order needs a client that lives
   await clients.catchUp();
 }
 

@@ -14,7 +14,7 @@ export interface Ground {
   readonly ask: (service: Service, order: Order, idempotencyKey?: string) => Promise<void>;
 }
 
-/** The test holds methods up until a fault, and fails sends until the switch. Both take long on a busy machine. */
+/** The test holds methods up until a fault, and fails sends until the upgrade is over. Both take long on a busy machine. */
 const props = { durable: true, shards: 3, timeLimit: 60_000, attempts: 100 };
 const tooLittle = (): Error => Object.assign(new Error('too little money'), { name: 'TooLittle' });
 
@@ -142,7 +142,7 @@ function spawnTellers(ground: Ground, accounts: Accounts) {
   return library.spawnObjects(system, teller, 'tellers', props);
 }
 
-/** Tellers that use the payment service. Nobody calls them before the switch. */
+/** Tellers that use the payment service. */
 function spawnTills({ library, system, ask, hasStrictRetries }: Ground, accounts: Accounts) {
   const till = library.defineObject({
     state: (): string[] => [],

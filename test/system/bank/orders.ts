@@ -7,7 +7,7 @@ export const branchingKinds = ['checked', 'checkedViaBranch', 'basket', 'voucher
 /** Methods with steps and strict retries. */
 export const strictKinds = ['checkout', 'checkoutLater'] as const;
 
-/** The method for an order. `overnight` is correct on 0.4.0, and stays half done until the clearing house opens. */
+/** The method for an order. `overnight` stays half done until the clearing house opens. */
 export type Kind = (typeof simpleKinds | typeof branchingKinds | typeof strictKinds)[number] | 'overnight';
 
 /** Each account begins with this. */

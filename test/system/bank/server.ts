@@ -31,7 +31,8 @@ const library = (await load('objects/index.js')) as typeof Objects;
 const { expose, gateway } = (await load('gateway/index.js')) as typeof Gateway;
 /** Shorter than the default, since held methods use all of it. */
 const grace = 1500;
-const isNew = Object.hasOwn(core, 'switchRelease');
+/** Release 0.4.0 lacks them. */
+const hasStrictRetries = Object.hasOwn(core, 'switchRelease');
 
 async function ask(service: Service, order: Order, idempotencyKey = ''): Promise<void> {
   const question: Question = { machine: options.name, service, order, idempotencyKey };
@@ -40,8 +41,8 @@ async function ask(service: Service, order: Order, idempotencyKey = ''): Promise
 }
 
 const transport = core.tcp({ listen, seeds });
-const system = start(core.groups({ ...options, transport, ...(isNew && { switchWhen: 'told' }) }));
-const { accounts, tellers, tills } = spawnBank({ library, system, ask, hasStrictRetries: isNew });
+const system = start(core.groups({ ...options, transport }));
+const { accounts, tellers, tills } = spawnBank({ library, system, ask, hasStrictRetries });
 const rule = { input: [z.custom<Order>()], errors: ['TooLittle', 'Declined'] } as const;
 const api = gateway(system, {
   authenticate: ({ headers: { customer } }) => (typeof customer === 'string' ? { id: customer } : undefined),
@@ -79,7 +80,6 @@ const commands = {
   async settle() {
     while (!core.readiness(system).isSafe) await sleep(50);
   },
-  switch: () => core.switchRelease(system),
   books: async () => ({
     accounts: await statesOf(accounts),
     served: [...(await statesOf(tellers)), ...(await statesOf(tills))].flat(),

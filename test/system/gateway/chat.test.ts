@@ -1,7 +1,7 @@
 /** Tabs of one browser chat through nginx at three servers, while tabs and servers fail. */
 import test from 'ava';
 import { whyNoWholeBrowser } from '../../actors/inspector/browser.js';
-import { compiled, whyMissing } from '../processes/release.js';
+import { compiled, lastRelease, whyMissing } from '../processes/release.js';
 import { Chat } from './chat/chat.js';
 import { loseServers, loseTabs } from './chat/faults.js';
 import { inAll } from './chromium.js';
@@ -36,15 +36,14 @@ inBrowser('tabs and an EventSource go on through a kill, a frozen server and a d
   ]);
 });
 
-const missing = whyMissing('0.4.0');
+const missing = whyMissing(lastRelease);
 if (missing) console.log(`tabs are not tried in an upgrade: ${missing}`);
 
-(missing ? test.serial.skip : inBrowser)('old and new pages go on through an upgrade from 0.4.0', async (t) => {
-  const chat = await Chat.start(t, { released: compiled('0.4.0') });
-  // at released gateways each tab needs a connection
-  await chat.join(5, 'plain');
-  await chat.addGuest('source?plain');
-  const old = await chat.addGuest('?user=old&plain&released');
+(missing ? test.serial.skip : inBrowser)('old and new pages go on through an upgrade', async (t) => {
+  const chat = await Chat.start(t, { released: compiled(lastRelease) });
+  await chat.join(5);
+  await chat.addGuest('source');
+  const old = await chat.addGuest('?user=old&released');
   await chat.talk();
   await chat.deploy();
   t.true((await chat.thatDo('ride')).length >= 3);

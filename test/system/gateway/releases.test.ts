@@ -1,4 +1,4 @@
-/** Pages stay open through a deploy. So the client and the gateway each work with those of release 0.4.0. */
+/** Pages stay open through a deploy. So the client and the gateway each work with those of earlier releases. */
 import { createServer } from 'node:http';
 import test from 'ava';
 import { start } from 'nact';
@@ -8,15 +8,20 @@ import * as core from '../../../actors/index.js';
 import * as objects from '../../../actors/objects/index.js';
 import { listening } from '../../actors/gateway/site.js';
 import { freshDomain } from '../../harness/waiting.js';
-import { load, needing } from '../processes/release.js';
+import { lastRelease, load, needing } from '../processes/release.js';
 
 const present = { ...core, ...objects, ...gateways, ...client };
 const origin = 'https://shop.example';
 
-for (const old of ['client', 'gateway']) {
-  needing(test.serial, '0.4.0')(`calls, repetitions and subscriptions work with a released ${old}`, async (t) => {
+/** Release 0.4.0 has an older wire, which pages and gateways outside of the domain may still speak. */
+const pairs = ([lastRelease, '0.4.0'] as const).flatMap((release) =>
+  ['client', 'gateway'].map((old) => ({ release, old })),
+);
+
+for (const { release, old } of pairs) {
+  needing(test.serial, release)(`calls, repetitions and subscriptions work with a ${old} of ${release}`, async (t) => {
     const entries = ['index.js', 'objects/index.js', 'gateway/index.js', 'client/index.js'];
-    const released = await load<typeof present>('0.4.0', ...entries);
+    const released = await load<typeof present>(release, ...entries);
     const library = old === 'gateway' ? released : present;
     const system = start(library.groups({ domain: freshDomain(), transport: library.memory(library.memoryHub()) }));
     t.teardown(() => library.leaveDomain(system));
@@ -51,6 +56,6 @@ for (const old of ['client', 'gateway']) {
       [...sent].filter((name) => !usual.test(name)),
       ['idempotency-key', 'idempotency-repeated'],
     );
-    t.deepEqual([...exposed], [old === 'client' ? 'retry-after, gateway-user' : undefined]);
+    t.deepEqual([...exposed], [old === 'gateway' && release === '0.4.0' ? undefined : 'retry-after, gateway-user']);
   });
 }

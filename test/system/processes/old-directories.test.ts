@@ -1,8 +1,8 @@
-/** Directories that release 0.2.0 has written, alone or beside 0.3.0. Their logs replay by the rules of their time. */
+/** Directories that releases 0.2.0 and 0.3.0 have written. Their logs replay by the rules of their time. */
 import { cpSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { start } from 'nact';
+import { Nobody, start } from 'nact';
 import { RateLimitStore } from '../../../actors/adapters/express-rate-limit.js';
 import { hostOf } from '../../../actors/host/registry.js';
 import * as core from '../../../actors/index.js';
@@ -89,6 +89,36 @@ withReleases('a timer that was refused beside 0.2.0 is refused in the replay too
   await a.leave();
   await b.crash();
   t.deepEqual(await attemptAt(await open('crashed')), ['refused', 'refused', 'set']);
+});
+
+withReleases('every and a send to an actor, which 0.3.0 refused, are refused in the replay too', async (t) => {
+  const open = domainOf(t);
+  const attempt = (ends: string[], call: string, ctx: core.ReplicatedContext<string>): string[] => {
+    try {
+      if (call === 'send') ctx.send(new Nobody(), 1);
+      else ctx.after(hour, 'tick', { name: 'beat', every: 1000 });
+      return [...ends, 'works'];
+    } catch (error) {
+      return [...ends, (error as Error).name];
+    }
+  };
+  const attemptAt = async (node: Node): Promise<string[]> => {
+    const { library, system } = node;
+    const ref = library.spawnReplicated(system, attempt, 'attempts', { initialState: [], durable });
+    for (const call of ['send', 'after']) await library.multicast(ref, call).durable;
+    return library.read(ref, (ends) => ends, { linearizable: true });
+  };
+  const a = await open('a', '0.3.0');
+  await attemptAt(a);
+  await a.crash();
+  const [refused, works] = [
+    ['InvalidOption', 'InvalidOption'],
+    ['works', 'works'],
+  ];
+  const again = await open('crashed');
+  t.deepEqual(await attemptAt(again), [...refused, ...works]);
+  await again.leave();
+  t.deepEqual(await attemptAt(await open('crashed')), [...refused, ...works, ...works]);
 });
 
 withReleases('entries of 0.2.0 expire in time, although its clock was far ahead', async (t) => {

@@ -1,15 +1,20 @@
 /** The released versions for tests, compiled from the repository's history. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ExecutionContext, SerialFn } from 'ava';
-import { buildSync } from 'esbuild';
+import { buildSync, version as esbuildVersion } from 'esbuild';
 import { root } from '../../harness/stage.js';
 
 /** The commit of each release, the newest first. A test compares this with the table in CONTRIBUTING.md. */
-export const commits = { '0.4.0': '8dd480fc', '0.3.0': '4e5ceaaa', '0.2.0': '7bb6885', '0.1.0': 'a16781b' } as const;
+export const commits = {
+  '0.5.0': 'fa23f316',
+  '0.4.0': '8dd480fc',
+  '0.3.0': '4e5ceaaa',
+  '0.2.0': '7bb6885',
+  '0.1.0': 'a16781b',
+} as const;
 
 /** The number of a release. */
 export type Release = keyof typeof commits;
@@ -21,7 +26,8 @@ export const lastRelease = Object.keys(commits)[0] as Release;
 export const thisTree = path.join(root, 'dist');
 
 const sources = ['lib', 'transport', 'actors'];
-const folders = new Map<Release, string>();
+/** Below `node_modules`, so that a release finds this tree's packages. */
+const cache = path.join(root, 'node_modules', '.cache', 'nact-groups-releases');
 
 function git(...args: readonly string[]): Buffer {
   return execFileSync('git', args, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'], maxBuffer: 256 * 1024 * 1024 });
@@ -43,11 +49,11 @@ export function needing(test: SerialFn, ...releases: readonly Release[]) {
     why === undefined ? test(title, run) : test.skip(`${title} (${why})`, run);
 }
 
-/** The folder of a release's programs. Compiles them at the first call, without a look at their types. */
+/** The folder of a release's programs. The first test that asks compiles them, and later runs find them in the cache. */
 export function compiled(release: Release): string {
-  const folder = folders.get(release) ?? compile(commits[release]);
-  folders.set(release, folder);
-  return folder;
+  const folder = path.join(cache, `${commits[release]}-esbuild-${esbuildVersion}`);
+  if (!existsSync(folder)) addToCache(commits[release], folder);
+  return path.join(folder, 'dist');
 }
 
 /** The file of a release's command line. */
@@ -63,11 +69,24 @@ export async function load<Library>(release: Release, ...files: readonly string[
   return Object.assign({}, ...(await Promise.all(urls.map((url) => import(url) as Promise<object>)))) as Library;
 }
 
-function compile(commit: string): string {
-  const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-release-'));
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+/** The folder appears whole or not at all, so test files may race for it. */
+function addToCache(commit: string, folder: string): void {
+  mkdirSync(cache, { recursive: true });
+  const draft = mkdtempSync(path.join(cache, 'draft-'));
+  try {
+    compile(commit, draft);
+    renameSync(draft, folder);
+  } catch (error) {
+    // another process may have been quicker
+    if (!existsSync(folder)) throw error;
+  } finally {
+    rmSync(draft, { recursive: true, force: true });
+  }
+}
+
+/** Compiles a commit into the `dist` of this folder, without a look at its types. */
+function compile(commit: string, folder: string): void {
   execFileSync('tar', ['-x', '-C', folder], { input: git('archive', commit, 'package.json', ...sources) });
-  symlinkSync(path.join(root, 'node_modules'), path.join(folder, 'node_modules'));
   for (const kind of ['', 'c']) {
     buildSync({
       absWorkingDir: folder,
@@ -79,7 +98,6 @@ function compile(commit: string): string {
       tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
     });
   }
-  return path.join(folder, 'dist');
 }
 
 function filesOf(folder: string, source: string, extension: string): string[] {

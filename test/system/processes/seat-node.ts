@@ -25,10 +25,7 @@ hostOf(system).domain.subscribe((config) => {
   if (config === undefined) return;
   const { id, number, nodes, roster } = config;
   const log = hostOf(system).incarnation.core?.membership.log ?? [];
-  // release 0.4.0 reads a named seat as a barrier in no group
-  const knowsOfSeat = log.some(({ changes }) =>
-    changes.some((change) => change.kind === 'seat' || ('group' in change && change.group === '')),
-  );
+  const knowsOfSeat = log.some(({ changes }) => changes.some(({ kind }) => kind === 'seat'));
   tell('config', { id, number, names: nodes.map(({ name }) => name), roster, knowsOfSeat });
 });
 

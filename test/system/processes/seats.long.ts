@@ -1,21 +1,21 @@
-/** Q9 and Q10 beside real processes of release 0.4.0: voters return under new names and addresses while one is silent. */
+/** Q9 and Q10 beside real processes of the last release: voters return under new names and addresses while one is silent. */
 import test, { type ExecutionContext } from 'ava';
-import { compiled, needing, thisTree } from './release.js';
+import { compiled, lastRelease, needing, thisTree } from './release.js';
 import { Voters } from './seats.js';
 
 type Course = (t: ExecutionContext, voters: Voters, old: string) => Promise<void>;
 
-function testSeats(title: string, count: number, durable: boolean, course: Course): void {
-  needing(test.serial, '0.4.0')(title, async (t) => {
-    const voters = new Voters(t, count, durable);
-    await course(t, voters, compiled('0.4.0'));
+function testSeats(title: string, durable: boolean, course: Course): void {
+  needing(test.serial, lastRelease)(title, async (t) => {
+    const voters = new Voters(t, 3, durable);
+    await course(t, voters, compiled(lastRelease));
     await voters.finish();
   });
 }
 
 for (const durable of [true, false]) {
   const where = durable ? 'on disk' : 'in memory';
-  testSeats(`a list ${where} lasts before, during and after an upgrade`, 3, durable, async (t, voters, old) => {
+  testSeats(`a list ${where} lasts before, during and after an upgrade`, durable, async (t, voters, old) => {
     await voters.start(old, 'abc');
     const steps = [
       { silent: 'a', returning: 'c', release: old },
@@ -27,7 +27,7 @@ for (const durable of [true, false]) {
     for (const { silent, returning, release } of steps) {
       await voters.exclude(silent);
       await voters.restart(release, returning);
-      t.false(voters.knowsOfSeat(returning));
+      t.is(voters.vacantAt(returning), silent);
       await voters.wake(silent);
     }
     await voters.exclude('a');
@@ -38,19 +38,23 @@ for (const durable of [true, false]) {
   });
 }
 
-testSeats('a silent voter of 0.4.0 votes for the seat that was kept for it', 3, true, async (t, voters, old) => {
-  await voters.start(thisTree, 'bc');
-  await voters.start(old, 'a');
-  await voters.exclude('a');
-  await voters.restart(thisTree, 'c');
-  t.is(voters.vacantAt('c'), 'a');
-  await voters.end('SIGKILL', 'c');
-  await voters.wake('a');
-  t.true(voters.knowsOfSeat('a'));
-  await voters.start(thisTree, 'c');
-});
+testSeats(
+  'a silent voter of the last release votes for the seat that was kept for it',
+  true,
+  async (t, voters, old) => {
+    await voters.start(thisTree, 'bc');
+    await voters.start(old, 'a');
+    await voters.exclude('a');
+    await voters.restart(thisTree, 'c');
+    t.is(voters.vacantAt('c'), 'a');
+    await voters.end('SIGKILL', 'c');
+    await voters.wake('a');
+    t.true(voters.knowsOfSeat('a'));
+    await voters.start(thisTree, 'c');
+  },
+);
 
-testSeats('0.4.0 goes on from directories in which a seat was named', 3, true, async (t, voters, old) => {
+testSeats('the last release goes on from directories in which a seat was named', true, async (t, voters, old) => {
   await voters.start(thisTree, 'abc');
   await voters.exclude('a');
   await voters.restart(thisTree, 'bc');
@@ -60,27 +64,11 @@ testSeats('0.4.0 goes on from directories in which a seat was named', 3, true, a
   await voters.wake('a');
 });
 
-testSeats('two voters change their release just as the third falls silent', 3, true, async (_, voters, old) => {
+testSeats('two voters change their release just as the third falls silent', true, async (_, voters, old) => {
   await voters.start(old, 'abc');
   for (const release of [thisTree, thisTree, old]) {
     voters.silence('a');
     await voters.restart(release, 'bc');
     await voters.wake('a');
   }
-});
-
-testSeats('0.4.0 joins five voters after a seat was named, and passes that on', 5, true, async (t, voters, old) => {
-  await voters.start(thisTree, 'abcde');
-  await voters.exclude('a');
-  await voters.restart(thisTree, 'e');
-  t.is(voters.vacantAt('e'), 'a');
-  for (const machine of 'bcde') {
-    await voters.end('SIGTERM', machine);
-    await voters.start(old, machine);
-  }
-  t.true(voters.knowsOfSeat('b'));
-  await voters.wake('a');
-  await voters.exclude('b');
-  await voters.restart(thisTree, 'c');
-  await voters.wake('b');
 });

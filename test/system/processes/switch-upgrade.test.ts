@@ -1,26 +1,31 @@
-/** The switch beside real nodes of release 0.4.0: going back before it, and each way of being refused after it. */
-import { existsSync } from 'node:fs';
+/** Upgrades from the last release and rollbacks to it, with real nodes and directories, before and after the switch. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { start } from 'nact';
 import * as core from '../../../actors/index.js';
 import * as objects from '../../../actors/objects/index.js';
-import { hashesIn } from '../../actors/disk/folders.js';
+import * as capabilities from '../../../lib/wire/capabilities.js';
+import { hostOf } from '../../../actors/host/registry.js';
 import { runCli } from '../../harness/commands.js';
-import { startMember } from '../../harness/member-process.js';
 import { stageOf } from '../../harness/stage.js';
 import { patient, rememberingLogger } from '../../harness/systems.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
-import { cliOf, load, needing } from './release.js';
+import { lastRelease, load, needing, type Release } from './release.js';
 
 const present = { ...core, ...objects };
-const beside = needing(test.serial, '0.4.0');
-const refusal = /runs release 0.4.0 or earlier, and the domain's data has switched/;
+const beside = needing(test.serial, lastRelease);
 const held = { switchWhen: 'told' } as const;
+/** A restored node listens for others for one timeout. A node that is alone suspects nobody. */
+const alone = { detector: { timeout: 1000 } };
 let systems = 0;
 
-/** A domain with a durable counter. Each name has a directory. */
-async function domainOf(t: ExecutionContext, common: Partial<core.GroupsOptions> = {}) {
+function libraryOf(release: Release): Promise<typeof present> {
+  return load(release, 'index.js', 'objects/index.js');
+}
+
+/** A domain with a durable counter, which is an object or else a replicated actor. Each name has a directory. */
+async function domainOf(t: ExecutionContext, common: Partial<core.GroupsOptions> = {}, hasObjects = true) {
   t.timeout(180_000);
   const { folder } = stageOf(t);
   const domain = freshDomain();
@@ -31,112 +36,131 @@ async function domainOf(t: ExecutionContext, common: Partial<core.GroupsOptions>
     const system = start({ name: `${name}${++systems}` }, library.groups(options));
     const leave = async () => void (await library.leaveDomain(system).catch(() => undefined));
     t.teardown(leave);
-    const counter = library.defineObject({ state: () => 0, methods: { add: (ctx) => ++ctx.state } });
-    const counters = library.spawnObjects(system, counter, 'counters', { shards: 1, durable: true });
-    const add = async (): Promise<number> => {
+    const call = (hasObjects ? spawnObject : spawnActor)(library, system);
+    const add = async (): Promise<unknown> => {
       await eventually(() => library.readiness(system).isSafe, `${name} is safe`, 60_000);
-      return counters.of('tea').add();
+      return call();
     };
-    const hasSwitched = (): boolean => core.environment(system).hasSwitched();
-    return { system, leave, add, hasSwitched, ready: () => library.ready(system) };
+    return { system, leave, call, add, hasSwitched: (): boolean => library.environment(system).hasSwitched() };
   };
-  const release = (command: string) => runCli('release', command, '--domain', domain);
-  return { at, open, release, older: await load<typeof present>('0.4.0', 'index.js', 'objects/index.js') };
+  /** Replaces the nodes one by one. Each new one counts once, and the result has these counts. */
+  const roll = async (nodes: Map<string, ReturnType<typeof open>>, library: typeof present): Promise<unknown[]> => {
+    const counts: unknown[] = [];
+    for (const [name, node] of [...nodes]) {
+      await node.leave();
+      counts.push(await nodes.set(name, open(name, library)).get(name)!.add());
+    }
+    return counts;
+  };
+  const last = await libraryOf(lastRelease);
+  /** Starts three voters of the last release, which count to 3. */
+  const openVoters = async () => {
+    const nodes = new Map(['a', 'b', 'c'].map((name) => [name, open(name, last)]));
+    await Promise.all([...nodes.values()].map((node) => node.add()));
+    return nodes;
+  };
+  return { at, open, openVoters, roll, last, release: (verb: string) => runCli('release', verb, '--domain', domain) };
 }
 
-beside('a rolling upgrade of voters ends with the switch, after which 0.4.0 is refused', async (t) => {
-  const { at, open, release, older } = await domainOf(t, { voters: 3 });
-  const names = ['a', 'b', 'c'];
-  const nodes = names.map((name) => open(name, older));
-  await Promise.all(nodes.map((node) => node.add()));
-  for (const [i, name] of names.entries()) {
-    t.regex((await release('show')).stdout, /has not switched.*c#\d+ runs release 0.4.0/s);
-    await nodes[i]!.leave();
-    nodes[i] = open(name, present);
-    t.is(await nodes[i].add(), 4 + i);
-  }
-  await eventually(() => nodes.every((node) => node.hasSwitched()), 'the switch');
-  t.regex((await release('show')).stdout, /has switched/);
-  await t.throwsAsync(open('d', older).ready(), { name: 'DomainRefused', message: refusal });
+function spawnObject(library: typeof present, system: Parameters<typeof core.ready>[0]): () => Promise<unknown> {
+  const counter = library.defineObject({ state: () => 0, methods: { add: (ctx) => ++ctx.state } });
+  const tea = library.spawnObjects(system, counter, 'counters', { shards: 2, durable: true }).of('tea');
+  return () => tea.add();
+}
 
-  await nodes[0]!.leave();
-  const before = hashesIn(at('a'));
-  await t.throwsAsync(open('a', older).ready(), { name: 'DiskFailed', message: /newer format 6.*upgrade/ });
-  t.deepEqual(hashesIn(at('a')), before);
+function spawnActor(library: typeof present, system: Parameters<typeof core.ready>[0]): () => Promise<unknown> {
+  const sum = library.spawnReplicated(system, (all: number) => all + 1, 'sum', { initialState: 0, durable: true });
+  return () => library.multicast(sum, null).durable.then(() => library.read(sum, Number, { linearizable: true }));
+}
+
+beside('voters with objects upgrade and roll back one by one, and the last release restores a backup', async (t) => {
+  const { at, open, openVoters, roll, last } = await domainOf(t, { voters: 3 });
+  const nodes = await openVoters();
+  t.deepEqual(await roll(nodes, present), [4, 5, 6]);
+  const { system } = nodes.get('a')!;
+  await core.backup(system, at('backup'));
+  const { capabilitiesOf } = await load<typeof capabilities>(lastRelease, '../lib/wire/capabilities.js');
+  const { metadata } = hostOf(system).options;
+  t.deepEqual(capabilitiesOf(metadata), { ...capabilities.capabilitiesOf(metadata), release: 6, voters: 3 });
+  t.deepEqual(await roll(nodes, last), [7, 8, 9]);
+  await Promise.all([...nodes.values()].map((node) => node.leave()));
+  await last.restore(at('backup'), at('d'));
+  t.is(await open('d', last, { ...alone, voters: 1 }).add(), 7);
 });
 
-beside('a held domain goes back to 0.4.0 with its directories and backups', async (t) => {
-  const { at, open, release, older } = await domainOf(t);
-  const a = open('a', present, held);
-  t.is(await a.add(), 1);
-  await core.backup(a.system, at('backup'));
-  const b = open('b', older);
-  t.is(await b.add(), 2);
-  t.regex((await release('switch')).stderr, /b#\d+ runs release 0.4.0; upgrade or stop it/);
-  await b.leave();
-  t.regex((await release('show')).stdout, /a#\d+ has the option switchWhen: 'told'/);
+beside('held voters without objects upgrade and roll back, and neither switch nor change their format', async (t) => {
+  const { at, openVoters, roll, last, release } = await domainOf(t, { voters: 3, ...held }, false);
+  const nodes = await openVoters();
+  t.deepEqual(await roll(nodes, present), [4, 5, 6]);
+  t.regex((await release('show')).stdout, /has not switched.*a#\d+ has the option switchWhen: 'told'/s);
+  t.deepEqual(await roll(nodes, last), [7, 8, 9]);
+  const a = nodes.get('a')!;
+  t.false(a.hasSwitched());
   await a.leave();
-  const back = open('a', older);
-  t.is(await back.add(), 3);
-  await back.leave();
-  await older.restore(at('backup'), at('c'));
-  t.is(await open('c', older).add(), 2);
+  const votes = readdirSync(at('a'), { recursive: true, encoding: 'utf8' }).find((file) => file.endsWith('.votes'))!;
+  t.is(readFileSync(join(at('a'), votes)).readUInt16LE(14), 2);
 });
 
-beside(
-  'a backup from after the switch is closed to 0.4.0, and switches the domain that it is restored to',
-  async (t) => {
-    const { at, open, release, older } = await domainOf(t);
-    const a = open('a', present, held);
-    t.is(await a.add(), 1);
-    t.like(await release('switch'), { code: 0 });
-    await core.backup(a.system, at('backup'));
-    await a.leave();
-    await t.throwsAsync(older.restore(at('backup'), at('b')), { message: /newer format 2; upgrade/ });
-    t.false(existsSync(at('b')));
+beside('a held domain with objects says "switch first", and the command in that message lets it go on', async (t) => {
+  const { open, last } = await domainOf(t, held);
+  const a = open('a', last);
+  t.is(await a.add(), 1);
+  const b = open('b', present);
+  const { message } = await t.throwsAsync(b.call(), { message: /Switch first: npx nact-groups release switch/ });
+  t.false(core.readiness(b.system).isSafe);
+  t.is(await a.add(), 2);
+  t.like(await runCli(...message.split('npx nact-groups ')[1]!.split(' ')), { code: 0 });
+  t.is(await b.add(), 3);
+  await a.leave();
+  t.is(await b.add(), 4);
+});
+
+for (const release of [lastRelease, '0.4.0'] as const) {
+  const title = `a directory and a backup of ${release} from before the switch open, switch, and go back to ${lastRelease}`;
+  needing(
+    test.serial,
+    lastRelease,
+    release,
+  )(title, async (t) => {
+    const { at, open, last } = await domainOf(t, alone);
+    const writer = await libraryOf(release);
+    const old = open('a', writer, release === lastRelease ? held : {});
+    t.is(await old.add(), 1);
+    await writer.backup(old.system, at('backup'));
+    await old.leave();
     await core.restore(at('backup'), at('b'));
-    await t.throwsAsync(open('b', older).ready(), { message: /newer format 6/ });
+    for (const name of ['a', 'b']) {
+      const node = open(name, present, held);
+      t.deepEqual([await node.add(), node.hasSwitched()], [2, true]);
+      await node.leave();
+      const back = open(name, last, held);
+      t.is(await back.add(), 3);
+      await back.leave();
+    }
+  });
+}
 
-    // the lineage begins at a node that knows nothing of the backup
-    const empty = open('c', present, { ...held, minimumNodes: 2 });
-    await empty.ready();
-    t.is(await open('b', present, { ...held, minimumNodes: 2 }).add(), 2);
-    await eventually(empty.hasSwitched, 'the switch');
-  },
-);
-
-beside('a process of 0.4.0 that was stopped during the switch is refused when it goes on', async (t) => {
-  const stage = stageOf(t);
-  const domain = freshDomain();
-  const a = startMember(stage, 'a', domain, []);
-  await a.view(['a']);
-  startMember(stage, 'b', domain, []);
-  await a.view(['a', 'b']);
-  const old = startMember(stage, 'old', domain, [], { program: cliOf('0.4.0') });
-  await old.view(['a', 'b', 'old']);
-  old.child.kill('SIGSTOP');
-  await eventually(
-    async () => (await runCli('release', 'switch', '--domain', domain)).code === 0,
-    'the switch',
-    60_000,
-  );
-  old.child.kill('SIGCONT');
-  await eventually(() => refusal.test(old.log.join('\n')), 'the refusal');
-  t.like(await a.run('set rum 2'), { ok: true });
-});
-
-beside('switched data stays out of a domain that 0.4.0 has begun, and is whole afterwards', async (t) => {
-  // the old node has to miss the refused one before it can leave
-  const { at, open, older } = await domainOf(t, { detector: { timeout: 3000 } });
+needing(
+  test.serial,
+  lastRelease,
+  '0.4.0',
+)('a switched backup is closed to 0.4.0, and switches its new domain', async (t) => {
+  const { at, open, release } = await domainOf(t, { ...held, detector: { timeout: 4000 } }, false);
   const a = open('a', present);
   t.is(await a.add(), 1);
+  t.like(await release('switch'), { code: 0 });
+  t.regex((await release('show')).stdout, /has switched/);
   await core.backup(a.system, at('backup'));
   await a.leave();
+  await t.throwsAsync((await libraryOf('0.4.0')).restore(at('backup'), at('b')), {
+    message: /newer format 2; upgrade/,
+  });
+  t.false(existsSync(at('b')));
   await core.restore(at('backup'), at('b'));
-  const old = open('old', older, { minimumNodes: 2 });
-  await old.ready();
-  await t.throwsAsync(open('b', present).ready(), { name: 'DomainRefused', message: refusal });
-  await old.leave();
-  open('old', present);
-  t.is(await open('b', present).add(), 2);
+
+  // the lineage begins at a node that knows nothing of the backup
+  const empty = open('c', present, { minimumNodes: 2 });
+  await core.ready(empty.system);
+  t.is(await open('b', present, { minimumNodes: 2 }).add(), 2);
+  await eventually(empty.hasSwitched, 'the switch');
 });

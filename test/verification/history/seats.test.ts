@@ -1,10 +1,9 @@
-/** Voters that come back on their directories with new names and ports (rules Q2, Q9 and Q10). */
+/** Voters that come back on their directories with new names and ports (rules Q2 and Q9). */
 import test from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import { multicast, read, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { nameOf } from '../../../lib/ids.js';
-import { folderMark, traitsMark } from '../../../lib/wire/capabilities.js';
 
 test('two such voters resume a durable group without the oldest', async (t) => {
   const domain = await testDomain({
@@ -110,28 +109,3 @@ test('Q9: the replacement of a lost machine takes the seat that has been vacant 
   t.deepEqual(vacant(), ['e']);
   domain.stop();
 });
-
-for (const former of [['a'], ['a', 'b', 'c'], ['new-b']]) {
-  test(`Q10: a silent voter keeps its seat with release 0.4.0 stated by ${former.join()}`, async (t) => {
-    const metadata = `{}${traitsMark({ voters: 3, isReturning: false }, 4)}${folderMark}`;
-    const domain = await testDomain({
-      groups: { voters: 3, directory: 'data' },
-      spawn: (system) => {
-        const { options } = hostOf(system);
-        if (former.includes(options.name)) Object.assign(options, { metadata });
-        return spawnReplicated(system, (sum: number, n: number) => sum + n, 'sum', { initialState: 0 });
-      },
-    });
-    t.teardown(() => domain.stop());
-    await domain.until(multicast(domain.node('a').actors, 1).delivered);
-    await domain.advance(3000);
-    domain.losePower();
-    for (const machine of 'bc') domain.startApart(machine, `new-${machine}`, { port: 2 });
-    await domain.advance(20_000);
-    const { roster } = hostOf(domain.node('c').system).domain.value!;
-    t.deepEqual(
-      roster?.vacant.map(({ id }) => nameOf(id)),
-      ['a'],
-    );
-  });
-}

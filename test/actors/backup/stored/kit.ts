@@ -12,26 +12,29 @@ import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js
 import { runCli } from '../../../harness/commands.js';
 import { patient, system as systemAt } from '../../../harness/systems.js';
 
-const room = defineObject({
-  state: () => 0,
-  collections: { lines: collection<number, string>() },
-  methods: {
-    say(ctx, text: string, times: number): string {
-      for (let n = 0; n < times; n++) ctx.collections.lines.set(++ctx.state, text);
-      ctx.emit(text as never);
-      return text;
+const thisLibrary = { collection, defineObject, spawnObjects };
+
+const roomIn = (library: typeof thisLibrary) =>
+  library.defineObject({
+    state: () => 0,
+    collections: { lines: library.collection<number, string>() },
+    methods: {
+      say(ctx, text: string, times: number): string {
+        for (let n = 0; n < times; n++) ctx.collections.lines.set(++ctx.state, text);
+        ctx.emit(text as never);
+        return text;
+      },
+      remind(ctx): void {
+        ctx.after(3_600_000, this, { name: 'late' }).count();
+      },
+      count: async (ctx): Promise<number> => (await ctx.collections.lines.list()).length,
+      erase: (ctx) => ctx.remove(),
     },
-    remind(ctx): void {
-      ctx.after(3_600_000, this, { name: 'late' }).count();
-    },
-    count: async (ctx): Promise<number> => (await ctx.collections.lines.list()).length,
-    erase: (ctx) => ctx.remove(),
-  },
-});
+  });
 
 /** The rooms of one process. */
-export const roomsIn = (system: Ref<never>, shards = 2) =>
-  spawnObjects(system, room, 'rooms', { durable: true, shards });
+export const roomsIn = (system: Ref<never>, shards = 2, library = thisLibrary) =>
+  library.spawnObjects(system, roomIn(library), 'rooms', { durable: true, shards });
 /** A simulated domain with them. */
 export type Chat = TestDomain<ReturnType<typeof roomsIn>>;
 

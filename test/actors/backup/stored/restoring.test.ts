@@ -6,17 +6,18 @@ import test from 'ava';
 import { survey } from '../../../../actors/cli/disk-survey.js';
 import { checkDirectory } from '../../../../actors/disk/directory.js';
 import { systemFiles } from '../../../../actors/disk/system-files.js';
-import { backup, restore, switchRelease } from '../../../../actors/index.js';
+import { backup, restore } from '../../../../actors/index.js';
 import { readManifest } from '../../../../actors/operating/backup/manifest.js';
 import { volumesInFiles } from '../../../../actors/operating/backup/row-file.js';
 import { pagesOf } from '../../../../actors/operating/backup/row-pages.js';
 import { restOf } from '../../../../actors/store/tablets/pages.js';
 import type { KeyRange, Row } from '../../../../actors/store/volume.js';
-import { testDomain } from '../../../../actors/testkit/index.js';
 import { run, runCli } from '../../../harness/commands.js';
 import { cli } from '../../../harness/stage.js';
 import { eventually } from '../../../harness/waiting.js';
-import { lastBackup, newFolder, restoreAnew, unswitched } from '../office.js';
+import { lastRelease, needing } from '../../../system/processes/release.js';
+import { upgraded } from '../../deploying/last-release.js';
+import { lastBackup, newFolder, restoreAnew } from '../office.js';
 import { outcomesOf, recordsIn } from '../packing.js';
 import {
   chat,
@@ -61,30 +62,35 @@ test.serial('restored machines keep their own volumes, and a backup of them unde
     t.true(printed.includes(JSON.stringify({ event: 'object', key, version: 0, state: restored[i] })), key);
 });
 
-test.serial('an old type of 64 groups is packed with its volumes and its last messages', async (t) => {
-  const old = await testDomain({ nodes: 1, groups: { ...unswitched, limits }, spawn: (system) => roomsIn(system, 64) });
-  await old.expectConverged();
-  await old.until(switchRelease(old.node('a').system));
-  await old.until(() => tabletsAt(old.node('a').system).length === 64);
-  await fill(old);
-  const talk = async (key: string): Promise<void> => {
-    for (let n = 0; n < 100; n++) await old.node('a').actors.of(key).say('more', 1);
-  };
-  for (const key of keys.slice(0, 10)) talk(key).catch(String);
-  const folder = await lastBackup(t, old);
-  t.true((await survey(folder)).logs.some(({ cursor }) => cursor.messages > 0 && cursor.volumes.length > 0));
-  const made = await restoreAnew(t, folder);
-  t.deepEqual(outcomesOf(made), { rooms: 1 });
-  t.deepEqual(await recordsIn(t, made.directory), await recordsIn(t, (await restoreAnew(t, folder)).directory));
-  const printed = await printedRooms(t, folder);
-  t.deepEqual(await printedRooms(t, made.directory), printed);
-  const counts = await startIn(t, [made.directory], 64)[0]!.counts();
-  t.true(counts.every((count) => count >= lineCount));
-  t.is(
-    counts.reduce((sum, count) => sum + count, keys.length),
-    printed.length,
-  );
-});
+needing(test.serial, lastRelease)(
+  'an old type of 64 groups is packed with its volumes and its last messages',
+  async (t) => {
+    const old = await upgraded({
+      nodes: 1,
+      groups: { limits },
+      spawn: (system, _, library) => roomsIn(system, 64, library),
+    });
+    await old.until(() => tabletsAt(old.node('a').system).length === 64);
+    await fill(old);
+    const talk = async (key: string): Promise<void> => {
+      for (let n = 0; n < 100; n++) await old.node('a').actors.of(key).say('more', 1);
+    };
+    for (const key of keys.slice(0, 10)) talk(key).catch(String);
+    const folder = await lastBackup(t, old);
+    t.true((await survey(folder)).logs.some(({ cursor }) => cursor.messages > 0 && cursor.volumes.length > 0));
+    const made = await restoreAnew(t, folder);
+    t.deepEqual(outcomesOf(made), { rooms: 1 });
+    t.deepEqual(await recordsIn(t, made.directory), await recordsIn(t, (await restoreAnew(t, folder)).directory));
+    const printed = await printedRooms(t, folder);
+    t.deepEqual(await printedRooms(t, made.directory), printed);
+    const counts = await startIn(t, [made.directory], 64)[0]!.counts();
+    t.true(counts.every((count) => count >= lineCount));
+    t.is(
+      counts.reduce((sum, count) => sum + count, keys.length),
+      printed.length,
+    );
+  },
+);
 
 test.serial('a file of rows that is not whole is named, and nothing is restored', async (t) => {
   const folder = await lastBackup(t, await chat(t));

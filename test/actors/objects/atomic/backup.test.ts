@@ -1,6 +1,7 @@
 /** A backup has all of a transaction or none (rule Y9). */
 import test from 'ava';
 import { explain } from '../../../../actors/index.js';
+import { lastRelease, needing } from '../../../system/processes/release.js';
 import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
 import { apart } from './apart.js';
 import { delayPins, expectWhole, underLoad } from './backups.js';
@@ -8,7 +9,7 @@ import { spawnServices } from './services.js';
 
 const holds = { durable: true, replicas: 1 };
 
-test.serial('the participants pin late, and have no effect without its decision', async (t) => {
+needing(test.serial, lastRelease)('the participants pin late, and have no effect without its decision', async (t) => {
   const { domain, confirmed } = await underLoad();
   delayPins(t, domain, 'b');
   await expectWhole(t, await lastBackup(t, domain), confirmed);

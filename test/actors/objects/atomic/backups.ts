@@ -1,10 +1,11 @@
 /** Backups of payments under load. */
 import type { ExecutionContext } from 'ava';
-import { environment, read, switchRelease } from '../../../../actors/index.js';
+import { environment, read } from '../../../../actors/index.js';
 import { Operator } from '../../../../actors/operating/operator.js';
-import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js';
-import { keys, restoreAnew, startRestored, unswitched } from '../../backup/office.js';
+import type { TestDomain } from '../../../../actors/testkit/index.js';
+import { keys, restoreAnew, startRestored } from '../../backup/office.js';
 import { outcomesOf } from '../../backup/packing.js';
+import { upgraded } from '../../deploying/last-release.js';
 import { type Spawned, spawnServices, types } from './services.js';
 
 const holds = { durable: true, replicas: 1 };
@@ -31,13 +32,10 @@ export function delayPins(t: ExecutionContext, domain: TestDomain<unknown>, late
 
 /** The types begin before the switch, so that a restore has to pack them. */
 export async function underLoad() {
-  const domain = await testDomain({
+  const domain = await upgraded({
     nodes: 2,
-    groups: unswitched,
-    spawn: (system, node) => spawnServices(system, spawned[node] ?? {}),
+    spawn: (system, node, library) => spawnServices(system, spawned[node] ?? {}, library),
   });
-  await domain.expectConverged();
-  await domain.until(switchRelease(domain.node('a').system));
   const confirmed = keys.map(() => 0);
   void Promise.allSettled(
     keys.map(async (key, i) => {

@@ -181,7 +181,7 @@ for (const [what, [message, f]] of Object.entries(refused)) {
   });
 }
 
-test('durable objects and those in memory do not mix, and nothing is atomic before the switch', async (t) => {
+test('durable objects and those in memory do not mix', async (t) => {
   const mixed = await started(
     t,
     { durable: true },
@@ -190,8 +190,6 @@ test('durable objects and those in memory do not mix, and nothing is atomic befo
   await t.throwsAsync(mixed.domain.until(mixed.atomic('x', transfer('y', 1))), {
     message: /only one of them is durable/,
   });
-  const early = await started(t, {}, { ...small, groups: { switchWhen: 'told' } });
-  await t.throwsAsync(early.domain.until(early.atomic('x', transfer('y', 1))), { message: /has switched/ });
 });
 
 test('atomic names only methods', (t) => {

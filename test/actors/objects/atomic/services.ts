@@ -10,14 +10,14 @@ export const types = ['buyers', 'shops', 'carriers'] as const;
 export type Spawned = { readonly [Type in (typeof types)[number]]?: ObjectProps };
 
 /** `pay` waits so long between its inner calls and its end. */
-export function spawnServices(system: Ref<never>, spawned: Spawned) {
+export function spawnServices(system: Ref<never>, spawned: Spawned, library = { environment, spawnObjects }) {
   const account = defineObject({
     state: () => 0,
     atomic: ['pay'],
     methods: {
       async pay(ctx, millis: number): Promise<number> {
         await all.shops.of(ctx.key).sell();
-        await new Promise<void>((resolve) => environment(system).after(millis, resolve));
+        await new Promise<void>((resolve) => library.environment(system).after(millis, resolve));
         return (ctx.state -= 2);
       },
       async sell(ctx): Promise<void> {
@@ -27,7 +27,8 @@ export function spawnServices(system: Ref<never>, spawned: Spawned) {
       add: (ctx, amount: number): number => (ctx.state += amount),
     },
   });
-  const spawn = (name: string, props: ObjectProps) => spawnObjects(system, account, name, { shards: 2, ...props });
+  const spawn = (name: string, props: ObjectProps) =>
+    library.spawnObjects(system, account, name, { shards: 2, ...props });
   const entries = Object.entries(spawned).map(([name, props]) => [name, spawn(name, props)]);
   const all = Object.fromEntries(entries) as Record<keyof Spawned, ReturnType<typeof spawn>>;
   return all;

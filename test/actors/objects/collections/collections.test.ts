@@ -88,11 +88,6 @@ test('bad keys, values, ranges and names get clear errors', async (t) => {
     t.throws(() => defineObject({ state: () => 0, collections, methods: { next() {} } }), { name: 'InvalidOption' });
 });
 
-test('collections wait for the switch', async (t) => {
-  const { run } = await started(t, {}, { groups: { switchWhen: 'told' } });
-  for (const f of [fill(1), all]) await t.throwsAsync(run(f), { code: 'unavailable', message: /has switched/ });
-});
-
 test('an object with rows exists, and a deletion creates none', async (t) => {
   const { run, domain, shelves } = await started(t);
   await run((ctx) => ctx.collections.a.delete(1));

@@ -1,7 +1,7 @@
 /** The removal of a durable object takes its events and results out of what a backup copies, and retries work as before. */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
-import { ask, type GroupRef, switchRelease } from '../../../../actors/index.js';
+import { ask, type GroupRef } from '../../../../actors/index.js';
 import { areas } from '../../../../actors/objects/collections/layout.js';
 import { callAs, listen, type ObjectProps } from '../../../../actors/objects/index.js';
 import type { Control } from '../../../../actors/objects/replica/records.js';
@@ -114,16 +114,12 @@ test('receipts become marks, but not those of other objects or of later calls, a
   t.deepEqual(itemKeys(), []);
 });
 
-test('objects in memory, and all before the switch, keep their receipts', async (t) => {
-  for (const { run, keyed } of [
-    await started(t),
-    await started(t, { durable: true }, { groups: { switchWhen: 'told' } }),
-  ]) {
-    const call = keyed(tell);
-    await call();
-    await run(remove);
-    t.is(await call(), 'secret 1');
-  }
+test('objects in memory keep their receipts', async (t) => {
+  const { run, keyed } = await started(t);
+  const call = keyed(tell);
+  await call();
+  await run(remove);
+  t.is(await call(), 'secret 1');
 });
 
 test('answers go, of processes that are idle or have left', async (t) => {
@@ -162,18 +158,6 @@ test('a retry of the removal, or of the call before it, gets its result from the
   domain.crash(await coordinator());
   for (const [place, call] of calls.entries()) t.is(await call(), ['secret 1', 'bye'][place]);
   t.is(await run(count), 1);
-});
-
-test('sends that have failed before the switch go, however many there are', async (t) => {
-  const kit = await started(t, { durable: true, attempts: 1 }, { groups: { switchWhen: 'told' } });
-  const failing = script(() => fail());
-  for (const n of upTo(520)) dispatch(kit.shelves.of(n <= 510 ? 'k2' : 'k'), ['act', failing]);
-  await kit.domain.until(() => kit.shared().failed.size === 520);
-  await kit.domain.until(switchRelease(kit.domain.node('a').system));
-  await kit.domain.advance(2000);
-  await kit.run(remove);
-  await kit.domain.advance(300);
-  t.is(kit.shared().failed.size, 510);
 });
 
 test('a memo stays for a caller that may need it, and goes when that has ended', async (t) => {

@@ -1,6 +1,5 @@
 /** What callers see of an index while its code stays the same. */
 import test from 'ava';
-import { switchRelease } from '../../../../actors/index.js';
 import { defineObject, type Objects, spawnObjects } from '../../../../actors/objects/index.js';
 import { testObject } from '../../../../actors/testkit/index.js';
 import { coldProps } from '../cold/rows.js';
@@ -218,17 +217,4 @@ test.serial('a query sees each confirmed transaction', async (t) => {
       .then(() => cards().index('x').count({ from: a }));
     t.is(await domain.until(counted), 4);
   }
-});
-
-test.serial('indexes begin at the switch, with the objects from before it', async (t) => {
-  const { domain, fill, keys, rows } = await started(
-    t,
-    { timeout: 3000, durable: true },
-    { groups: { switchWhen: 'told' } },
-  );
-  await fill(3);
-  await t.throwsAsync(keys(), { code: 'unavailable', message: /has switched/ });
-  t.deepEqual(rows(), []);
-  await domain.until(switchRelease(domain.node('a').system));
-  t.is(await keys(), 'k1 k2 k3');
 });

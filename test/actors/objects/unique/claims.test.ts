@@ -262,8 +262,6 @@ test.serial('bad definitions and keys are refused, and no value is set before th
   const { plain, atomic, verdicts } = await started(t);
   for (const run of [plain, atomic])
     await t.throwsAsync(verdicts(run('ann', (ctx) => (ctx.state.nick = NaN))), { message: /'nick' cannot take/ });
-  const early = await started(t, {}, { groups: { switchWhen: 'told' } });
-  await t.throwsAsync(early.set('ann', 'x'), { code: 'unavailable', message: /has switched/ });
 });
 
 test.serial('unique indexes have typed names and keys beside the others', async (t) => {

@@ -1,11 +1,14 @@
 /** Checkpoints bound the memory and the logs, and respect those who share a volume. */
 import test from 'ava';
-import { multicast, spawnReplicated, switchRelease } from '../../../../actors/index.js';
+import { multicast, spawnReplicated } from '../../../../actors/index.js';
 import { checkpointNow } from '../../../../actors/member/durable/snapshots.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { placementOf } from '../../sharding/kit.js';
-import { all, cacheBytesMax, keys, type Kit, rested, restMillis, started } from './kit.js';
+import { lastRelease, needing } from '../../../system/processes/release.js';
+import { all, cacheBytesMax, editedUnswitched, keys, type Kit, rested, restMillis, resumed, started } from './kit.js';
 import { noteKeys } from './notes.js';
+
+const withRelease = needing(test.serial, lastRelease);
 
 const group = 'notes+0of2';
 const journalOf = (kit: Kit) => kit.host().disk!.journals.get(group)!;
@@ -63,12 +66,10 @@ test.serial('writers wait for a store that falls behind', async (t) => {
   t.deepEqual(await kit.edits(many), all(1, many));
 });
 
-test.serial('calls go on while the switch moves more than the cache into the store', async (t) => {
-  const kit = await started(t, { groups: { switchWhen: 'told' } });
+withRelease('calls go on while the switch moves more than the cache into the store', async (t) => {
   const many = noteKeys(100);
-  await kit.edit(many);
+  const kit = await resumed(t, await editedUnswitched(many));
   const release = kit.disk().hold(({ kind, path }) => kind === 'sync' && path.includes('.rows'));
-  await kit.domain.until(switchRelease(kit.domain.node('a').system));
   while (kit.tablets().length < 2) await kit.domain.advance(50);
   await kit.domain.advance(200);
   let answers = 0;
@@ -149,12 +150,10 @@ test.serial('a child goes on with the volumes of its parent', async (t) => {
   t.deepEqual(await kit.edits(), all(2));
 });
 
-test.serial('old groups of many times the cache migrate', async (t) => {
-  const kit = await started(t, { nodes: 3, groups: { switchWhen: 'told' } }, { shards: 4 });
+withRelease('old groups of many times the cache migrate', async (t) => {
   const many = noteKeys(600);
+  const kit = await resumed(t, await editedUnswitched(many, { shards: 4 }, 3), { shards: 4 });
   await kit.domain.expectConverged();
-  await kit.edit(many);
-  await kit.domain.until(switchRelease(kit.domain.node('a').system));
   await kit.domain.advance(5000);
   t.is(volumesOf(kit).filter(Boolean).length, 4);
   t.true(kit.host().tablets.heldBytes <= cacheBytesMax);

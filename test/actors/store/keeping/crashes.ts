@@ -1,7 +1,7 @@
 /** A node dies before each change of its disk in turn: in checkpoints, in the migration and in a takeover. */
 import test, { type ExecutionContext } from 'ava';
-import { switchRelease } from '../../../../actors/index.js';
-import { all, keys, type Kit, restMillis, started } from './kit.js';
+import { lastRelease, needing } from '../../../system/processes/release.js';
+import { all, editedUnswitched, keys, type Kit, restMillis, resumed, started } from './kit.js';
 
 type Fault = 'a kill' | 'a power cut';
 
@@ -59,14 +59,13 @@ export function testCrashes(fault: Fault, stride: number): void {
     }),
   );
 
-  test.serial(`${fault} at any step of the migration loses nothing`, (t) =>
-    atEachStep(t, stride, async (step) => {
-      const kit = await started(t, { seed: step + 1, groups: { switchWhen: 'told' } }, { shards: 1 });
+  needing(test.serial, lastRelease)(`${fault} at any step of the migration loses nothing`, async (t) => {
+    const stopped = await editedUnswitched(keys, { shards: 1 });
+    await atEachStep(t, stride, async (step) => {
+      const kit = await resumed(t, stopped, { shards: 1 }, step + 1);
       const migrate = async (): Promise<void> => {
-        await switchRelease(kit.domain.node('a').system);
         while (!kit.tablets()[0]?.base) await kit.mount().sleep(10);
       };
-      await kit.edit();
       t.deepEqual(kit.tablets(), []);
       const hasDied = await dieAt(kit, 'a', step, fault, migrate);
       kit.domain.start('a');
@@ -75,8 +74,8 @@ export function testCrashes(fault: Fault, stride: number): void {
       t.deepEqual(await kit.edits(), all(1), `step ${step}`);
       await expectTidy(t, kit);
       return hasDied;
-    }),
-  );
+    });
+  });
 
   test.serial(`${fault} at any step of a takeover leaves each log beside its store`, (t) =>
     atEachStep(t, stride, async (step) => {

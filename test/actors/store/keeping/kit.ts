@@ -5,7 +5,8 @@ import { hostOf } from '../../../../actors/host/registry.js';
 import type { ObjectProps } from '../../../../actors/objects/index.js';
 import { tabletsIn } from '../../../../actors/store/keeping/stored-state.js';
 import type { Mount, SimulatedDisk } from '../../../../actors/testkit/disk.js';
-import { testDomain, type TestDomainOptions } from '../../../../actors/testkit/index.js';
+import { type TestDomain, testDomain, type TestDomainOptions } from '../../../../actors/testkit/index.js';
+import { ranUnswitched, resume, type Stopped } from '../../deploying/last-release.js';
 import { noteKeys, type Notes, spawnNotes } from './notes.js';
 
 /** One edit of all keys takes about a third of it. */
@@ -26,6 +27,24 @@ export async function started(
 ) {
   const groups = { directory: '/data', limits: { cacheBytesMax }, ...options.groups };
   const domain = await testDomain({ nodes: 1, spawn: (system) => spawnNotes(system, props), ...options, groups });
+  return kitOf(t, domain);
+}
+
+/** The disks of the last release after one edit of each of `some` keys, before its switch. */
+export function editedUnswitched(some: readonly string[], props: ObjectProps = {}, nodes = 1): Promise<Stopped> {
+  return ranUnswitched(
+    { nodes, groups: { directory: '/data' }, spawn: (system, _, library) => spawnNotes(system, props, library) },
+    (old) => old.until(Promise.all(some.map((key) => old.node('a').actors.of(key).edit(2000)))),
+  );
+}
+
+/** As {@link started}, from such disks. The nodes have not opened them yet. */
+export async function resumed(t: ExecutionContext, stopped: Stopped, props?: ObjectProps, seed?: number): Promise<Kit> {
+  const groups = { directory: '/data', limits: { cacheBytesMax } };
+  return kitOf(t, await resume(stopped, { seed, groups, spawn: (system) => spawnNotes(system, props) }));
+}
+
+function kitOf(t: ExecutionContext, domain: TestDomain<Notes>) {
   t.teardown(() => domain.stop());
   const notes = (): Notes => domain.nodes[0]!.actors;
   const host = (node = 'a') => hostOf(domain.node(node).system);

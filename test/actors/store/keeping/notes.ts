@@ -28,8 +28,8 @@ function textOf(key: string, edits: number, length: number): string {
 export type Notes = ReturnType<typeof spawnNotes>;
 
 /** Spawns the notes. */
-export function spawnNotes(system: Ref<never>, props: ObjectProps = {}) {
-  return spawnObjects(system, note, 'notes', { durable: true, shards: 2, ...props });
+export function spawnNotes(system: Ref<never>, props: ObjectProps = {}, library = { spawnObjects }) {
+  return library.spawnObjects(system, note, 'notes', { durable: true, shards: 2, ...props });
 }
 
 /** So many keys. */

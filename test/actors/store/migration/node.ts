@@ -27,6 +27,7 @@ const account = defineObject({
     sum: ({ key, state }): number => (state.text === textOf(key) ? state.sum : -1),
   },
 });
+/** Release 0.5.0 then keeps the forms of 0.4.0, which lacks these options. This tree switches as it opens them. */
 const newer = 'switchRelease' in core && ({ switchWhen: 'told', limits: { cacheBytesMax: 512 * 1024 } } as const);
 const system = start(core.groups({ domain, directory, name, voters: Number(nodes), ...newer }));
 const accounts = spawnObjects(system, account, 'accounts', { durable: true, shards: 3 });
@@ -57,8 +58,6 @@ const commands: Record<string, (argument: string) => Promise<unknown>> = {
   count: () => accounts.count(),
   async migrate(moment) {
     dieAt(moment);
-    await accounts.count();
-    core.switchRelease(system).catch(console.error);
     for (;;) tell('added', await Promise.all(all.slice(0, 50).map((each) => each.add())));
   },
 };

@@ -135,7 +135,7 @@ export class Chat {
 
   async #visit(host: string, path: string): Promise<Tab> {
     const tab = await this.open(`http://${host}.test:${this.#nginx}/${path}`);
-    await tab.until("notes.failures[0] ?? (notes.views.length > 0 && (query.has('plain') || notes.heard.length > 0))");
+    await tab.until('notes.failures[0] ?? (notes.views.length > 0 && notes.heard.length > 0)');
     return tab;
   }
 }

@@ -34,22 +34,25 @@ const room = defineObject({
 });
 const rooms = spawnObjects(system, room, 'rooms', { shards: 1 });
 
-/** What release 0.4.0 cannot expose. */
-function newer() {
-  const poet = defineObject({
-    state: () => 0,
-    methods: {
-      async *recite() {
-        const run = randomUUID();
-        for (let word = 0; word < wordsInPoem; word++) yield await sleep(50, `${run} ${word}`);
-        return run;
-      },
-      async *hum(ctx) {
-        for (;;) yield await sleep(500, ctx.user?.id);
-      },
+const poet = defineObject({
+  state: () => 0,
+  methods: {
+    async *recite() {
+      const run = randomUUID();
+      for (let word = 0; word < wordsInPoem; word++) yield await sleep(50, `${run} ${word}`);
+      return run;
     },
-  });
-  return {
+    async *hum(ctx) {
+      for (;;) yield await sleep(500, ctx.user?.id);
+    },
+  },
+});
+
+const api = gateway(system, {
+  name: port,
+  authenticate: ({ headers }) => ({ id: headers.authorization ?? 'guest' }),
+  expose: {
+    rooms: expose(rooms, { watch: ({ count }, { id }) => ({ count, user: id }), methods: { say: { input: [] } } }),
     poets: expose(spawnObjects(system, poet, 'poets', { shards: 3, timeLimit: 600_000 }), {
       methods: { recite: { input: [] }, hum: { input: [] } },
     }),
@@ -57,15 +60,6 @@ function newer() {
       events: (event, { id }) => ('count' in event || event.secretOf === id ? { ...event, user: id } : undefined),
       presence: { input: z.string(), user: ({ id }) => id },
     }),
-  };
-}
-
-const api = gateway(system, {
-  name: port,
-  authenticate: ({ headers }) => ({ id: headers.authorization ?? 'guest' }),
-  expose: {
-    rooms: expose(rooms, { watch: ({ count }, { id }) => ({ count, user: id }), methods: { say: { input: [] } } }),
-    ...(!released && newer()),
   },
 });
 

@@ -26,10 +26,10 @@ const head = `<!doctype html>
   addEventListener('pageshow', ({ persisted }) => (window.isRestored = persisted));
   const hasReached = (count) =>
     notes.views.at(-1)?.count >= count &&
-    (query.has('plain') || notes.heard.at(-1)?.kind === 'gap' || notes.heard.some(({ event }) => event?.count >= count));
+    (notes.heard.at(-1)?.kind === 'gap' || notes.heard.some(({ event }) => event?.count >= count));
 </script>`;
 
-/** Its query has the `user`. With `plain` it only watches and calls, and with `released` it has the released client. */
+/** Its query has the `user`. With `released` it has the released client. */
 export const page = `${head}
 <script type="module">
   const { connect, emitted, presence } = await import(query.has('released') ? '/released/index.js' : '/client/index.js');
@@ -52,11 +52,9 @@ export const page = `${head}
   });
   window.client = connect('/api', { headers: { authorization: notes.user } });
   client.rooms.of('hall').watch((view) => notes.views.push(view), fail);
-  if (!query.has('plain')) {
-    emitted(client.talk.of('hall'), (item) => notes.heard.push(item), fail);
-    window.others = presence(client.talk.of('hall'), '');
-    others.subscribe(() => undefined);
-  }
+  emitted(client.talk.of('hall'), (item) => notes.heard.push(item), fail);
+  window.others = presence(client.talk.of('hall'), '');
+  others.subscribe(() => undefined);
   window.present = () => [notes.user, ...others.get().map(({ user }) => user)].sort().join();
   window.say = async () => {
     const count = await client.rooms.of('hall').say();
@@ -87,5 +85,5 @@ export const sourcePage = `${head}
     source.onerror = () => source.readyState === EventSource.CLOSED && fail('the EventSource has given up');
   };
   follow('rooms/hall', 'message', notes.views);
-  if (!query.has('plain')) follow('talk:events/hall', 'emitted', notes.heard);
+  follow('talk:events/hall', 'emitted', notes.heard);
 </script>`;
