@@ -23,6 +23,7 @@ import { memberOf } from '../../actors/host/registry.js';
 import type { Traced } from '../../lib/trace/format.js';
 import { append, patientSystem, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
+import { phrases } from '../harness/phrases.js';
 
 interface Replica {
   readonly node: Ref<unknown>;
@@ -166,7 +167,7 @@ test.serial('replicas raise no alarm while members join, leave, are killed and c
   for (const { alarms, lines } of [...rest, c]) {
     t.deepEqual(alarms, []);
     t.deepEqual(
-      lines.filter((line) => /differ|understood/.test(line)),
+      lines.filter((line) => phrases('differ', 'cannot be understood').test(line)),
       [],
     );
   }

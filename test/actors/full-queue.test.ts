@@ -2,6 +2,7 @@
 import test from 'ava';
 import { GroupFull, multicast, read, spawnReplicated, type GroupRef } from '../../actors/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
+import { phrases } from '../harness/phrases.js';
 
 const limits = { queueLengthMax: 40, windowBytes: 16_384 };
 
@@ -30,7 +31,7 @@ test('digests of a member whose queue is full end no incarnation of its node', a
   }
   await all.expectConverged();
   t.deepEqual(
-    all.log.filter((line) => line.includes('bug')),
+    all.log.filter((line) => phrases('a bug').test(line)),
     [],
   );
   t.true(

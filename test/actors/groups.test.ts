@@ -40,6 +40,7 @@ import {
 import { deferred } from '../../actors/queues/deferred.js';
 import { append, cuttable, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
+import { phrases } from '../harness/phrases.js';
 
 type Log = readonly (readonly [string, unknown])[];
 const logged = (state: Log, message: unknown, ctx: Context): Log => [...state, [ctx.from.name, message]];
@@ -579,7 +580,7 @@ test.serial("explain tells multicasts that wait for this member's function from 
     () => /4 multicasts, which all members have received, wait for this member's own/.test(waits()),
     waits,
   );
-  t.notRegex(waits(), /wait for all members/);
+  t.notRegex(waits(), phrases('wait for all members'));
   cut(b);
   dispatch(ref, 4);
   await eventually(() => /1 multicasts wait for all members to receive them/.test(waits()), waits);

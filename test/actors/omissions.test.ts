@@ -27,6 +27,7 @@ import { noRefs } from '../../actors/codec/wire-format.js';
 import type { Delivery } from '../../lib/events.js';
 import { append, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
+import { phrases } from '../harness/phrases.js';
 
 type State = readonly number[];
 type Props = ReplicatedProps<State, number>;
@@ -135,7 +136,7 @@ test.serial('all replicas leave out a message that none can read, and none stops
     t.deepEqual(alarms, []);
     t.is(statuses.at(-1), 'active');
     t.true(lines.some((line) => line.startsWith("error a message to 'g' cannot be decoded")));
-    t.false(lines.some((line) => line.includes('differ') || line.includes('it stops')));
+    t.notRegex(lines.join(), phrases('differ', 'it stops'));
   }
 });
 

@@ -18,6 +18,7 @@ import {
 } from '../../actors/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { lock, rateLimit, sharedMap } from '../../actors/toolkit/index.js';
+import { phrases } from '../harness/phrases.js';
 
 function add(sum: number, n: number, ctx: Context<number, number>): number {
   ctx.reply(sum + n);
@@ -161,7 +162,7 @@ for (const millis of [700, 5000]) {
     await domain.expectConverged();
     t.is(await sumAt('a'), 8);
     t.regex(domain.log.join('\n'), /b warn 'sum' goes on with the state of/);
-    t.notRegex(domain.log.join('\n'), /operator/);
+    t.notRegex(domain.log.join('\n'), phrases('operator'));
   });
 }
 

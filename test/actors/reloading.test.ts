@@ -16,6 +16,7 @@ import {
 import { spawnSharded } from '../../actors/sharding/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { jobs } from '../../actors/toolkit/index.js';
+import { phrases } from '../harness/phrases.js';
 import { keysUpTo } from './sharding/kit.js';
 
 const times = (factor: number) => (sum: number, n: number, ctx: { reply(sum: number): void }) => {
@@ -87,7 +88,7 @@ for (const [kind, load] of Object.entries(kinds)) {
       domain.crash('a');
       await domain.join('a');
       t.is(await add(domain.node('a').actors), 311);
-      t.notRegex(JSON.stringify(domain.log), /replay differs/);
+      t.notRegex(JSON.stringify(domain.log), phrases('replay differs'));
     });
   }
 }

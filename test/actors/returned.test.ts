@@ -12,6 +12,7 @@ import {
   type ReplicatedProps,
 } from '../../actors/index.js';
 import { rememberingLogger, patientSystem, viewOf } from '../harness/systems.js';
+import { phrases } from '../harness/phrases.js';
 
 type Add = { readonly type: 'add' | 'of a newer version'; readonly n: number };
 
@@ -82,7 +83,7 @@ test('a state that begins as undefined may become undefined again, without a log
   const stateless = await pair<undefined>(t, (_state, _message) => undefined, {});
   t.deepEqual(await statesAfter(stateless.refs, [add, add]), [undefined, undefined]);
   t.deepEqual(
-    stateless.lines.filter((line) => line.includes('returned nothing')),
+    stateless.lines.filter((line) => phrases('returned nothing').test(line)),
     [],
   );
 });

@@ -33,6 +33,7 @@ import { decodeWith, encodeValue, encodeWith } from '../../actors/codec/values.j
 import { noRefs } from '../../actors/codec/wire-format.js';
 import { first, patient, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
+import { phrases } from '../harness/phrases.js';
 
 function opened(epoch = 300): StructureTable {
   const table = new StructureTable();
@@ -241,7 +242,7 @@ test.serial('members agree on the structures, and a joiner gets them with the st
   t.is((await settled(t, [a, b, c])).length, 20 * 3 + 60 + 5);
   t.is(tableOf(c).epoch, tableOf(a).epoch);
   t.deepEqual(
-    lines.filter((line) => line.includes('decoded')),
+    lines.filter((line) => phrases('cannot be decoded').test(line)),
     [],
   );
 });
@@ -295,7 +296,7 @@ test.serial("a member gets the group's table after a reset and in a new incarnat
   const state = await settled(t, refs);
   t.is(state.filter(({ sku }) => sku === 'back').length, 30);
   t.deepEqual(
-    lines.filter((line) => line.includes('decoded')),
+    lines.filter((line) => phrases('cannot be decoded').test(line)),
     [],
   );
 });

@@ -4,6 +4,7 @@ import { type GroupsOptions, multicast, read, spawnReplicated } from '../../acto
 import { testDomain } from '../../actors/testkit/index.js';
 import { timesFault } from '../../lib/membership/timing.js';
 import { capabilitiesOf, type Times } from '../../lib/wire/capabilities.js';
+import { phrases } from '../harness/phrases.js';
 
 const quick = { heartbeat: 100, timeout: 1000 };
 const slow = { heartbeat: 2000, timeout: 20_000 };
@@ -41,7 +42,7 @@ for (const quorum of ['verified-deaths', 'majority'] as const) {
         await domain.advance(8000);
       }
       t.is(await sumAt('a'), 3);
-      t.notRegex(domain.log.join('\n'), /suspected/);
+      t.notRegex(domain.log.join('\n'), phrases('suspected'));
       const since = domain.now;
       domain.pause('c');
       await write('a');
@@ -57,7 +58,7 @@ test('no node is excluded for a stall that is too short for itself to notice', a
   await write('b');
   domain.pause('b');
   await domain.advance(5000);
-  t.notRegex(domain.log.join('\n'), /suspected/);
+  t.notRegex(domain.log.join('\n'), phrases('suspected'));
   domain.crash('a');
   domain.resume('b');
   await write('b');
@@ -77,7 +78,7 @@ test('after a rolling change of the times, a restart from disk brings the same l
   domain.losePower();
   for (const name of ['a', 'b']) domain.start(name);
   t.is(await sumAt('b'), 2);
-  t.notRegex(domain.log.join('\n'), /founded anew/);
+  t.notRegex(domain.log.join('\n'), phrases('founded anew'));
 });
 
 test('a node states its times beside the longest metadata', async (t) => {

@@ -16,6 +16,7 @@ import {
 } from '../../actors/index.js';
 import { first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
+import { phrases } from '../harness/phrases.js';
 
 test.serial('a large state reaches a joiner in chunks while multicasts go on', async (t) => {
   const hub = memoryHub();
@@ -462,7 +463,7 @@ test.serial('a state that is declared immutable is not copied', async (t) => {
   await first(status(b), (value) => value === 'transferring');
   await multicast(a, 'more').stable;
   await eventually(async () => (await read(b, ({ rows }) => rows.length)) === 401, 'the state');
-  t.false(lines.some((line) => line.includes('was copied')));
+  t.notRegex(lines.join(), phrases('copied for'));
 });
 
 test.serial('a restore that throws crashes the joiner, which may fetch the state anew', async (t) => {

@@ -3,6 +3,7 @@ import test from 'ava';
 import type { Ref } from 'nact';
 import { explain } from '../../../actors/index.js';
 import { Participant } from '../../../actors/objects/atomic/participant.js';
+import { phrases } from '../../harness/phrases.js';
 import { lastBackup, restoreAnew, startRestored } from './office.js';
 import { allOf, begin, doneIn, original, release, spawnMailers, stagedFrom } from './staging.js';
 
@@ -42,7 +43,10 @@ test.serial(
     again.crash('a');
     again.start('a');
     t.deepEqual(await withoutTicks(), expected);
-    t.notRegex(explain(again.node('a').actors.customers).waiting.join(), /held/);
+    t.notRegex(
+      explain(again.node('a').actors.customers).waiting.join(),
+      phrases('are held, since this domain is a copy'),
+    );
   },
 );
 

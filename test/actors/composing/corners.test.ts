@@ -13,6 +13,7 @@ import {
   status,
 } from '../../../actors/index.js';
 import { forEachSeed, testDomain } from '../../../actors/testkit/index.js';
+import { phrases } from '../../harness/phrases.js';
 import { type Ctx, drained, type Got, messagesOf, type Recorder, recorder, started, upTo } from './kit.js';
 
 function source(system: Ref<never>, props?: ReplicatedProps<Got[], unknown>) {
@@ -177,7 +178,7 @@ test('a relay whose queue is full sends its marker later', async (t) => {
   dispatch(from, 1);
   await drained(domain, from);
   t.deepEqual(await messagesOf(domain, target), [1]);
-  t.false(domain.log.join().includes('ProtocolBug'));
+  t.notRegex(domain.log.join(), phrases('a bug'));
 });
 
 test('a joiner whose donor dies holds up no send after a throw', async (t) => {

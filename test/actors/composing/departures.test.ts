@@ -4,6 +4,7 @@ import { dispatch, stop } from 'nact';
 import { environment, groupRef, leaveDomain } from '../../../actors/index.js';
 import { topic } from '../../../actors/toolkit/index.js';
 import { playDeparture } from '../../verification/composing/departure.js';
+import { phrases } from '../../harness/phrases.js';
 import { messagesOf, recorder, started, upTo } from './kit.js';
 
 for (const [hosts, leavers, target] of [
@@ -37,7 +38,7 @@ test('M2: a function names a topic after its system has stopped', async (t) => {
   stop(system);
   await domain.advance(1000);
   t.deepEqual(await messagesOf(domain, domain.node('b').actors), upTo(4));
-  t.notRegex(domain.log.join('\n'), /left out/);
+  t.notRegex(domain.log.join('\n'), phrases('is left out', 'leaves out'));
   t.throws(() => topic(system, 'outside'), { name: 'NotAMember' });
 });
 

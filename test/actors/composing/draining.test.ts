@@ -10,6 +10,7 @@ import {
   spawnReplicated,
 } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { phrases } from '../../harness/phrases.js';
 
 const props = { initialState: 0 };
 
@@ -55,7 +56,7 @@ test('a source leaves its sends to a replica that stays', async (t) => {
   dispatch(source, 120);
   await domain.advance(100);
   t.deepEqual(await domain.until(Promise.all([leave('b'), leave('c')]), 6000), [[], []]);
-  t.notRegex(domain.log.join(), /last copy/);
+  t.notRegex(domain.log.join(), phrases('last copy'));
   await domain.until(() => target.count === 120, 20_000);
 });
 

@@ -1,6 +1,7 @@
 /** A process that has left with the old program has not got the new one (rule U10). */
 import test, { type ExecutionContext } from 'ava';
 import { versions } from '../../../actors/index.js';
+import { phrases } from '../../harness/phrases.js';
 import { Fleet, kinds, type Program, programOf } from './fleet.js';
 
 const f = (sum: number, n: number): number => sum + n;
@@ -40,7 +41,7 @@ for (const kind of kinds) {
       fleet.program = old;
       for (const name of new Set([...names, 'a', 'b', 'c'])) fleet.domain.start(name);
       await fleet.domain.advance(8000);
-      t.notRegex(fleet.errors.join(), /needs version/);
+      t.notRegex(fleet.errors.join(), phrases('needs version'));
       t.is(versionOf(fleet), 0);
     });
 

@@ -1,6 +1,7 @@
 /** A function that states its version changes at one position (rules U1 to U3). */
 import test from 'ava';
 import { type Context, explain, InvalidOption, switchVersion, versions } from '../../../actors/index.js';
+import { phrases } from '../../harness/phrases.js';
 import { Fleet, kinds, programOf } from './fleet.js';
 
 const v1 = (sum: number, n: number, ctx: Context): number => (ctx.reply([ctx.version, sum + n]), sum + n);
@@ -77,7 +78,7 @@ for (const kind of kinds) {
       await (durable ? fleet.reboot(next({ previous })) : fleet.roll(next({ previous })));
       // after a crash the switch waits for processes that may return
       await fleet.domain.advance(30_000);
-      t.notRegex(fleet.errors.join(), /differ/);
+      t.notRegex(fleet.errors.join(), phrases('differ'));
       t.deepEqual(await fleet.ask(1), [2, 4]);
       t.deepEqual(await fleet.states(), thrice({ sum: 4 }));
     });
@@ -128,7 +129,7 @@ test('a switch that was refused does not happen later by itself', async (t) => {
   await t.throwsAsync(order, { message: /key 'ann'/ });
   await fleet.ask(1);
   await fleet.domain.advance(60_000);
-  t.false(fleet.domain.log.some((line) => line.includes('runs version 2')));
+  t.notRegex(fleet.domain.log.join(), new RegExp(`${phrases('runs version').source} 2`));
   t.is(await order(), 2);
 });
 

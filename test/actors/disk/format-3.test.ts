@@ -5,6 +5,7 @@ import { explain, groupRef, multicast, type ReplicatedProps } from '../../../act
 import type { TestDomain } from '../../../actors/testkit/index.js';
 import { jobs, sharedMap } from '../../../actors/toolkit/index.js';
 import { drained, type Got, messagesOf, recorder, started, upTo } from '../composing/kit.js';
+import { phrases } from '../../harness/phrases.js';
 
 /** The format of each log of a group on a node's disk. */
 function formatsOf(domain: TestDomain<unknown>, node: string, group: string): number[] {
@@ -121,7 +122,7 @@ test('a node that catches up raises its old log', async (t) => {
   await domain.expectConverged();
   t.regex(domain.log.join('\n'), /'target' has read \d+ bytes of state and [1-9]\d* messages/);
   t.is((await messagesOf(domain, c.actors.target)).at(-1), 'sent');
-  t.notRegex(domain.log.join('\n'), /fetches the whole state/);
+  t.notRegex(domain.log.join('\n'), phrases('fetches the whole state'));
   t.deepEqual(formatsOf(domain, 'c', 'target'), [3]);
 });
 

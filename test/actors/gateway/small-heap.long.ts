@@ -1,5 +1,6 @@
 /** Remembered calls with default limits and a heap of 256 MB. */
 import test from 'ava';
+import { phrases } from '../../harness/phrases.js';
 import { withHeap } from './small-heap.js';
 
 for (const [load, calls] of [
@@ -18,5 +19,5 @@ test.serial('one object takes a million calls from one client, and refuses none'
   const { counted, megabytes, log } = await withHeap(t, 256, 'likes', 1_000_000);
   t.is(counted, 1_000_000);
   t.true(megabytes < 32);
-  t.notRegex(log, /refused/);
+  t.notRegex(log, phrases('remembers too many calls'));
 });

@@ -1,11 +1,12 @@
 /** Remembered calls in a process whose heap has no room for all their results. */
 import test from 'ava';
+import { phrases } from '../../harness/phrases.js';
 import { withHeap } from './small-heap.js';
 
 test.serial('a client that acknowledges its answers is never refused', async (t) => {
   const { counted, log } = await withHeap(t, 80, 'pages', 400);
   t.is(counted, 400);
-  t.notRegex(log, /refused/);
+  t.notRegex(log, phrases('remembers too many calls'));
 });
 
 test.serial('large results of many kinds are refused before the heap is full, and the log says so', async (t) => {

@@ -26,6 +26,7 @@ import { startEventProcess } from '../../harness/event-process.js';
 import { stageOf } from '../../harness/stage.js';
 import { rememberingLogger, patientSystem } from '../../harness/systems.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
+import { phrases } from '../../harness/phrases.js';
 import { closeBrowser, faultsOf, openPage, scrollsSideways, until, whyNoBrowser } from './browser.js';
 
 const why = whyNoBrowser();
@@ -98,7 +99,7 @@ test('an observer sees only groups that it may enter, and a large summary hides 
   t.deepEqual(tablesOf('stock'), inStock(0));
   t.deepEqual(tablesOf('wages'), []);
   t.like(tablesOf('large')[3], { rows: [], total: 20 });
-  t.notRegex(lines.join('\n'), /not let into/);
+  t.notRegex(lines.join('\n'), phrases('not let into'));
 });
 
 test('with rekey an observer gets no summary, although it has the key of the domain', async (t) => {

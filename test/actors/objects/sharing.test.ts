@@ -4,6 +4,7 @@ import { dispatch } from 'nact';
 import { ask, groupRef } from '../../../actors/index.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { keysUpTo, placementOf } from '../sharding/kit.js';
+import { phrases } from '../../harness/phrases.js';
 import { domainOf, started } from './scripted.js';
 
 test('a target that is away may owe a type more than it may owe one shard', async (t) => {
@@ -27,7 +28,7 @@ test('a flood of messages ends no term', async (t) => {
   await domain.advance(50);
   domain.resume(slow);
   await domain.until(call);
-  t.notRegex(domain.log.join('\n'), /begins anew/);
+  t.notRegex(domain.log.join('\n'), phrases('begins anew'));
 });
 
 test("ctx.self has the address of the key's shard", async (t) => {

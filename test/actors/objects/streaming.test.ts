@@ -5,6 +5,7 @@ import test from 'ava';
 import { dispatch } from 'nact';
 import { callAs, defineObject, type Progress, type ProgressOf, type Results } from '../../../actors/objects/index.js';
 import { testObject } from '../../../actors/testkit/index.js';
+import { phrases } from '../../harness/phrases.js';
 import { itemsOf } from './reading.js';
 import { fail, nodes, script, started, upTo } from './scripted.js';
 
@@ -123,7 +124,7 @@ test('a stream of 30 s needs only a timeLimit, and counts as slow only if a call
     for (const n of upTo(30)) yield await sleep(1000).then(() => n);
   });
   t.deepEqual(await domain.until(itemsOf(lists.of('k').act(long)), 40_000), upTo(30));
-  t.notRegex(domain.log.join(), /is slow/);
+  t.notRegex(domain.log.join(), phrases('is slow'));
   await domain.until(Promise.all([lists.of('k').act(long), lists.of('k').add(1)]), 40_000);
   t.regex(domain.log.join(), /is slow: the method 'act' of key 'k' has been running/);
 });

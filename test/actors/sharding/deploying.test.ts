@@ -9,11 +9,13 @@ import {
   read,
   readiness,
   ShardLost,
+  TransferInterrupted,
 } from '../../../actors/index.js';
 import { type KeyedContext, spawnSharded } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
 import { throttle } from '../../harness/throttle.js';
+import { phrases } from '../../harness/phrases.js';
 import { first, keysUpTo, lists, placementOf, readAll, settled, started, writeAll } from './kit.js';
 
 const keys = keysUpTo(24);
@@ -221,7 +223,7 @@ test('calls wait for hosts that restart beside the caller, and nobody is advised
   t.deepEqual(await domain.until(reading), ones);
   domain.crash('e');
   await t.throwsAsync(readAll(domain, keys), { instanceOf: ShardLost, message: /Its keys are on disk/ });
-  t.notRegex([...domain.log, ...explain(first(domain)).waiting].join(), /give-up/);
+  t.notRegex([...domain.log, ...explain(first(domain)).waiting].join(), phrases('give-up'));
   t.like(readiness(domain.node('d').system), { isReady: true, isSafe: false });
 });
 
@@ -260,7 +262,7 @@ for (const durable of [false, true]) {
       await domain.until(() => readiness(system).isSafe);
     }
     t.deepEqual(await readAll(domain, keys), ones);
-    t.notRegex(domain.log.join('\n'), /onView threw|TransferInterrupted/);
+    t.notRegex(domain.log.join('\n'), new RegExp(`${phrases('onView threw').source}|${TransferInterrupted.name}`));
   });
 }
 
@@ -274,7 +276,7 @@ test('a shard that waits for its holder is not said to start from the initial st
   await domain.advance(2000);
   domain.crash('a');
   await domain.until(() => domain.log.some((line) => line.includes('give-up')), 60_000);
-  t.notRegex(domain.log.join('\n'), /starts from the initial state/);
+  t.notRegex(domain.log.join('\n'), phrases('starts from the initial state'));
 });
 
 test('T9: a host that runs out of time names no shard that has arrived', async (t) => {
@@ -289,5 +291,8 @@ test('T9: a host that runs out of time names no shard that has arrived', async (
     left.map(({ group, why }) => [group, why]),
     [[`lists+${actors.shardOf('big')}of4`, 'unfinished']],
   );
-  t.notRegex(domain.log.join('\n'), /this node leaves[^]*this node stays/);
+  // the node may stay after the grace, so that line announces no leave
+  const graceOver = domain.log.find((line) => line.includes('the grace of leaveDomain is over')) ?? '';
+  t.regex(graceOver, /shards are still moving/);
+  t.notRegex(graceOver, /\bleaves\b/);
 });

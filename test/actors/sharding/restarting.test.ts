@@ -2,6 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
+import { phrases } from '../../harness/phrases.js';
 import {
   first,
   keysUpTo,
@@ -85,5 +86,5 @@ test.serial('a joiner fetches a state that costs less than the replay of its log
   domain.crash('c');
   await domain.join('c');
   await settled(domain);
-  t.notRegex(domain.log.join('\n'), /has read \d+ bytes of state/);
+  t.notRegex(domain.log.join('\n'), phrases('from its disk'));
 });

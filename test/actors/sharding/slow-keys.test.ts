@@ -7,6 +7,7 @@ import { type KeyedFunc, spawnSharded } from '../../../actors/sharding/index.js'
 import { testDomain } from '../../../actors/testkit/index.js';
 import { patient, rememberingLogger } from '../../harness/systems.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
+import { phrases } from '../../harness/phrases.js';
 import { lists } from './kit.js';
 
 /** Actors that wait for as long as a message says, and never reply. Only `a` and `b` hold their shard. */
@@ -59,7 +60,7 @@ test('a key with many short waits is named, but not in the log', async (t) => {
   const { domain, whyLate, caller } = await sleepers(t);
   for (let i = 0; i < 100; i++) dispatch(caller.of('ann'), 47);
   t.regex(await whyLate('c', 'bob', 2000), /shard is blocked: the function of key 'ann'/);
-  t.notRegex(domain.log.join(), /is slow/);
+  t.notRegex(domain.log.join(), phrases('is slow'));
 });
 
 test('a holder names the key at a very short timeout too', async (t) => {

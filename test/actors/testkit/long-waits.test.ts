@@ -5,6 +5,7 @@ import { environment, explain, groupRef, spawnReplicated } from '../../../actors
 import { NotInTime, ReplicasDiffer, type TestDomain } from '../../../actors/testkit/index.js';
 import { jobs, lock, sharedMap } from '../../../actors/toolkit/index.js';
 import { type Ctx, gotBy, messagesOf, recorder, started } from '../composing/kit.js';
+import { phrases } from '../../harness/phrases.js';
 
 const [second, minute, hour, day] = [1000, 60_000, 3_600_000, 86_400_000];
 
@@ -68,7 +69,7 @@ test('a timer does not fire early, and outlasts a crash, a join and a restart of
   const [set, fired] = await gotBy(domain, domain.node('a').actors);
   t.is(Math.floor((fired!.time - set!.time - day) / 10), 0);
   t.true(packetsOf(domain) < 5000);
-  t.notRegex(domain.log.join('\n'), /clock has jumped|ahead of this node/);
+  t.notRegex(domain.log.join('\n'), phrases('clock has jumped', 'ahead of this node'));
   await domain.expectConverged();
 });
 

@@ -7,6 +7,7 @@ import path from 'node:path';
 import { freePort } from '../../harness/ports.js';
 import { endWithThisProcess, kill, openStage } from '../../harness/stage.js';
 import { eventually, patience } from '../../harness/waiting.js';
+import { phrases } from '../../harness/phrases.js';
 import { shop } from './sources.js';
 
 const servers = ['vite --host 127.0.0.1', 'next dev -H 127.0.0.1', 'next dev --webpack -H 127.0.0.1'];
@@ -26,7 +27,8 @@ async function withServer(line: string, data: string, use: (get: Get) => Promise
       .catch(String);
   try {
     await use(get);
-    assert.doesNotMatch(log, /replay differs|DuplicateMember/);
+    assert.doesNotMatch(log, phrases('replay differs'));
+    assert.doesNotMatch(log, /DuplicateMember/);
   } catch (error) {
     console.error(log.slice(-5000));
     throw error;

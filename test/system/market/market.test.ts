@@ -5,6 +5,7 @@ import type { Page } from 'playwright-core';
 import { closeBrowser, until, whyNoBrowser } from '../../actors/inspector/browser.js';
 import { type Running, shows } from '../../harness/examples.js';
 import { patience } from '../../harness/waiting.js';
+import { phrases } from '../../harness/phrases.js';
 import { addGifts, copyOfMarket, interrupt, kill, newEnvironment, startSite } from './site.js';
 import { call, cookieOf, enter, hasHistory, hasLines, isSound, open, press, sees, submit, visit } from './visitor.js';
 
@@ -220,7 +221,7 @@ async function leave(t: ExecutionContext, url: string, ann: Page, bob: Page): Pr
 
   t.is(await interrupt(site), 0);
   t.is(site.output.match(/ has ended$/gm)?.length, 3);
-  t.notRegex(site.output, /the last copy/);
+  t.notRegex(site.output, phrases('last copy'));
   // this page misses a line, and learns only of a gap
   await ann.context().setOffline(true);
   const again = await startSite(t, copy, env);

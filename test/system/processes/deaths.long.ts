@@ -8,6 +8,7 @@ import { runCli } from '../../harness/commands.js';
 import { type MemberProcess, startMember } from '../../harness/member-process.js';
 import { stageOf } from '../../harness/stage.js';
 import { freshDomain } from '../../harness/waiting.js';
+import { phrases } from '../../harness/phrases.js';
 
 /** Longer than the detector's timeout, in milliseconds. */
 const long = 2500;
@@ -171,7 +172,7 @@ test.serial('without /proc, a stopped process that seems to have no id is waited
   a.child.kill('SIGKILL');
   t.true((await late)['ok']);
   await b.view(['b'], mark);
-  t.notRegex(b.log.join('\n'), /starts anew/);
+  t.notRegex(b.log.join('\n'), phrases('starts anew'));
 });
 
 test.serial("without /proc, a process takes on the quorum 'majority' of a running domain", async (t) => {

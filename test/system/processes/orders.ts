@@ -8,6 +8,7 @@ import { startEventProcess, type Event, type EventProcess } from '../../harness/
 import { freePort } from '../../harness/ports.js';
 import { root, type Stage } from '../../harness/stage.js';
 import { eventually, freshDomain, monotonic, patience } from '../../harness/waiting.js';
+import { phrases } from '../../harness/phrases.js';
 import type { Setup } from './orders-node.js';
 
 /**
@@ -170,7 +171,9 @@ export async function runOrders(t: ExecutionContext, stage: Stage, course: Cours
   );
   t.deepEqual(wrong.slice(0, 10), []);
   t.true(confirmed.length >= orders);
-  const alarms = shop.all.flatMap(({ log }) => log.filter((line) => /another state|threw|differ/.test(line)));
+  const alarms = shop.all.flatMap(({ log }) =>
+    log.filter((line) => phrases('leads to another state', 'threw', 'differ').test(line)),
+  );
   t.deepEqual(alarms.slice(0, 10), []);
   if (!course.isTraced) return;
   const { code, stdout } = await runCli('check', '--expect', 'SEND,TIMER', ...stage.traces());

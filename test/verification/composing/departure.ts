@@ -7,6 +7,7 @@ import { groupRef, leaveDomain, type ReplicatedContext, spawnReplicated } from '
 import { testDomain } from '../../../actors/testkit/index.js';
 import { jobs, topic } from '../../../actors/toolkit/index.js';
 import { chance, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
+import { phrases } from '../../harness/phrases.js';
 
 /** Who leaves, and what goes on meanwhile. */
 export interface Departure {
@@ -68,7 +69,7 @@ export async function playDeparture(seed: number, plan: Departure): Promise<stri
     }
     await domain.until(left);
     for (let before = -1; before < arrived.length; await domain.advance(3000)) before = arrived.length;
-    const omission = domain.log.find((line) => line.includes('is left out') && !line.includes('sweep'));
+    const omission = domain.log.find((line) => phrases('is left out').test(line) && !line.includes('sweep'));
     const isWhole = applied.size >= plan.own && [...applied].sort().join() === arrived.sort().join();
     return omission ?? (isWhole ? undefined : `${arrived.length} sends of ${applied.size} have arrived`);
   } finally {

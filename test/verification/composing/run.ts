@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import { explain, read } from '../../../actors/index.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
 import { planned, unlessPlanned } from '../ticking/metronome.js';
+import { phrases } from '../../harness/phrases.js';
 import { farMillis } from './actor.js';
 import { excuses } from './excuses.js';
 import { storm } from './faults.js';
@@ -69,8 +70,17 @@ async function judge(world: World): Promise<string | undefined> {
   const stuck = outcomes.find(
     ({ name, books }) => books.pending.length !== (explain(world.membersOf(name)[0]!).timers?.count ?? 0),
   );
-  const complaint = domain.log.find((line) =>
-    /a bug|EffectRefused|cannot be understood|cannot be decoded|differs? at|fetches the whole state/.test(line),
+  const complaint = domain.log.find(
+    (line) =>
+      /EffectRefused/.test(line) ||
+      phrases(
+        'a bug',
+        'cannot be understood',
+        'cannot be decoded',
+        'differ at',
+        'differs from the others',
+        'fetches the whole state',
+      ).test(line),
   );
   return (
     faultsIn(outcomes, world.excused)[0] ?? (stuck && `${stuck.name} has other timers than it has set`) ?? complaint

@@ -3,6 +3,7 @@ import { read } from '../../../actors/index.js';
 import { ReplicasDiffer } from '../../../actors/testkit/errors.js';
 import { messageOf } from '../../../transport/errors.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
+import { phrases } from '../../harness/phrases.js';
 import { accounts } from './actor.js';
 import { withoutVersions, withVersions } from './courses.js';
 import { faultIn, type Sends } from './oracle.js';
@@ -18,8 +19,18 @@ export async function play(seed: number, hasVoters = false): Promise<{ world: Wo
     ? withoutVersions(world, change).then(() => judgeUnversioned(world))
     : withVersions(world).then(() => judgeVersioned(world));
   const violation = await judged.catch(messageOf);
-  const complaint = world.domain.log.find((line) =>
-    /a bug|TypeError|cannot be (understood|decoded)|cannot compare|leaves out|needs version|stops, because/.test(line),
+  const complaint = world.domain.log.find(
+    (line) =>
+      /TypeError/.test(line) ||
+      phrases(
+        'a bug',
+        'cannot be understood',
+        'cannot be decoded',
+        'cannot compare',
+        'leaves out',
+        'needs version',
+        'stops, because',
+      ).test(line),
   );
   for (const node of world.domain.nodes) world.domain.crash(node);
   return { world, violation: world.faults[0] ?? complaint ?? violation };

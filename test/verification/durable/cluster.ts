@@ -9,6 +9,7 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { domain, explain, groupRef, multicast, read, spawnReplicated } from '../../../actors/index.js';
 import type { GroupRef, MulticastOptions } from '../../../actors/index.js';
 import { TestDomain } from '../../../actors/testkit/domain.js';
+import { phrases } from '../../harness/phrases.js';
 import { Oracle, type Lines } from './oracle.js';
 
 /** How a cluster is set up. */
@@ -196,8 +197,10 @@ export class Cluster {
   /** Throws if an oracle has seen a broken promise, or a node a bug of its own. */
   checkSafety(): void {
     if (this.#broken) throw this.#broken;
-    const bug = this.domain.log.find((line) =>
-      /bug in|invariant|TypeError|RangeError|goes on from position|differs|cannot be decoded|leaves out/i.test(line),
+    const bug = this.domain.log.find(
+      (line) =>
+        /[Ii]nvariant|TypeError|RangeError/.test(line) ||
+        phrases('a bug', 'goes on from position', 'differs', 'cannot be decoded', 'leaves out').test(line),
     );
     assert(bug === undefined, bug);
   }

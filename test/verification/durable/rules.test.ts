@@ -1,6 +1,7 @@
 /** The situation behind each of the rules P1 to P10 in docs/internals/protocol.md. */
 import { leaveDomain } from '../../../actors/index.js';
 import { beginRejoin } from '../../../actors/member/lifecycle.js';
+import { phrases } from '../../harness/phrases.js';
 import { confirms, lose, reach, scenario } from './scenario.js';
 
 scenario('P1: a vote counts after a restart', { nodes: 'a b c' }, async (t, cluster) => {
@@ -84,7 +85,7 @@ scenario('P5: a log with another order is not continued', { nodes: 'a b c', ball
   await cluster.bringUp('a');
   t.is(cluster.domain.check().contaminated.length, 1);
   // the checksum of the state would repair it, but only after the wrong log was on disk
-  t.notRegex(cluster.domain.log.join('\n'), /fetches the whole state/);
+  t.notRegex(cluster.domain.log.join('\n'), phrases('fetches the whole state'));
 });
 
 scenario('P6: a process of any name takes over all folders', { nodes: 'a1 a2 a3' }, async (t, cluster) => {

@@ -3,6 +3,7 @@ import test from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import { domain as domainOf, DomainRefused, ready } from '../../../actors/index.js';
 import { holdBack, keepLatePackets, rejectInCuts } from '../../harness/simulated-faults.js';
+import { phrases } from '../../harness/phrases.js';
 import { Site, type Options } from './site.js';
 
 const inMemory = { voters: 3 };
@@ -295,7 +296,7 @@ test('an excluded node that suspects all others takes in their reports', async (
   await site.domain.advance(300);
   site.split('abd', 'ac', 'e');
   await site.domain.advance(500);
-  t.notRegex(site.complaints('c'), /a bug in the protocol/);
+  t.notRegex(site.complaints('c'), phrases('a bug'));
   t.deepEqual(await site.settle('c'), ['first']);
 });
 

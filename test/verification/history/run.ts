@@ -4,6 +4,7 @@ import { finding } from '../../../lib/trace/finding.js';
 import { lease } from '../../../lib/trace/properties/lease.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
 import type { Excused } from '../excusing/tally.js';
+import { phrases } from '../../harness/phrases.js';
 import { judge } from './checker.js';
 import { faultNames, storm } from './faults.js';
 import type { Violation } from './findings.js';
@@ -38,7 +39,7 @@ export async function play(
   world.tell('finished', {});
   const { violations, excused } = judge(facts, plan);
   problems.push(...violations);
-  for (const line of domain.log) if (line.includes('a bug in the protocol:')) broke(parseFloat(line), line);
+  for (const line of domain.log) if (phrases('a bug').test(line)) broke(parseFloat(line), line);
   const leases = finding('LEASE');
   lease(leases, domain.trace);
   for (const { sentence: detail, events } of leases.violations)

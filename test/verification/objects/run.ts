@@ -1,6 +1,7 @@
 /** Plays one seed: the workload of objects, under faults. */
 import { messageOf } from '../../../transport/errors.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
+import { phrases } from '../../harness/phrases.js';
 import { faultsIn, figuresOf } from './checker/check.js';
 import { storm } from './faults.js';
 import { leftoversAt, removeOrphansAt } from './leftovers.js';
@@ -55,7 +56,18 @@ async function judge(world: World): Promise<string | undefined> {
   const shown = found.flatMap((faults) => faults.slice(0, shownMax));
   if (shown.length > 0) return shown.join('\n');
   await domain.expectConverged();
-  return domain.log.find((line) => /a bug|TypeError|cannot be (understood|decoded)|differs? at|leaves out/.test(line));
+  return domain.log.find(
+    (line) =>
+      /TypeError/.test(line) ||
+      phrases(
+        'a bug',
+        'cannot be understood',
+        'cannot be decoded',
+        'differ at',
+        'differs from the others',
+        'leaves out',
+      ).test(line),
+  );
 }
 
 async function leftoversIn({ domain }: World, when: string): Promise<string[]> {

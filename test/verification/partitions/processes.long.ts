@@ -7,6 +7,7 @@ import { runCli } from '../../harness/commands.js';
 import { type EventProcess, startEventProcess } from '../../harness/event-process.js';
 import { stageOf } from '../../harness/stage.js';
 import { freshDomain } from '../../harness/waiting.js';
+import { phrases } from '../../harness/phrases.js';
 
 const program = fileURLToPath(new URL('pinning-node.js', import.meta.url));
 const why = whyNoHosts();
@@ -57,7 +58,7 @@ for (const over of ['UDP', 'TCP']) {
     for (const node of nodes) t.is(await boardOf(node), all);
     for (const { child } of nodes) child.kill('SIGKILL');
     await Promise.all(nodes.map(({ exited }) => exited));
-    t.notRegex(nodes.flatMap(({ log }) => log).join('\n'), /a bug in the protocol|is not merged/);
+    t.notRegex(nodes.flatMap(({ log }) => log).join('\n'), phrases('a bug', 'is not merged'));
     const { code, stdout } = await runCli(
       'check',
       '--expect',

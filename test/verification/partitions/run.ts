@@ -4,6 +4,7 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { domain as domainOf, explain } from '../../../actors/index.js';
 import { NotInTime } from '../../../actors/testkit/index.js';
 import { chance, pick } from '../../../transport/simulation/random.js';
+import { phrases } from '../../harness/phrases.js';
 import { excuses } from './excuses.js';
 import { heal, partition, storm } from './faults.js';
 import { areOrphans, forceOrphansOn } from './orphans.js';
@@ -36,7 +37,15 @@ export async function play(seed: number, hasVoters = false): Promise<{ world: Wo
 }
 
 function complaintsOf({ domain, complaints }: World): string[] {
-  const forbidden = /a bug in the protocol|cannot be (decoded|understood|sent)|differs|threw|merge failed/;
+  const forbidden = phrases(
+    'a bug',
+    'cannot be decoded',
+    'cannot be understood',
+    'cannot be sent',
+    'differs',
+    'threw',
+    'merge failed',
+  );
   return [...domain.log.filter((line) => forbidden.test(line)), ...complaints];
 }
 

@@ -7,6 +7,7 @@ import { parseShardGroup } from '../../../lib/shard-names.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { between, createRandom, fork } from '../../../transport/simulation/random.js';
 import { planned, unlessPlanned } from '../ticking/metronome.js';
+import { phrases } from '../../harness/phrases.js';
 import { type Books, hub, type Keyed, lastingKeys } from './actor.js';
 import { storm } from './faults.js';
 import { faultInSends } from './oracle.js';
@@ -73,8 +74,17 @@ async function judge(world: World): Promise<string | undefined> {
   if (undead !== undefined) return `${undead} was removed, and is there`;
   // a replay must leave out what has thrown the first time, and says so
   const unplanned = domain.log.filter((line) => !line.includes(`of its log, as its function threw: Error: ${planned}`));
-  const complaint = unplanned.find((line) =>
-    /a bug|TypeError|EffectRefused|cannot be understood|cannot be decoded|differs? at|leaves out/.test(line),
+  const complaint = unplanned.find(
+    (line) =>
+      /TypeError|EffectRefused/.test(line) ||
+      phrases(
+        'a bug',
+        'cannot be understood',
+        'cannot be decoded',
+        'differ at',
+        'differs from the others',
+        'leaves out',
+      ).test(line),
   );
   return traffic.faults[0] ?? faultInSends(intact) ?? complaint;
 }

@@ -9,6 +9,7 @@ import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
 import { testDomain, type TestDomain } from '../../../../actors/testkit/index.js';
 import { askingAt } from '../../operating/asking.js';
 import { processOn } from '../folders.js';
+import { phrases } from '../../../harness/phrases.js';
 import { ann, dueMillis, packings, places } from './forms.js';
 import { copyDatabase, groups, rowKeys, spawnStored } from './stored.js';
 import { startFrom, unpack } from './unpacking.js';
@@ -34,7 +35,7 @@ test('collections, receipts, sends, journals and timers go on', async (t) => {
   startFrom(domain, folder, 'stored');
   await domain.expectConverged();
   t.deepEqual(
-    domain.log.filter((line) => line.includes('cannot be used')),
+    domain.log.filter((line) => phrases('cannot be used').test(line)),
     [],
   );
   const { actors } = domain.node('b');

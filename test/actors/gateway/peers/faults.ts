@@ -5,6 +5,7 @@ import { type Peers, peersOf } from '../../../../actors/gateway/peers/peers.js';
 import type { Sink } from '../../../../actors/gateway/sink.js';
 import { type TestDomain, testDomain, type TestNode } from '../../../../actors/testkit/index.js';
 import { chance, createRandom, integer, pick, type SimulationRandom } from '../../../../transport/simulation/random.js';
+import { phrases } from '../../../harness/phrases.js';
 import { complaints, entry, shown, Tab } from './gateways.js';
 
 type Node = TestNode<Peers>;
@@ -128,7 +129,7 @@ export async function playFaults(seed: number): Promise<number> {
     await kit.advance(11_000);
     for (const { actors } of kit.nodes) assert.deepEqual([actors.board.size, actors.rides.size], [0, 0]);
     assert.deepEqual(
-      complaints(kit).filter((line) => / error |direct|dead letter|presence/.test(line)),
+      complaints(kit).filter((line) => / error |direct|presence/.test(line) || phrases('dead letter').test(line)),
       [],
     );
     return world.rides.length;

@@ -3,6 +3,7 @@ import test from 'ava';
 import { explain } from '../../../../actors/index.js';
 import { lastRelease, needing } from '../../../system/processes/release.js';
 import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
+import { phrases } from '../../../harness/phrases.js';
 import { apart } from './apart.js';
 import { delayPins, expectWhole, underLoad } from './backups.js';
 import { spawnServices } from './services.js';
@@ -67,5 +68,5 @@ test.serial('a restored participant waits for a root that the backup has', async
   spawnServices(system, { buyers: holds });
   t.is(await domain.until(actors.carriers.of('k').add(0)), 0);
   await domain.advance(200);
-  t.notRegex(domain.log.join(), /in doubt/);
+  t.notRegex(domain.log.join(), phrases('in doubt'));
 });

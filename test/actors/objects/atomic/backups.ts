@@ -6,6 +6,7 @@ import type { TestDomain } from '../../../../actors/testkit/index.js';
 import { keys, restoreAnew, startRestored } from '../../backup/office.js';
 import { outcomesOf } from '../../backup/packing.js';
 import { upgraded } from '../../deploying/last-release.js';
+import { phrases } from '../../../harness/phrases.js';
 import { type Spawned, spawnServices, types } from './services.js';
 
 const holds = { durable: true, replicas: 1 };
@@ -72,6 +73,6 @@ export async function expectWhole(
   t.true(paid.every((sum, i) => sum <= confirmed[i]!));
   await domain.expectConverged();
   await domain.advance(200);
-  t.notRegex(domain.log.join(), /in doubt/);
+  t.notRegex(domain.log.join(), phrases('in doubt'));
   return [paid, ...others];
 }

@@ -18,6 +18,7 @@ import {
 import { testObject } from '../../../../actors/testkit/index.js';
 import { domainOf } from '../scripted.js';
 import { refusalOf } from '../../../../actors/gateway/refusals.js';
+import { phrases } from '../../../harness/phrases.js';
 
 const groups = { directory: 'data' };
 const atOnce = { atOnce: true };
@@ -75,7 +76,7 @@ test('all readers see a default, and old code keeps its field', async (t) => {
   t.is(await domain.until(users().index('byRank').count()), 2, 'a method that only reads stores nothing');
   await domain.deploy(program(tagged(2)), atOnce);
   t.is((await domain.until(users().index('byRank').get(2)))?.key, 'bob');
-  t.notRegex(domain.log.join(), /another key/, 'the stamp has told of the default');
+  t.notRegex(domain.log.join(), phrases('and is built again'), 'the stamp has told of the default');
   await domain.deploy(program(user), atOnce);
   await old.until(old.node('a').actors.of('ann').visit());
   await domain.deploy(program(tagged(2)), atOnce);

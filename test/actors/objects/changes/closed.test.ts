@@ -7,6 +7,7 @@ import { explain, readiness } from '../../../../actors/index.js';
 import { defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
 import { askingAt } from '../../operating/asking.js';
 import { domainOf } from '../scripted.js';
+import { phrases } from '../../../harness/phrases.js';
 
 const till = defineObject({
   version: 1,
@@ -65,7 +66,11 @@ async function started(t: ExecutionContext, holders = ['a'], right: Program = ti
     async expectClosed(this: void, cause: RegExp) {
       for (const text of await expectStatus('starting')) {
         t.regex(text, cause);
-        t.notRegex(text, /no replica|(is|are) lost|give-up|group delete tills|nact-groups force|forceOn/);
+        t.notRegex(
+          text,
+          phrases('no replica', ': bring back a node', 'that group is lost', 'give-up', 'nact-groups force', 'forceOn'),
+        );
+        t.notRegex(text, new RegExp(`${phrases('group delete').source} tills`));
       }
       await t.throwsAsync(domain.until(all.giveUp(0)), { message: /is not lost/ });
     },
@@ -196,7 +201,7 @@ async function withoutCaller(t: ExecutionContext, right: Program) {
       t.regex(await domain.until(actors.of('k').add(0, 0).then(String, String)), cause);
       t.like(await askingAt(domain, node)('tills', 'shards.list', null), { counts: { lost: 0 } });
       await t.throwsAsync(domain.until(actors.giveUp(0)), { message: /is not lost/ });
-      t.notRegex(domain.log.join('\n'), /no replica|(is|are) lost:/);
+      t.notRegex(domain.log.join('\n'), phrases('no replica', ': bring back a node', 'that group is lost'));
     },
   };
 }
@@ -244,7 +249,7 @@ for (const [title, wrong] of [
       for (const node of 'abc') await restart(node, wrong).then(() => domain.advance(millis));
       await domain.advance(3000);
     }
-    t.notRegex(domain.log.join('\n'), /initial state/);
+    t.notRegex(domain.log.join('\n'), phrases('starts from the initial state'));
     for (const node of 'abc') await restart(node);
     t.is(await outcomeAt('a'), '5');
   });

@@ -11,6 +11,7 @@ import { defineObject, spawnObjects } from '../../../../actors/objects/index.js'
 import { runCli } from '../../../harness/commands.js';
 import { patient, rememberingLogger } from '../../../harness/systems.js';
 import { freshDomain } from '../../../harness/waiting.js';
+import { phrases } from '../../../harness/phrases.js';
 
 const till = defineObject({ state: () => 0, methods: { add: (ctx) => ++ctx.state } });
 const props = { durable: true, shards: 1, timeout: 120_000 };
@@ -60,6 +61,6 @@ test('an operator is told why the program of a stored type is refused, and not t
   for (const names of [[], ['tills']]) {
     const { stderr } = await runCli('shards', 'list', ...names, '--domain', domain);
     t.regex(stderr, /'tills' is stored, but the program at .* is refused: .*say shards: 1/);
-    t.notRegex(stderr, /no process spawns|storedAs|group delete/);
+    t.notRegex(stderr, phrases('no process spawns', 'storedAs', 'group delete'));
   }
 });

@@ -8,6 +8,7 @@ import { type Sharded, spawnSharded } from '../../../../actors/sharding/index.js
 import { askingAt } from '../../operating/asking.js';
 import { domainOf } from '../scripted.js';
 import { started as withStore } from '../../store/keeping/kit.js';
+import { phrases } from '../../../harness/phrases.js';
 
 type Program = (system: Ref<never>, node: string) => { all: GroupRef<never>; add(n: number): Promise<unknown> };
 
@@ -99,7 +100,7 @@ for (const how of ['rolling', 'crash'] as const) {
       const { system, actors } = domain.node('z');
       t.notRegex(
         [...domain.log, ...readiness(system).reasons, ...explain(actors.all).waiting].join('\n'),
-        /no replica|(is|are) lost/,
+        phrases('no replica', ': bring back a node', 'that group is lost'),
       );
       await restart(right, 'crash');
       t.is(await outcomeAt('z'), '5');

@@ -6,6 +6,7 @@ import { collection, defineObject, type ObjectProps, spawnObjects } from '../../
 import { askingAt } from '../../operating/asking.js';
 import { partsIn } from '../porting/people.js';
 import { domainOf } from '../scripted.js';
+import { phrases } from '../../../harness/phrases.js';
 
 const doc = defineObject({
   state: () => 0,
@@ -70,9 +71,9 @@ test('a renamed or dropped collection is reported until its rows have moved', as
   t.regex(await deploy({ collections: undefined }), warning);
   t.regex(await deploy(renamed), warning);
   t.regex(JSON.stringify(explain(docs())), warning);
-  t.notRegex(await deploy({}), /this code lacks/);
+  t.notRegex(await deploy({}), phrases('this code lacks'));
   await domain.until(docs().of('second').move());
-  t.notRegex(await deploy(renamed), /this code lacks/);
+  t.notRegex(await deploy(renamed), phrases('this code lacks'));
   t.is(await domain.until(docs().of('second').count()), 200);
 });
 
@@ -122,5 +123,5 @@ test('a program that forgets durable gets no advice to delete its data', async (
   for (const name of 'ab') domain.start(name);
   await domain.advance(15_000);
   t.regex(domain.log.join('\n'), /say durable: true/);
-  t.notRegex(domain.log.join('\n'), /no process spawns|delete/);
+  t.notRegex(domain.log.join('\n'), phrases('no process spawns', 'group delete'));
 });

@@ -7,6 +7,7 @@ import { callAs, listen, type ObjectProps } from '../../../../actors/objects/ind
 import type { Control } from '../../../../actors/objects/replica/records.js';
 import { coldProps } from '../cold/rows.js';
 import { fail, upTo } from '../scripted.js';
+import { phrases } from '../../../harness/phrases.js';
 import { type Script, script, started } from './shelves.js';
 
 const remove: Script = (ctx) => ctx.remove();
@@ -336,7 +337,7 @@ for (const who of ['its caller', 'an operator'])
     await domain.advance(2000);
     const log = domain.log.slice(logged).join();
     t.regex(log, /it is not kept/);
-    t.notRegex(log, /failed list/);
+    t.notRegex(log, phrases('failed list'));
     t.is(shared().failed.size, 0);
   });
 

@@ -5,6 +5,7 @@ import test from 'ava';
 import { switchVersion, versions } from '../../../../actors/index.js';
 import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
 import { fail, nodes, seen } from '../scripted.js';
+import { phrases } from '../../../harness/phrases.js';
 import { byA, byB, type Card, keysOf, program, script, started, type Variant } from './kit.js';
 import { expectIndexesEqualScan } from './scan.js';
 
@@ -23,7 +24,7 @@ for (const durable of [false, true]) {
     t.is(await keys({ limit: 2 }), 'k1 k2');
     await deploy({ x: ({ a }) => (a === 9 ? 0 : a) });
     t.is(await keys({ limit: 2 }), 'k9 k1');
-    t.notRegex(domain.log.join(), /another key/, 'the stamp has told of the edit');
+    t.notRegex(domain.log.join(), phrases('and is built again'), 'the stamp has told of the edit');
     await deploy({});
     t.deepEqual(rows(), []);
     await set('k1', {});
@@ -85,7 +86,7 @@ test.serial('a new version is indexed as upgraded, also for idle objects and liv
   await domain.until(switchVersion(cards()));
   await domain.until(() => versions(cards()).unneeded.includes(0) && pages.length > 1);
   t.deepEqual(pages.map(keysOf), ['k1 k2', 'k29 k1']);
-  t.notRegex(domain.log.join(), /another key/, 'the stamp has told of the upgrade');
+  t.notRegex(domain.log.join(), phrases('and is built again'), 'the stamp has told of the upgrade');
 });
 
 test.serial('a unique index binds through the switch to a version with another function', async (t) => {

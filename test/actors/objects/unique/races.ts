@@ -1,6 +1,7 @@
 /** Claimants of each sort race for values, while a holder crashes or is cut off at a chosen moment. */
 import type { ExecutionContext } from 'ava';
 import { nodes, upTo } from '../scripted.js';
+import { phrases } from '../../../harness/phrases.js';
 import { started, verdictOf } from './kit.js';
 
 /** Each round has its fault a little later, up to the time that a race takes without one. */
@@ -51,5 +52,5 @@ export async function race(t: ExecutionContext, seed: number, rounds: number, fa
     await domain.expectConverged();
     await expectRest();
   }
-  t.notRegex(domain.log.join(), /has duplicates/);
+  t.notRegex(domain.log.join(), phrases('has duplicates'));
 }

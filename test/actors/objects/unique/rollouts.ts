@@ -2,6 +2,7 @@
 import type { ExecutionContext } from 'ava';
 import { chance, createRandom, integer, pick } from '../../../../transport/simulation/random.js';
 import { upTo } from '../scripted.js';
+import { phrases } from '../../../harness/phrases.js';
 import { program, started, type Variant, verdictOf } from './kit.js';
 
 type Functions = NonNullable<Variant['unique']>;
@@ -94,5 +95,5 @@ export async function checkRollouts(t: ExecutionContext, seed: number, rounds: n
     await domain.expectConverged();
   }
   await expectRest();
-  t.notRegex(domain.log.join('\n'), /built again/);
+  t.notRegex(domain.log.join('\n'), phrases('and is built again'));
 }

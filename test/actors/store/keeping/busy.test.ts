@@ -2,6 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import type { Database } from '../../../../actors/disk/engine.js';
 import { DiskWatch } from '../../../../actors/host/journal/disk-watch.js';
+import { phrases } from '../../../harness/phrases.js';
 import { all, keys, rested, started } from './kit.js';
 
 const never = () => new Promise<never>(() => undefined);
@@ -52,7 +53,7 @@ test.serial('a replica whose store pauses for seconds stays', async (t) => {
   kit.host().runtime.after(6000, release);
   await kit.edit(keys, 5000);
   await kit.domain.advance(8000);
-  t.deepEqual(kit.said(/gives up|is slow/), []);
+  t.deepEqual(kit.said(phrases('gives up its log', 'is slow')), []);
   t.deepEqual(await kit.edits(), all(2));
 });
 

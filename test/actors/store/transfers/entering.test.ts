@@ -8,6 +8,7 @@ import type { StoredVolume } from '../../../../actors/store/volumes/stored-volum
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { DiskFailed } from '../../../../actors/types/disk-failed.js';
 import { must } from '../../../../lib/assert.js';
+import { phrases } from '../../../harness/phrases.js';
 import { type Arrival, doc, docBytes, docCount, filled, group } from './kit.js';
 
 type Kit = Awaited<ReturnType<typeof filled>>;
@@ -147,7 +148,7 @@ test.serial('a joiner that finds much left goes out again to fetch it', async (t
   await domain.until(write(1));
   t.true(host('z').runtime.now() - since < 1700);
   await expectWhole();
-  t.notRegex(domain.log.join(), /cannot give it/);
+  t.notRegex(domain.log.join(), phrases('cannot give it'));
 });
 
 test.serial('after all were killed, a host that is far behind holds up nobody for long', async (t) => {

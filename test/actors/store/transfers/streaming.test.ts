@@ -7,6 +7,7 @@ import { answerAt, Asker } from '../../../../actors/sharding/fetching/questions.
 import { throttle } from '../../../harness/throttle.js';
 import { all, started } from '../keeping/kit.js';
 import { noteKeys, spawnNotes } from '../keeping/notes.js';
+import { phrases } from '../../../harness/phrases.js';
 
 const noteBytes = 100_000;
 const cacheBytesMax = 1e6;
@@ -88,7 +89,7 @@ async function behind(t: ExecutionContext, lacks: 'rows' | 'changes', count: num
   const join = async (): Promise<void> => {
     domain.start('b');
     await domain.until(() => kit.said(/have not come/).length > 0 || kit.tablets('b').length === shards, hourMillis);
-    t.deepEqual(kit.said(/have not come/), []);
+    t.deepEqual(kit.said(phrases('have not come')), []);
     t.true(meter.read >= count * noteBytes, 'the meter has seen all notes');
     await domain.leave('a');
     t.deepEqual(await kit.edits(keys), all(2, keys));

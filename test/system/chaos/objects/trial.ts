@@ -9,6 +9,7 @@ import { faultsIn, figuresOf } from '../../../verification/objects/checker/check
 import { versionOf } from '../../../verification/objects/object.js';
 import type { ErrandCommits, Evidence, Outage, Told } from '../../../verification/objects/told.js';
 import { type Cluster, placementAt } from '../sharding/cluster.js';
+import { phrases } from '../../../harness/phrases.js';
 
 /** Between two questions to all processes, in milliseconds. */
 const pollMillis = 500;
@@ -142,7 +143,13 @@ export class Trial {
     const lines = cluster.lives.flatMap(({ process }) => process.log);
     await cluster.end('SIGKILL', ...cluster.running.keys());
     t.deepEqual(
-      lines.filter((line) => /a bug|TypeError|another state|threw|differ|for good/.test(line)).slice(0, 20),
+      lines
+        .filter(
+          (line) =>
+            line.includes('TypeError') ||
+            phrases('a bug', 'leads to another state', 'threw', 'differ', 'for good').test(line),
+        )
+        .slice(0, 20),
       [],
     );
   }

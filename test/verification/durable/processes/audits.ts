@@ -5,6 +5,7 @@ import path from 'node:path';
 import { runCli } from '../../../harness/commands.js';
 import type { Event } from '../../../harness/event-process.js';
 import { eventually } from '../../../harness/waiting.js';
+import { phrases } from '../../../harness/phrases.js';
 import type { Audit } from './counting-node.js';
 import { command, type Fleet } from './fleet.js';
 
@@ -68,7 +69,9 @@ export async function auditDirectories({ seats }: Fleet): Promise<number> {
 
 /** The traces pass the checker, and no node has met a bug or taken a torn file for a damaged one. */
 export async function auditRecords({ stage, all }: Fleet): Promise<void> {
-  const alarms = all.flatMap(({ log }) => log.filter((line) => /for a bug|damaged|gives up its log/.test(line)));
+  const alarms = all.flatMap(({ log }) =>
+    log.filter((line) => phrases('a bug', 'damaged', 'gives up its log').test(line)),
+  );
   assert.deepEqual(alarms, []);
   const { code, stdout, stderr } = await runCli('check', ...stage.traces());
   assert.equal(code, 0, stdout + stderr);
