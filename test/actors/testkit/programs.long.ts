@@ -1,5 +1,7 @@
 /** Random programs over the public API: new seeds in each run, and programs that once failed. */
 import test from 'ava';
+import { excuses } from './programs/excuses.js';
+import { play } from './programs/play.js';
 import type { Program, Step } from './programs/program.js';
 import { describe, programOf, tryProgram } from './programs/shrink.js';
 
@@ -98,7 +100,49 @@ const failedOnce: Readonly<Record<string, Program>> = {
     ],
     { voters: 3 },
   ),
-  'the voters have fetched two lineages, and none has a vote in either': program(
+};
+
+for (const [what, once] of Object.entries(failedOnce)) {
+  test(`once failed: ${what}`, async (t) => {
+    const failure = await tryProgram(once);
+    t.is(failure && describe(failure), undefined);
+  });
+}
+
+for (const [what, seed, excuse, line] of [
+  [
+    'a newcomer dispatches and leaves its group while the domain waits',
+    17_985_963_840_450,
+    excuses.cutOffLeaver,
+    /multicasts .* failed: left before it was in/,
+  ],
+  [
+    'a leaver learns of its exclusion in a moment of contact',
+    17_985_969_530_835,
+    excuses.cutOffLeaver,
+    /multicasts .* failed: the others did not hear this node/,
+  ],
+  [
+    'the quorum of a leaver with a last copy returns late',
+    17_985_862_140_074,
+    excuses.lastCopy,
+    / a warn this node stays to hand over[^]* a warn in touch with a quorum again/,
+  ],
+] as const) {
+  test(`once failed: ${what}`, async (t) => {
+    const { problems, excused, log } = await play(programOf(seed, true));
+    t.deepEqual(problems, []);
+    // the seed still comes to its moment
+    t.deepEqual(
+      excused.map(({ name }) => name),
+      [excuse],
+    );
+    t.regex(log.join('\n'), line);
+  });
+}
+
+test('once failed: the voters have fetched two lineages, and none has a vote in either', async (t) => {
+  const once = program(
     3,
     [
       { when: 'started', who: 'newcomers', do: 'cut', way: 'both' },
@@ -115,15 +159,13 @@ const failedOnce: Readonly<Record<string, Program>> = {
       { when: 'in', who: 'oldest', do: 'crash' },
     ],
     { seed: 840_802, voters: 3 },
-  ),
-  'a newcomer dispatches and leaves its group while the domain waits': programOf(17_985_963_840_450, true),
-  'a leaver learns of its exclusion in a moment of contact': programOf(17_985_969_530_835, true),
-  'the quorum of a leaver with a last copy returns late': programOf(17_985_862_140_074, true),
-};
-
-for (const [what, once] of Object.entries(failedOnce)) {
-  test(`once failed: ${what}`, async (t) => {
-    const failure = await tryProgram(once);
-    t.is(failure && describe(failure), undefined);
-  });
-}
+  );
+  const { problems, log } = await play(once);
+  t.deepEqual(problems, []);
+  const missed = log.flatMap((line) => /the restart waits .*missing: ([^.]*)/.exec(line)?.slice(1) ?? []);
+  const lists = missed.map((ids) => ids.split(', '));
+  t.true(
+    lists.some((one) => lists.some((other) => !other.some((id) => one.includes(id)))),
+    `voters have waited for the nodes of two lineages: ${missed.join('; ')}`,
+  );
+});

@@ -142,3 +142,31 @@ test('of two nodes on one backup, the one with the old options goes on although 
   shop.start('b');
   t.deepEqual(await linesOf(shop, 'b'), ['tea']);
 });
+
+test('a log of an earlier lineage does not resume its group just before the log that an operator has chosen', async (t) => {
+  const groups = { directory: 'data', quorum: 'verified-deaths', detector: { timeout: 1000 } } as const;
+  const shop = await testDomain({
+    nodes: 2,
+    groups,
+    spawn: (system) => spawnReplicated(system, append, 'lines', { initialState: [], durable: true }),
+  });
+  t.teardown(() => shop.losePower());
+  await put(shop, 'a', 'tea');
+  shop.crash('a');
+  await put(shop, 'b', 'given up');
+  shop.crash('b');
+  // with other options, each restart begins a new lineage
+  Object.assign(groups.detector, { timeout: 2000 });
+  const { system } = shop.start('a');
+  await shop.advance(10_000);
+  await shop.until(domain(system).forceOn(['a']));
+  await put(shop, 'a', 'rice');
+  shop.losePower();
+  const { actors } = shop.start('b');
+  await shop.until(() =>
+    /a moment, in case a node that is starting brings a longer log/.test(explain(actors).waiting.join()),
+  );
+  shop.start('a');
+  await shop.until(() => shop.log.some((line) => /a warn .* the logs in this directory join it/.test(line)));
+  for (const name of 'ab') t.deepEqual(await linesOf(shop, name), ['tea', 'rice']);
+});

@@ -3,6 +3,7 @@ import test from 'ava';
 import { spawnReplicated } from '../../../actors/index.js';
 import { nodeId } from '../../../lib/ids.js';
 import { addUnknown, createLedger } from '../../../lib/membership/restart/ledger.js';
+import { phrases } from '../../harness/phrases.js';
 import { confirms, lose, reach, scenario } from './scenario.js';
 
 scenario(
@@ -152,7 +153,6 @@ test('P4: a force does not cover members that went after it, in whichever ledger
 
 for (const [seed, millis] of [
   [1, 300],
-  [2, 300],
   [3, 400],
   [4, 400],
 ] as const) {
@@ -170,6 +170,11 @@ for (const [seed, millis] of [
       release();
       await reach(cluster, 'a group waits for logs', 'b', 'c');
       let groups = 0;
+      let wasLate = false;
+      const isLate = (name: string): boolean =>
+        cluster
+          .host(name)
+          .disk!.scans.some(({ journal }) => journal.group === 'g' && (journal.draft ?? journal.current));
       // their blank logs hold up each look
       const spawnOthers = async (rounds: number): Promise<void> => {
         for (let round = 0; round < rounds; round++) {
@@ -178,15 +183,19 @@ for (const [seed, millis] of [
               initialState: 0,
               durable: true,
             });
-          await domain.advance(100);
+          await cluster.within(100, () => {
+            wasLate ||= ['b', 'c'].some(isLate);
+            return false;
+          });
         }
       };
       for (const name of ['b', 'c']) domain.disk(name).syncDelay = [millis, millis];
       await spawnOthers(5 + 3 * seed);
       await cluster.force('b');
       await spawnOthers(40);
+      t.true(wasLate, 'the group has resumed during a look for its logs');
       await domain.advance(30_000);
-      t.notRegex(domain.log.join('\n'), /gives up its log|stops, because/);
+      t.notRegex(domain.log.join('\n'), phrases('gives up its log', 'stops, because'));
     },
   );
 }

@@ -3,8 +3,7 @@ import test from 'ava';
 import { Oracle } from './oracle.js';
 import { play, storyOf } from './run.js';
 
-// the last two have two lineages that continue the same one, and a given-up disk that bootstraps first
-for (const seed of [1, 2, 930140, 930068]) {
+for (const seed of [1, 2]) {
   test.serial(`npm run verify -- durable --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);
@@ -12,10 +11,6 @@ for (const seed of [1, 2, 930140, 930068]) {
     t.true(antecedents.DURABLE > 0 && antecedents['ONE-HISTORY'] > 0);
   });
 }
-
-test.serial('L6: a message waits for multicasts of the view in which a group has resumed', async (t) => {
-  t.is((await play(17_985_661_020_491, true)).violation, undefined);
-});
 
 test.serial('a seed gives the same run again', async (t) => {
   t.deepEqual(storyOf((await play(5)).world), storyOf((await play(5)).world));

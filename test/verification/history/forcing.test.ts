@@ -1,6 +1,6 @@
 /** An operator chooses between two histories that both have writes, and both lack their quorum (D12). */
 import test from 'ava';
-import { CannotForce, domain } from '../../../actors/index.js';
+import { CannotForce, domain, explain } from '../../../actors/index.js';
 import { Site } from './site.js';
 
 /** Node b is left of the first history, and c of the second. */
@@ -34,6 +34,14 @@ for (const [kept, other, write] of [
     t.deepEqual(await site.settle(other), [write]);
   });
 }
+
+test('explain names the second history that a node hears', async (t) => {
+  const site = await twoHistories();
+  for (const machine of 'bc') {
+    const { waiting } = explain(site.domain.node(machine).actors.lists.get('all')!);
+    t.regex(waiting.join('\n'), /a quorum in this history or in another, \S+; heard by/);
+  }
+});
 
 test('a node that only waits to be let in does not make a history the stronger one', async (t) => {
   const site = await twoHistories();

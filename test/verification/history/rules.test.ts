@@ -2,8 +2,6 @@
 import test from 'ava';
 import { domain as domainOf, DomainRefused, groupRef, multicast, ready } from '../../../actors/index.js';
 import { cutOnly } from '../../harness/simulated-faults.js';
-import { libraryChecker, libraryCore } from '../simulation/library.js';
-import { run } from '../simulation/run.js';
 import { Site, type Options } from './site.js';
 
 const inMemory = { voters: 3 };
@@ -510,8 +508,4 @@ test('H3: a request that is in the copy does not take effect again', async (t) =
   site.domain.heal();
   await site.domain.until(receipt.delivered);
   t.deepEqual(await site.settle('x', 'few'), ['before', 'once']);
-});
-
-test('H3: a repeated request among the undelivered multicasts of a copy has no effect', (t) => {
-  t.deepEqual(run(17_983_775_520_005, libraryCore, libraryChecker, true).result.violations, []);
 });

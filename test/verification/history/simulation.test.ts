@@ -143,27 +143,3 @@ test.serial('a seed of the simulation of one history gives the same facts each t
   t.deepEqual(one.world.facts, other.world.facts);
   t.true(only(one.world.facts, 'ended').length > 0);
 });
-
-test('voters that wait for a domain without groups keep their incarnations, and say the same', async (t) => {
-  t.deepEqual((await play(17_985_139_670_034, { setup: 'voters' })).problems, []);
-});
-
-test('bursts of late packets from dead voters do not add up against a running majority', async (t) => {
-  t.deepEqual((await play(17_985_969_530_003, { setup: 'voters' })).problems, []);
-});
-
-test('a successor with a new name and address leaves a silent voter its seat', async (t) => {
-  t.deepEqual((await play(17_986_025_140_031, { setup: 'voters' })).problems, []);
-});
-
-test('an operator ends the wait of two histories that both lack their quorum', async (t) => {
-  t.deepEqual((await play(17_989_225_210_103, { setup: 'voters' })).problems, []);
-});
-
-test('explain names a second history of which only a node without a vote is left', async (t) => {
-  t.deepEqual((await play(17_989_245_140_650, { setup: 'voters' })).problems, []);
-});
-
-test('a domain that reaches its minimum gives way to a history that waits outside', async (t) => {
-  t.deepEqual((await play(17_989_245_140_170, { setup: 'minimum', leases: true })).problems, []);
-});

@@ -4,6 +4,7 @@ import { dispatch } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
 import { groupRef, leave, multicast, spawnReplicated } from '../../../actors/index.js';
 import { describePacket } from '../../harness/packets.js';
+import { acknowledge } from '../../../lib/group/acknowledging.js';
 import { nextTick } from '../../../lib/partitions/node.js';
 import type { SimulatedPacket } from '../../../transport/simulation/network.js';
 import { boardAt, partition, formed, healed, office, pin, viewAt } from './board.js';
@@ -140,4 +141,15 @@ test('X7: a state that has forgotten old senders is still merged, and only once'
   t.true(a.size < ancestorsMax);
   t.true(contains(a, b));
   t.false(contains(b, a));
+});
+
+test('an acknowledgement that is due but no longer owed keeps no node awake', async (t) => {
+  const domain = await office(2);
+  await domain.advance(1000);
+  const core = hostOf(domain.node('a').system).incarnation.core!;
+  const group = core.groups.get('board')!;
+  // as after a pause that has ended before the others were told of it
+  group.current!.ackAt = core.now;
+  acknowledge(core, group, group.current!);
+  t.is(group.current!.ackAt, Infinity);
 });

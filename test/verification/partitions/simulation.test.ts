@@ -7,7 +7,7 @@ import type { Traced } from '../../../lib/trace/format.js';
 import { excuses } from './excuses.js';
 import { play, storyOf } from './run.js';
 
-for (const seed of [14, 6020, 20161573]) {
+for (const seed of [14, 6020]) {
   test.serial(`npm run verify -- cuts --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);

@@ -44,5 +44,13 @@ test('seeds give different traces', (t) => {
 });
 
 test('H3: a request that only the copy of an excluded member has taken counts as applied', (t) => {
-  t.deepEqual(run(175, libraryCore, libraryChecker).result.violations, []);
+  const { world, result } = run(175, libraryCore, libraryChecker);
+  t.deepEqual(result.violations, []);
+  const inCopies = world.trace.flatMap((one) => (one.e === 'excluded' ? (one.rest ?? []) : []));
+  const endedWell = world.trace.flatMap((one) => (one.e === 'asked' && one.outcome === 'ok' ? one.r : []));
+  const applied = world.trace.flatMap((one) => (one.e === 'deliver' && one.repeated !== true ? (one.r ?? []) : []));
+  t.true(
+    inCopies.some((request) => endedWell.includes(request) && !applied.includes(request)),
+    'the seed has such a request',
+  );
 });

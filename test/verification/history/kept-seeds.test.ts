@@ -1,0 +1,57 @@
+/** Seeds of `history` that once failed, at moments that no staged test reaches. Each test sees its moment come. */
+import test from 'ava';
+import { hostOf } from '../../../actors/host/registry.js';
+import type { Control } from '../../../lib/membership/control.js';
+import { isRunning } from '../../../lib/membership/meeting.js';
+import { faultNames, storm } from './faults.js';
+import { play, type Problem } from './run.js';
+
+/** Plays a seed with voters. Before each packet, `look` sees every node's control plane and its time. */
+async function watch(seed: number, look: (m: Control, now: number) => void): Promise<readonly Problem[]> {
+  const { problems } = await play(seed, { setup: 'voters' }, (world) => {
+    world.domain.simulation.network.rules.add(() => {
+      for (const { system } of world.domain.nodes) {
+        const { core } = hostOf(system).incarnation;
+        if (core) look(core.membership, core.now);
+      }
+      return undefined;
+    });
+    return storm(world, faultNames(false));
+  });
+  return problems;
+}
+
+test.serial(
+  'J13: voters that wait for a domain without groups keep their incarnations, and say the same',
+  async (t) => {
+    let hasWaited = false;
+    const problems = await watch(
+      17_985_139_670_034,
+      ({ phase, recovered, detector, options, discoveredDomains }, now) => {
+        const isUnanswered =
+          phase.kind === 'joining' && phase.offers > 0 && now > detector.offeredAt + 2 * options.timeout;
+        const hearsNoMajority = [...discoveredDomains.values()].every(({ precedence }) => !precedence?.isComplete);
+        hasWaited ||= isUnanswered && hearsNoMajority && Boolean(recovered?.config);
+      },
+    );
+    t.deepEqual(problems, []);
+    t.true(hasWaited, 'a voter that knows the configuration has waited for more than two timeouts');
+  },
+);
+
+test.serial('J11: bursts of late packets from dead voters do not add up against a running majority', async (t) => {
+  /** By node and rival: when each burst has begun. */
+  const bursts = new Map<string, Set<number>>();
+  let endedMax = 0;
+  const problems = await watch(17_985_969_530_003, (m, now) => {
+    if (m.config === null || !m.isWritten) return;
+    for (const [id, rival] of m.discoveredDomains) {
+      const starts = bursts.get(`${m.id} ${id}`) ?? new Set();
+      bursts.set(`${m.id} ${id}`, starts);
+      if (rival.strongerSince !== null) starts.add(rival.strongerSince);
+      else if (!isRunning(m, rival, now)) endedMax = Math.max(endedMax, starts.size);
+    }
+  });
+  t.deepEqual(problems, []);
+  t.true(endedMax >= 2, `a member has outlasted ${endedMax} bursts`);
+});
