@@ -1,7 +1,7 @@
 /** Voters that come back on their directories with new names and ports (rules Q2 and Q9). */
 import test from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
-import { multicast, read, spawnReplicated } from '../../../actors/index.js';
+import { domain as domainOf, explain, multicast, read, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { nameOf } from '../../../lib/ids.js';
 
@@ -107,5 +107,45 @@ test('Q9: the replacement of a lost machine takes the seat that has been vacant 
   await write('x');
   domain.crash('a');
   t.deepEqual(vacant(), ['e']);
+  domain.stop();
+});
+
+/**
+ * Of five voters, d is down, and e is lost for good. A replacement joins under this name, with a new address and an empty
+ * directory. Then it crashes together with a, and d comes back. So three of five voters run.
+ */
+async function replacedBesideAbsent(name: string) {
+  const kit = await deployment('abcde');
+  const { domain, write } = kit;
+  for (const machine of 'de') {
+    domain.crash(machine);
+    await write('b');
+  }
+  domain.startApart('x', name);
+  await write('x');
+  for (const machine of 'ax') domain.crash(machine);
+  domain.start('d');
+  await domain.advance(10_000);
+  const sum = () => domain.until(read(domain.node('d').actors, (state) => state, { linearizable: true }));
+  return { ...kit, sum };
+}
+
+for (const remedy of ['the replacement is back', 'an operator forces the domain on']) {
+  test(`Q9: a voter whose seat a replacement has taken loses no write, and waits until ${remedy}`, async (t) => {
+    const { domain, sum } = await replacedBesideAbsent('x');
+    const { system, actors } = domain.node('b');
+    const { status, waiting } = explain(actors);
+    t.is(status, 'wedged');
+    t.regex(waiting.join(), /too few here have kept their votes; forceOn\(\['b', 'c'\]\)/);
+    if (remedy === 'the replacement is back') domain.startApart('x', 'x');
+    else await domain.until(domainOf(system).forceOn(['b', 'c']));
+    t.is(await sum(), 4);
+    domain.stop();
+  });
+}
+
+test("Q9: a replacement with the lost voter's name leaves the absent voter its seat, so nothing waits", async (t) => {
+  const { domain, sum } = await replacedBesideAbsent('e');
+  t.is(await sum(), 4);
   domain.stop();
 });
