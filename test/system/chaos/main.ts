@@ -81,7 +81,7 @@ async function playOne(scenario: Scenario, length: Length, tell: (line: string) 
         `${view ? `new view ${inWords(view)} ms, ` : ''}${deliveries} deliveries, ` +
         `${inMB(memory)}${growth > 0 ? `, ${inMB(growth)} more at the end` : ''} (load ${load.toFixed(1)})`,
     );
-    for (const violation of violations) tell(`    ${violation}`);
+    for (const line of [...row.live, ...violations]) tell(`    ${line}`);
   } catch (error) {
     tell(`✘ ${scenario.name}: ${error instanceof Error ? error.message : String(error)}`);
   }

@@ -5,12 +5,13 @@ import { monotonic } from '../../harness/waiting.js';
 import { startCluster } from '../../transport/nats/server.js';
 import { openGround } from './ground.js';
 import { openNetwork } from './hosts.js';
+import { judgeLive, type LiveMemory, liveMemoryOf, liveRounds } from './live-memory.js';
 import { byAge } from './network-scenarios.js';
 import type { Outcome, Span } from './outcome.js';
 import type { Scenario, Stand } from './scenario.js';
 
 /** No process may have more, in bytes: some 80 MB are Node.js itself with this library loaded. */
-const memoryMax = 150e6;
+const memoryMax = { usual: 150e6, withGarbage: 200e6 };
 /** Nor may one that lives for long have so much more at its end. */
 const growthMax = 15e6;
 /**
@@ -31,6 +32,8 @@ export interface Row {
   /** The most of one process, and by how much one has grown, in bytes. */
   readonly memory: number;
   readonly growth: number;
+  /** The members' heaps and buffers in words, if they were compared. */
+  readonly live: readonly string[];
   readonly deliveries: number;
   /** The machine's load average over the minute before. */
   readonly load: number;
@@ -65,6 +68,7 @@ interface Act {
   readonly to: number;
   readonly times: number;
   readonly violations: readonly string[];
+  readonly live: readonly string[];
 }
 
 /** Plays a series on members and hosts of its own. Traces, memory and lineages are judged for the whole series. */
@@ -97,27 +101,41 @@ async function act(stand: Stand, scenario: Scenario, { isLong, millis, timesMax 
   const isSteady = isLong || (scenario.isSteady ?? scenario.silenceMax < lastingMillis);
   await stand.ground.begin(isSteady ? 1 : batch);
   let times = 0;
-  const isEnough = () => times >= timesMax || (times >= scenario.timesMin && monotonic() - from >= millis);
+  const comparesLive = isLong && scenario.makesGarbage === true;
+  const timesMin = comparesLive ? liveRounds.last : scenario.timesMin;
+  const violations: string[] = [];
+  const memories: LiveMemory[] = [];
+  const isEnough = () => times >= timesMax || (times >= timesMin && monotonic() - from >= millis);
   while (!isEnough()) {
     await scenario.play(stand, times++).catch((cause: unknown) => {
       throw new Error(`round ${times} of ${scenario.name}: ${String(cause)}`, { cause });
     });
     stand.ground.reload();
+    if (!comparesLive || (times !== liveRounds.first && times !== liveRounds.last)) continue;
+    violations.push(...(await stand.ground.rest()));
+    memories.push(await liveMemoryOf(stand.ground.members));
+    await stand.ground.begin(1);
   }
-  return { scenario, from, to: monotonic(), times, violations: await stand.ground.rest() };
+  const to = monotonic();
+  const [first, last] = memories;
+  const live = first && last ? judgeLive(first, last) : { figures: [], violations: [] };
+  violations.push(...live.violations, ...(await stand.ground.rest()));
+  return { scenario, from, to, times, violations, live: live.figures };
 }
 
-function rowOf({ scenario, from, to, times, violations }: Act, outcome: Outcome, lineagesMax: number): Row {
+function rowOf({ scenario, from, to, times, violations, live }: Act, outcome: Outcome, lineagesMax: number): Row {
   const { memory, growth, deliveries, lineages } = outcome;
   const isOwn = (span: Span) => span.from >= from && span.from <= to;
   const [silences, views] = [outcome.silences.filter(isOwn), outcome.views.filter(isOwn)];
+  const residentMax = memoryMax[scenario.makesGarbage ? 'withGarbage' : 'usual'];
+  const hasGrown = !scenario.makesGarbage && !(growth <= growthMax);
   const wrong = [
     ...violations,
     ...outcome.violations,
     ...tooLong('silent', silences, scenario.silenceMax),
     ...(scenario.viewMax === undefined ? [] : tooLong('without a view', views, scenario.viewMax)),
-    ...(memory <= memoryMax ? [] : [`a process has ${inMB(memory)}, more than ${inMB(memoryMax)}`]),
-    ...(growth <= growthMax ? [] : [`a process has grown by ${inMB(growth)}, more than ${inMB(growthMax)}`]),
+    ...(memory <= residentMax ? [] : [`a process has ${inMB(memory)}, more than ${inMB(residentMax)}`]),
+    ...(hasGrown ? [`a process has grown by ${inMB(growth)}, more than ${inMB(growthMax)}`] : []),
     ...(lineages <= lineagesMax ? [] : [`${lineages} domains were founded, more than ${lineagesMax}`]),
   ];
   return {
@@ -128,6 +146,7 @@ function rowOf({ scenario, from, to, times, violations }: Act, outcome: Outcome,
     violations: wrong,
     memory,
     growth,
+    live,
     deliveries,
     load: loadavg()[0] ?? NaN,
   };

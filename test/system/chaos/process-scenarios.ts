@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Event } from '../../harness/event-process.js';
 import { control, whyNotControlled } from './cgroup.js';
 import { startGated } from './gated.js';
+import { collecting } from './live-memory.js';
 import { turn, type Scenario } from './scenario.js';
 import { monotonic } from '../../harness/waiting.js';
 
@@ -222,6 +223,9 @@ const behind: Scenario = {
   members: 4,
   onHosts: false,
   flags: () => ['--behind-max', '1000'],
+  prefix: collecting,
+  // each round sends 24 MB
+  makesGarbage: true,
   timesMin: 1,
   silenceMax: 3000,
   async play({ ground, names }, round) {

@@ -30,6 +30,11 @@ export interface Scenario {
   readonly timesMin: number;
   /** True if the fault hits single packets, so that even the short form must send each multicast by itself. */
   readonly isSteady?: true;
+  /**
+   * True if it makes so much garbage that resident memory says little. That may then be higher, and growth is judged by
+   * `live-memory.ts`: the scenario needs its prefix, and is played to its last round at length.
+   */
+  readonly makesGarbage?: true;
   /** How many parts of the time it gets at length; default 1. */
   readonly share?: number;
   /** No survivor may be without deliveries for longer, in milliseconds. */
