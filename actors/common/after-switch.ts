@@ -1,4 +1,10 @@
 /** How objects and sharded maps tell `spawnSharded` that they run only in a domain that has switched (rule V15). */
+const key = Symbol('onlyAfterSwitch');
 
-/** The key of that prop, whose value is true. */
-export const onlyAfterSwitch = Symbol('onlyAfterSwitch');
+/** The props that say so. */
+export const onlyAfterSwitch = { [key]: true };
+
+/** True for props that include {@link onlyAfterSwitch}. */
+export function isOnlyAfterSwitch(props: object): boolean {
+  return key in props;
+}

@@ -1,7 +1,7 @@
 /** What a user's function threw, as plain data of bounded size that every process can read. */
 import { inspect, types } from 'node:util';
 
-/** What objects add to an error. Release 0.4.0 takes these for ordinary fields. */
+/** What objects add to an error. */
 export interface Extras {
   /** The names of its class and of those that it extends, the nearest first. Default: its `name`. */
   readonly $classes?: readonly string[];

@@ -83,7 +83,8 @@ export function spawnObjects<
       version,
       previous,
       layer,
-      ...{ packed: true, [onlyAfterSwitch]: true },
+      packed: true,
+      ...onlyAfterSwitch,
       immutable: true,
       compare: false,
     });

@@ -2,7 +2,7 @@
 import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { messageOf } from '../../transport/errors.js';
-import { onlyAfterSwitch } from '../common/after-switch.js';
+import { isOnlyAfterSwitch } from '../common/after-switch.js';
 import { encodeValue } from '../codec/values.js';
 import { claimsFrom } from '../host/options/claims.js';
 import type { RefCodec } from '../codec/wire-format.js';
@@ -88,7 +88,7 @@ export function settingsOf(
     isDurable: checkedFlag('durable', props.durable ?? false),
     isImmutable: checkedFlag('immutable', props.immutable ?? false),
     isPacked: checkedFlag('packed', props.packed ?? false),
-    isOnlyAfterSwitch: onlyAfterSwitch in props,
+    isOnlyAfterSwitch: isOnlyAfterSwitch(props),
     waitsForHolders: checkedFlag('waitForHolders', props.waitForHolders ?? true),
     digests: wholeNumber('digests', props.digests ?? 0, 0, Number.MAX_SAFE_INTEGER),
     moves: wholeNumber('moves', props.moves ?? 4, 1, shardsMax),

@@ -113,7 +113,7 @@ function seatFromBarrier(value: Change): Change {
   return isSeat ? { kind: 'seat', node: value.node } : value;
 }
 
-/** Q10: spells a seat as a barrier in no group. So a later joiner of 0.4.0 can keep the change, and pass it on. */
+/** Q10: spells a seat as a barrier in no group. So votes of any format can hold the decided change. */
 const change: WireCodec<Change> = {
   write: (w, value) =>
     spelledChange.write(w, value.kind === 'seat' ? { ...value, kind: 'group-barrier', group: '', view: 0 } : value),
@@ -124,7 +124,7 @@ const change: WireCodec<Change> = {
   },
 };
 
-/** Q10: spells a seat by its name. It reads a barrier too: release 0.4.0 reports a vote in the form that it was sent. */
+/** Q10: spells a seat by its name. It reads a barrier too: release 0.4.0 has stored a vote in the form that it was sent. */
 const proposedChange: WireCodec<Change> = {
   write: (w, value) => spelledChange.write(w, value),
   read: (r) => seatFromBarrier(spelledChange.read(r)),

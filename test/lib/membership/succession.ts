@@ -2,12 +2,10 @@
 import { nodeId, type DomainId } from '../../../lib/ids.js';
 import { exclusionOf, type Config, type ConfigChange } from '../../../lib/membership/configuration.js';
 import { firstBallot as ballot } from '../../../lib/membership/consensus.js';
-import type { controlMessage, ControlMessage } from '../../../lib/membership/messages.js';
-import { Reader, Writer } from '../../../lib/wire/bytes.js';
 import { capabilitiesOf, folderMark, traitsMark } from '../../../lib/wire/capabilities.js';
 
 /** The profile of one of three voters. */
-export function voter(name: string, incarnation: number, release = 5) {
+function voter(name: string, incarnation: number, release = 5) {
   const metadata = `{}${traitsMark({ voters: 3, isReturning: false }, release)}${folderMark}`;
   const capabilities = capabilitiesOf(metadata);
   return {
@@ -24,9 +22,9 @@ export function voter(name: string, incarnation: number, release = 5) {
 }
 
 /** Their lineage. */
-export const domain = 'a#1' as DomainId;
+const domain = 'a#1' as DomainId;
 /** Its rules. */
-export const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
+const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
 
 /** The voter a is away, and b runs this release. */
 export function configWith(release: number): Config {
@@ -50,14 +48,3 @@ export const configChange: ConfigChange = {
 };
 /** A vote for that change. */
 export const vote = { ballot, configChange };
-
-/** A message as one release reads it from another. */
-export function passed(
-  message: ControlMessage,
-  from: typeof controlMessage,
-  to: typeof controlMessage,
-): ControlMessage {
-  const w = new Writer();
-  from.write(w, message);
-  return to.read(new Reader(w.take()));
-}

@@ -163,7 +163,7 @@ export class ShardedLink extends ToolLink<MapState> {
     const { spawnSharded, watch } = await env.inRealTime(import('../../../sharding/index.js'));
     await leavingOf(env.system).get(group);
     if (this.over) return;
-    const packed = { packed: true, compare: false, [onlyAfterSwitch]: true };
+    const packed = { packed: true, compare: false, ...onlyAfterSwitch };
     this.member = spawnSharded(env.system, applyToEntry, group, { ...props, ...packed });
     this.watch = (key) => (checkLength(key), watch(this.entries.of(key)));
     this.follow(this.member);
