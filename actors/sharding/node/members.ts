@@ -13,6 +13,7 @@ import { isDeleted } from '../../operating/deleting.js';
 import { GroupRefused } from '../../types/errors.js';
 import { isAssigned, type Slot } from '../placement/state.js';
 import { historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
+import { awaitsSwitch } from './switching.js';
 
 /** The pause after a member has ended by a fault, in milliseconds. */
 const retryMillis = 1000;
@@ -93,6 +94,7 @@ function isPrefetching(sharding: Sharding, shard: LocalShard): boolean {
 
 function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   const { host, settings, f, props } = sharding;
+  if (awaitsSwitch(sharding)) return;
   const pause = shard.pausedUntil - host.runtime.now();
   if (pause > 0) return sharding.wake(pause);
   // a member of earlier actors of this name may still be there

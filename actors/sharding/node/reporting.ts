@@ -11,6 +11,7 @@ import { awaitsGiveUp, isReturning } from './members.js';
 import { unreportedOffer } from './offering.js';
 import { smallAmong } from './hurrying.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
+import { leavesToFormerHosts } from './switching.js';
 import type { ShardState } from '../shard/state.js';
 import { hasBulk } from './growth.js';
 
@@ -38,7 +39,7 @@ export function reportOf(sharding: Sharding, state: PlacementState, found: reado
   const shards = sharding.heads.flatMap((shard) => {
     const slot = state.slots[shard.number] as Slot;
     if (slot.phase === 'inside' || slot.clearer !== undefined) return [];
-    const news = newsOf(sharding, shard, slot);
+    const news = newsOf(sharding, state, shard, slot);
     if (slot.phase === 'given-up' && news && news !== 'stuck') traceGivenUp(host, shard.group, news);
     return news === undefined ? [] : [[shard.number, news] as const];
   });
@@ -99,7 +100,7 @@ function helloOf({ host, settings, shards: all }: Sharding, state: PlacementStat
 }
 
 /** The replica status of this node in a shard, if the placement has another. */
-function newsOf(sharding: Sharding, shard: LocalShard, slot: Slot): ReplicaStatus | undefined {
+function newsOf(sharding: Sharding, state: PlacementState, shard: LocalShard, slot: Slot): ReplicaStatus | undefined {
   const node = sharding.host.incarnation.id;
   const history = historyOf(shard);
   const isHolder = slot.holders.includes(node);
@@ -112,7 +113,11 @@ function newsOf(sharding: Sharding, shard: LocalShard, slot: Slot): ReplicaStatu
       : undefined;
   }
   if (awaitsGiveUp(sharding, shard, slot)) return undefined;
-  const isStuck = history !== undefined || isWaiting(sharding, shard) || isAvoiding(sharding, shard, slot);
+  const isStuck =
+    history !== undefined ||
+    isWaiting(sharding, shard) ||
+    isAvoiding(sharding, shard, slot) ||
+    leavesToFormerHosts(sharding, state, slot);
   if (!isHolder && isStuck === slot.stuck.includes(node)) return undefined;
   return isStuck ? 'stuck' : null;
 }

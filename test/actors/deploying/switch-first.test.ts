@@ -59,7 +59,7 @@ for (const replica of [true, false]) {
     t.regex(core.readiness(system).reasons.join(), switchFirst);
     t.regex(core.explain(counters).waiting.join(), switchFirst);
     t.is(domain.log.filter((line) => / error /.test(line) && switchFirst.test(line)).length, 1);
-    t.deepEqual(placementOf(old)?.nodes, ['a', 'b']);
+    t.false(placementOf(old)?.shards.some(({ holders }) => holders.includes('c')));
     t.is(await domain.until(old.of('tea').add()), 2);
 
     await order();
