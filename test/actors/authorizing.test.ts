@@ -21,7 +21,7 @@ import {
 } from '../../actors/index.js';
 import { claimsFrom, claimsOption } from '../../actors/host/options/claims.js';
 import { hostOf } from '../../actors/host/registry.js';
-import { first, rememberingLogger, patientSystem, viewOf } from '../harness/systems.js';
+import { first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 
 const sum = (state: number, n: number) => state + n;
 
@@ -38,7 +38,7 @@ test('authorize admits or refuses nodes, members and requests by their claims', 
     return role === 'client';
   };
   const node = (name: string, role?: string) =>
-    patientSystem(t, hub, name, { logger, authorize, ...(role === undefined ? {} : { metadata: { role } }) });
+    system(t, hub, name, { logger, authorize, ...(role === undefined ? {} : { metadata: { role } }) });
   const a = node('a', 'server');
   await ready(a);
   const g = spawnReplicated(a, sum, 'g', { initialState: 0 });
@@ -85,7 +85,7 @@ test('authorize sees the groups that a joining node declares, and the node may j
     return request.kind !== 'join' || request.node.groups?.includes('g') === true || 'only members of g';
   };
   const node = (name: string, groups?: readonly string[]) =>
-    patientSystem(t, hub, name, { authorize, ...(groups === undefined ? {} : { groups }) });
+    system(t, hub, name, { authorize, ...(groups === undefined ? {} : { groups }) });
   const a = node('a');
   await ready(a);
   await viewOf(spawnReplicated(a, sum, 'h', { initialState: 0 }), 1);
@@ -123,7 +123,7 @@ test('invalid options are refused', (t) => {
     [{ groups: ['g', 1] }, /groups must be a list of group names, not \[ 'g', 1 \]/],
     [{ groups: ['x'.repeat(600)] }, /metadata and groups together must have at most 512 bytes as JSON, not 609/],
   ] as const) {
-    t.throws(() => patientSystem(t, hub, 'x', options as never), { instanceOf: InvalidOption, message: words });
+    t.throws(() => system(t, hub, 'x', options as never), { instanceOf: InvalidOption, message: words });
   }
 });
 

@@ -13,7 +13,7 @@ import {
   type GroupEvent,
   type View,
 } from '../../actors/index.js';
-import { first, patientSystem, viewOf } from '../harness/systems.js';
+import { first, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 type Log = readonly (readonly [message: string, position: number, time: number, drawn: number])[];
@@ -33,7 +33,7 @@ test.serial(
   async (t) => {
     const hub = memoryHub();
     const refs = ['a', 'b', 'c'].map((name) =>
-      spawnMember(patientSystem(t, hub, name), () => undefined, 'talk', { order: 'fifo' }),
+      spawnMember(system(t, hub, name), () => undefined, 'talk', { order: 'fifo' }),
     );
     await Promise.all(refs.map((ref) => viewOf(ref, 3)));
     const seen = refs.map((ref) => {
@@ -77,7 +77,7 @@ test.serial('all replicas see the same time and the same random numbers, and tim
   const hub = memoryHub();
   const begun = Date.now();
   const refs = ['a', 'b', 'c'].map((name) =>
-    spawnReplicated(patientSystem(t, hub, name), logged, 'stock', { initialState: [] }),
+    spawnReplicated(system(t, hub, name), logged, 'stock', { initialState: [] }),
   );
   await Promise.all(refs.map((ref) => viewOf(ref, 3)));
   const receipts = refs.flatMap((ref) => Array.from({ length: 20 }, (_, i) => multicast(ref, `m${i}`)));
@@ -108,7 +108,7 @@ test.serial('random numbers agree for messages without a position too, and each 
   const drawn: Record<string, number[]> = { a: [], b: [] };
   const refs = ['a', 'b'].map((name) =>
     spawnMember(
-      patientSystem(t, hub, name),
+      system(t, hub, name),
       (_: undefined, message: string, ctx: Context) => {
         if (message === 'draw') drawn[name]?.push(ctx.random(), ctx.random());
         return undefined;
@@ -130,7 +130,7 @@ test.serial('onView gets the position, time and random numbers of its view, also
   const hub = memoryHub();
   const told = new Map<string, unknown[]>();
   const member = (name: string) =>
-    spawnReplicated(patientSystem(t, hub, name), logged, 'stock', {
+    spawnReplicated(system(t, hub, name), logged, 'stock', {
       initialState: [] as Log,
       onView: (_state, view: View, ctx: Context) => {
         told.set(`${name} ${view.id}`, [ctx.position, ctx.time, ctx.random(), ctx.random()]);
@@ -152,7 +152,7 @@ test.serial('onView gets the position, time and random numbers of its view, also
 test.serial('a member that leaves during a barrier goes once the barrier is delivered', async (t) => {
   const hub = memoryHub();
   const [a, b] = ['a', 'b'].map((name) =>
-    spawnReplicated(patientSystem(t, hub, name), logged, 'stock', { initialState: [] }),
+    spawnReplicated(system(t, hub, name), logged, 'stock', { initialState: [] }),
   ) as [ReturnType<typeof spawnReplicated<Log, string>>, ReturnType<typeof spawnReplicated<Log, string>>];
   await Promise.all([a, b].map((ref) => viewOf(ref, 2)));
   const receipt = multicast(b, 'last words', { order: 'barrier' });
@@ -165,7 +165,7 @@ test.serial('a member that leaves during a barrier goes once the barrier is deli
 
 test.serial('agreed time follows a wall clock that is set forward, but never goes back with it', async (t) => {
   const hub = memoryHub();
-  const ref = spawnReplicated(patientSystem(t, hub, 'a'), logged, 'stock', { initialState: [] });
+  const ref = spawnReplicated(system(t, hub, 'a'), logged, 'stock', { initialState: [] });
   await viewOf(ref, 1);
   const { now } = Date;
   const hour = 3_600_000;

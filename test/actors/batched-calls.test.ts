@@ -5,7 +5,7 @@ import { ask, type Context, groupRef, memoryHub, multicast, read, spawnReplicate
 import { spawnSharded } from '../../actors/sharding/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { requestsMax } from '../../lib/limits.js';
-import { patient, system } from '../harness/systems.js';
+import { system } from '../harness/systems.js';
 
 const one = { replies: 'one', timeout: 100_000 } as const;
 const upTo = (length: number): number[] => [...Array(length).keys()];
@@ -59,7 +59,7 @@ test.serial('R11: another holder answers if the contact does not', async (t) => 
 
 test.serial('R4: unanswered asks hold up no later call', async (t) => {
   t.timeout(120_000);
-  const node = system(t, memoryHub(), 'a', patient);
+  const node = system(t, memoryHub(), 'a');
   await read(spawnReplicated(node, count, 'g', { initialState: 0 }), Number);
   const ref = groupRef<boolean>(node, 'g');
   for (let i = 0; i < 2000; i++) ask(ref, false, one).catch(() => undefined);
@@ -72,7 +72,7 @@ test.serial('R4: unanswered asks hold up no later call', async (t) => {
 test.serial('R12: large replies wait for room', async (t) => {
   t.timeout(120_000);
   const [hub, large] = [memoryHub(), new Uint8Array(2 ** 21)];
-  const holder = system(t, hub, 'a', patient);
+  const holder = system(t, hub, 'a');
   let heldBytes = 0;
   const f = (n: number, _: unknown, ctx: Context): number => {
     for (const link of hostOf(holder).incarnation.core!.links.values())
@@ -80,7 +80,7 @@ test.serial('R12: large replies wait for room', async (t) => {
     return (ctx.reply(large), n);
   };
   await read(spawnReplicated(holder, f, 'g', { initialState: 0 }), Number);
-  const ref = groupRef(system(t, hub, 'b', patient), 'g');
+  const ref = groupRef(system(t, hub, 'b'), 'g');
   const lengths = await Promise.all(upTo(200).map(async () => (await ask<Uint8Array>(ref, 0, one))[0]?.value.length));
   t.deepEqual(new Set(lengths), new Set([large.length]));
   t.true(heldBytes <= 2 ** 26, `${heldBytes} bytes`);
@@ -88,6 +88,6 @@ test.serial('R12: large replies wait for room', async (t) => {
 
 test.serial('the error for a reply beyond the fixed limit advises no option', async (t) => {
   const f = (n: number, _: unknown, ctx: Context): number => (ctx.reply(new Uint8Array(2 ** 24)), n);
-  const ref = spawnReplicated(system(t, memoryHub(), 'a', patient), f, 'g', { initialState: 0 });
+  const ref = spawnReplicated(system(t, memoryHub(), 'a'), f, 'g', { initialState: 0 });
   await t.throwsAsync(ask(ref, 0, one), { message: /send it in parts, or keep it in the state/ });
 });

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
 import { memoryHub, multicast, spawnReplicated } from '../../actors/index.js';
-import { patient, system, viewOf } from '../harness/systems.js';
+import { system, viewOf } from '../harness/systems.js';
 
 /**
  * The most work in one round of the event loop, in milliseconds. The node's clock stalls but for that work, so the
@@ -15,7 +15,7 @@ async function longestRound(
   millisOf: (n: number) => number,
   messages = 1500,
 ): Promise<number> {
-  const node = system(t, memoryHub(), 'a', patient);
+  const node = system(t, memoryHub(), 'a');
   let [work, applied] = [0, 0];
   const apply = (state: number, n: number): number => {
     work += millisOf(n);
@@ -66,7 +66,7 @@ test.serial('so do they if quick and slow calls take turns', async (t) => {
 });
 
 test.serial('a quiet group does not wait for the backlogs of the others', async (t) => {
-  const node = system(t, memoryHub(), 'a', patient);
+  const node = system(t, memoryHub(), 'a');
   let work = 0;
   const apply = (state: number): number => ((work += 0.1), state + 1);
   const refs = Array.from({ length: 21 }, (_, i) => spawnReplicated(node, apply, `g${i}`, { initialState: 0 }));

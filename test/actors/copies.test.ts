@@ -12,7 +12,7 @@ import type * as nact from 'nact';
 import * as library from '../../actors/index.js';
 import { hosts } from '../../actors/host/registry.js';
 import { memoryHub } from '../../actors/index.js';
-import { rememberingLogger, patientSystem } from '../harness/systems.js';
+import { rememberingLogger, system } from '../harness/systems.js';
 
 const compiled = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -39,7 +39,7 @@ test("a system of another copy of nact does not start, and the error names the l
 
 test('the error for a system of another copy of the library says that there are two copies', async (t) => {
   const other = (await import(pathToFileURL(path.join(compiled, 'package/actors/index.js')).href)) as typeof library;
-  const node = patientSystem(t, memoryHub(), 'a');
+  const node = system(t, memoryHub(), 'a');
   const member = library.spawnReplicated(node, (sum: number, n: number) => sum + n, 'g', { initialState: 0 });
   const both = /two copies of nact-groups: .*--install-links/;
   t.throws(() => other.domain(node), { message: both });

@@ -21,7 +21,7 @@ import {
 } from '../../actors/index.js';
 import { memberOf } from '../../actors/host/registry.js';
 import type { Traced } from '../../lib/trace/format.js';
-import { append, patientSystem, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { append, cuttingHub, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 import { phrases } from '../harness/phrases.js';
 
@@ -37,19 +37,18 @@ interface Replica {
 /** What it returns replaces what was appended: 0 for nothing. */
 type Spoil = (name: string, message: number) => number;
 const nothing: Spoil = () => 0;
-/** `startNode` is for a test that needs an exclusion. The others must outlast a stall of their process. */
-type Props = ReplicatedProps<readonly number[], number> & { startNode: typeof system };
+type Props = ReplicatedProps<readonly number[], number>;
 
 async function replica(
   t: ExecutionContext,
   hub: MemoryHub,
   name: string,
   spoil: Spoil = nothing,
-  { startNode = patientSystem, ...props }: Partial<Props> = {},
+  props: Partial<Props> = {},
 ): Promise<Replica> {
   const { logger, lines } = rememberingLogger();
   const records: Traced[] = [];
-  const node = startNode(t, hub, name, { logger, trace: (record) => void records.push(record) });
+  const node = system(t, hub, name, { logger, trace: (record) => void records.push(record) });
   await ready(node);
   const f = (state: readonly number[], message: number) => append(state, spoil(name, message) || message);
   const ref = spawnReplicated(node, f, 'g', { initialState: [] as readonly number[], digests: 10, ...props });
@@ -127,12 +126,11 @@ test.serial("the oldest replica's state wins if two replicas differ, or if all o
 
 test.serial('replicas raise no alarm while members join, leave, are killed and come back', async (t) => {
   let isolated = '';
-  const hub = memoryHub(({ from, to }: Packet) => ({
+  const hub = cuttingHub(({ from, to }: Packet) => ({
     kind: isolated !== '' && (from === isolated) !== (to === isolated) ? 'drop' : 'pass',
   }));
   const props: Partial<Props> = {
     digests: 7,
-    startNode: system,
     onView: (state, view) => append(state, -view.members.length),
   };
   const replicas: Replica[] = [];

@@ -12,7 +12,7 @@ import {
   read,
   spawnReplicated,
 } from '../../actors/index.js';
-import { patient, system, viewOf } from '../harness/systems.js';
+import { system, viewOf } from '../harness/systems.js';
 import { patience, within } from '../harness/waiting.js';
 
 type Texts = GroupRef<{ text: string }, readonly string[]>;
@@ -25,7 +25,7 @@ const giving = (result: unknown): Codec => ({
 });
 
 test("a codec's result that is no bytes is refused, and harms no other group", async (t) => {
-  const node = system(t, memoryHub(), 'a', patient);
+  const node = system(t, memoryHub(), 'a');
   const sound = spawnReplicated(node, append, 'sound', { initialState: [] });
   const results = { ArrayBuffer: new ArrayBuffer(4), String: 'text', Undefined: undefined, Promise: Promise.resolve() };
   for (const [kind, result] of Object.entries(results)) {
@@ -42,7 +42,7 @@ test("a codec's result that is no bytes is refused, and harms no other group", a
 });
 
 test("a codec's list of anything but bytes is refused", (t) => {
-  const node = system(t, memoryHub(), 'a', patient);
+  const node = system(t, memoryHub(), 'a');
   for (const [result, item] of [
     [[Buffer.from('head'), Buffer.from('body')], 0],
     [[5, 'tea'], 1],
@@ -57,7 +57,7 @@ test("a codec's list of anything but bytes is refused", (t) => {
 });
 
 test('a codec may give its bytes as a list', async (t) => {
-  const node = system(t, memoryHub(), 'a', patient);
+  const node = system(t, memoryHub(), 'a');
   const proxy = new Proxy(Uint8Array.of(1, 255), { get: (bytes, key) => Reflect.get(bytes, key) as unknown });
   for (const [i, result] of [[1, 255], Int8Array.of(1, -1), Uint16Array.of(1, 255), proxy].entries()) {
     const ref = spawnReplicated(node, append, `g${i}`, { initialState: [], codec: giving(result) });
@@ -67,7 +67,7 @@ test('a codec may give its bytes as a list', async (t) => {
 });
 
 test('an ask whose getter sends a request and asks too: each gets its own end', async (t) => {
-  const node = system(t, memoryHub(), 'a', patient);
+  const node = system(t, memoryHub(), 'a');
   const [main, audit] = ['main', 'audit'].map((name) =>
     spawnReplicated(
       node,
@@ -98,7 +98,7 @@ test('an ask whose getter sends a request and asks too: each gets its own end', 
 });
 
 test('a message whose getter fills the queue is refused', async (t) => {
-  const node = system(t, memoryHub(), 'a', { ...patient, limits: { queueLengthMax: 10 } });
+  const node = system(t, memoryHub(), 'a', { limits: { queueLengthMax: 10 } });
   const ref = spawnReplicated(node, append, 'g', { initialState: [] });
   await viewOf(ref, 1);
   const numbers = Array.from({ length: 10 }, (_, i) => i);

@@ -10,7 +10,7 @@ import {
   status,
   type ReplicatedProps,
 } from '../../actors/index.js';
-import { first, rememberingLogger, patientSystem, viewOf } from '../harness/systems.js';
+import { first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 type Counts = Record<string, number>;
@@ -30,13 +30,13 @@ const load = async (): Promise<Counts> => {
 test('messages and joiners wait for a slow initial state', async (t) => {
   const hub = memoryHub();
   const props: ReplicatedProps<Counts, string> = { initialStateFunc: load };
-  const a = spawnReplicated(patientSystem(t, hub, 'a'), count, 'g', props);
+  const a = spawnReplicated(system(t, hub, 'a'), count, 'g', props);
   dispatch(a, 'loaded');
-  const b = spawnReplicated(patientSystem(t, hub, 'b'), count, 'g', props);
+  const b = spawnReplicated(system(t, hub, 'b'), count, 'g', props);
   t.deepEqual(await read(a, (state) => ({ ...state })), { loaded: 2 });
   await viewOf(b, 2);
   t.deepEqual(await read(b, (state) => ({ ...state }), { linearizable: true }), { loaded: 2 });
-  const plain = spawnMember(patientSystem(t, hub, 'c'), count, 'plain', { initialStateFunc: load });
+  const plain = spawnMember(system(t, hub, 'c'), count, 'plain', { initialStateFunc: load });
   dispatch(plain, 'loaded');
   t.deepEqual(await read(plain, (state) => state), { loaded: 2 });
 });
@@ -44,7 +44,7 @@ test('messages and joiners wait for a slow initial state', async (t) => {
 test('a member whose initial state cannot be loaded says why', async (t) => {
   const fail = async (): Promise<Counts> => Promise.reject(new Error('no database'));
   for (const spawn of [spawnReplicated, spawnMember]) {
-    const ref = spawn(patientSystem(t, memoryHub(), 'a'), count, 'g', { initialStateFunc: fail });
+    const ref = spawn(system(t, memoryHub(), 'a'), count, 'g', { initialStateFunc: fail });
     await first(status(ref), (value) => value === 'left');
     t.regex(explain(ref).why, /Error: no database$/);
   }
@@ -55,9 +55,9 @@ test('the log reports no lost state if the first member never had one', async (t
   const { logger, lines } = rememberingLogger();
   let fail: ((why: Error) => void) | undefined;
   const initialStateFunc = () => new Promise<Counts>((_, reject) => (fail = reject));
-  spawnReplicated(patientSystem(t, hub, 'a'), count, 'g', { initialStateFunc });
+  spawnReplicated(system(t, hub, 'a'), count, 'g', { initialStateFunc });
   await eventually(() => fail !== undefined, 'the first member');
-  const b = spawnReplicated(patientSystem(t, hub, 'b', { logger }), count, 'g', { initialStateFunc: load });
+  const b = spawnReplicated(system(t, hub, 'b', { logger }), count, 'g', { initialStateFunc: load });
   await first(status(b), (value) => value === 'transferring');
   fail?.(new Error('no database'));
   t.deepEqual(await read(b, (state) => state), { loaded: 1 });
@@ -74,13 +74,13 @@ test('reset waits for the initial state too', async (t) => {
     return count(state, key);
   };
   const props: ReplicatedProps<Counts, string> = { initialStateFunc: load, onCrash: (_msg, _error, ctx) => ctx.reset };
-  const ref = spawnReplicated(patientSystem(t, memoryHub(), 'a'), f, 'g', props);
+  const ref = spawnReplicated(system(t, memoryHub(), 'a'), f, 'g', props);
   for (const key of ['x', 'bad', 'y']) dispatch(ref, key);
   t.deepEqual(await read(ref, (state) => state), { loaded: 1, y: 1 });
 });
 
 test('two actors that begin with one object get a state each, and the object stays unchanged', async (t) => {
-  const node = patientSystem(t, memoryHub(), 'a');
+  const node = system(t, memoryHub(), 'a');
   const shared: Counts = { a: 0 };
   const ways: readonly ReplicatedProps<Counts, string>[] = [
     { initialState: shared },

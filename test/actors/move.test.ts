@@ -3,18 +3,9 @@
  * gone on without it, and not before.
  */
 import test from 'ava';
-import {
-  domain,
-  leaveDomain,
-  memory,
-  multicast,
-  read,
-  spawnReplicated,
-  type MemoryHub,
-  memoryHub,
-} from '../../actors/index.js';
+import { domain, leaveDomain, memory, multicast, read, spawnReplicated, type MemoryHub } from '../../actors/index.js';
 import type { TransportFactory, TransportHandlers } from '../../transport/transport.js';
-import { append, cuttable, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { append, cuttable, cuttingHub, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 import { hostOf } from '../../actors/host/registry.js';
 
@@ -65,7 +56,7 @@ test('a moved node begins a new incarnation when it hears that the others have g
 test('a moved node takes its new address if it has learned of its exclusion at the old one', async (t) => {
   const deaf = new Set<string>();
   const mute = new Set<string>();
-  const hub = memoryHub(({ from, to }) => ({ kind: mute.has(from) || deaf.has(to) ? 'drop' : 'pass' }));
+  const hub = cuttingHub(({ from, to }) => ({ kind: mute.has(from) || deaf.has(to) ? 'drop' : 'pass' }));
   const { transport, opened, closed } = watched(hub);
   const nodes = [system(t, hub, 'a'), system(t, hub, 'b'), system(t, hub, 'c', { transport })];
   const refs = nodes.map((node) => spawnReplicated(node, append, 'g', { initialState: [] }));

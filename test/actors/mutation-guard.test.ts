@@ -19,7 +19,7 @@ import {
   type MemoryHub,
 } from '../../actors/index.js';
 import { testDomain, type TestDomain } from '../../actors/testkit/index.js';
-import { rememberingLogger, patientSystem, viewOf } from '../harness/systems.js';
+import { rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 interface Item {
@@ -72,7 +72,7 @@ async function pair(t: ExecutionContext, f: typeof inPlace): Promise<Pair> {
   const hub = memoryHub();
   const { logger, lines } = rememberingLogger();
   const [a, b] = ['a', 'b'].map((name) =>
-    spawnReplicated(patientSystem(t, hub, name, { logger }), f, 'g', { initialStateFunc: empty }),
+    spawnReplicated(system(t, hub, name, { logger }), f, 'g', { initialStateFunc: empty }),
   ) as [GroupRef<Item, State>, GroupRef<Item, State>];
   await viewOf(a, 2);
   for (const id of [3, 1, 2]) await multicast(a, { id, tags: ['x'] }).stable;
@@ -108,7 +108,7 @@ test('a program cannot make its replica differ by changing what it has read', as
     }
     (await read(a, ({ items }) => items)).push({ id: 9, tags: [] });
     await multicast(a, { id: 4, tags: [] }).stable;
-    const c = spawnReplicated(patientSystem(t, hub, 'c'), f, 'g', { initialStateFunc: empty });
+    const c = spawnReplicated(system(t, hub, 'c'), f, 'g', { initialStateFunc: empty });
     const all = await digests(a, b, c);
     t.is(new Set(all).size, 1);
     t.deepEqual(await read(c, ({ items }) => items.map(({ id }) => id)), [3, 1, 2, 4]);
@@ -142,7 +142,7 @@ test("a function's later changes to its state stay", async (t) => {
     timers.push(() => state.delete(key));
     return state.set(key, { n: 1 });
   };
-  const ref = spawnReplicated(patientSystem(t, hub, 'a'), f, 'g', { initialState: new Map() });
+  const ref = spawnReplicated(system(t, hub, 'a'), f, 'g', { initialState: new Map() });
   for (const key of ['x', 'y']) await multicast(ref, key).delivered;
   t.deepEqual(await read(ref, (state) => state.get('x')), { n: 1 });
   timers[0]?.();
@@ -155,7 +155,7 @@ test('a replica fetches a large state anew if a reader changed it', async (t) =>
   type Rows = Record<string, { n: number }>;
   const initialState: Rows = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`k${i}`, { n: i }]));
   const f = (state: Rows, key: string): Rows => ({ ...state, [key]: { n: -1 } });
-  const [a, b] = ['a', 'b'].map((name) => spawnReplicated(patientSystem(t, hub, name), f, 'g', { initialState })) as [
+  const [a, b] = ['a', 'b'].map((name) => spawnReplicated(system(t, hub, name), f, 'g', { initialState })) as [
     GroupRef<string, Rows>,
     GroupRef<string, Rows>,
   ];
@@ -184,7 +184,7 @@ async function usersAt(t: ExecutionContext, n: number) {
   const { logger, lines } = rememberingLogger();
   const f = (state: Users, last: number): Users => ({ ...state, last });
   const props = { initialState: usersOf(n) };
-  const [a] = ['a', 'b'].map((name) => spawnReplicated(patientSystem(t, hub, name, { logger }), f, 'g', props)) as [
+  const [a] = ['a', 'b'].map((name) => spawnReplicated(system(t, hub, name, { logger }), f, 'g', props)) as [
     GroupRef<number, Users>,
   ];
   await viewOf(a, 2);
@@ -242,7 +242,7 @@ test.serial('a read may change a list that it has made itself', async (t) => {
 test('onDirect cannot change a replicated state', async (t) => {
   const hub = memoryHub();
   const [a] = ['a', 'b'].map((name) =>
-    spawnReplicated(patientSystem(t, hub, name), inPlace, 'g', {
+    spawnReplicated(system(t, hub, name), inPlace, 'g', {
       initialStateFunc: empty,
       onDirect: async (state) => {
         state.seen.add(77);
@@ -265,7 +265,7 @@ test.serial("a query's answer is a copy", async (t) => {
     ctx.reply(state);
     return [...state, item];
   };
-  const ref = spawnReplicated(patientSystem(t, hub, 'a'), f, 'g', { initialState: [{ id: 1, tags: [] }] });
+  const ref = spawnReplicated(system(t, hub, 'a'), f, 'g', { initialState: [{ id: 1, tags: [] }] });
   await viewOf(ref, 1);
   const answer = (await query(ref, () => ({ id: 2, tags: [] }), 10_000)) as Item[];
   t.deepEqual(answer, [{ id: 1, tags: [] }]);

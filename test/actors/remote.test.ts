@@ -30,7 +30,7 @@ import { inside } from '../../actors/host/nact/nact-internals.js';
 import { receiveRemote } from '../../actors/messages/remote.js';
 import { encodeValue } from '../../actors/codec/values.js';
 import type { NodeId } from '../../lib/ids.js';
-import { rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { cuttingHub, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually, patience } from '../harness/waiting.js';
 
 type Any = Ref<unknown>;
@@ -288,7 +288,7 @@ test.serial(
     let cut = false;
     const addresses = new Map<string, string>();
     const away = ({ from, to }: Packet) => cut && (from === addresses.get('c') || to === addresses.get('c'));
-    const hub = memoryHub((packet) => (away(packet) ? { kind: 'drop' } : { kind: 'pass' }));
+    const hub = cuttingHub((packet) => (away(packet) ? { kind: 'drop' } : { kind: 'pass' }));
     const [a, b, c] = (await homes(t, 3, hub)) as [Home, Home, Home];
     for (const { name, address } of hosts.get(inside(a.system).name)?.domain.value?.nodes ?? [])
       addresses.set(name, address);

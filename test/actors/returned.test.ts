@@ -11,7 +11,7 @@ import {
   type GroupRef,
   type ReplicatedProps,
 } from '../../actors/index.js';
-import { rememberingLogger, patientSystem, viewOf } from '../harness/systems.js';
+import { rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { phrases } from '../harness/phrases.js';
 
 type Add = { readonly type: 'add' | 'of a newer version'; readonly n: number };
@@ -24,9 +24,7 @@ async function pair<State>(
 ): Promise<{ readonly refs: readonly GroupRef<Add, State>[]; readonly lines: readonly string[] }> {
   const hub = memoryHub();
   const { logger, lines } = rememberingLogger();
-  const refs = ['a', 'b'].map((name) =>
-    spawnReplicated(patientSystem(t, hub, name, { logger }), f, 'g', props as never),
-  );
+  const refs = ['a', 'b'].map((name) => spawnReplicated(system(t, hub, name, { logger }), f, 'g', props as never));
   await Promise.all(refs.map((ref) => viewOf(ref, 2)));
   return { refs, lines };
 }
@@ -89,7 +87,7 @@ test('a state that begins as undefined may become undefined again, without a log
 });
 
 test("a plain member's state is what its function returns, as in nact", async (t) => {
-  const node = patientSystem(t, memoryHub(), 'a');
+  const node = system(t, memoryHub(), 'a');
   const ref = spawnMember(node, (_state: number | undefined, _message: number) => undefined, 'g', { initialState: 1 });
   await multicast(ref, 1).delivered;
   t.is(await read(ref, (state) => state), undefined);

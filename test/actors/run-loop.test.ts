@@ -5,12 +5,12 @@ import { hostOf } from '../../actors/host/registry.js';
 import { Budget, RunLoop, type Scheduler } from '../../actors/host/runtime/run-loop.js';
 import { explain, memoryHub, multicast, read, ready, spawnReplicated, deliveries } from '../../actors/index.js';
 import { nextTick } from '../../lib/partitions/node.js';
-import { append, patient, system, viewOf } from '../harness/systems.js';
+import { append, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 /** A group of one, whose run loop is idle. */
 async function idleMember(t: ExecutionContext, hub = memoryHub()) {
-  const node = system(t, hub, 'a', patient);
+  const node = system(t, hub, 'a');
   const ref = spawnReplicated(node, append, 'list', { initialState: [] });
   await viewOf(ref, 1);
   const host = hostOf(node);
@@ -22,7 +22,7 @@ test.serial('the multicasts of one callback leave in one packet, before the even
   const hub = memoryHub();
   const { ref, host } = await idleMember(t, hub);
   // a member that is alone sends no frames
-  const other = spawnReplicated(system(t, hub, 'b', patient), append, 'list', { initialState: [] });
+  const other = spawnReplicated(system(t, hub, 'b'), append, 'list', { initialState: [] });
   await Promise.all([viewOf(ref, 2), viewOf(other, 2)]);
   // a tick that is due would wait for the event loop, so the clock stalls before the next one
   const { runtime } = host;
@@ -162,7 +162,7 @@ test.serial('shutdownAfter does not end a member whose message waits behind thos
 });
 
 test.serial('code that subscribes once its node is ready misses no delivery', async (t) => {
-  const node = system(t, memoryHub(), 'a', patient);
+  const node = system(t, memoryHub(), 'a');
   const ref = spawnReplicated(node, append, 'list', { initialState: [] });
   const { delivered } = multicast(ref, 1);
   await ready(node);

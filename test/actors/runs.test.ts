@@ -17,7 +17,7 @@ import {
   type ReplicatedProps,
 } from '../../actors/index.js';
 import { memberOf } from '../../actors/host/registry.js';
-import { rememberingLogger, patientSystem, viewOf } from '../harness/systems.js';
+import { rememberingLogger, system, viewOf } from '../harness/systems.js';
 
 type Log = readonly number[];
 type Props = ReplicatedProps<Log, number>;
@@ -37,7 +37,7 @@ interface Pair {
 async function pair(t: ExecutionContext, f: GroupFunc<Log, number>, props: Props = {}): Promise<Pair> {
   const hub = memoryHub();
   const { logger, lines } = rememberingLogger();
-  const systems = ['a', 'b'].map((name) => patientSystem(t, hub, name, { logger }));
+  const systems = ['a', 'b'].map((name) => system(t, hub, name, { logger }));
   const refs = systems.map((each) => spawnReplicated(each, f, 'g', { initialState: [], ...props }));
   await Promise.all(refs.map((ref) => viewOf(ref, 2)));
   return { refs: refs as unknown as Pair['refs'], systems, lines };
@@ -169,7 +169,7 @@ test('a query in the middle gets its reply', async (t) => {
 test('byte arrays of a burst stay as they were sent, and a detached one is refused without a trace', async (t) => {
   const hub = memoryHub();
   const keep = (all: Uint8Array[], bytes: Uint8Array) => (all.push(bytes), all);
-  const refs = ['a', 'b'].map((name) => spawnReplicated(patientSystem(t, hub, name), keep, 'g', { initialState: [] }));
+  const refs = ['a', 'b'].map((name) => spawnReplicated(system(t, hub, name), keep, 'g', { initialState: [] }));
   await Promise.all(refs.map((ref) => viewOf(ref, 2)));
   const [a] = refs as [(typeof refs)[number]];
   const detached = new Uint8Array(1);

@@ -20,7 +20,7 @@ import {
   type TransportFactory,
 } from '../../actors/index.js';
 import type { Packet } from '../../transport/memory.js';
-import { append, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { append, cuttingHub, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 test.serial('a member leaves its group on leave, and when its actor, an ancestor or the system stops', async (t) => {
@@ -108,7 +108,7 @@ test.serial(
   'a node that nobody hears is excluded, wedges, and comes back as a new incarnation with the state',
   async (t) => {
     let isolated = '';
-    const hub = memoryHub(({ from, to }: Packet) => ({
+    const hub = cuttingHub(({ from, to }: Packet) => ({
       kind: isolated !== '' && (from === isolated) !== (to === isolated) ? 'drop' : 'pass',
     }));
     const nodes = [];
@@ -139,7 +139,7 @@ test.serial(
 
 test.serial('an excluded node with rejoin: false stays out, and says so', async (t) => {
   let isolated = '';
-  const hub = memoryHub(({ from, to }: Packet) => ({
+  const hub = cuttingHub(({ from, to }: Packet) => ({
     kind: isolated !== '' && (from === isolated) !== (to === isolated) ? 'drop' : 'pass',
   }));
   const nodes = [];
@@ -160,7 +160,7 @@ test.serial('an excluded node with rejoin: false stays out, and says so', async 
 
 test.serial('a successor joins once if its node is excluded while the former member stops', async (t) => {
   let isolated = '';
-  const hub = memoryHub(({ from, to }: Packet) => ({
+  const hub = cuttingHub(({ from, to }: Packet) => ({
     kind: isolated !== '' && (from === isolated) !== (to === isolated) ? 'drop' : 'pass',
   }));
   const remembered = rememberingLogger();

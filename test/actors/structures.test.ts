@@ -31,7 +31,7 @@ import {
 } from '../../actors/codec/structures.js';
 import { decodeWith, encodeValue, encodeWith } from '../../actors/codec/values.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
-import { first, patient, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { cuttingHub, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 import { phrases } from '../harness/phrases.js';
 
@@ -222,7 +222,7 @@ async function settled(t: { deepEqual(a: unknown, b: unknown): void }, refs: rea
 test.serial('members agree on the structures, and a joiner gets them with the state', async (t) => {
   const hub = memoryHub();
   const { logger, lines } = rememberingLogger();
-  const nodes = ['a', 'b', 'c'].map((name) => system(t, hub, name, { ...patient, logger }));
+  const nodes = ['a', 'b', 'c'].map((name) => system(t, hub, name, { logger }));
   const props = { initialState: [] as Orders };
   const [a, b] = nodes.slice(0, 2).map((node) => spawnReplicated(node, collect, 'g', props)) as [
     GroupRef<Order, Orders>,
@@ -249,7 +249,7 @@ test.serial('members agree on the structures, and a joiner gets them with the st
 
 test.serial("a member gets the group's table after a reset and in a new incarnation", async (t) => {
   let isolated = '';
-  const hub = memoryHub(({ from, to }: Packet) => ({
+  const hub = cuttingHub(({ from, to }: Packet) => ({
     kind: isolated !== '' && (from === isolated) !== (to === isolated) ? 'drop' : 'pass',
   }));
   const { logger, lines } = rememberingLogger();

@@ -23,7 +23,7 @@ import {
   type MemoryHub,
   type ReplicatedProps,
 } from '../../actors/index.js';
-import { append, first, rememberingLogger, patientSystem, viewOf } from '../harness/systems.js';
+import { append, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 type Numbers = readonly number[];
@@ -41,7 +41,7 @@ function member(
   props: ReplicatedProps<Numbers, number> = {},
   f = fussy,
 ): GroupRef<number, Numbers> {
-  return spawnReplicated(patientSystem(t, hub, name), f, 'g', { initialState: [], ...props });
+  return spawnReplicated(system(t, hub, name), f, 'g', { initialState: [], ...props });
 }
 
 test.serial('resume: onCrash sees the one message that threw, and the actor goes on with the next', async (t) => {
@@ -119,7 +119,7 @@ test.serial('stop: the replica leaves its group, and the others go on', async (t
 test.serial(
   'a member that is stopped before it has joined fails its waiting messages, and the next one goes on',
   async (t) => {
-    const at = patientSystem(t, memoryHub(), 'a');
+    const at = system(t, memoryHub(), 'a');
     const one = spawnReplicated(at, append, 'g', { initialState: [] });
     await multicast(one, 1).stable;
     void leave(one);
@@ -146,7 +146,7 @@ test.serial('a linearizable read that waits through a reset reads the new state'
   let open = (): void => undefined;
   const gate = new Promise<void>((resolve) => (open = resolve));
   const b = spawnReplicated(
-    patientSystem(t, hub, 'b'),
+    system(t, hub, 'b'),
     async (state: Numbers, message: number): Promise<Numbers> => {
       if (message === 13) {
         await gate;
@@ -195,7 +195,7 @@ test.serial(
     };
     for (const [group, f] of Object.entries({ fussy, later })) {
       const [a, b] = ['a', 'b'].map((name) =>
-        spawnReplicated(patientSystem(t, hub, `${name}-${group}`, { logger, domain: group }), f, group, {
+        spawnReplicated(system(t, hub, `${name}-${group}`, { logger, domain: group }), f, group, {
           initialState: [],
         }),
       ) as [GroupRef<number, Numbers>, GroupRef<number, Numbers>];
@@ -207,7 +207,7 @@ test.serial(
       const queried = query(b as Ref<number>, () => 13, 10_000);
       await t.throwsAsync(queried, { instanceOf: AskFailed, message: /its function threw: thirteen/ });
       await multicast(b, 2).stable;
-      const c = spawnReplicated(patientSystem(t, hub, `c-${group}`, { logger, domain: group }), f, group, {
+      const c = spawnReplicated(system(t, hub, `c-${group}`, { logger, domain: group }), f, group, {
         initialState: [],
       });
       for (const each of [a, b, c]) t.deepEqual(await read(each, (state) => state, { linearizable: true }), [1, 2]);
@@ -249,7 +249,7 @@ test.serial('an onView that always throws stops nobody, and hides no view', asyn
 
 test.serial('the log shows what was thrown, also if it is no Error', async (t) => {
   const { logger, lines } = rememberingLogger();
-  const node = patientSystem(t, memoryHub(), 'a', { logger });
+  const node = system(t, memoryHub(), 'a', { logger });
   const f = (_state: null, message: object): null => {
     // as programs without types do
     // eslint-disable-next-line @typescript-eslint/only-throw-error
@@ -305,14 +305,14 @@ test.serial('a child that escalates to a replicated actor without onCrash stops 
     ctx.reply(ctx.children.size);
     return [...state, message];
   };
-  const ref = spawnReplicated(patientSystem(t, memoryHub(), 'a'), f, 'g', { initialState: [] });
+  const ref = spawnReplicated(system(t, memoryHub(), 'a'), f, 'g', { initialState: [] });
   await ask(ref, 1, { replies: 'one' });
   await eventually(async () => (await ask(ref, 2, { replies: 'one' }))[0]?.value === 0, 'the child is gone');
   t.is(await read(ref, ([first]) => first), 1);
 });
 
 test.serial("a plain member has nact's default policy, and stops", async (t) => {
-  const ref = spawnMember(patientSystem(t, memoryHub(), 'a'), fussy, 'g', { initialState: [] });
+  const ref = spawnMember(system(t, memoryHub(), 'a'), fussy, 'g', { initialState: [] });
   dispatch(ref, 13);
   await first(status(ref), (value) => value === 'left');
   t.regex(explain(ref).why, /^its function threw: Error: /);
@@ -359,7 +359,7 @@ test.serial('reset: the last member of a group starts from its initial state', a
 test.serial('reset: a plain member starts from its own initial state', async (t) => {
   const hub = memoryHub();
   const refs = ['a', 'b'].map((name) =>
-    spawnMember(patientSystem(t, hub, name), fussy, 'g', {
+    spawnMember(system(t, hub, name), fussy, 'g', {
       initialStateFunc: () => [0],
       onCrash: (_message, _error, ctx) => ctx.reset,
     }),
@@ -371,7 +371,7 @@ test.serial('reset: a plain member starts from its own initial state', async (t)
 
 test.serial('escalate: the parent decides', async (t) => {
   for (const decision of ['stop', 'resume', 'resetChild', 'stopChild'] as const) {
-    const node = patientSystem(t, memoryHub(), 'a');
+    const node = system(t, memoryHub(), 'a');
     let child: GroupRef<number, Numbers> | undefined;
     const seen: unknown[] = [];
     const parent = spawn(
@@ -402,7 +402,7 @@ test.serial('escalate: the parent decides', async (t) => {
 });
 
 test.serial('stopAll and resetAll reach the siblings', async (t) => {
-  const node = patientSystem(t, memoryHub(), 'a');
+  const node = system(t, memoryHub(), 'a');
   const one = spawnReplicated(node, fussy, 'one', {
     initialState: [],
     onCrash: (_message, _error, ctx) => ctx.resetAll,
@@ -425,7 +425,7 @@ test.serial('an error in an asynchronous function, onView or onDirect is a crash
   const hub = memoryHub();
   let views = 0;
   const ref = spawnReplicated(
-    patientSystem(t, hub, 'a'),
+    system(t, hub, 'a'),
     async (state: Numbers, message: number, _ctx: Context) => {
       await Promise.resolve();
       return fussy(state, message);
@@ -447,7 +447,7 @@ test.serial('an error in an asynchronous function, onView or onDirect is a crash
   t.is(view, 'active');
   for (const message of [13, 5]) dispatch(ref, message);
   t.deepEqual(await read(ref, (state) => state), [5]);
-  await viewOf(spawnReplicated(patientSystem(t, hub, 'b'), append, 'g', { initialState: [] }), 2);
+  await viewOf(spawnReplicated(system(t, hub, 'b'), append, 'g', { initialState: [] }), 2);
   const both = await viewOf(ref, 2);
   dispatch(both.members[0]?.ref as Ref<unknown>, 'x');
   await eventually(() => crashes.length === 3, 'three crashes');

@@ -14,7 +14,7 @@ import {
   type ReplicatedProps,
   type TransferProgress,
 } from '../../actors/index.js';
-import { first, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { cuttingHub, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 import { phrases } from '../harness/phrases.js';
 
@@ -281,11 +281,11 @@ test.serial('a state in pieces arrives no faster than the joiner restores it', a
 });
 
 /** A hub on which the donor of a state to the node at `joiner` is cut off as it sends its nth chunk. */
-function cuttingHub(joiner: string, chunk: number) {
+function donorCuttingHub(joiner: string, chunk: number) {
   let donor: string | undefined;
   let seen = 0;
   let healed = false;
-  const hub = memoryHub(({ kind, from, to, bytes }) => {
+  const hub = cuttingHub(({ kind, from, to, bytes }) => {
     if (kind === 'stream' && to === joiner && bytes.length > rowBytes && (donor === undefined || from === donor)) {
       seen += 1;
       if (seen === chunk) donor = from;
@@ -299,7 +299,7 @@ for (const chunk of [1, 2, 3, 7, 16, 17, 25, 32, 33, 34]) {
   test.serial(
     `another member replaces a donor that dies at chunk ${chunk}, and the joiner restores the state anew`,
     async (t) => {
-      const { hub, donor, heal } = cuttingHub('memory:4', chunk);
+      const { hub, donor, heal } = donorCuttingHub('memory:4', chunk);
       const calls: Call[] = [];
       const initialState = rowsOf(200);
       const [a, b, c] = ['a', 'b', 'c'].map((name) =>

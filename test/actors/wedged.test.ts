@@ -27,7 +27,7 @@ import {
 import { forceOn } from '../../actors/node/forcing.js';
 import type { Host } from '../../actors/host/host.js';
 import { systemRuntime } from '../../actors/host/runtime/runtime.js';
-import { append, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { append, cuttingHub, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 type Log = readonly number[];
@@ -55,7 +55,7 @@ async function stage(
   let islands: readonly (readonly string[])[] = [names];
   const addresses = new Map<string, string>();
   const islandOf = (address: string) => islands.findIndex((island) => island.includes(addresses.get(address) ?? ''));
-  const hub = memoryHub(({ from, to }) => {
+  const hub = cuttingHub(({ from, to }) => {
     const [one, other] = [islandOf(from), islandOf(to)];
     return {
       kind: islands.length === 1 && islands[0] === names ? 'pass' : one >= 0 && one === other ? 'pass' : 'drop',

@@ -35,10 +35,19 @@ export function rememberingLogger(): { logger: Logger; lines: string[] } {
   return { logger, lines };
 }
 
+const cuttingHubs = new WeakSet<MemoryHub>();
+
+/** A network whose rule cuts nodes off. Its systems have a short timeout, so that they exclude such a node soon. */
+export const cuttingHub: typeof memoryHub = (rule) => {
+  const hub = memoryHub(rule);
+  cuttingHubs.add(hub);
+  return hub;
+};
+
 /** A network of which nodes can be cut off: to the others they are as good as killed. */
 export function cuttable(t: ExecutionContext): { readonly hub: MemoryHub; readonly cut: (node: Ref<never>) => void } {
   const off = new Set<string>();
-  const hub = memoryHub(({ from, to }) => ({ kind: off.has(from) || off.has(to) ? 'drop' : 'pass' }));
+  const hub = cuttingHub(({ from, to }) => ({ kind: off.has(from) || off.has(to) ? 'drop' : 'pass' }));
   const cut = (node: Ref<never>) => {
     // so that it can leave
     t.teardown(() => off.clear());
@@ -51,12 +60,12 @@ export function cuttable(t: ExecutionContext): { readonly hub: MemoryHub; readon
 }
 
 /**
- * Options for tests in which no node fails. With the usual short timeout their members would wedge whenever a busy
+ * Options for tests in which no node fails. With a short timeout their members would wedge whenever a busy
  * machine or an assertion holds up the process.
  */
 export const patient = { detector: { heartbeat: 50, timeout: 20_000, discovery: 100 } } as const;
 
-/** A system on the hub. */
+/** A system on the hub. It is {@link patient}, unless that is a {@link cuttingHub}. */
 export function system(
   t: ExecutionContext,
   hub: MemoryHub,
@@ -69,7 +78,7 @@ export function system(
       name,
       transport: memory(hub),
       logger: rememberingLogger().logger,
-      detector: { heartbeat: 50, timeout: 400, discovery: 100 },
+      detector: cuttingHubs.has(hub) ? { ...patient.detector, timeout: 400 } : patient.detector,
       ...options,
     }),
   );
@@ -82,9 +91,6 @@ export function system(
   });
   return ref;
 }
-
-/** A {@link system} that is {@link patient}. */
-export const patientSystem: typeof system = (t, hub, name, options) => system(t, hub, name, { ...patient, ...options });
 
 /** The first value that fits. */
 export function first<T>(source: Observable<T>, fits: (value: T) => boolean): Promise<T> {

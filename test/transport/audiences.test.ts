@@ -19,7 +19,7 @@ import { channelEndpoint } from '../../transport/udp/channels.js';
 import { describePacket } from '../harness/packets.js';
 import { freePort } from '../harness/ports.js';
 import { stageOf } from '../harness/stage.js';
-import { patient, system, viewOf } from '../harness/systems.js';
+import { system, viewOf } from '../harness/systems.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
 import { startNats, whyNoNats } from './nats/server.js';
 
@@ -85,7 +85,7 @@ async function play(
   const nodes = [];
   for (const [i, own] of counts.entries()) {
     const transport = counting(transportOf(i), own);
-    nodes.push(system(t, memoryHub(), `n${i}`, { ...patient, domain, transport, ...options }));
+    nodes.push(system(t, memoryHub(), `n${i}`, { domain, transport, ...options }));
     await ready(nodes[i]!);
   }
   const refs = nodes

@@ -6,7 +6,7 @@ import { start } from 'nact';
 import { SessionStore } from '../../../actors/adapters/express-session.js';
 import * as present from '../../../actors/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
-import { patient, rememberingLogger, patientSystem } from '../../harness/systems.js';
+import { patient, rememberingLogger, system } from '../../harness/systems.js';
 import { lastRelease, load, needing } from '../../system/processes/release.js';
 import { expressSite, logIn, nobody, seenBy, testSessions, usersOf } from './sites.js';
 
@@ -14,10 +14,10 @@ testSessions(test, (t, node, options) => expressSite(t, new SessionStore(node, o
 
 test.serial('a program may write an id anew, but not with the copy that it has read', async (t) => {
   const hub = present.memoryHub();
-  const node = patientSystem(t, hub, 'a');
+  const node = system(t, hub, 'a');
   const store = new SessionStore(node);
   // with a second replica no write ends within the round of the event loop that it began in
-  await Promise.all([store.ready(), new SessionStore(patientSystem(t, hub, 'b')).ready()]);
+  await Promise.all([store.ready(), new SessionStore(system(t, hub, 'b')).ready()]);
   const get = promisify(store.get.bind(store));
   const set = promisify(store.set.bind(store));
   const pattern: SessionData = { cookie: { originalMaxAge: null } };
@@ -50,7 +50,7 @@ test.serial('a program may write an id anew, but not with the copy that it has r
 });
 
 test.serial('a touch that nobody waits for does not undo a shorter end that is saved meanwhile', async (t) => {
-  const node = patientSystem(t, present.memoryHub(), 'a');
+  const node = system(t, present.memoryHub(), 'a');
   const [store, map] = [new SessionStore(node), sharedMap<string>(node, 'sessions')];
   const endingIn = (millis: number) => ({ cookie: { originalMaxAge: millis, expires: new Date(Date.now() + millis) } });
   await promisify(store.set.bind(store))('ann', endingIn(3_600_000));
@@ -63,7 +63,7 @@ test.serial('a touch that nobody waits for does not undo a shorter end that is s
 });
 
 test.serial('a touch moves the end of the stored cookie, and of nothing that has ended', async (t) => {
-  const store = new SessionStore(patientSystem(t, present.memoryHub(), 'a'));
+  const store = new SessionStore(system(t, present.memoryHub(), 'a'));
   const get = promisify(store.get.bind(store));
   const touch = promisify(store.touch.bind(store));
   const cookieFor = (millis: number) => ({ originalMaxAge: 60_000, expires: new Date(Date.now() + millis) });
@@ -83,7 +83,7 @@ needing(test.serial, lastRelease)('a store of the previous release shares the se
   t.teardown(() => older.leaveDomain(node));
   const old = await expressSite(t, new adapter.SessionStore(node));
   const [ann, bob] = [await logIn(old), await logIn(old, 'bob')];
-  const current = await expressSite(t, new SessionStore(patientSystem(t, hub, 'new')));
+  const current = await expressSite(t, new SessionStore(system(t, hub, 'new')));
 
   await current.request(bob, ({ data }) => (data.page = 'new'));
   await current.request(ann, async ({ data }) => {

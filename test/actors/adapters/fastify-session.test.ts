@@ -5,7 +5,7 @@ import Fastify from 'fastify';
 import { FastifySessionStore } from '../../../actors/adapters/fastify-session.js';
 import { domain, InvalidOption, memory, memoryHub, NotAMember } from '../../../actors/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
-import { first, patient, patientSystem } from '../../harness/systems.js';
+import { first, patient, system } from '../../harness/systems.js';
 import { canRegenerate, fastifySite } from './fastify-site.js';
 import { testSessions } from './sites.js';
 
@@ -13,7 +13,7 @@ testSessions(test, fastifySite, canRegenerate);
 
 test.serial('the store closes with its app, and so does its node', async (t) => {
   const hub = memoryHub();
-  const other = patientSystem(t, hub, 'other');
+  const other = system(t, hub, 'other');
   const app = Fastify();
   const node = { domain: 'd', transport: memory(hub), ...patient };
   const store = new FastifySessionStore(node, { app });
@@ -29,7 +29,7 @@ test.serial('the store closes with its app, and so does its node', async (t) => 
 });
 
 test.serial('one of two competing generations wins, and a session ends with its cookie', async (t) => {
-  const node = patientSystem(t, memoryHub(), 'a');
+  const node = system(t, memoryHub(), 'a');
   const [one, two] = [new FastifySessionStore(node), new FastifySessionStore(node)];
   const swap = (store: FastifySessionStore, from: string, generation: string) =>
     promisify<string, string, object, void>(store.compareAndSet.bind(store))('ann', from, {

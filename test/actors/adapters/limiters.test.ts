@@ -13,7 +13,7 @@ import {
 } from '../../../actors/adapters/fastify-rate-limit.js';
 import { hostOf } from '../../../actors/host/registry.js';
 import { memoryHub } from '../../../actors/index.js';
-import { patientSystem } from '../../harness/systems.js';
+import { system } from '../../harness/systems.js';
 import { trio } from '../toolkit/trio.js';
 
 const plugin = createRequire(import.meta.url)('@fastify/rate-limit/package.json') as { version: string };
@@ -128,7 +128,7 @@ function servers(t: ExecutionContext) {
   const hub = memoryHub();
   let count = 0;
   return async (options: RateLimitPluginOptions, ofStore?: FastifyRateLimitOptions) => {
-    const node = patientSystem(t, hub, `n${++count}`);
+    const node = system(t, hub, `n${++count}`);
     const store = rateLimitStore(node, ofStore);
     const app = Fastify().addHook('onClose', () => store.close());
     t.teardown(() => app.close());

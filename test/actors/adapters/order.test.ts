@@ -5,7 +5,7 @@ import type { SessionData } from 'express-session';
 import { SessionStore } from '../../../actors/adapters/express-session.js';
 import { KeyvStore } from '../../../actors/adapters/keyv.js';
 import { memoryHub } from '../../../actors/index.js';
-import { patient, system } from '../../harness/systems.js';
+import { system } from '../../harness/systems.js';
 import { trio } from '../toolkit/trio.js';
 
 const lasting = (millis: number): SessionData => ({
@@ -15,7 +15,7 @@ const lasting = (millis: number): SessionData => ({
 
 for (const options of [{}, { shards: 2 }]) {
   test.serial(`Keyv: clear and long lists keep their places: ${JSON.stringify(options)}`, async (t) => {
-    const store = new KeyvStore(system(t, memoryHub(), 'a', patient), options);
+    const store = new KeyvStore(system(t, memoryHub(), 'a'), options);
     const calls = [store.set('old', 1), store.clear(), store.set('new', 2), store.getMany(['old', 'new'])];
     t.deepEqual((await Promise.all(calls))[3], [undefined, 2]);
     const keys = Array.from({ length: 1001 }, (_, n) => `${n}`);
@@ -27,7 +27,7 @@ for (const options of [{}, { shards: 2 }]) {
   });
 
   test.serial(`sessions: saves, touches and reads keep their places: ${JSON.stringify(options)}`, async (t) => {
-    const store = new SessionStore(system(t, memoryHub(), 'a', patient), options);
+    const store = new SessionStore(system(t, memoryHub(), 'a'), options);
     const [set, touch] = [promisify(store.set.bind(store)), promisify(store.touch.bind(store))];
     const get = promisify(store.get.bind(store));
     const [hour, day] = [3_600_000, 86_400_000];

@@ -4,7 +4,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { ServerOptions } from 'socket.io';
 import { type AdapterOptions, createAdapter } from '../../../actors/adapters/socket-io/index.js';
 import { isWritable, memoryHub } from '../../../actors/index.js';
-import { cuttable, patient, system } from '../../harness/systems.js';
+import { cuttable, system } from '../../harness/systems.js';
 import { eventually, patience } from '../../harness/waiting.js';
 import { listen, lose, Roamer, settle, type Site, siteOn, socketOf } from './socket-io-stage.js';
 
@@ -138,7 +138,7 @@ test('nothing is lost while a middleware decides, and nothing reaches a client t
 });
 
 test('a session outlasts its dynamic namespace, also between two servers of one node', async (t) => {
-  const adapter = createAdapter(system(t, memoryHub(), 'a', patient), { timeout: patience });
+  const adapter = createAdapter(system(t, memoryHub(), 'a'), { timeout: patience });
   const start = () => listen(t, { ...recovering, adapter, cleanupEmptyChildNamespaces: true });
   const [a, b, c] = [await start(), await start(), await start()];
   for (const { io } of [a, b, c]) io.of(/^\/team-\d+$/);

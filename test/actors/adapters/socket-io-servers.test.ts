@@ -20,7 +20,7 @@ test('a client of a server that has just started misses nothing', async (t) => {
   const hub = memoryHub(() => (isSlow ? { kind: 'delay', millis: 30 } : { kind: 'pass' }));
   const old = await siteOn(t, hub, 'a', {});
   isSlow = true;
-  const young = await listen(t, { adapter: createAdapter(system(t, hub, 'b', patient)) });
+  const young = await listen(t, { adapter: createAdapter(system(t, hub, 'b')) });
   young.io.of(/^\/team-\d+$/);
   const clients = await Promise.all([clientOf(t, young), clientOf(t, { ...young, url: `${young.url}/team-1` })]);
   old.io.socketsJoin('kitchen');
@@ -34,7 +34,7 @@ test('a client of a server that has just started misses nothing', async (t) => {
 test('ready works before the first server, and rejects if the node ends first', async (t) => {
   const hub = memoryHub();
   const other = await siteOn(t, hub, 'a', {});
-  const adapter = createAdapter(system(t, hub, 'b', patient));
+  const adapter = createAdapter(system(t, hub, 'b'));
   await adapter.ready();
   t.deepEqual(await other.io.serverSideEmitWithAck('who'), [], 'nobody waits for a server that is not there yet');
   const { io } = await listen(t, { adapter });

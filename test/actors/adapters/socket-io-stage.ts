@@ -8,7 +8,7 @@ import { Server, type ServerOptions, type Socket } from 'socket.io';
 import { io as client, type ManagerOptions } from 'socket.io-client';
 import { type AdapterOptions, createAdapter } from '../../../actors/adapters/socket-io/index.js';
 import type { MemoryHub } from '../../../actors/index.js';
-import { patient, system } from '../../harness/systems.js';
+import { system } from '../../harness/systems.js';
 import { patience } from '../../harness/waiting.js';
 
 /** Socket.IO's parser for MessagePack. It has no types. */
@@ -37,7 +37,7 @@ export async function siteOn(
   options: Partial<ServerOptions>,
   adapterOptions: AdapterOptions = {},
 ): Promise<Site> {
-  const adapter = createAdapter(system(t, hub, name, patient), { timeout: patience, ...adapterOptions });
+  const adapter = createAdapter(system(t, hub, name), { timeout: patience, ...adapterOptions });
   const site = await listen(t, { ...options, adapter });
   await adapter.ready();
   return site;

@@ -15,7 +15,7 @@ import { memoryHub } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { stageOf } from '../../harness/stage.js';
 import { toolFile } from '../../harness/tools.js';
-import { patient, system as systemAt } from '../../harness/systems.js';
+import { system as systemAt } from '../../harness/systems.js';
 import { listening } from './site.js';
 
 /** A method's schemas, arguments that it takes, and arguments that must not compile. */
@@ -81,7 +81,7 @@ const cases: Record<string, Case> = {
 
 /** A gateway whose methods return their own names. */
 function gatewayOfCases(t: ExecutionContext) {
-  const system = systemAt(t, memoryHub(), 'a', patient);
+  const system = systemAt(t, memoryHub(), 'a');
   const methods = Object.fromEntries(Object.keys(cases).map((name) => [name, () => name]));
   const listed = Object.fromEntries(Object.entries(cases).map(([name, { input }]) => [name, { input }]));
   const objects = spawnObjects(system, defineObject({ state: () => 7, methods }), 'things', { shards: 1 });

@@ -16,7 +16,7 @@ import { vantageOf } from '../../../actors/inspector/vantage.js';
 import { hostOf } from '../../../actors/host/registry.js';
 import { startEventProcess } from '../../harness/event-process.js';
 import { stageOf } from '../../harness/stage.js';
-import { patientSystem } from '../../harness/systems.js';
+import { system } from '../../harness/systems.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
 import { recorder, upTo } from '../composing/kit.js';
 import { closeBrowser, faultsOf, openPage, scrollsSideways, until, whyNoBrowser } from './browser.js';
@@ -45,7 +45,7 @@ function observer(t: ExecutionContext, hub: MemoryHub) {
 
 test('the terminal shows timers and sends of the groups that it may enter, until the target confirms', async (t) => {
   const hub = memoryHub();
-  const node = patientSystem(t, hub, 'a', {
+  const node = system(t, hub, 'a', {
     authorize: (asked) => asked.kind !== 'group' || asked.group !== 'wages' || asked.node.name === 'a',
   });
   await ordersIn(node, ['bank'], 'wages');
@@ -75,7 +75,7 @@ test('the terminal shows timers and sends of the groups that it may enter, until
 test('of many targets an observer gets those with the most sends', async (t) => {
   const hub = memoryHub();
   await ordersIn(
-    patientSystem(t, hub, 'a'),
+    system(t, hub, 'a'),
     [...upTo(30), 30].map((n) => `shop-${n}`),
   );
   const { groupOf } = observer(t, hub);
@@ -113,7 +113,7 @@ test('the time of a timer has a unit that fits', (t) => {
 
 test('watch --json prints the timers and sends of another process', async (t) => {
   const domain = freshDomain();
-  await ordersIn(patientSystem(t, memoryHub(), 'a', { domain, transport: udpMulticast() }), ['stock']);
+  await ordersIn(system(t, memoryHub(), 'a', { domain, transport: udpMulticast() }), ['stock']);
   const cli = fileURLToPath(new URL('../../../package/actors/cli/cli.js', import.meta.url));
   const watch = startEventProcess(stageOf(t), 'watch', process.execPath, [cli, 'watch', '--domain', domain, '--json']);
   t.like(await watch.event(({ event }) => event === 'pending', 'pending'), {
@@ -124,7 +124,7 @@ test('watch --json prints the timers and sends of another process', async (t) =>
 });
 
 (why === null ? test : test.skip)("a node's page follows its timers and sends, also on a narrow screen", async (t) => {
-  const node = patientSystem(t, memoryHub(), 'a');
+  const node = system(t, memoryHub(), 'a');
   const look = openInspector({});
   t.teardown(look.close);
   look.show(vantageOf(hostOf(node)));

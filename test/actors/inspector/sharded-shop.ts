@@ -2,7 +2,7 @@
 import type { ExecutionContext } from 'ava';
 import { filter, firstValueFrom } from 'rxjs';
 import { memoryHub, multicast } from '../../../actors/index.js';
-import { patient, system } from '../../harness/systems.js';
+import { system } from '../../harness/systems.js';
 import { recorder } from '../composing/kit.js';
 import { keysUpTo, lists } from '../sharding/kit.js';
 
@@ -10,7 +10,7 @@ import { keysUpTo, lists } from '../sharding/kit.js';
 export async function shardedShop(t: ExecutionContext, shards: number) {
   const hub = memoryHub();
   const [a, b] = ['a', 'b'].map((name) => {
-    const node = system(t, hub, name, { ...patient, metadata: { zone: `zone-${name}` } });
+    const node = system(t, hub, name, { metadata: { zone: `zone-${name}` } });
     const props = { shards, replicas: 1, moves: shards, spreadBy: 'zone', rebalanceAfter: 0 };
     return { node, actors: lists(node, props, (message, ctx) => message === 'set' && ctx.after(900_000, 'rang')) };
   });

@@ -24,7 +24,7 @@ import { summaryChanges } from '../../../actors/cli/watch-changes.js';
 import { watchScreen } from '../../../actors/cli/watch-screen.js';
 import { startEventProcess } from '../../harness/event-process.js';
 import { stageOf } from '../../harness/stage.js';
-import { rememberingLogger, patientSystem } from '../../harness/systems.js';
+import { rememberingLogger, system } from '../../harness/systems.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
 import { phrases } from '../../harness/phrases.js';
 import { closeBrowser, faultsOf, openPage, scrollsSideways, until, whyNoBrowser } from './browser.js';
@@ -62,7 +62,7 @@ function observer(t: ExecutionContext, hub: MemoryHub, options: Partial<GroupsOp
 }
 
 test('explain gives the tables of the present state, cut to size', async (t) => {
-  const node = patientSystem(t, memoryHub(), 'a');
+  const node = system(t, memoryHub(), 'a');
   const stock = await stockIn(node);
   await multicast(stock, 5).delivered;
   t.deepEqual(explain(stock).summary, inStock(5));
@@ -72,7 +72,7 @@ test('explain gives the tables of the present state, cut to size', async (t) => 
 });
 
 test('a summary that fails says why, and its member goes on', async (t) => {
-  const node = patientSystem(t, memoryHub(), 'a');
+  const node = system(t, memoryHub(), 'a');
   const faults: readonly [() => unknown, RegExp][] = [
     [() => JSON.parse('{') as unknown, /JSON/],
     [() => Promise.reject(new Error('late')), /the result must be an array/],
@@ -89,7 +89,7 @@ test('a summary that fails says why, and its member goes on', async (t) => {
 test('an observer sees only groups that it may enter, and a large summary hides no other', async (t) => {
   const hub = memoryHub();
   const { logger, lines } = rememberingLogger();
-  const node = patientSystem(t, hub, 'a', {
+  const node = system(t, hub, 'a', {
     logger,
     authorize: (asked) => asked.kind !== 'group' || asked.group !== 'wages' || asked.node.name === 'a',
   });
@@ -106,7 +106,7 @@ test('with rekey an observer gets no summary, although it has the key of the dom
   const hub = memoryHub();
   const options = { domain: freshDomain(), transport: udpMulticast(), key: crypto.getRandomValues(new Uint8Array(32)) };
   let calls = 0;
-  await stockIn(patientSystem(t, hub, 'a', { ...options, rekey: true }), 'stock', () => inStock((calls += 1)));
+  await stockIn(system(t, hub, 'a', { ...options, rekey: true }), 'stock', () => inStock((calls += 1)));
   const { vantage } = observer(t, hub, options);
   await eventually(() => vantage.hearing().length > 0, 'an answer');
   t.is(calls, 0);
@@ -114,7 +114,7 @@ test('with rekey an observer gets no summary, although it has the key of the dom
 
 test('the terminal shows the tables, without control characters', async (t) => {
   const hub = memoryHub();
-  await stockIn(patientSystem(t, hub, 'a'));
+  await stockIn(system(t, hub, 'a'));
   const { vantage, sees } = observer(t, hub);
   await sees('stock');
   const nothing = (): void => undefined;
@@ -130,7 +130,7 @@ test('the terminal shows the tables, without control characters', async (t) => {
 
 test('watch --json prints the tables of another process', async (t) => {
   const domain = freshDomain();
-  await stockIn(patientSystem(t, memoryHub(), 'a', { domain, transport: udpMulticast() }));
+  await stockIn(system(t, memoryHub(), 'a', { domain, transport: udpMulticast() }));
   const cli = fileURLToPath(new URL('../../../package/actors/cli/cli.js', import.meta.url));
   const watch = startEventProcess(stageOf(t), 'watch', process.execPath, [cli, 'watch', '--domain', domain, '--json']);
   t.like(await watch.event(({ event }) => event === 'summary', 'summary'), { group: 'stock', tables: inStock(0) });
@@ -138,7 +138,7 @@ test('watch --json prints the tables of another process', async (t) => {
 
 (why === null ? test : test.skip)('the page follows the tables, also on a narrow screen', async (t) => {
   const hub = memoryHub();
-  const stock = await stockIn(patientSystem(t, hub, 'a'));
+  const stock = await stockIn(system(t, hub, 'a'));
   const look = openInspector({});
   t.teardown(look.close);
   look.show(observer(t, hub).vantage);

@@ -8,7 +8,7 @@ import { Monitor } from '../../../actors/inspector/monitor.js';
 import { lookFromOutside } from '../../../actors/inspector/outside.js';
 import { snapshotOf } from '../../../actors/inspector/snapshot.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
-import { patient, system } from '../../harness/systems.js';
+import { system } from '../../harness/systems.js';
 import { eventually } from '../../harness/waiting.js';
 import { keysUpTo } from '../sharding/kit.js';
 import { closeBrowser, faultsOf, openPage, scrollsSideways, until, whyNoBrowser } from './browser.js';
@@ -23,7 +23,7 @@ async function tenTypes(t: ExecutionContext) {
   const hub = memoryHub();
   const props = { packed: true, immutable: true, compare: false, replicas: 2 };
   const types = ['a', 'b'].flatMap((name) => {
-    const node = system(t, hub, name, patient);
+    const node = system(t, hub, name);
     return keysUpTo(10).map((type) => spawnSharded(node, () => 0, type, props));
   });
   await Promise.all(types.map((type) => type.ready()));

@@ -25,7 +25,7 @@ import { instrument } from '../../../actors/telemetry/index.js';
 import { metrics } from '../../../actors/telemetry/metrics.js';
 import { registerMetrics } from '../../../actors/telemetry/prometheus.js';
 import { senderForgottenAfter } from '../../../lib/limits.js';
-import { append, cuttable, first, system, viewOf } from '../../harness/systems.js';
+import { append, cuttable, cuttingHub, first, system, viewOf } from '../../harness/systems.js';
 import { eventually } from '../../harness/waiting.js';
 
 const initialState: readonly number[] = [];
@@ -130,7 +130,7 @@ test('OpenTelemetry: views, traffic, durations and batches; a lost node shows as
 
 test('counters continue over all incarnations of a node', async (t) => {
   let isCut = false;
-  const hub = memoryHub(({ from, to }) => ({ kind: isCut && (from === away || to === away) ? 'drop' : 'pass' }));
+  const hub = cuttingHub(({ from, to }) => ({ kind: isCut && (from === away || to === away) ? 'drop' : 'pass' }));
   let away = '';
   const { meterProvider, value } = collector(t);
   const three = ['a', 'b', 'c'].map((name) => system(t, hub, name));

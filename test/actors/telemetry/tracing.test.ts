@@ -23,7 +23,7 @@ import {
 } from '../../../actors/index.js';
 import { instrument } from '../../../actors/telemetry/index.js';
 import { contextAt, contextBytes, contextIfFits, isTraced, messageAt } from '../../../actors/codec/trace-context.js';
-import { patientSystem, viewOf } from '../../harness/systems.js';
+import { system, viewOf } from '../../harness/systems.js';
 import { eventually } from '../../harness/waiting.js';
 
 const exporter = new InMemorySpanExporter();
@@ -34,9 +34,9 @@ context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
 type Message = { readonly text: string };
 
 /** Three nodes with a member each, of which the second has no telemetry, and a client. */
-async function domainOf(t: Parameters<typeof patientSystem>[0], codec?: Codec) {
+async function domainOf(t: Parameters<typeof system>[0], codec?: Codec) {
   const hub = memoryHub();
-  const nodes = ['a', 'b', 'c', 'client'].map((name) => patientSystem(t, hub, name));
+  const nodes = ['a', 'b', 'c', 'client'].map((name) => system(t, hub, name));
   await Promise.all(nodes.map((each) => ready(each)));
   const [a, b, c, client] = nodes as [Ref<unknown>, Ref<unknown>, Ref<unknown>, Ref<unknown>];
   for (const each of [a, c, client]) instrument(each, { tracerProvider, metrics: false });
@@ -131,7 +131,7 @@ test.serial('the span of a failure names the kind of error, whatever was thrown'
   class Late extends Error {}
   const thrown = [new TypeError('x'), new Late('x'), Object.assign(new Error('x'), { name: 'Own' }), 'x', undefined];
   const hub = memoryHub();
-  const node = patientSystem(t, hub, 'a');
+  const node = system(t, hub, 'a');
   instrument(node, { tracerProvider, metrics: false });
   const resume = (_: unknown, __: unknown, ctx: unknown) => (ctx as { resume: never }).resume;
   const options = { initialState: 0, onCrash: resume };

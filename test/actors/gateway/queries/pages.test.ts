@@ -6,7 +6,7 @@ import { readQuery, watchQuery } from '../../../../actors/client/index.js';
 import { expose } from '../../../../actors/gateway/index.js';
 import { Secret } from '../../../../actors/gateway/queries/cursors.js';
 import { environment, leaveDomain, memoryHub } from '../../../../actors/index.js';
-import { patient, rememberingLogger, system } from '../../../harness/systems.js';
+import { rememberingLogger, system } from '../../../harness/systems.js';
 import { eventually } from '../../../harness/waiting.js';
 import { ask, watching } from '../asking.js';
 import { gives, startShop, textOf, Watched } from './shop.js';
@@ -39,7 +39,7 @@ test('a cursor leads on at another gateway, after its item and its own gateway h
 
 test('a node that may not join the other gateways warns, and keeps a secret of its own', async (t) => {
   const { logger, lines } = rememberingLogger();
-  const secret = Secret.of(environment(system(t, memoryHub(), 'a', { ...patient, logger, groups: ['orders'] })));
+  const secret = Secret.of(environment(system(t, memoryHub(), 'a', { logger, groups: ['orders'] })));
   t.deepEqual(await secret.read(), await secret.read());
   t.regex(lines.join(), /may refuse the cursors.*gateways\+cursors/);
 });
