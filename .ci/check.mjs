@@ -1,84 +1,104 @@
 /**
- * What `npm test` runs: the build and the installation of the tools, then the static checks beside ava with the first tier of tests.
+ * What `npm test` runs: the build and the installation of the tools, then the static checks beside the tests.
  *
- * Each check and each test counts as one. The counts go to dist/check.json, and the last line printed is `N passed, N
- * failed`. Every check runs even if another has failed, except after a failed build: nothing can be said about a tree
- * that does not build.
+ * Every check runs even if another has failed, except after a failed build. The last line is `N passed, N failed`. Its
+ * first number counts tests alone, and its second also the checks. Where the variable CI is set, a skip is a failure.
  */
 import { spawn } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { createInterface } from 'node:readline';
+import { once } from 'node:events';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { stripVTControlCharacters } from 'node:util';
-import { inPrivateNetwork } from './network.mjs';
+import { parseArgs } from 'node:util';
+import { runAva } from './ava.mjs';
+import { writeSuites } from './suites.mjs';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const folders = ['lib', 'transport', 'actors', 'examples', 'bench', 'test'];
-const resultFile = 'dist/check.json';
+/** So many shares make the whole second tier. */
+const shares = 5;
+const reportLinesMax = 120;
+
+const usage = `npm test -- [options]
+  without options   the first tier
+  --all             both tiers
+  --share N         the first tier, and one of ${shares} shares of the second; any whole number N chooses it
+  --help`;
 
 const script = (name) => ['npm', 'run', '--silent', name];
 
-/** Each has a name and a command. `isShown` prints its output even if it passes. */
+/** `isShown` prints the output of a check even if it passes. */
 const staticChecks = [
-  ['lint', script('lint')],
-  ['format', script('format:check')],
-  ['import rules', script('imports')],
-  ['site without warnings', [...script('docs'), '--', '--out', 'dist/site']],
-  ['API as in its report', script('surface')],
-  ['nothing unused', script('unused')],
-  ['sizes', ['node', '.ci/sizes.mjs'], { isShown: true }],
-  ['no install scripts and no known vulnerabilities', ['node', '.ci/dependencies.mjs'], { isShown: true }],
-  ['the package, installed into an empty project', ['node', '.ci/installed.mjs'], { isShown: true }],
+  { name: 'lint', command: script('lint') },
+  { name: 'format', command: script('format:check') },
+  { name: 'import rules', command: script('imports') },
+  { name: 'API as in its report', command: script('surface') },
+  { name: 'nothing unused', command: script('unused') },
+  { name: 'sizes', command: ['node', '.ci/sizes.mjs'], isShown: true },
+  { name: 'no install scripts, no known vulnerabilities', command: ['node', '.ci/dependencies.mjs'], isShown: true },
+  { name: 'the package, installed into an empty project', command: ['node', '.ci/installed.mjs'], isShown: true },
+  { name: 'site without warnings', command: [...script('docs'), '--', '--out', 'dist/site'], isSecondTier: true },
 ];
 
 let passed = 0;
-let failed = 0;
-let tests = 0;
-const failures = [];
+const failed = [];
+const skipped = [];
 /** The causes of the failures, to be printed again at the end: a log is often cut to its last lines. */
-const reports = [];
-const reportLinesMax = 120;
+const causes = [];
 
-function count(ok, name) {
-  if (ok) passed += 1;
-  else {
-    failed += 1;
-    failures.push(name);
+/** Reads the command line. Returns a function that says whether the suite or check with an index runs its second tier. */
+function readTiers() {
+  try {
+    const options = { all: { type: 'boolean' }, share: { type: 'string' }, help: { type: 'boolean' } };
+    const { all = false, share, help } = parseArgs({ options }).values;
+    if (help) {
+      console.log(usage);
+      process.exit(0);
+    }
+    if (share === undefined) return () => all;
+    if (!/^\d{1,15}$/.test(share)) throw new Error(`--share: ${share} is not a whole number`);
+    return (index) => all || index % shares === Number(share) % shares;
+  } catch (error) {
+    console.error(`${error.message}\n${usage}`);
+    return process.exit(2);
   }
 }
 
-/** Starts a command; the promise holds its exit code (null: killed by a signal). */
-function start([command, ...args], stderr, env = process.env) {
-  const child = spawn(command, args, { stdio: ['ignore', 'pipe', stderr], env });
-  const done = new Promise((resolve) => {
-    child.on('error', (error) => {
-      console.error(`${command}: ${error.message}`);
-      resolve(1);
-    });
-    child.on('close', resolve);
-  });
-  return { child, done };
-}
-
-/** Runs one check. Holds its output back until the end, so that it does not mix with ava's. */
-async function check(name, command, { isShown = false } = {}) {
+/**
+ * Runs one check, and holds its output back until the end, so that it does not mix with ava's. A check says what it
+ * leaves out by a line that begins with `skipped:`.
+ */
+async function check({ name, command: [command, ...args], isShown = false }) {
   const from = performance.now();
-  const { child, done } = start(command, 'pipe');
-  const output = [];
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => output.push(chunk));
-  const ok = (await done) === 0;
+  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text) => (output += text));
+  const [code] = await once(child, 'close');
+  const ok = code === 0;
   console.log(`${ok ? '✔' : '✘'} ${name} (${((performance.now() - from) / 1000).toFixed(1)} s)`);
-  if (!ok || isShown) process.stdout.write(Buffer.concat(output));
-  if (!ok) reports.push(`${name}:`, ...Buffer.concat(output).toString().split('\n').slice(-reportLinesMax));
-  count(ok, name);
+  if (!ok || isShown) process.stdout.write(output);
+  for (const [, why] of output.matchAll(/^ *skipped: (.*)$/gm)) skipped.push(`${name}: ${why}`);
+  if (!ok) {
+    failed.push(name);
+    causes.push(`${name}:`, ...output.split('\n').slice(-reportLinesMax));
+  }
   return ok;
 }
 
-async function checkStatically() {
-  for (const each of staticChecks) await check(...each);
+async function checkStatically(hasSecondTier) {
+  for (const [index, each] of staticChecks.entries()) if (!each.isSecondTier || hasSecondTier(index)) await check(each);
 }
 
-/** Removes the output of sources that were renamed or deleted. Otherwise ava would go on running it. */
+async function test(hasSecondTier) {
+  writeSuites(hasSecondTier);
+  const result = await runAva();
+  passed = result.passed;
+  failed.push(...result.failed);
+  skipped.push(...result.skipped);
+  if (result.failed.length > 0) causes.push(...result.causes.slice(0, reportLinesMax));
+  else if (passed === 0) failed.push('no test has passed');
+}
+
+/** Removes the output of sources that were renamed or deleted. Otherwise `npx ava` would go on running it. */
 function removeOrphans() {
   for (const folder of folders) {
     if (!existsSync(`dist/${folder}`)) continue;
@@ -89,60 +109,22 @@ function removeOrphans() {
   }
 }
 
-/**
- * Runs ava with its usual output and counts from that. (Its TAP output would be easier to read for a program. But ava
- * 7.0 crashes in it when a test times out or calls process.exit, and takes the rest of the run along.)
- *
- * The exit code decides whether all is well. If it is, the count is that of ava's own summary, otherwise that of the
- * lines that ava has marked.
- */
-async function ava() {
-  const command = ['node_modules/.bin/ava', ...(process.stdout.isTTY ? ['--color'] : [])];
-  // with TERM=linux ava would use other marks than those that this function looks for
-  const env = { ...process.env, TERM: process.env.TERM === 'linux' ? 'xterm' : process.env.TERM };
-  // no test reaches another machine, and Node.js would read all these certificates at each start
-  delete env.NODE_EXTRA_CA_CERTS;
-  const { child, done } = start(inPrivateNetwork(command), 'inherit', env);
-  let marked = 0;
-  let summary = 0;
-  const wrong = [];
-  /** What ava prints below its first rule: the causes of the failures. */
-  let causes = null;
-  for await (const line of createInterface({ input: child.stdout })) {
-    console.log(line);
-    const plain = stripVTControlCharacters(line);
-    if (plain === '  ─') causes ??= [];
-    causes?.push(line);
-    const [, mark, title] = /^ {2}([✔✘]) (?:\[fail\]: )?(.*)$/.exec(plain) ?? [];
-    if (mark === '✔') marked += 1;
-    else if (mark === '✘') wrong.push(title);
-    summary = Number(/^ {2}(\d+) tests? passed$/.exec(plain)?.[1] ?? summary);
-  }
-  const code = await done;
-  if (code === 0) {
-    passed += summary;
-    tests += summary;
-    return;
-  }
-  if (wrong.length === 0) wrong.push(`ava ended with ${code ?? 'a signal'}`);
-  reports.push(...(causes ?? []).slice(0, reportLinesMax));
-  passed += marked;
-  tests += marked;
-  for (const title of wrong) count(false, title);
+function printList(heading, lines) {
+  if (lines.length > 0) console.log(`\n${heading}:\n${lines.map((line) => `  ${line}`).join('\n')}`);
 }
 
-mkdirSync('dist', { recursive: true });
-rmSync(resultFile, { force: true });
+const hasSecondTier = readTiers();
 removeOrphans();
+const preparations = [
+  check({ name: 'build', command: script('build') }),
+  check({ name: 'tools', command: ['node', '.ci/tools.mjs'] }),
+];
+if ((await Promise.all(preparations)).every(Boolean))
+  await Promise.all([checkStatically(hasSecondTier), test(hasSecondTier)]);
 
-const preparations = [check('build', script('build')), check('tools', ['node', '.ci/tools.mjs'])];
-if ((await Promise.all(preparations)).every(Boolean)) {
-  await Promise.all([checkStatically(), ava()]);
-  if (tests === 0) count(false, 'no test has passed');
-}
-
-if (reports.length > 0) console.log(`\nWhy:\n${reports.join('\n')}`);
-if (failures.length > 0) console.log(`\nFailed:\n${failures.map((name) => `  ${name}`).join('\n')}`);
-writeFileSync(resultFile, `${JSON.stringify({ passed, failed, tests, failures })}\n`);
-console.log(`\n${passed} passed, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;
+if (process.env.CI) failed.push(...skipped.splice(0).map((title) => `skipped, which CI does not allow: ${title}`));
+printList('Why', causes);
+printList(`Skipped, ${skipped.length} in all (as root on Debian, .ci/packages installs what tests need)`, skipped);
+printList('Failed', failed);
+console.log(`\n${(performance.now() / 60_000).toFixed(1)} minutes\n${passed} passed, ${failed.length} failed`);
+process.exitCode = failed.length === 0 ? 0 : 1;

@@ -207,7 +207,8 @@ export const methods = {
     needsRegistry: true,
   },
   coverage: {
-    what: 'runs the first tier of test files, and writes their coverage to coverage/index.html',
-    program: '.ci/node_modules/.bin/c8 node_modules/.bin/ava',
+    what: 'runs `npm test`, with its options, and writes the coverage to coverage/index.html',
+    program: '.ci/node_modules/.bin/c8 node .ci/check.mjs',
+    needsRegistry: true,
   },
 };

@@ -1,4 +1,5 @@
 /** A mailbox keeps no payload that was taken. */
+// @alone because it measures the heap
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';

@@ -1,4 +1,5 @@
 /** The codec. A value arrives equal to what was sent, or the sender gets an error that names the culprit. */
+// @alone because it measures the heap
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import test from 'ava';

@@ -10,7 +10,7 @@ import { patient, rememberingLogger, system } from '../../harness/systems.js';
 import { lastRelease, load, needing } from '../../system/processes/release.js';
 import { expressSite, logIn, nobody, seenBy, testSessions, usersOf } from './sites.js';
 
-testSessions(test, (t, node, options) => expressSite(t, new SessionStore(node, options)));
+testSessions('Express', (t, node, options) => expressSite(t, new SessionStore(node, options)));
 
 test.serial('a program may write an id anew, but not with the copy that it has read', async (t) => {
   const hub = present.memoryHub();

@@ -1,7 +1,6 @@
 /** The checks of both session stores, for express-session with shards. Each process lacks some sessions. */
-import test from 'ava';
 import { SessionStore } from '../../../actors/adapters/express-session.js';
 import { expressSite, testSessions } from './sites.js';
 
 const spread = { shards: 4, replicas: 1 };
-testSessions(test, (t, node, options) => expressSite(t, new SessionStore(node, options)), true, spread);
+testSessions('Express', (t, node, options) => expressSite(t, new SessionStore(node, options)), true, spread);

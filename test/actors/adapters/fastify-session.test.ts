@@ -9,7 +9,7 @@ import { first, patient, system } from '../../harness/systems.js';
 import { canRegenerate, fastifySite } from './fastify-site.js';
 import { testSessions } from './sites.js';
 
-testSessions(test, fastifySite, canRegenerate);
+testSessions('Fastify', fastifySite, canRegenerate);
 
 test.serial('the store closes with its app, and so does its node', async (t) => {
   const hub = memoryHub();

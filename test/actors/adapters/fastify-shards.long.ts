@@ -1,6 +1,5 @@
 /** The checks of both session stores, for @fastify/session with shards. Each process has all sessions. */
-import test from 'ava';
 import { canRegenerate, fastifySite } from './fastify-site.js';
 import { testSessions } from './sites.js';
 
-testSessions(test, fastifySite, canRegenerate, { shards: 4, replicas: 2 });
+testSessions('Fastify', fastifySite, canRegenerate, { shards: 4, replicas: 2 });

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
-import type { ExecutionContext, TestFn } from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import express from 'express';
 import session from 'express-session';
 import type { Ref } from 'nact';
@@ -93,8 +93,8 @@ export async function usersOf(t: ExecutionContext, { store }: Site): Promise<unk
   return all.flatMap(({ user }) => user ?? []);
 }
 
-/** Declares the tests that both stores have to pass. `canRegenerate` is false if the package keeps the old session. */
-export function testSessions(test: TestFn, open: OpenSite, canRegenerate = true, spread: ShardOptions = {}): void {
+/** Declares the tests that both stores have to pass, under the `name` of a framework. `canRegenerate` is false if the package keeps the old session. */
+export function testSessions(name: string, open: OpenSite, canRegenerate = true, spread: ShardOptions = {}): void {
   async function twoSites(t: ExecutionContext, durable: boolean) {
     const hub = memoryHub();
     const optionsOf = (name: string): Partial<GroupsOptions> =>
@@ -109,43 +109,46 @@ export function testSessions(test: TestFn, open: OpenSite, canRegenerate = true,
   }
 
   for (const durable of [false, true]) {
-    test.serial(`a session that ends during a slow request stays ended${durable ? ', on disk' : ''}`, async (t) => {
-      const { here, there, map, ids } = await twoSites(t, durable);
-      const endings: Record<string, (site: Site, cookie: string) => Promise<unknown>> = {
-        destroy: (site, cookie) => site.request(cookie, (visit) => visit.call('destroy')),
-        clear: ({ store }) => promisify(store.clear.bind(store))(),
-        async expiry() {
-          await Promise.all((await ids()).map((id) => map.touch(id, { ttl: 1 })));
-          await eventually(async () => (await ids()).length === 0, 'the end of the session');
-        },
-      };
-      if (canRegenerate) endings['regenerate'] = (site, cookie) => site.request(cookie, (v) => v.call('regenerate'));
-      const requests: Record<string, (visit: Visit, end: () => Promise<unknown>) => Promise<unknown>> = {
-        'changes it': (visit, end) => end().then(() => (visit.data.page = 'slow')),
-        'only reads it': (_visit, end) => end(),
-        async 'reloads and saves it'(visit, end) {
-          await visit.call('reload');
-          await end();
-          visit.data.page = 'slow';
-          await visit.call('save').catch((error: unknown) => t.like(error, { code: 'ENOENT' }));
-        },
-      };
-      for (const [ending, end] of Object.entries(endings)) {
-        for (const [doing, slowly] of Object.entries(requests)) {
-          for (const site of [here, there]) {
-            const cookie = await logIn(here);
-            await here.request(cookie, (visit) => slowly(visit, () => end(site, cookie)));
-            const title = `${ending} ${site === here ? 'here' : 'there'} while a request ${doing}`;
-            t.deepEqual([await seenBy(there, cookie), await usersOf(t, there)], [nobody, []], title);
-            if (ending !== 'regenerate') t.deepEqual(await ids(), [], `nothing is kept after ${title}`);
-            await map.clear();
+    test.serial(
+      `${name}: a session that ends during a slow request stays ended${durable ? ', on disk' : ''}`,
+      async (t) => {
+        const { here, there, map, ids } = await twoSites(t, durable);
+        const endings: Record<string, (site: Site, cookie: string) => Promise<unknown>> = {
+          destroy: (site, cookie) => site.request(cookie, (visit) => visit.call('destroy')),
+          clear: ({ store }) => promisify(store.clear.bind(store))(),
+          async expiry() {
+            await Promise.all((await ids()).map((id) => map.touch(id, { ttl: 1 })));
+            await eventually(async () => (await ids()).length === 0, 'the end of the session');
+          },
+        };
+        if (canRegenerate) endings['regenerate'] = (site, cookie) => site.request(cookie, (v) => v.call('regenerate'));
+        const requests: Record<string, (visit: Visit, end: () => Promise<unknown>) => Promise<unknown>> = {
+          'changes it': (visit, end) => end().then(() => (visit.data.page = 'slow')),
+          'only reads it': (_visit, end) => end(),
+          async 'reloads and saves it'(visit, end) {
+            await visit.call('reload');
+            await end();
+            visit.data.page = 'slow';
+            await visit.call('save').catch((error: unknown) => t.like(error, { code: 'ENOENT' }));
+          },
+        };
+        for (const [ending, end] of Object.entries(endings)) {
+          for (const [doing, slowly] of Object.entries(requests)) {
+            for (const site of [here, there]) {
+              const cookie = await logIn(here);
+              await here.request(cookie, (visit) => slowly(visit, () => end(site, cookie)));
+              const title = `${ending} ${site === here ? 'here' : 'there'} while a request ${doing}`;
+              t.deepEqual([await seenBy(there, cookie), await usersOf(t, there)], [nobody, []], title);
+              if (ending !== 'regenerate') t.deepEqual(await ids(), [], `nothing is kept after ${title}`);
+              await map.clear();
+            }
           }
         }
-      }
-    });
+      },
+    );
   }
 
-  test.serial('a request that has saved its new session cannot bring it back either', async (t) => {
+  test.serial(`${name}: a request that has saved its new session cannot bring it back either`, async (t) => {
     const { here, there } = await twoSites(t, false);
     await here.request('', async (visit) => {
       visit.data.user = 'ann';
@@ -157,32 +160,35 @@ export function testSessions(test: TestFn, open: OpenSite, canRegenerate = true,
     t.deepEqual(await usersOf(t, there), []);
   });
 
-  test.serial('a live session takes every save, however many requests compete, and also a new id', async (t) => {
-    const { here, there, map, node, ids } = await twoSites(t, false);
-    const cookie = await logIn(here);
-    let isSaving = true;
-    const read = async (site: Site) => {
-      while (isSaving) await seenBy(site, cookie);
-    };
-    const readers = [here, there, there, there].map(read);
-    const save = (i: number) => (i % 2 === 0 ? here : there).request(cookie, ({ data }) => (data.page = `page ${i}`));
-    await Promise.all(Array.from({ length: 40 }, (_, i) => save(i)));
-    isSaving = false;
-    await Promise.all(readers);
-    await here.request(cookie, async ({ data }) => {
-      await save(41);
-      data.page = 'last';
-    });
-    t.deepEqual(await seenBy(there, cookie), ['ann', 'last']);
-    const [id = ''] = await ids();
-    const entry = await map.latest(id);
-    t.is(Math.round(((entry?.expiresAt ?? 0) - environment(node).now()) / 3_600_000), 24);
-    t.notRegex(entry?.value ?? '', /nact/i, 'the store adds nothing to a session');
+  test.serial(
+    `${name}: a live session takes every save, however many requests compete, and also a new id`,
+    async (t) => {
+      const { here, there, map, node, ids } = await twoSites(t, false);
+      const cookie = await logIn(here);
+      let isSaving = true;
+      const read = async (site: Site) => {
+        while (isSaving) await seenBy(site, cookie);
+      };
+      const readers = [here, there, there, there].map(read);
+      const save = (i: number) => (i % 2 === 0 ? here : there).request(cookie, ({ data }) => (data.page = `page ${i}`));
+      await Promise.all(Array.from({ length: 40 }, (_, i) => save(i)));
+      isSaving = false;
+      await Promise.all(readers);
+      await here.request(cookie, async ({ data }) => {
+        await save(41);
+        data.page = 'last';
+      });
+      t.deepEqual(await seenBy(there, cookie), ['ann', 'last']);
+      const [id = ''] = await ids();
+      const entry = await map.latest(id);
+      t.is(Math.round(((entry?.expiresAt ?? 0) - environment(node).now()) / 3_600_000), 24);
+      t.notRegex(entry?.value ?? '', /nact/i, 'the store adds nothing to a session');
 
-    const renewed = await here.request(cookie, async (visit) => {
-      await visit.call('regenerate');
-      visit.data.user = 'bob';
-    });
-    t.deepEqual(await seenBy(there, renewed), ['bob', undefined]);
-  });
+      const renewed = await here.request(cookie, async (visit) => {
+        await visit.call('regenerate');
+        visit.data.user = 'bob';
+      });
+      t.deepEqual(await seenBy(there, renewed), ['bob', undefined]);
+    },
+  );
 }

@@ -1,4 +1,5 @@
 /** A command with a key works on a machine that has no network, such as a laptop in a train. */
+// @alone because it awaits at its top level
 import { randomBytes } from 'node:crypto';
 import test from 'ava';
 import { run } from '../../harness/commands.js';

@@ -1,4 +1,5 @@
 /** `nact-groups disk` shows what nodes have written, finds what is wrong with it, and changes nothing. */
+// @alone because it awaits at its top level
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

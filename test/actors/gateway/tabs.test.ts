@@ -1,4 +1,5 @@
 /** The seats and rides of a browser's tabs, in virtual time. test/system/gateway has them in a real browser. */
+// @alone because it replaces globals
 import { mock } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import test from 'ava';

@@ -1,4 +1,5 @@
 /** The NATS transport against real servers. Its tests share one process, and are left out together. */
+// @alone because it awaits at its top level
 import test from 'ava';
 import { whyNoNats } from './server.js';
 

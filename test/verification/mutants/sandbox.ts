@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { builtPath, compile, type Mutant, root } from './mutant.js';
 
-const avaConfig = `export default { files: ['dist/test/**/*.test.js'], workerThreads: false, cache: false };\n`;
+/** Only the first tier may find a mutant. */
+const avaConfig = {
+  files: ['dist/test/**/*.test.js'],
+  require: ['./dist/test/harness/suites/first-tier.js'],
+  workerThreads: false,
+  cache: false,
+};
 
 /** A folder like the repository's: it has a copy of `dist`, and links to the sources and packages. */
 export class Sandbox {
@@ -16,7 +22,7 @@ export class Sandbox {
     for (const name of readdirSync(root)) {
       if (name !== 'dist' && !name.startsWith('ava.')) symlinkSync(path.join(root, name), path.join(this.folder, name));
     }
-    writeFileSync(path.join(this.folder, 'ava.config.js'), avaConfig);
+    writeFileSync(path.join(this.folder, 'ava.config.js'), `export default ${JSON.stringify(avaConfig)};\n`);
   }
 
   /** Does the work while the copy has the mutant. */

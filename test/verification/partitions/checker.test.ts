@@ -1,4 +1,5 @@
 /** The checker finds each kind of fault in the trace of a partition. Each case doctors the same good trace. */
+// @alone because it awaits at its top level
 import test from 'ava';
 import { multicast } from '../../../actors/index.js';
 import { check } from '../../../lib/trace/check.js';

@@ -1,4 +1,5 @@
 /** Unique values as methods of each sort see them. */
+// @alone because it sets OpenTelemetry's global context
 import { context } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';

@@ -1,4 +1,5 @@
 /** The default time zone of a schedule is that of its process, or `repeat` asks for one. */
+// @alone because it changes the time zone
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
