@@ -6,6 +6,7 @@ import { spawnSharded } from '../../actors/sharding/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { requestsMax } from '../../lib/limits.js';
 import { system } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 
 const one = { replies: 'one', timeout: 100_000 } as const;
 const upTo = (length: number): number[] => [...Array(length).keys()];
@@ -37,14 +38,14 @@ test.serial('R10: the calls of one turn share their messages, although their sha
   t.true(messages() - before < 40, `${messages() - before} messages`);
 });
 
-test.serial('R10: the calls of one turn to many shards take one message to their sequencer', async (t) => {
+secondTier.serial('R10: the calls of one turn to many shards take one message to their sequencer', async (t) => {
   const { domain, sent, call } = await keyed(t, count, 24);
   const before = sent();
   await domain.until(Promise.all(upTo(200).map((i) => call(`k${i}`))));
   t.is(sent() - before, 1);
 });
 
-test.serial('R11: one holder answers a series of calls', async (t) => {
+secondTier.serial('R11: one holder answers a series of calls', async (t) => {
   const { domain, messages, call } = await keyed(t, count);
   const before = messages();
   for (let i = 0; i < 50; i++) await domain.until(call('k'));
@@ -57,7 +58,7 @@ test.serial('R11: another holder answers if the contact does not', async (t) => 
   t.like(await domain.until(call('k'), 100), [{ value: 0 }]);
 });
 
-test.serial('R4: unanswered asks hold up no later call', async (t) => {
+secondTier.serial('R4: unanswered asks hold up no later call', async (t) => {
   t.timeout(120_000);
   const node = system(t, memoryHub(), 'a');
   await read(spawnReplicated(node, count, 'g', { initialState: 0 }), Number);
@@ -69,7 +70,7 @@ test.serial('R4: unanswered asks hold up no later call', async (t) => {
   t.like(await ask(ref, true, one), [{ value: 2001 + requestsMax }]);
 });
 
-test.serial('R12: large replies wait for room', async (t) => {
+secondTier.serial('R12: large replies wait for room', async (t) => {
   t.timeout(120_000);
   const [hub, large] = [memoryHub(), new Uint8Array(2 ** 21)];
   const holder = system(t, hub, 'a');

@@ -9,6 +9,7 @@ import { WaitingRoom } from '../../actors/queues/waiting.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { must } from '../../lib/assert.js';
 import { behind, frontOf, payloadsOf } from '../../lib/multicasts/batch.js';
+import { secondTier } from '../harness/tiers.js';
 
 const leading = (): BatchHead => new BatchHead('g', 1, encodeValue('first'), 'total', false);
 
@@ -167,7 +168,7 @@ test("the bytes that a user's codec returns stay the codec's", async (t) => {
   );
 });
 
-test.serial('bursts of values use the same memory again and again', async (t) => {
+secondTier.serial('bursts of values use the same memory again and again', async (t) => {
   const all = await testDomain({
     spawn: (system) => spawnReplicated(system, (count: number) => count + 1, 'g', { initialState: 0 }),
   });
@@ -196,7 +197,7 @@ test('only the last event of the inbox leads, and only multicasts of its own kin
   t.is(headIn([new BatchHead('g', 1, leader.payload, 'barrier', true)], 'g', 'barrier', true), undefined);
 });
 
-test('random bursts to two groups reach every replica, and each receipt has its position', async (t) => {
+secondTier('random bursts to two groups reach every replica, and each receipt has its position', async (t) => {
   const append = (log: readonly unknown[], message: unknown) => [...log, message];
   const all = await testDomain({
     spawn: (system) => ['g', 'h'].map((name) => spawnReplicated(system, append, name, { initialState: [] })),

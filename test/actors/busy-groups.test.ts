@@ -4,6 +4,7 @@ import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
 import { memoryHub, multicast, spawnReplicated } from '../../actors/index.js';
 import { system, viewOf } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 
 /**
  * The most work in one round of the event loop, in milliseconds. The node's clock stalls but for that work, so the
@@ -50,17 +51,17 @@ test.serial('members whose function is sometimes slow share one budget', async (
   t.true(longest <= 20, `${longest} ms`);
 });
 
-test.serial('hundreds of members with a backlog hold the event loop for much less than a timeout', async (t) => {
+secondTier.serial('hundreds of members with a backlog hold the event loop for much less than a timeout', async (t) => {
   const longest = await longestRound(t, 300, () => 0.005);
   t.true(longest <= 20, `${longest} ms`);
 });
 
-test.serial('so do they if each call takes a fifth of a millisecond', async (t) => {
+secondTier.serial('so do they if each call takes a fifth of a millisecond', async (t) => {
   const longest = await longestRound(t, 300, () => 0.2, 100);
   t.true(longest <= 20, `${longest} ms`);
 });
 
-test.serial('so do they if quick and slow calls take turns', async (t) => {
+secondTier.serial('so do they if quick and slow calls take turns', async (t) => {
   const longest = await longestRound(t, 300, (n) => (n % 2 === 0 ? 0.002 : 0.4), 100);
   t.true(longest <= 20, `${longest} ms`);
 });

@@ -21,6 +21,7 @@ import {
   type ReplicatedProps,
 } from '../../actors/index.js';
 import { forEachSeed, testDomain, type TestDomain, type TestDomainOptions } from '../../actors/testkit/index.js';
+import { secondTier } from '../harness/tiers.js';
 
 interface Entry {
   readonly by: string;
@@ -285,7 +286,7 @@ test('a node sends in its next incarnation the requests of a groupRef that no me
   all.stop();
 });
 
-test('each multicast is delivered once and in order, or reported as uncertain, whatever fails', async (t) => {
+secondTier('each multicast is delivered once and in order, or reported as uncertain, whatever fails', async (t) => {
   let [carried, uncertain] = [0, 0];
   await forEachSeed(25, async (seed) => {
     const all = await world({}, { seed, network: { loss: 0.02, delay: [0.1, 5] } });

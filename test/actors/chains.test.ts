@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { domain as domainOf, multicast, read, spawnReplicated } from '../../actors/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { lock, sharedMap, type SharedMap, topic } from '../../actors/toolkit/index.js';
+import { secondTier } from '../harness/tiers.js';
 
 /** How long every packet takes, in milliseconds. */
 const hop = 0.1;
@@ -69,30 +70,35 @@ test('the others are at most 2 ms behind a chain that goes on', async (t) => {
 });
 
 for (const isBeside of [false, true])
-  test(`the next holder of a lock finds the last write of a chain ${isBeside ? 'beside another' : 'in its replica'}`, async (t) => {
-    const domain = await testDomain({
-      nodes: 3,
-      network: { delay: [hop / 2, hop] },
-      spawn: (system) => ({
-        guard: lock(system, 'sum'),
-        map: sharedMap<number>(system, 'sums'),
-        log: sharedMap<number>(system, 'log'),
-      }),
-    });
-    t.teardown(() => domain.stop());
-    const tools = domain.nodes.map(({ actors }) => actors);
-    await domain.until(Promise.all(tools.flatMap(({ guard, map, log }) => [guard.ready(), map.ready(), log.ready()])));
-    const add = async (map: SharedMap<number>, log: SharedMap<number>) => {
-      const sum = map.get('sum') ?? 0;
-      await map.set('before', sum);
-      await Promise.all([map.set('sum', sum + 1), isBeside && log.set('last', sum)]);
-    };
-    const turns = tools.map(async ({ guard, map, log }) => {
-      for (let turn = 0; turn < 20; turn++) await guard.run(() => add(map, log));
-    });
-    await domain.until(Promise.all(turns));
-    t.is((await domain.until(domain.node('a').actors.map.fetch('sum')))?.value, 60);
-  });
+  secondTier(
+    `the next holder of a lock finds the last write of a chain ${isBeside ? 'beside another' : 'in its replica'}`,
+    async (t) => {
+      const domain = await testDomain({
+        nodes: 3,
+        network: { delay: [hop / 2, hop] },
+        spawn: (system) => ({
+          guard: lock(system, 'sum'),
+          map: sharedMap<number>(system, 'sums'),
+          log: sharedMap<number>(system, 'log'),
+        }),
+      });
+      t.teardown(() => domain.stop());
+      const tools = domain.nodes.map(({ actors }) => actors);
+      await domain.until(
+        Promise.all(tools.flatMap(({ guard, map, log }) => [guard.ready(), map.ready(), log.ready()])),
+      );
+      const add = async (map: SharedMap<number>, log: SharedMap<number>) => {
+        const sum = map.get('sum') ?? 0;
+        await map.set('before', sum);
+        await Promise.all([map.set('sum', sum + 1), isBeside && log.set('last', sum)]);
+      };
+      const turns = tools.map(async ({ guard, map, log }) => {
+        for (let turn = 0; turn < 20; turn++) await guard.run(() => add(map, log));
+      });
+      await domain.until(Promise.all(turns));
+      t.is((await domain.until(domain.node('a').actors.map.fetch('sum')))?.value, 60);
+    },
+  );
 
 test('who hears of the last write of a chain by a topic finds it in the replica', async (t) => {
   const domain = await testDomain({

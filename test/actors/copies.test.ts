@@ -13,6 +13,7 @@ import * as library from '../../actors/index.js';
 import { hosts } from '../../actors/host/registry.js';
 import { memoryHub } from '../../actors/index.js';
 import { rememberingLogger, system } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 
 const compiled = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -37,7 +38,7 @@ test("a system of another copy of nact does not start, and the error names the l
   t.false(hosts.has('foreign'));
 });
 
-test('the error for a system of another copy of the library says that there are two copies', async (t) => {
+secondTier('the error for a system of another copy of the library says that there are two copies', async (t) => {
   const other = (await import(pathToFileURL(path.join(compiled, 'package/actors/index.js')).href)) as typeof library;
   const node = system(t, memoryHub(), 'a');
   const member = library.spawnReplicated(node, (sum: number, n: number) => sum + n, 'g', { initialState: 0 });

@@ -24,6 +24,7 @@ import type { Traced } from '../../lib/trace/format.js';
 import { append, cuttingHub, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 import { phrases } from '../harness/phrases.js';
+import { secondTier } from '../harness/tiers.js';
 
 interface Replica {
   readonly node: Ref<unknown>;
@@ -124,7 +125,7 @@ test.serial("the oldest replica's state wins if two replicas differ, or if all o
   }
 });
 
-test.serial('replicas raise no alarm while members join, leave, are killed and come back', async (t) => {
+secondTier.serial('replicas raise no alarm while members join, leave, are killed and come back', async (t) => {
   let isolated = '';
   const hub = cuttingHub(({ from, to }: Packet) => ({
     kind: isolated !== '' && (from === isolated) !== (to === isolated) ? 'drop' : 'pass',
@@ -172,33 +173,36 @@ test.serial('replicas raise no alarm while members join, leave, are killed and c
   t.is(memberOf(a.ref).membership.comparing.digests.size, 0);
 });
 
-test.serial('a custom digest works; one that throws, or a state that is too large, raises no alarm', async (t) => {
-  const digests: number[] = [];
-  const parity: Partial<Props> = {
-    digest: (state) => {
-      digests.push(state.length);
-      return String(state.length % 2);
-    },
-  };
-  // equal as far as the digest goes
-  const alike = await all(t, ['a', 'b'], (name, message) => (message === 3 ? name.charCodeAt(0) : 0), parity);
-  await sendMany((alike[0] as Replica).ref, 30);
-  t.true(digests.length >= 4);
-  const throwing = await all(t, ['a', 'b'], nothing, {
-    digest: () => {
-      throw new Error('no digest');
-    },
-  });
-  await sendMany((throwing[0] as Replica).ref, 30);
-  t.true((throwing[0] as Replica).lines.some((line) => line.includes("the digest of 'g' threw")));
-  const large = await all(t, ['a', 'b'], (_name, message) => message, {
-    initialState: Array.from({ length: 200_000 }, (_, i) => i),
-  });
-  await sendMany((large[0] as Replica).ref, 21);
-  const warnings = (large[0] as Replica).lines.filter((line) => line.includes('too large for digests'));
-  t.is(warnings.length, 1);
-  for (const { alarms } of [...alike, ...throwing, ...large]) t.deepEqual(alarms, []);
-});
+secondTier.serial(
+  'a custom digest works; one that throws, or a state that is too large, raises no alarm',
+  async (t) => {
+    const digests: number[] = [];
+    const parity: Partial<Props> = {
+      digest: (state) => {
+        digests.push(state.length);
+        return String(state.length % 2);
+      },
+    };
+    // equal as far as the digest goes
+    const alike = await all(t, ['a', 'b'], (name, message) => (message === 3 ? name.charCodeAt(0) : 0), parity);
+    await sendMany((alike[0] as Replica).ref, 30);
+    t.true(digests.length >= 4);
+    const throwing = await all(t, ['a', 'b'], nothing, {
+      digest: () => {
+        throw new Error('no digest');
+      },
+    });
+    await sendMany((throwing[0] as Replica).ref, 30);
+    t.true((throwing[0] as Replica).lines.some((line) => line.includes("the digest of 'g' threw")));
+    const large = await all(t, ['a', 'b'], (_name, message) => message, {
+      initialState: Array.from({ length: 200_000 }, (_, i) => i),
+    });
+    await sendMany((large[0] as Replica).ref, 21);
+    const warnings = (large[0] as Replica).lines.filter((line) => line.includes('too large for digests'));
+    t.is(warnings.length, 1);
+    for (const { alarms } of [...alike, ...throwing, ...large]) t.deepEqual(alarms, []);
+  },
+);
 
 test.serial("replicas compare a joiner's digest only for states that the joiner has had", async (t) => {
   const hub = memoryHub();

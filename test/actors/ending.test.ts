@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import { freePort } from '../harness/ports.js';
 import { dockerMillis, millisToEnd, run, runWith, shows, type Running } from '../harness/examples.js';
+import { secondTier, sweep } from '../harness/tiers.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
 
 const head = (request: string) => `${request} HTTP/1.1\r\nHost: localhost\r\n`;
@@ -42,8 +43,8 @@ function held(t: ExecutionContext, port: number, text: string): Socket {
 const portOf = ({ output }: Running, before: RegExp) =>
   Number(new RegExp(`${before.source}(\\d+)`).exec(output)?.[1] ?? 0);
 
-for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-  test.serial(`servers end soon after ${signal}, even if clients stay connected`, async (t) => {
+for (const signal of sweep(['SIGTERM', 'SIGINT'] as const)) {
+  secondTier.serial(`servers end soon after ${signal}, even if clients stay connected`, async (t) => {
     const cache = runWith(t, 'cache-server', { DOMAIN: freshDomain(), PORT: '0' });
     const board = run(t, 'departure-board', freshDomain(), 'north');
     await Promise.all([shows(cache, /listening on \d+\n/), shows(board, 'one of north')]);
@@ -115,7 +116,7 @@ server.on('upgrade', (_, socket) => {
 server.listen(${port}, '127.0.0.1');
 `;
 
-test.serial('a server that ends as the guide shows does so with clients connected', async (t) => {
+secondTier.serial('a server that ends as the guide shows does so with clients connected', async (t) => {
   const port = await freePort();
   const program = runGuide(t, 'running', /\n(for \(const signal[^]*?)```/, (code) => `${server(port)}${code}`);
   await shows(program, 'runs');

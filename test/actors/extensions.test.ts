@@ -2,10 +2,12 @@
  * cbor-x in a program that registers extensions of its own. Neither the program nor the library disturbs the other, in
  * whatever order they load.
  */
+// @alone because it changes the extensions of cbor-x
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import test from 'ava';
+import { secondTier } from '../harness/tiers.js';
 
 interface Printed {
   readonly encoded: readonly string[];
@@ -33,7 +35,7 @@ test("the program's extensions do not change what the library sends or reads", a
   }
 });
 
-test('cbor-x works for the program as it does without the library', async (t) => {
+secondTier('cbor-x works for the program as it does without the library', async (t) => {
   for (const loading of ['import', 'require']) {
     const alone = await run(loading, 'after', 'without');
     t.true(alone.own.some((line) => line.includes('spoilt')));

@@ -6,6 +6,7 @@ import { createReader, decode, decodeRecord } from '../../actors/codec/decoder.j
 import { encode } from '../../actors/codec/encoder.js';
 import { notFlat, readFlat, readFlatRecord } from '../../actors/codec/flat.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
+import { secondTier } from '../harness/tiers.js';
 
 const scalars = fc.oneof(
   fc.string({ unit: 'binary-ascii', maxLength: 256, size: 'medium' }),
@@ -55,7 +56,7 @@ test('flat values are read in their frame, and share no memory with it', (t) => 
   t.notThrows(() => fc.assert(isRead, { numRuns: 2000, examples: [[Array.from({ length: 255 }, (_, i) => i)]] }));
 });
 
-test('any bytes give the value of the general decoder, or are left to it', (t) => {
+secondTier('any bytes give the value of the general decoder, or are left to it', (t) => {
   const agrees = fc.property(anyValues, changes, fc.nat(2), (value, edits, cut) => {
     const bytes = damaged(encode(value, noRefs), edits, cut);
     const read = readFlat(...framed(bytes));

@@ -39,6 +39,7 @@ import { testDomain } from '../../actors/testkit/index.js';
 import { memberOf } from '../../actors/host/registry.js';
 import { Marker } from '../../actors/codec/wire-format.js';
 import { append, cuttable, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 import { udpMulticast } from '../../transport/udp/udp-multicast.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
 
@@ -157,36 +158,39 @@ test.serial('replicas see who asked, and which member passed the request on', as
 });
 
 for (const what of ['multicast', 'asked'] as const) {
-  test.serial(`each request takes effect once and in order while contacts die and requests are ${what}`, async (t) => {
-    const { hub, cut } = cuttable(t);
-    const living = new Map<string, List>();
-    let contact = '';
-    const f = (state: Numbers, message: number, ctx: Context<number, number>): Numbers => {
-      contact = ctx.from.name;
-      return count(state, message, ctx);
-    };
-    const member = (name: string) =>
-      living.set(name, spawnReplicated(system(t, hub, name), f, 'g', { initialState: [] }));
-    for (const name of ['a', 'b', 'c', 'd', 'e']) member(name);
-    await Promise.all([...living.values()].map((ref) => viewOf(ref, 5)));
-    const client = groupRef<number, Numbers, number>(system(t, hub, 'x'), 'g');
-    const total = 400;
-    const asked: Promise<unknown>[] = [];
-    for (let i = 0; i < total; i++) {
-      if (what === 'asked') asked.push(ask(client, i, { replies: 'one', timeout: 12_000 }));
-      else asked.push(multicast(client, i).stable);
-      if (i === 100 || i === 200) {
-        await asked[i - 50];
-        cut(living.get(contact) as List);
-        living.delete(contact);
+  secondTier.serial(
+    `each request takes effect once and in order while contacts die and requests are ${what}`,
+    async (t) => {
+      const { hub, cut } = cuttable(t);
+      const living = new Map<string, List>();
+      let contact = '';
+      const f = (state: Numbers, message: number, ctx: Context<number, number>): Numbers => {
+        contact = ctx.from.name;
+        return count(state, message, ctx);
+      };
+      const member = (name: string) =>
+        living.set(name, spawnReplicated(system(t, hub, name), f, 'g', { initialState: [] }));
+      for (const name of ['a', 'b', 'c', 'd', 'e']) member(name);
+      await Promise.all([...living.values()].map((ref) => viewOf(ref, 5)));
+      const client = groupRef<number, Numbers, number>(system(t, hub, 'x'), 'g');
+      const total = 400;
+      const asked: Promise<unknown>[] = [];
+      for (let i = 0; i < total; i++) {
+        if (what === 'asked') asked.push(ask(client, i, { replies: 'one', timeout: 12_000 }));
+        else asked.push(multicast(client, i).stable);
+        if (i === 100 || i === 200) {
+          await asked[i - 50];
+          cut(living.get(contact) as List);
+          living.delete(contact);
+        }
+        if (i === 150) member('f');
+        if (i % 20 === 0) await new Promise((resolve) => setTimeout(resolve, 30));
       }
-      if (i === 150) member('f');
-      if (i % 20 === 0) await new Promise((resolve) => setTimeout(resolve, 30));
-    }
-    await Promise.all(asked);
-    t.is(living.size, 4);
-    await agree(t, [...living.values()], numbers(total));
-  });
+      await Promise.all(asked);
+      t.is(living.size, 4);
+      await agree(t, [...living.values()], numbers(total));
+    },
+  );
 }
 
 test.serial('a client whose contact dies gets the reply from the other members', async (t) => {
@@ -216,7 +220,7 @@ test.serial('a client whose contact dies gets the reply from the other members',
   );
 });
 
-test.serial('a request that is repeated after ten thousand others does not take effect twice', async (t) => {
+secondTier.serial('a request that is repeated after ten thousand others does not take effect twice', async (t) => {
   const { hub, cut } = cuttable(t);
   let held = true;
   const waiting: (() => void)[] = [];

@@ -41,11 +41,12 @@ import { deferred } from '../../actors/queues/deferred.js';
 import { append, cuttable, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
 import { phrases } from '../harness/phrases.js';
+import { secondTier } from '../harness/tiers.js';
 
 type Log = readonly (readonly [string, unknown])[];
 const logged = (state: Log, message: unknown, ctx: Context): Log => [...state, [ctx.from.name, message]];
 
-test.serial('replicas apply simultaneous messages in one order, and a joiner has them too', async (t) => {
+secondTier.serial('replicas apply simultaneous messages in one order, and a joiner has them too', async (t) => {
   const hub = memoryHub();
   const refs = ['a', 'b', 'c'].map((name) => spawnReplicated(system(t, hub, name), logged, 'g', { initialState: [] }));
   await Promise.all(refs.map((ref) => viewOf(ref, 3)));
@@ -586,7 +587,7 @@ test.serial("explain tells multicasts that wait for this member's function from 
   await eventually(() => /1 multicasts wait for all members to receive them/.test(waits()), waits);
 });
 
-test.serial('a pair of nodes can hold 200 groups', async (t) => {
+secondTier.serial('a pair of nodes can hold 200 groups', async (t) => {
   const hub = memoryHub();
   const nodes = ['a', 'b'].map((name) => system(t, hub, name));
   const names = Array.from({ length: 200 }, (_, i) => `g${i}`);

@@ -17,6 +17,7 @@ import {
 import { type TestDomain, testDomain } from '../../actors/testkit/index.js';
 import { sharedMap } from '../../actors/toolkit/index.js';
 import { throttle } from '../harness/throttle.js';
+import { secondTier } from '../harness/tiers.js';
 
 const far = { delay: [30, 31] } as const;
 const report = { report: true } as const;
@@ -40,7 +41,7 @@ async function pair(t: ExecutionContext, message: unknown, network = {}) {
 const logOf = ({ log }: Pick<TestDomain<unknown>, 'log'>): string => log.join('\n');
 
 for (const lead of [500, 0]) {
-  test(`T9: the last replica stays while its state moves, to a joiner that came ${lead} ms before`, async (t) => {
+  secondTier(`T9: the last replica stays while its state moves, to a joiner that came ${lead} ms before`, async (t) => {
     const { domain, a, b } = await pair(t, 'x'.repeat(7.5e6), far);
     throttle(domain, 250);
     const joiner = spawnLast(b);

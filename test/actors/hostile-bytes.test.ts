@@ -2,6 +2,7 @@
  * Bytes that make plain cbor-x allocate too much or read a wrong value. Each test shows the harm in cbor-x, and then
  * that the library's own reader refuses the bytes or reads them as what they say.
  */
+// @alone because it measures the heap
 import { createRequire } from 'node:module';
 import test from 'ava';
 import type * as Cbor from 'cbor-x';
@@ -9,6 +10,7 @@ import { NotDecodable } from '../../actors/types/errors.js';
 import { bootstrapTable, openTable, StructureTable } from '../../actors/codec/structures.js';
 import { decodeValue, decodeWith, encodeValue } from '../../actors/codec/values.js';
 import { Marker, Tag, noRefs } from '../../actors/codec/wire-format.js';
+import { secondTier } from '../harness/tiers.js';
 
 const asItComes = createRequire(import.meta.url)('cbor-x') as typeof Cbor;
 const mebibyte = 1024 * 1024;
@@ -52,7 +54,7 @@ test('the reader refuses nested packed tables, which would grow a few bytes into
     t.throws(() => decodeValue(Uint8Array.from(bytes)), { instanceOf: NotDecodable });
 });
 
-test('the reader reads a BigInt of 64 KiB at once', (t) => {
+secondTier('the reader reads a BigInt of 64 KiB at once', (t) => {
   const bytes = new Uint8Array(3 + 1 + 64 * 1024 - 1).fill(0xff);
   bytes.set([0xc2, 0x59, 0xff, 0xff]);
   let read: unknown;
@@ -186,7 +188,7 @@ test('the reader refuses counts and lengths beyond the end before it allocates',
     t.throws(() => decodeValue(Uint8Array.from([head, 0x01, 0x02, 0xff])), { instanceOf: NotDecodable });
 });
 
-test('the reader refuses tags that only cbor-x understands', (t) => {
+secondTier('the reader refuses tags that only cbor-x understands', (t) => {
   const ours = new Set<number>(Object.values(Tag));
   const typedArrays = new Set([65, 66, 67, 68, 69, 70, 71, 72, 73, 74, 75, 77, 78, 79, 81, 82, 85, 86]);
   for (let tag = 0; tag < 0x1_0000; tag++) {

@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { domain as domainOf, environment, GroupWedged, multicast, read, spawnReplicated } from '../../actors/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { sharedMap } from '../../actors/toolkit/index.js';
+import { secondTier } from '../harness/tiers.js';
 
 /** Three nodes with a map and a counter, of which c has a lease. */
 async function leased(t: ExecutionContext, durable = false) {
@@ -84,7 +85,7 @@ test('a node has a lease again after a voter has been replaced', async (t) => {
   await t.notThrowsAsync(domain.until(hasLease));
 });
 
-test('a node asks for no lease when nobody has wanted one for a minute', async (t) => {
+secondTier('a node asks for no lease when nobody has wanted one for a minute', async (t) => {
   const { domain, system } = await leased(t);
   await domain.advance(61_000);
   t.false(environment(system).hasLease());

@@ -8,6 +8,7 @@ import { flush, NotAMember, read, spawnReplicated, status, type GroupRef } from 
 import type { LocalMember } from '../../actors/host/host.js';
 import { memberOf } from '../../actors/host/registry.js';
 import { testDomain, type TestDomain } from '../../actors/testkit/index.js';
+import { secondTier } from '../harness/tiers.js';
 
 type Sum = GroupRef<number, number>;
 
@@ -131,7 +132,7 @@ test('a flush that began before its member fetched the state anew is rejected, a
   domain.stop();
 });
 
-test('a donor that fetches the state anew closes the snapshots that it was sending', async (t) => {
+secondTier('a donor that fetches the state anew closes the snapshots that it was sending', async (t) => {
   const { opened, open } = gate();
   let closed = 0;
   const domain = await testDomain<Sum>({

@@ -20,6 +20,7 @@ import {
 } from '../../actors/index.js';
 import { testDomain, type TestDomain } from '../../actors/testkit/index.js';
 import { rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 import { eventually } from '../harness/waiting.js';
 
 interface Item {
@@ -150,7 +151,7 @@ test("a function's later changes to its state stay", async (t) => {
   t.deepEqual(await read(ref, (state) => [...state.keys()]), ['y', 'z']);
 });
 
-test('a replica fetches a large state anew if a reader changed it', async (t) => {
+secondTier('a replica fetches a large state anew if a reader changed it', async (t) => {
   const hub = memoryHub();
   type Rows = Record<string, { n: number }>;
   const initialState: Rows = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`k${i}`, { n: i }]));
@@ -192,7 +193,7 @@ async function usersAt(t: ExecutionContext, n: number) {
   return { a, isLogged };
 }
 
-test.serial('the library notices changes to a large state at any depth, and in long lists', async (t) => {
+secondTier.serial('the library notices changes to a large state at any depth, and in long lists', async (t) => {
   for (const n of [2000, 20_000]) {
     for (const change of [
       (users: Users['users']) => users.sort((x, y) => y.id - x.id),
@@ -287,7 +288,7 @@ test('an observer of deliveries may change the message that it gets', async (t) 
   t.is(one, other);
 });
 
-test('acknowledgements do not use up the credit for guarding a large state', async (t) => {
+secondTier('acknowledgements do not use up the credit for guarding a large state', async (t) => {
   const domain = await rowsIn(20_000);
   const { actors } = domain.node('b');
   const row = await read(actors, (state) => state['k7'] as { n: number });

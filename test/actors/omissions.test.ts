@@ -28,6 +28,7 @@ import type { Delivery } from '../../lib/events.js';
 import { append, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 import { phrases } from '../harness/phrases.js';
+import { secondTier } from '../harness/tiers.js';
 
 type State = readonly number[];
 type Props = ReplicatedProps<State, number>;
@@ -276,20 +277,23 @@ test.serial('replicas stay equal if the function throws at all of them, and a jo
   }
 });
 
-test.serial('thousands of messages that all replicas refuse cause little traffic and few log lines', async (t) => {
-  const replicas = await all(t, ['a', 'b', 'c'], { unreadable: () => true });
-  const [a] = replicas as [Replica, ...Replica[]];
-  const count = 2000;
-  await send(a.ref, 1, count);
-  await eventually(() => replicas.every(isSettled), 'all is compared');
-  for (const { ref, lines, statuses } of replicas) {
-    t.is(statuses.at(-1), 'active');
-    t.is(memberOf(ref).dropped, count);
-    const told = memberOf(ref).membership.position - count;
-    t.true(told > 0 && told < count / 4, `${told} multicasts tell of ${count}`);
-    t.true(lines.filter((line) => line.includes('cannot be decoded')).length < 20);
-  }
-});
+secondTier.serial(
+  'thousands of messages that all replicas refuse cause little traffic and few log lines',
+  async (t) => {
+    const replicas = await all(t, ['a', 'b', 'c'], { unreadable: () => true });
+    const [a] = replicas as [Replica, ...Replica[]];
+    const count = 2000;
+    await send(a.ref, 1, count);
+    await eventually(() => replicas.every(isSettled), 'all is compared');
+    for (const { ref, lines, statuses } of replicas) {
+      t.is(statuses.at(-1), 'active');
+      t.is(memberOf(ref).dropped, count);
+      const told = memberOf(ref).membership.position - count;
+      t.true(told > 0 && told < count / 4, `${told} multicasts tell of ${count}`);
+      t.true(lines.filter((line) => line.includes('cannot be decoded')).length < 20);
+    }
+  },
+);
 
 test('a joiner says that it never had the messages from before its time, and waits for no reports on them', (t) => {
   const membership = new Membership(false);

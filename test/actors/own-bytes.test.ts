@@ -17,6 +17,7 @@ import {
 } from '../../actors/index.js';
 import { freePort } from '../harness/ports.js';
 import { system, viewOf } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 import { freshDomain } from '../harness/waiting.js';
 
 // nobody dies here: a machine that is busy must not look like it
@@ -62,17 +63,17 @@ test.serial("a function may overwrite a message's bytes over UDP, which sends at
   theyAreOnesOwn(t, () => udpMulticast()),
 );
 
-test.serial("a function may overwrite a message's bytes over TCP, which sends when it can", async (t) => {
+secondTier.serial("a function may overwrite a message's bytes over TCP, which sends when it can", async (t) => {
   const seed = `127.0.0.1:${await freePort()}`;
   await theyAreOnesOwn(t, (i) => (i === 0 ? tcp({ listen: seed }) : tcp({ seeds: [seed] })));
 });
 
-test.serial("a function may overwrite a message's bytes in memory, which sends later", (t) => {
+secondTier.serial("a function may overwrite a message's bytes in memory, which sends later", (t) => {
   const hub = memoryHub();
   return theyAreOnesOwn(t, () => memory(hub));
 });
 
-test.serial("a function may overwrite a message's bytes on a network that loses a third of the packets", (t) => {
+secondTier.serial("a function may overwrite a message's bytes on a network that loses a third of the packets", (t) => {
   let count = 0;
   const hub = memoryHub(({ kind }) => ({ kind: kind === 'multicast' && ++count % 3 === 0 ? 'drop' : 'pass' }));
   return theyAreOnesOwn(t, () => memory(hub));

@@ -19,6 +19,7 @@ import {
 import { testDomain } from '../../actors/testkit/index.js';
 import { lock, rateLimit, sharedMap } from '../../actors/toolkit/index.js';
 import { phrases } from '../harness/phrases.js';
+import { sweep } from '../harness/tiers.js';
 
 function add(sum: number, n: number, ctx: Context<number, number>): number {
   ctx.reply(sum + n);
@@ -63,10 +64,10 @@ function callAll({ sum, outside, map, door, limit }: ReturnType<typeof spawn>): 
   ];
 }
 
-for (const [halted, other] of [
+for (const [halted, other] of sweep([
   ['a', 'b'],
   ['b', 'a'],
-] as const) {
+] as const)) {
   for (const end of ['resume', 'crash'] as const) {
     for (const millis of [500, 1100, 35_000]) {
       test(`calls are only late if ${halted} stalls for ${millis} ms, and then: ${end}`, async (t) => {

@@ -31,6 +31,7 @@ import { takeApart } from '../../lib/wire/parts.js';
 import type { Transport, TransportFactory } from '../../transport/transport.js';
 import { Thief } from '../transport/thief.js';
 import { append, system, viewOf } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
 
 type Net = 'udp' | 'tcp' | 'memory';
@@ -163,7 +164,7 @@ for (const net of ['udp', 'tcp'] as const) {
   });
 }
 
-test.serial(
+secondTier.serial(
   'the nodes agree on a key though the oldest is killed while it hands one out, and a joiner can read',
   async (t) => {
     const wire = new Wire(t, 'memory');
@@ -192,7 +193,7 @@ test.serial(
   },
 );
 
-test.serial('nodes under load lose nothing while others are excluded one after the other', async (t) => {
+secondTier.serial('nodes under load lose nothing while others are excluded one after the other', async (t) => {
   const wire = new Wire(t, 'udp');
   const names = ['a', 'b', 'c', 'd', 'x', 'y'];
   const nodes = names.map((name) => wire.node(name));

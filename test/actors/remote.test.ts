@@ -31,6 +31,7 @@ import { receiveRemote } from '../../actors/messages/remote.js';
 import { encodeValue } from '../../actors/codec/values.js';
 import type { NodeId } from '../../lib/ids.js';
 import { cuttingHub, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 import { eventually, patience } from '../harness/waiting.js';
 
 type Any = Ref<unknown>;
@@ -334,7 +335,7 @@ test.serial(
   },
 );
 
-test.serial('10,000 messages arrive in order, both ways', async (t) => {
+secondTier.serial('10,000 messages arrive in order, both ways', async (t) => {
   const [a, b] = (await homes(t, 2)) as [Home, Home];
   const kept = [keeper(a.system, 'kept'), keeper(b.system, 'kept')];
   await a.publish('a', kept[0]!.ref);
@@ -399,7 +400,7 @@ test.serial('a message that cannot travel throws at the sender, and leaves nothi
   t.is(hosts.get(inside(b.system as Ref<never>).name)?.incarnation.strangers.size, 0);
 });
 
-test.serial('the queue to another node is limited, and messages beyond the limit fail loudly', async (t) => {
+secondTier.serial('the queue to another node is limited, and messages beyond the limit fail loudly', async (t) => {
   const [a, b] = (await homes(t, 2)) as [Home, Home];
   const kept = keeper(a.system, 'kept');
   await a.publish('kept', kept.ref);

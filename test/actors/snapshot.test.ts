@@ -9,6 +9,7 @@ import { NotDecodable, NotEncodable } from '../../actors/types/errors.js';
 import { chunkBytes, shapeKeysMax, Tag, wholeBytesMax } from '../../actors/codec/snapshot-format.js';
 import { SnapshotDecoder, snapshotEncoder } from '../../actors/codec/snapshot.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
+import { secondTier } from '../harness/tiers.js';
 
 async function chunksOf(value: unknown): Promise<Uint8Array[]> {
   const encoder = snapshotEncoder(value, noRefs);
@@ -187,7 +188,7 @@ test('random iterables arrive as their values', async (t) => {
   t.pass();
 });
 
-test('the reader refuses arbitrary bytes with a typed error, or reads a state', async (t) => {
+secondTier('the reader refuses arbitrary bytes with a typed error, or reads a state', async (t) => {
   const chunks = await chunksOf(
     new Map<unknown, unknown>([
       ['rows', Array.from({ length: 2000 }, (_, i) => ({ i, name: `name ${i}`, tags: ['a', 'ö', '€'] }))],
@@ -253,7 +254,7 @@ test('chunks are limited in size, and each takes a small part of the time', asyn
   t.true(median < whole / 10, `median ${median} of ${whole} ms`);
 });
 
-test('the reader hands out each value of an iterable with the chunk that completes it', async (t) => {
+secondTier('the reader hands out each value of an iterable with the chunk that completes it', async (t) => {
   async function* parts() {
     yield { part: 1 };
     await Promise.resolve();

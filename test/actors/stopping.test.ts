@@ -21,6 +21,7 @@ import {
 } from '../../actors/index.js';
 import type { Packet } from '../../transport/memory.js';
 import { append, cuttingHub, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 import { eventually } from '../harness/waiting.js';
 
 test.serial('a member leaves its group on leave, and when its actor, an ancestor or the system stops', async (t) => {
@@ -192,7 +193,7 @@ test.serial('a successor joins once if its node is excluded while the former mem
   t.is(remembered.lines.filter((line) => line.includes('starts anew')).length, 1);
 });
 
-test.serial('a node leaves within 10 s even if its members cannot send their messages', async (t) => {
+secondTier.serial('a node leaves within 10 s even if its members cannot send their messages', async (t) => {
   t.timeout(60_000);
   const hub = memoryHub();
   const stays = spawnReplicated(system(t, hub, 'stays'), append, 'slow', { initialState: [] });

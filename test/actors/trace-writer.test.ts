@@ -13,6 +13,7 @@ import { systemRuntime } from '../../actors/host/runtime/runtime.js';
 import { openTrace, type TraceWriter } from '../../actors/host/incarnation/trace-writer.js';
 import { parseTrace } from '../../lib/trace/parse.js';
 import { append, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 
 function freshFolder(t: ExecutionContext): string {
   const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-'));
@@ -54,7 +55,7 @@ test('each incarnation of a node writes a file of its own, and flush writes all 
   for (const each of traces) each.close();
 });
 
-test('a node goes on without its trace if it cannot write to the file any more', async (t) => {
+secondTier('a node goes on without its trace if it cannot write to the file any more', async (t) => {
   const file = path.join(freshFolder(t), 'a.jsonl');
   const index = new URL('../../actors/index.js', import.meta.url).href;
   const script = `

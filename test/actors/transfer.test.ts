@@ -17,6 +17,7 @@ import {
 import { cuttingHub, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 import { phrases } from '../harness/phrases.js';
+import { secondTier, sweep } from '../harness/tiers.js';
 
 test.serial('a large state reaches a joiner in chunks while multicasts go on', async (t) => {
   const hub = memoryHub();
@@ -295,7 +296,7 @@ function donorCuttingHub(joiner: string, chunk: number) {
   return { hub, donor: () => donor, heal: () => void (healed = true) };
 }
 
-for (const chunk of [1, 2, 3, 7, 16, 17, 25, 32, 33, 34]) {
+for (const chunk of sweep([1, 2, 3, 7, 16, 17, 25, 32, 33, 34])) {
   test.serial(
     `another member replaces a donor that dies at chunk ${chunk}, and the joiner restores the state anew`,
     async (t) => {
@@ -435,7 +436,7 @@ const countUp = (state: Counters, by: number): Counters => {
   return state;
 };
 
-test.serial('the library copies the state until the function has shown that it does not change it', async (t) => {
+secondTier.serial('the library copies the state until the function has shown that it does not change it', async (t) => {
   const hub = memoryHub();
   const { logger, lines } = rememberingLogger();
   // so many that copying them takes long on any machine

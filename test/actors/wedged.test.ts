@@ -28,6 +28,7 @@ import { forceOn } from '../../actors/node/forcing.js';
 import type { Host } from '../../actors/host/host.js';
 import { systemRuntime } from '../../actors/host/runtime/runtime.js';
 import { append, cuttingHub, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 import { eventually } from '../harness/waiting.js';
 
 type Log = readonly number[];
@@ -249,7 +250,7 @@ test.serial('forceOn refuses anything but a list of names, and gives up after a 
   }
 });
 
-test.serial('a side with too little weight does not go on, and forms no group', async (t) => {
+secondTier.serial('a side with too little weight does not go on, and forms no group', async (t) => {
   const weights = { s1: 1, s2: 1, s3: 1, w1: 0, w2: 0 };
   const hub = memoryHub();
   const alone = spawnReplicated(system(t, hub, 's1', { weights, minimumWeight: 1.5 }), append, 'g', {
@@ -276,7 +277,7 @@ test.serial('a side with too little weight does not go on, and forms no group', 
   t.deepEqual(await read(at(world, 's3').ref, (state) => state), [1]);
 });
 
-test.serial('a side excludes a server that it can spare, and not the next', async (t) => {
+secondTier.serial('a side excludes a server that it can spare, and not the next', async (t) => {
   const weights = { s1: 1, s2: 1, s3: 1, w1: 0, w2: 0 };
   const world = await stage(t, Object.keys(weights), {}, { weights, minimumWeight: 1.5 });
   const { ref } = at(world, 's1');

@@ -2,6 +2,7 @@
 import { type Cipher, createCipheriv, createDecipheriv } from 'node:crypto';
 import { mock } from 'node:test';
 import test from 'ava';
+import { secondTier } from '../harness/tiers.js';
 import { barsTable } from '../../bench/bars/command.js';
 import { encryptionBars, judge, judgeEncryption, judgeLatency } from '../../bench/bars/list.js';
 import { latencyBars, measurementsFor, rateBars } from '../../bench/bars/list.js';
@@ -111,7 +112,7 @@ test('encryption is compared with the cipher alone, and less is better', (t) => 
   );
 });
 
-test('both sides of the encryption bar put the same bytes through the cipher', (t) => {
+secondTier('both sides of the encryption bar put the same bytes through the cipher', (t) => {
   const [key, nonce] = [Buffer.alloc(32), Buffer.alloc(12)];
   const updates = [createCipheriv, createDecipheriv].map((create) =>
     mock.method(Object.getPrototypeOf(create('aes-256-gcm', key, nonce)) as Cipher, 'update'),

@@ -9,6 +9,7 @@ import { readOptions } from '../../bench/rates.js';
 import type { Report } from '../../bench/report.js';
 import { run } from '../harness/commands.js';
 import { stageOf } from '../harness/stage.js';
+import { secondTier } from '../harness/tiers.js';
 
 test('there are points and contenders for every choice, and objects once', (t) => {
   const options = readOptions(['--members', '2,4', '--sizes', '64,8k', '--values', 'bytes,objects', '--limit']);
@@ -48,7 +49,7 @@ test('a wrong command line is refused with the value and the remedy', (t) => {
   for (const [args, message] of cases) t.throws(() => readOptions(args), { instanceOf: UsageError, message });
 });
 
-test.serial('bytes, parts and objects between real processes: rates, counters and pauses', async (t) => {
+secondTier.serial('bytes, parts and objects between real processes: rates, counters and pauses', async (t) => {
   const stage = stageOf(t);
   const json = path.join(stage.folder, 'rates.json');
   const main = fileURLToPath(new URL('../../bench/main.js', import.meta.url));

@@ -1,5 +1,6 @@
 /** The rows of the benchmark of shards: their verdicts, their check of the answers, and their floor. */
 import test from 'ava';
+import { secondTier } from '../harness/tiers.js';
 import { audit, Caller } from '../../bench/shards/counters/load.js';
 import { judge } from '../../bench/shards/counters/report.js';
 import { Team } from '../../bench/shards/counters/team.js';
@@ -33,7 +34,7 @@ test('the audit notices a lost call and a repeated one', async (t) => {
   await t.throwsAsync(auditOf(1, 2, 4), { message: /add up to 7, not 6/ });
 });
 
-test('the bare program keeps one order and its log, and answers nothing without the third copy', async (t) => {
+secondTier('the bare program keeps one order and its log, and answers nothing without the third copy', async (t) => {
   const team = new Team({ label: 'bare', system: 'bare', durable: true }, { kind: 'rate', keys: 10, modules: '' });
   t.teardown(() => team.dismiss());
   await team.start();

@@ -6,6 +6,7 @@
 import test from 'ava';
 import { explain } from '../../lib/inspection/explain.js';
 import { statistics } from '../../lib/inspection/inspect.js';
+import { secondTier } from '../harness/tiers.js';
 import {
   type Network,
   type Packet,
@@ -135,7 +136,7 @@ test('a coordinator that hears no multicasts excludes nobody, and the others exc
   );
 });
 
-test('a node uses large datagrams and streams again once the path is whole', (t) => {
+secondTier('a node uses large datagrams and streams again once the path is whole', (t) => {
   const net = grouped(['a', 'b', 'c']);
   eat(net, 'b', [], ['stream', 'large']);
   const { node } = at(net, 'b');

@@ -2,6 +2,7 @@
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { explain } from '../../lib/inspection/explain.js';
+import { secondTier } from '../harness/tiers.js';
 import {
   type Network,
   act,
@@ -49,7 +50,7 @@ test('explain names the slow member that a sender waits for', (t) => {
   says(t, net, 'a', /^credit/, ['b']);
 });
 
-test("explain says for how long a member's own function is behind, and the log warns of it", (t) => {
+secondTier("explain says for how long a member's own function is behind, and the log warns of it", (t) => {
   const net = grouped(['a', 'b']);
   const [b, actor] = [at(net, 'b'), actorOf(at(net, 'b'))];
   const told = () =>

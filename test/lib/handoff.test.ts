@@ -1,6 +1,7 @@
 /** The last member of a group that leaves hands its state over to a member that has just come or is coming. */
 import test from 'ava';
 import { step } from '../../lib/node/node.js';
+import { secondTier } from '../harness/tiers.js';
 import {
   act,
   actorOf,
@@ -61,7 +62,7 @@ test('a leaver stays until a member that joins at that moment has the state', (t
   t.regex(stateOf(net, 'b'), /kept/);
 });
 
-test('members that all leave at once hand their state to one that comes right after', (t) => {
+secondTier('members that all leave at once hand their state to one that comes right after', (t) => {
   const names = ['a', 'b', 'c'];
   for (const apart of [0, 1, 2, 3, 5, 10, 30]) {
     for (let millis = 0; millis <= 45; millis += 3) {
@@ -93,7 +94,7 @@ test('the last member leaves soon if nobody comes', (t) => {
   t.true(net.now - from <= 6 * (net.options.heartbeat ?? 0));
 });
 
-test('members that leave one after the other hand their state to a joiner', (t) => {
+secondTier('members that leave one after the other hand their state to a joiner', (t) => {
   for (const names of [
     ['a', 'b'],
     ['a', 'b', 'c'],

@@ -53,6 +53,7 @@ import {
 } from './network.js';
 import { body, headerOf, packet } from './packets.js';
 import { forgetServed, replyIn, takeServed } from '../../lib/requests/sessions.js';
+import { secondTier } from '../harness/tiers.js';
 
 const mebibyte = 1024 * 1024;
 /** What is kept as a part of a larger array is at least a quarter of it. */
@@ -100,7 +101,7 @@ function say(net: Network, to: Member, as: Member, rank: number, count: number, 
   inject(net, to, packet(headerOf(as), [{ kind: Kind.data, body: frame }]), as.address);
 }
 
-test('a node limits the fragments of an endless multicast, and all members drop it alike', (t) => {
+secondTier('a node limits the fragments of an endless multicast, and all members drop it alike', (t) => {
   const net = grouped(['a', 'b', 'c']);
   const [a, b, c] = ['a', 'b', 'c'].map((name) => at(net, name)) as [Member, Member, Member];
   crash(net, 'a');
@@ -152,7 +153,7 @@ function piece(digest: number, length: number, offset: number, bytes: Uint8Array
   return body(name, Uint8Array.of(Kind.control), length, offset, bytes);
 }
 
-test('a node limits its memory for pieces by what has come, not by what they announce', (t) => {
+secondTier('a node limits its memory for pieces by what has come, not by what they announce', (t) => {
   const net = grouped(['a', 'b']);
   const { node } = at(net, 'b');
   const header = { ...headerOf(at(net, 'a')), source: 999_999 };
@@ -207,7 +208,7 @@ function pair(): Network {
   return net;
 }
 
-test('a node limits the pieces of an endless point-to-point message, even empty ones', (t) => {
+secondTier('a node limits the pieces of an endless point-to-point message, even empty ones', (t) => {
   const net = pair();
   const tell = linked(net);
   const p2pMessages = () => at(net, 'q').node.links.get(at(net, 'p').node.self)?.p2pMessages;

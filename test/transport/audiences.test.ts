@@ -20,6 +20,7 @@ import { describePacket } from '../harness/packets.js';
 import { freePort } from '../harness/ports.js';
 import { stageOf } from '../harness/stage.js';
 import { system, viewOf } from '../harness/systems.js';
+import { secondTier } from '../harness/tiers.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
 import { startNats, whyNoNats } from './nats/server.js';
 
@@ -111,7 +112,7 @@ test.serial('UDP: only members get a group’s packets, and a busy sender sends 
   await play(t, 'once', () => udpMulticast());
 });
 
-test.serial('UDP: the same holds under a key and with rekey', async (t) => {
+secondTier.serial('UDP: the same holds under a key and with rekey', async (t) => {
   await play(t, 'once', () => udpMulticast(), { key, rekey: true });
 });
 

@@ -8,6 +8,7 @@ import { drawShare } from '../../transport/encryption/key-agreement.js';
 import { domainKey, Keyring } from '../../transport/keyring.js';
 import { RecordReader, RecordWriter } from '../../transport/encryption/records.js';
 import { AcceptingHandshake, ConnectingHandshake } from '../../transport/connections/encrypted-handshake.js';
+import { secondTier } from '../harness/tiers.js';
 import { cutOff, flip } from '../lib/packets.js';
 
 const tag = randomBytes(8);
@@ -62,7 +63,7 @@ for (const [what, keys] of [
 const parts = ['the greeting', 'its answer', 'the first record'] as const;
 
 for (const [index, part] of parts.entries()) {
-  test(`${part} opens no connection and gets no answer if it is cut off or has a flipped bit`, (t) => {
+  secondTier(`${part} opens no connection and gets no answer if it is cut off or has a flipped bit`, (t) => {
     const damage = (bytes: Uint8Array, number: number): Uint8Array | undefined =>
       number < bytes.length ? cutOff(bytes)[number] : flip(bytes, number - bytes.length);
     for (let number = 0, length = Infinity; number < 9 * length; number++) {

@@ -10,6 +10,7 @@ import { HandshakeBudget } from '../../transport/connections/handshake-budget.js
 import { AcceptingHandshake, ConnectingHandshake } from '../../transport/connections/encrypted-handshake.js';
 import { tcp } from '../../transport/tcp/tcp.js';
 import { udpMulticast } from '../../transport/udp/udp-multicast.js';
+import { secondTier } from '../harness/tiers.js';
 import { freshDomain } from './compliance.js';
 import { ringOf, under } from './keyed.js';
 import { listen } from './listener.js';
@@ -63,26 +64,31 @@ for (const [what, magic, factory] of [
   ['tcp', meshMagic, tcp()],
   ['udp', streamsMagic, udpMulticast()],
 ] as const) {
-  test(`${what} under a key: a node answers a replayed handshake no more often than one address may send a handshake`, async (t) => {
-    const domain = freshDomain();
-    const keyring = ringOf('a');
-    const { transport } = await listen(under(keyring, factory), domain);
-    t.teardown(() => transport.close());
-    const { handshakeMessage } = new ConnectingHandshake({
-      keyring,
-      tag: domainTag(domain),
-      magic,
-      address: '127.0.0.1:1',
-    });
-    const share = handshakesAtOnceMax / handshakeShares;
-    const before = performance.now();
-    let answers = 0;
-    for (let i = 0; i < 20; i++) {
-      const all = await Promise.all(Array.from({ length: 32 }, () => connectSync(transport.address, handshakeMessage)));
-      answers += all.filter((isAnswered) => isAnswered).length;
-    }
-    const seconds = (performance.now() - before) / 1000;
-    t.true(answers >= share, `${answers} answers`);
-    t.true(answers <= share + 1 + (seconds * handshakesPerSecondMax) / handshakeShares, `${answers} in ${seconds} s`);
-  });
+  secondTier(
+    `${what} under a key: a node answers a replayed handshake no more often than one address may send a handshake`,
+    async (t) => {
+      const domain = freshDomain();
+      const keyring = ringOf('a');
+      const { transport } = await listen(under(keyring, factory), domain);
+      t.teardown(() => transport.close());
+      const { handshakeMessage } = new ConnectingHandshake({
+        keyring,
+        tag: domainTag(domain),
+        magic,
+        address: '127.0.0.1:1',
+      });
+      const share = handshakesAtOnceMax / handshakeShares;
+      const before = performance.now();
+      let answers = 0;
+      for (let i = 0; i < 20; i++) {
+        const all = await Promise.all(
+          Array.from({ length: 32 }, () => connectSync(transport.address, handshakeMessage)),
+        );
+        answers += all.filter((isAnswered) => isAnswered).length;
+      }
+      const seconds = (performance.now() - before) / 1000;
+      t.true(answers >= share, `${answers} answers`);
+      t.true(answers <= share + 1 + (seconds * handshakesPerSecondMax) / handshakeShares, `${answers} in ${seconds} s`);
+    },
+  );
 }

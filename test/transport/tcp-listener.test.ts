@@ -6,6 +6,7 @@ import { domainTag } from '../../transport/addresses.js';
 import { Listener, listen } from '../../transport/connections/listener.js';
 import { encodeHandshake, streamsMagic } from '../../transport/connections/handshake.js';
 import { createReporter } from '../../transport/reporter.js';
+import { secondTier } from '../harness/tiers.js';
 
 const tag = domainTag('d');
 const patience = 20_000;
@@ -100,7 +101,7 @@ test.serial('a node closes a connection whose handshake is too slow or incomplet
   t.is(listener.sockets.size, 0);
 });
 
-test.serial('a node admits as many peers as a domain may have nodes, and more when some have gone', async (t) => {
+secondTier.serial('a node admits as many peers as a domain may have nodes, and more when some have gone', async (t) => {
   const { listener, identified, lines, visit } = await house(t);
   const guests: Visitor[] = [];
   t.true(guestsMax >= nodesMax);

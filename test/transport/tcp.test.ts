@@ -20,6 +20,7 @@ import { ringOf, under } from './keyed.js';
 import { freePort } from '../harness/ports.js';
 import { outwardAddress } from '../harness/private-network.js';
 import { openProxy } from '../harness/proxy.js';
+import { secondTier } from '../harness/tiers.js';
 import { eventually } from '../harness/waiting.js';
 
 /** A network of nodes each of which knows those that were opened before it. */
@@ -100,7 +101,7 @@ test('tcp: two nodes that connect to each other at once keep one connection, and
   }
 });
 
-test('tcp: resets lose messages only where a break is reported, and double or reorder none', async (t) => {
+secondTier('tcp: resets lose messages only where a break is reported, and double or reorder none', async (t) => {
   t.timeout(60_000);
   const domain = freshDomain();
   const proxies = await Promise.all([openProxy(t), openProxy(t)]);
@@ -175,7 +176,7 @@ test('tcp: a node gives up a silent connection, reports it once at each end, and
   t.deepEqual([a.downs.length, b.downs.length], [1, 1]);
 });
 
-test('tcp: a node keeps idle connections', async (t) => {
+secondTier('tcp: a node keeps idle connections', async (t) => {
   t.timeout(30_000);
   const [a, b] = await twoOf(t);
   await new Promise((resolve) => setTimeout(resolve, 6500));
@@ -349,7 +350,7 @@ test('tcp: a stream breaks once when its backlog exceeds the limit', async (t) =
   t.regex(a.downs[0]?.why ?? '', /waiting to be written/);
 });
 
-test('tcp: a heartbeat does not wait behind megabytes on the streams', async (t) => {
+secondTier('tcp: a heartbeat does not wait behind megabytes on the streams', async (t) => {
   const [a, b] = await twoOf(t);
   for (let i = 0; i < 40; i++) a.transport.stream(b.address, pattern(1024 * 1024, i));
   a.transport.unicast(b.address, bytesOf('alive'));

@@ -20,10 +20,11 @@ import type { Command, Report } from './peer.js';
 import { freePort } from '../harness/ports.js';
 import { outwardAddress } from '../harness/private-network.js';
 import { reset } from '../harness/proxy.js';
+import { sweep } from '../harness/tiers.js';
 
 compliance({ name: 'udp', network: () => udpMulticast() });
 
-for (const family of [4, 6] as const) {
+for (const family of sweep([4, 6] as const)) {
   const on = outwardAddress(`udp over IPv${family} off the machine`, family);
   if (on === undefined) continue;
   // what is encrypted is four bytes longer

@@ -14,6 +14,7 @@ import {
 import { hostOf } from '../../../actors/host/registry.js';
 import { memoryHub } from '../../../actors/index.js';
 import { system } from '../../harness/systems.js';
+import { secondTier } from '../../harness/tiers.js';
 import { trio } from '../toolkit/trio.js';
 
 const plugin = createRequire(import.meta.url)('@fastify/rate-limit/package.json') as { version: string };
@@ -91,7 +92,7 @@ test.serial('Express: a clock that is a little ahead adds nothing to the time of
   t.true(resetTime.getTime() <= hostOf(a).runtime.wall() + 60_000);
 });
 
-test.serial('Fastify: penalties and windows last as the options say', async (t) => {
+secondTier.serial('Fastify: penalties and windows last as the options say', async (t) => {
   const { shop, a, b, now } = await nodes(t);
   const roots = [a, b].map((node) => new (rateLimitStore(node))({}));
   const route = (url: string, terms: object) => roots.map((root) => root.child({ ...terms, routeInfo: { url } }));

@@ -5,6 +5,7 @@ import type { ServerOptions } from 'socket.io';
 import { type AdapterOptions, createAdapter } from '../../../actors/adapters/socket-io/index.js';
 import { isWritable, memoryHub } from '../../../actors/index.js';
 import { cuttable, system } from '../../harness/systems.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually, patience } from '../../harness/waiting.js';
 import { listen, lose, Roamer, settle, type Site, siteOn, socketOf } from './socket-io-stage.js';
 
@@ -216,41 +217,44 @@ test.serial('a server that was cut off recovers nobody who may have missed a bro
   t.true(await (await arrive(t, c)).visit(a.url));
 });
 
-test.serial('clients that roam during a deploy get each broadcast of each server once and in order', async (t) => {
-  let turn = 0;
-  const hub = memoryHub(() => ({ kind: 'delay', millis: (turn++ * 7) % 5 }));
-  const sent = new Map<string, number>();
-  const start = async (name: string) => ({ name, ...(await siteOn(t, hub, name, recovering)) });
-  const sites = [await start('a'), await start('b'), await start('c')];
-  const roamers = await Promise.all(upTo(6).map((i) => arrive(t, sites[i % 3] as Site)));
-  const ids = roamers.map(({ id }) => id);
-  const timer = setInterval(() => {
-    for (const { io, name } of sites) io.emit('news', [name, sent.set(name, (sent.get(name) ?? 0) + 1).get(name)]);
-  }, 5);
-  t.teardown(() => clearInterval(timer));
-  const roam = async (roamer: Roamer, i: number): Promise<void> => {
-    for (const step of upTo(3)) {
-      if ((step + i) % 2 === 0) roamer.drop();
-      else roamer.deafen();
-      await setImmediate();
-      t.true(await roamer.visit((sites[(i + step) % sites.length] as Site).url));
+secondTier.serial(
+  'clients that roam during a deploy get each broadcast of each server once and in order',
+  async (t) => {
+    let turn = 0;
+    const hub = memoryHub(() => ({ kind: 'delay', millis: (turn++ * 7) % 5 }));
+    const sent = new Map<string, number>();
+    const start = async (name: string) => ({ name, ...(await siteOn(t, hub, name, recovering)) });
+    const sites = [await start('a'), await start('b'), await start('c')];
+    const roamers = await Promise.all(upTo(6).map((i) => arrive(t, sites[i % 3] as Site)));
+    const ids = roamers.map(({ id }) => id);
+    const timer = setInterval(() => {
+      for (const { io, name } of sites) io.emit('news', [name, sent.set(name, (sent.get(name) ?? 0) + 1).get(name)]);
+    }, 5);
+    t.teardown(() => clearInterval(timer));
+    const roam = async (roamer: Roamer, i: number): Promise<void> => {
+      for (const step of upTo(3)) {
+        if ((step + i) % 2 === 0) roamer.drop();
+        else roamer.deafen();
+        await setImmediate();
+        t.true(await roamer.visit((sites[(i + step) % sites.length] as Site).url));
+      }
+    };
+    for (const names of [['d'], ['e', 'f'], ['g']]) {
+      for (const name of names) sites.push(await start(name));
+      const closing = sites.splice(0, names.length).map(({ io }) => io.close());
+      await Promise.all([...closing, ...roamers.map(roam)]);
     }
-  };
-  for (const names of [['d'], ['e', 'f'], ['g']]) {
-    for (const name of names) sites.push(await start(name));
-    const closing = sites.splice(0, names.length).map(({ io }) => io.close());
-    await Promise.all([...closing, ...roamers.map(roam)]);
-  }
-  clearInterval(timer);
-  for (const site of sites) await settle(site);
-  for (const [i, { id, news }] of roamers.entries()) {
-    t.is(id, ids[i] as string);
-    for (const [name, count] of sent) {
-      const numbers = (news.slice(1) as [string, number][]).filter(([from]) => from === name).map(([, n]) => n - 1);
-      t.deepEqual(numbers, upTo(count));
+    clearInterval(timer);
+    for (const site of sites) await settle(site);
+    for (const [i, { id, news }] of roamers.entries()) {
+      t.is(id, ids[i] as string);
+      for (const [name, count] of sent) {
+        const numbers = (news.slice(1) as [string, number][]).filter(([from]) => from === name).map(([, n]) => n - 1);
+        t.deepEqual(numbers, upTo(count));
+      }
     }
-  }
-});
+  },
+);
 
 const checking = { connectionStateRecovery: { skipMiddlewares: false } };
 

@@ -27,6 +27,7 @@ import { readManifest, writeManifest } from '../../../actors/operating/backup/ma
 import { runCli } from '../../harness/commands.js';
 import { stageOf } from '../../harness/stage.js';
 import { rememberingLogger } from '../../harness/systems.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 
 let systems = 0;
@@ -58,7 +59,7 @@ function open(t: ExecutionContext, directory: string, more: Partial<GroupsOption
   return { system, book, till, hooks, sums, sell };
 }
 
-test('a send that is pending in a backup arrives once after the restore', async (t) => {
+secondTier('a send that is pending in a backup arrives once after the restore', async (t) => {
   const at = pathsOf(t);
   const { system, till, book, sell, sums } = open(t, at('data'));
   await sell();
@@ -129,8 +130,8 @@ test('a pinned log outlasts the snapshots that replace its file', async (t) => {
   pin?.close();
 });
 
-for (const snapshotEvery of [1e6, 1]) {
-  test(`disk fails on logs of different moments, with a snapshot every ${snapshotEvery}`, async (t) => {
+for (const snapshotEvery of sweep([1e6, 1])) {
+  secondTier(`disk fails on logs of different moments, with a snapshot every ${snapshotEvery}`, async (t) => {
     const at = pathsOf(t);
     const { system, sell } = open(t, at('data'), {}, snapshotEvery);
     for (const name of ['early', 'late']) {
@@ -153,7 +154,7 @@ for (const snapshotEvery of [1e6, 1]) {
   });
 }
 
-test('a backup that is not whole is refused, and leaves no directory', async (t) => {
+secondTier('a backup that is not whole is refused, and leaves no directory', async (t) => {
   const at = pathsOf(t);
   const { system, sell } = open(t, at('data'));
   for (const name of ['other', 'copy']) await sell().then(() => backup(system, at(name)));
@@ -208,7 +209,7 @@ for (const [directory, folder, ...flags] of [
   ['new', 'restored'],
   ['copy', 'Backup.logs', '--partial'],
 ] as const) {
-  test(`disk misses a log in ${[folder, ...flags].join(' with ')}`, async (t) => {
+  secondTier(`disk misses a log in ${[folder, ...flags].join(' with ')}`, async (t) => {
     const at = pathsOf(t);
     const { system, sell } = open(t, at('data'));
     await sell().then(() => backup(system, at('copy')));
@@ -263,7 +264,7 @@ test('a backup that cannot be whole says why, and leaves nothing', async (t) => 
   t.like(await backup(system, at('copy'), { without: ['book'] }), { groups: ['till'] });
 });
 
-test('a backup goes on with another member if a log cannot be read', async (t) => {
+secondTier('a backup goes on with another member if a log cannot be read', async (t) => {
   const [at, hub] = [pathsOf(t), memoryHub()];
   const nodes = ['a', 'b'].map((name) => open(t, at(name), { name, transport: memory(hub) }));
   for (const node of nodes) await node.sums();

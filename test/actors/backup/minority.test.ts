@@ -1,15 +1,19 @@
 /** Restored disks that are no quorum meet intact and empty ones (P15). power-cut.ts explains the names of the nodes. */
 import test from 'ava';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { afterPowerCut, expectSum, ordersOf, sums } from './power-cut.js';
 
 const withRestarts = ['r r i1 i2', 'r i1 r i2', 'r1 r2 r1 i1 i2 i3', 'e r e i1 i2 i3'];
-for (const order of [...ordersOf('rii'), 'c i1 i2', 'r1 r2 i1 i2 i3', 'r e i1 i2 i3', ...withRestarts])
-  test.serial(`the intact majority goes on: ${order}`, expectSum, order, 6000, sums.confirmed);
+for (const order of sweep(
+  [...ordersOf('rii'), 'c i1 i2', 'r1 r2 i1 i2 i3', 'r e i1 i2 i3', ...withRestarts],
+  ordersOf('rii'),
+))
+  secondTier.serial(`the intact majority goes on: ${order}`, expectSum, order, 6000, sums.confirmed);
 
-for (const order of ['r1 r2 r3', 'r1 r1 r2 e', 'e1 r e2', 'r1 r2 r1 r3 r4 r5'])
+for (const order of sweep(['r1 r2 r3', 'r1 r1 r2 e', 'e1 r e2', 'r1 r2 r1 r3 r4 r5']))
   test.serial(`a whole domain is restored: ${order}`, expectSum, order, 6000, sums.backup);
 
-test.serial('a restored node that has waited alone joins those that went on while it was down', async (t) => {
+secondTier.serial('a restored node that has waited alone joins those that went on while it was down', async (t) => {
   const { domain, start, sumsAt, log } = await afterPowerCut(t, ['r', 'i1', 'i2']);
   await start(['r']);
   domain.crash('r');
@@ -18,7 +22,7 @@ test.serial('a restored node that has waited alone joins those that went on whil
   t.notRegex(log(), / error /);
 });
 
-test.serial('restored nodes do not wait for one that went before they were a majority', async (t) => {
+secondTier.serial('restored nodes do not wait for one that went before they were a majority', async (t) => {
   const { domain, start, sumsAt } = await afterPowerCut(t, ['r1', 'r2', 'r3', 'r4', 'r5']);
   await start(['r1', 'r2']);
   domain.losePower();
@@ -26,13 +30,13 @@ test.serial('restored nodes do not wait for one that went before they were a maj
   t.deepEqual(await sumsAt(['r2', 'r3', 'r4']), [sums.backup]);
 });
 
-test.serial('a restored node below minimumNodes gives way too', async (t) => {
+secondTier.serial('a restored node below minimumNodes gives way too', async (t) => {
   const { start, sumsAt } = await afterPowerCut(t, ['r', 'i1', 'i2'], { minimumNodes: 2 });
   await start(['r', 'i1', 'i2']);
   t.deepEqual(await sumsAt(['r', 'i1', 'i2']), [sums.confirmed]);
 });
 
-test.serial('a restored node wins over empty ones that have begun without it, and have no writes', async (t) => {
+secondTier.serial('a restored node wins over empty ones that have begun without it, and have no writes', async (t) => {
   const { domain, start, sumsAt, log } = await afterPowerCut(t, ['r', 'e1', 'e2']);
   await start(['r', 'e1', 'e2'], 0);
   domain.partition(['r'], ['e1', 'e2']);
@@ -42,7 +46,7 @@ test.serial('a restored node wins over empty ones that have begun without it, an
   t.deepEqual(await sumsAt(['r', 'e1', 'e2']), [sums.backup], log());
 });
 
-test.serial('a force at a restored node goes on from the only intact disk', async (t) => {
+secondTier.serial('a force at a restored node goes on from the only intact disk', async (t) => {
   const names = ['r', 'i', 'e'];
   const { start, sumsAt, force } = await afterPowerCut(t, names);
   await start(names);
@@ -50,7 +54,7 @@ test.serial('a force at a restored node goes on from the only intact disk', asyn
   t.deepEqual(await sumsAt(names), [sums.confirmed]);
 });
 
-test.serial('a restored majority refuses an intact disk, and the advice saves its writes', async (t) => {
+secondTier.serial('a restored majority refuses an intact disk, and the advice saves its writes', async (t) => {
   const { domain, start, sumsAt, log, force } = await afterPowerCut(t, ['r1', 'r2', 'i']);
   await start(['r1', 'r2', 'i']);
   t.deepEqual(await sumsAt(['r1', 'r2']), [sums.backup]);
@@ -71,7 +75,7 @@ for (const order of ordersOf('fii'))
     t.notRegex(log(), /i\d error /);
   });
 
-test.serial('an empty node that has missed the ledger of a restored one turns nobody away', async (t) => {
+secondTier.serial('an empty node that has missed the ledger of a restored one turns nobody away', async (t) => {
   const { domain, start, sumsAt, log } = await afterPowerCut(t, ['e', 'r', 'i1', 'i2', 'i3']);
   const { rules } = domain.simulation.network;
   const loseLedger = ({ bytes }: { bytes: Uint8Array }) =>

@@ -12,6 +12,7 @@ import { type ShardLayer, spawnSharded } from '../../../actors/sharding/index.js
 import { shardOf } from '../../../actors/sharding/keys.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
 import { runCli } from '../../harness/commands.js';
+import { secondTier } from '../../harness/tiers.js';
 import { lastRelease, needing } from '../../system/processes/release.js';
 import { lastLibrary, upgraded } from '../deploying/last-release.js';
 import { placementOf } from '../sharding/kit.js';
@@ -32,6 +33,7 @@ import {
 import { backupUnderLoad, hour, outcomesOf, pack, recordsIn } from './packing.js';
 
 const withRelease = needing(test.serial, lastRelease);
+const inSecondTier = needing(secondTier.serial, lastRelease);
 const present = { ...thisLibrary, spawnSharded };
 
 async function snapshotAll(domain: TestDomain<unknown>): Promise<void> {
@@ -39,7 +41,7 @@ async function snapshotAll(domain: TestDomain<unknown>): Promise<void> {
   await domain.advance(500);
 }
 
-withRelease('after the switch it packs by default, and each pending send arrives once and in order', async (t) => {
+inSecondTier('after the switch it packs by default, and each pending send arrives once and in order', async (t) => {
   for (const seed of [1, 2, 3]) {
     const old = await upgraded({ seed, spawn: officeIn }, openVaults);
     const { folder, confirmed } = await backupUnderLoad(t, old);
@@ -49,7 +51,7 @@ withRelease('after the switch it packs by default, and each pending send arrives
   }
 });
 
-withRelease('a packed directory gives way to one that has the shards of the same backup apart', async (t) => {
+inSecondTier('a packed directory gives way to one that has the shards of the same backup apart', async (t) => {
   const old = await upgraded({ spawn: officeIn }, openVaults);
   const { folder, confirmed } = await backupUnderLoad(t, old);
   const plain = newFolder(t);

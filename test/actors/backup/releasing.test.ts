@@ -11,6 +11,7 @@ import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { SendLog } from '../../../actors/queues/send-log.js';
 import { type TestDomain, testDomain } from '../../../actors/testkit/index.js';
 import { epochsKept } from '../../../lib/limits.js';
+import { secondTier } from '../../harness/tiers.js';
 import { askingAt } from '../operating/asking.js';
 import { lastBackup, startRestored } from './office.js';
 import { release, stagedFrom } from './staging.js';
@@ -85,7 +86,7 @@ test.serial('sends keep their order if all is released at once', async (t) => {
   t.deepEqual(done, ['first', 'second']);
 });
 
-test.serial('a send that was under way runs once after many restarts of the copy', async (t) => {
+secondTier.serial('a send that was under way runs once after many restarts of the copy', async (t) => {
   const { copy, done } = await copyInFlight(t);
   await askingAt(copy, 'a')('boxes+0of1', 'hold.release', null);
   await copy.advance(2000);

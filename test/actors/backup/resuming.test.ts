@@ -1,6 +1,7 @@
 /** Restored logs meet other states. The backups are real; the machines that get them are simulated. */
 import test from 'ava';
 import { explain, multicast, read } from '../../../actors/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { accountIn, bookIn, machines, restored } from './machines.js';
 
 for (const hasRestarted of [false, true]) {
@@ -45,7 +46,7 @@ test.serial('a restored log that is left over waits for the newer one, also in a
   t.is(filesOf('b', /book/).length, 1);
 });
 
-test.serial('a restored log of a shard is removed only if the shard goes on from its history', async (t) => {
+secondTier.serial('a restored log of a shard is removed only if the shard goes on from its history', async (t) => {
   const [folder, other] = [await restored(t), await restored(t)];
   const { domain, boot, filesOf } = machines(t, { a: folder, b: folder, c: other });
   for (const name of 'abc') await domain.until(read(accountIn(boot(name)), (sum) => sum));

@@ -3,11 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
 import { backup } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { sweep } from '../../harness/tiers.js';
 import { placementOf } from '../sharding/kit.js';
 import { allSteps, sightOf, steps } from '../splitting/steps.js';
 import { expectPayments, newFolder, office, openVaults, restoreAnew, startPaying, startRestored } from './office.js';
 
-for (const [i, step] of allSteps.entries()) {
+for (const [i, step] of sweep([...allSteps.entries()])) {
   test.serial(`a backup and a split outlast a crash when ${step}`, async (t) => {
     const domain = await testDomain({ groups: { directory: 'data' }, spawn: office });
     t.teardown(() => domain.stop());

@@ -9,6 +9,7 @@ import { kindFor } from '../../../actors/packing/kinds.js';
 import { replay } from '../../../actors/packing/replaying.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { placementOf } from '../sharding/kit.js';
 import { lastRelease, needing } from '../../system/processes/release.js';
 import { upgraded } from '../deploying/last-release.js';
@@ -50,7 +51,7 @@ async function expectRestored(t: ExecutionContext, folder: string, name: string,
   return { step, sharded };
 }
 
-test.serial('a backup under load may begin at any moment of a split', async (t) => {
+secondTier.serial('a backup under load may begin at any moment of a split', async (t) => {
   const steps = new Set<string>();
   // the split begins so many milliseconds before the backup, whose checkpoints come before its cut
   for (let lead = -56, isOver = false; !isOver; lead += steps.has('in both') ? 20 : 4) {

@@ -18,6 +18,7 @@ import type { TestDomainOptions } from '../../../actors/testkit/index.js';
 import { requestsMax } from '../../../lib/limits.js';
 import { type Ctx, drained, messagesOf, type Recorder, recorder, started, upTo } from './kit.js';
 import { rangeOf } from '../../../actors/queues/requests.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 
 const large = new Uint8Array(3_000_000);
 
@@ -89,7 +90,7 @@ test('M11: timers and sends pass the held requests of their own node', async (t)
   end.isSlow = false;
 });
 
-test('M11: a held request that would stop the sends of a busy node fails', async (t) => {
+secondTier('M11: a held request that would stop the sends of a busy node fails', async (t) => {
   const { domain, end, first } = await jammed(t);
   const { system } = domain.node('a');
   const { delivered } = multicast(groupRef(system, 'first', { timeout: 600_000 }), 1);
@@ -102,7 +103,7 @@ test('M11: a held request that would stop the sends of a busy node fails', async
 
 for (const node of ['a', 'b']) {
   for (const how of ['leaves', 'is excluded']) {
-    test(`M11: held calls arrive once and in order if ${node} ${how}`, async (t) => {
+    secondTier(`M11: held calls arrive once and in order if ${node} ${how}`, async (t) => {
       const { domain, end, first, numbers } = await jammed(t);
       const receipts = upTo(5).flatMap((n) => [multicast(first('c'), n), multicast(first(node), -n)]);
       await domain.advance(100);
@@ -119,7 +120,7 @@ for (const node of ['a', 'b']) {
   }
 }
 
-test('M11: keyed calls wait for a target that has gone, and reads do not', async (t) => {
+secondTier('M11: keyed calls wait for a target that has gone, and reads do not', async (t) => {
   const domain = await started(t, {
     spawn: (system, node) =>
       spawnSharded<number, number>(
@@ -149,14 +150,14 @@ const callbacks = {
   asks: (source: Recorder) => ask(source, 'ack', { replies: 'one' }),
 };
 
-for (const [how, home] of [
+for (const [how, home] of sweep([
   ['reads', 'a'],
   ['flushes', 'a'],
   ['multicasts to', 'a'],
   ['asks', 'a'],
   ['multicasts to', 'b'],
   ['asks', 'b'],
-] as const) {
+] as const)) {
   test(`M11: a target at ${home} ${how} its source at a`, async (t) => {
     let got = 0;
     const domain = await started(t, {
@@ -183,7 +184,7 @@ for (const [how, home] of [
   });
 }
 
-test('M11: nobody waits for ever behind a target that stands still, and no message is dropped', async (t) => {
+secondTier('M11: nobody waits for ever behind a target that stands still, and no message is dropped', async (t) => {
   const { domain, end, first, numbers } = await jammed(t);
   dispatch(first('b'), 1);
   const receipt = multicast(first('b'), 2);
@@ -238,7 +239,7 @@ function inTarget(system: Parameters<typeof recorder>[0], act: () => unknown): v
   );
 }
 
-test('M11: a probe does not fail the held requests of a wedged contact', async (t) => {
+secondTier('M11: a probe does not fail the held requests of a wedged contact', async (t) => {
   const { domain, end, first } = await jammed(t);
   const { system } = domain.node('a');
   const ref = groupRef(system, 'first', { timeout: 60_000 });
@@ -260,7 +261,7 @@ for (const [what, millis] of [
   ['writes back to its source', 200],
   ['takes seconds for a message', 2500],
 ] as const) {
-  test(`M11: the backlog stays small if the target ${what}`, async (t) => {
+  secondTier(`M11: the backlog stays small if the target ${what}`, async (t) => {
     let [sent, taken, backlogMax] = [0, 0, 0];
     const domain = await started(t, {
       nodes: 1,

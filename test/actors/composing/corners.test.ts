@@ -14,6 +14,7 @@ import {
 } from '../../../actors/index.js';
 import { forEachSeed, testDomain } from '../../../actors/testkit/index.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { type Ctx, drained, type Got, messagesOf, type Recorder, recorder, started, upTo } from './kit.js';
 
 function source(system: Ref<never>, props?: ReplicatedProps<Got[], unknown>) {
@@ -21,7 +22,7 @@ function source(system: Ref<never>, props?: ReplicatedProps<Got[], unknown>) {
   return recorder(system, 'source', (message, ctx) => ctx.send(target, message), props);
 }
 
-for (const durable of [false, true]) {
+for (const durable of sweep([false, true], [true])) {
   const where = durable ? 'on disk' : 'in memory';
   const groups = durable ? { directory: 'data' } : {};
 
@@ -47,7 +48,7 @@ for (const durable of [false, true]) {
     await domain.expectConverged();
   });
 
-  test(`a throw at the relay alone loses and doubles no send ${where}`, async (t) => {
+  secondTier(`a throw at the relay alone loses and doubles no send ${where}`, async (t) => {
     await forEachSeed(6, async (seed) => {
       let hasThrown = false;
       const spawn = (system: Ref<never>, name: string) => {
@@ -125,7 +126,7 @@ const smallLimits: readonly (readonly [LimitOptions, size: number, count: number
 ];
 
 for (const [limits, size, count] of smallLimits) {
-  test(`${count} sends of ${size} bytes arrive with ${JSON.stringify(limits)}`, async (t) => {
+  secondTier(`${count} sends of ${size} bytes arrive with ${JSON.stringify(limits)}`, async (t) => {
     const domain = await started(t, {
       groups: { limits },
       spawn: (system) => {

@@ -5,14 +5,18 @@ import { environment, groupRef, leaveDomain } from '../../../actors/index.js';
 import { topic } from '../../../actors/toolkit/index.js';
 import { playDeparture } from '../../verification/composing/departure.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { messagesOf, recorder, started, upTo } from './kit.js';
 
-for (const [hosts, leavers, target] of [
-  ['a', 'a', 'actor'],
-  ['ab', 'a', 'topic'],
-  ['ab', 'ab', 'jobs'],
-] as const) {
-  test(`M6: of ${hosts}, ${leavers} leaves under load, and the ${target} gets all sends`, async (t) => {
+for (const [hosts, leavers, target] of sweep(
+  [
+    ['a', 'a', 'actor'],
+    ['ab', 'a', 'topic'],
+    ['ab', 'ab', 'jobs'],
+  ] as const,
+  [['ab', 'a', 'topic']],
+)) {
+  secondTier(`M6: of ${hosts}, ${leavers} leaves under load, and the ${target} gets all sends`, async (t) => {
     t.is(await playDeparture(1, { hosts, leavers, target, own: 3, foreign: 3000, hasSweep: false }), undefined);
   });
 }
@@ -43,25 +47,28 @@ test('M2: a function names a topic after its system has stopped', async (t) => {
 });
 
 for (const hosts of ['a', 'ab']) {
-  test(`M6: a chain at ${hosts} passes on its held calls to a target that takes longer than the grace`, async (t) => {
-    const got: number[] = [];
-    const body = new Uint8Array(1_000_000);
-    const domain = await started(t, {
-      spawn(system, node) {
-        const store = ([n]: [number]) =>
-          new Promise((done) => environment(system).after(1000, () => done(got.push(n))));
-        if (node === 'c') recorder(system, 'end', store);
-        if (!hosts.includes(node)) return undefined;
-        const second = recorder(system, 'second', (n, ctx) => ctx.send(groupRef(system, 'end'), [n, body]));
-        return recorder(system, 'first', (n, ctx) => ctx.send(second, n));
-      },
-    });
-    for (const n of upTo(20)) {
-      dispatch(domain.node(hosts.at(-1)!).actors!, n);
-      await domain.advance(20);
-    }
-    await domain.until(Promise.all([...hosts].map((node) => leaveDomain(domain.node(node).system))));
-    await domain.advance(20_000);
-    t.deepEqual(got, upTo(20));
-  });
+  secondTier(
+    `M6: a chain at ${hosts} passes on its held calls to a target that takes longer than the grace`,
+    async (t) => {
+      const got: number[] = [];
+      const body = new Uint8Array(1_000_000);
+      const domain = await started(t, {
+        spawn(system, node) {
+          const store = ([n]: [number]) =>
+            new Promise((done) => environment(system).after(1000, () => done(got.push(n))));
+          if (node === 'c') recorder(system, 'end', store);
+          if (!hosts.includes(node)) return undefined;
+          const second = recorder(system, 'second', (n, ctx) => ctx.send(groupRef(system, 'end'), [n, body]));
+          return recorder(system, 'first', (n, ctx) => ctx.send(second, n));
+        },
+      });
+      for (const n of upTo(20)) {
+        dispatch(domain.node(hosts.at(-1)!).actors!, n);
+        await domain.advance(20);
+      }
+      await domain.until(Promise.all([...hosts].map((node) => leaveDomain(domain.node(node).system))));
+      await domain.advance(20_000);
+      t.deepEqual(got, upTo(20));
+    },
+  );
 }

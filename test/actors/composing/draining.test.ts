@@ -11,6 +11,7 @@ import {
 } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier } from '../../harness/tiers.js';
 
 const props = { initialState: 0 };
 
@@ -43,7 +44,7 @@ test('a source stays while its target works through one long batch', async (t) =
   t.is(target.count, 60);
 });
 
-test('a source gives up on a target that stands still', async (t) => {
+secondTier('a source gives up on a target that stands still', async (t) => {
   const { domain, leave, source } = await started(t, 1, { targetMillis: 40_000 });
   dispatch(source, 2);
   t.like(await domain.until(leave('b'), 30_000), [{ why: 'unfinished', sends: 2 }]);
@@ -51,7 +52,7 @@ test('a source gives up on a target that stands still', async (t) => {
 
 const backlog = { targetMillis: 100, bytes: 10_000 };
 
-test('a source leaves its sends to a replica that stays', async (t) => {
+secondTier('a source leaves its sends to a replica that stays', async (t) => {
   const { domain, target, leave, source } = await started(t, 3, backlog);
   dispatch(source, 120);
   await domain.advance(100);
@@ -61,7 +62,7 @@ test('a source leaves its sends to a replica that stays', async (t) => {
 });
 
 for (const lag of [0, 2, 100]) {
-  test(`replicas that leave ${lag} ms apart do not count on each other`, async (t) => {
+  secondTier(`replicas that leave ${lag} ms apart do not count on each other`, async (t) => {
     const { domain, target, leave, source } = await started(t, 2, backlog);
     dispatch(source, 80);
     await domain.advance(100);
@@ -123,7 +124,7 @@ test('a leaver asks again when a joiner has got the state', async (t) => {
   t.deepEqual(await domain.until(leave('b', { grace: 0 }), 12_000), []);
 });
 
-test('the probes of leavers do not hold up their requests', async (t) => {
+secondTier('the probes of leavers do not hold up their requests', async (t) => {
   const { domain, leave, source } = await started(t, 2, { targetMillis: 8000 });
   dispatch(source, 1);
   await domain.advance(100);

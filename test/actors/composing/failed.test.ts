@@ -5,6 +5,7 @@ import { memberOf } from '../../../actors/host/registry.js';
 import { ask, explain, flush, groupRef, leave, type ReplicatedProps } from '../../../actors/index.js';
 import { decodeShown } from '../../../actors/operating/values.js';
 import { failedBytesMax } from '../../../lib/limits.js';
+import { secondTier } from '../../harness/tiers.js';
 import { askingAt } from '../operating/asking.js';
 import { type Got, messagesOf, recorder, started } from './kit.js';
 
@@ -98,7 +99,7 @@ for (const [where, snapshotEvery] of [
   });
 }
 
-test.serial('M12: beyond the bound a message is dropped, counted and logged', async (t) => {
+secondTier.serial('M12: beyond the bound a message is dropped, counted and logged', async (t) => {
   const { domain, it } = await overflowing(t);
   const body = new Uint8Array(failedBytesMax / 9.5);
   for (let i = 0; i < 10; i++) {

@@ -2,13 +2,14 @@
 import test from 'ava';
 import { dispatch } from 'nact';
 import { groupRef, leave } from '../../../actors/index.js';
+import { sweep } from '../../harness/tiers.js';
 import { drained, messagesOf, recorder, started, upTo } from './kit.js';
 
-for (const [alone, other, count] of [
+for (const [alone, other, count] of sweep([
   ['a', 'b', 3],
   ['b', 'a', 3],
   ['a', 'b', 4200],
-] as const) {
+] as const)) {
   test(`M10: ${alone} comes back with ${count} sends that ${other} has passed on, and with its own`, async (t) => {
     const domain = await started(t, {
       nodes: 5,

@@ -13,6 +13,7 @@ import {
   views,
 } from '../../../actors/index.js';
 import { sendsBytesMax, timersBytesMax } from '../../../lib/limits.js';
+import { secondTier } from '../../harness/tiers.js';
 import { type Ctx, type Got, recorder, started, upTo } from './kit.js';
 
 /** What `act` throws inside the function of a lone member, as `Name: message`. */
@@ -108,7 +109,7 @@ test('wrong arguments are named, with the remedy', async (t) => {
 
 const mebibyte = 1024 * 1024;
 
-test.serial('the bound on sends is the same at all replicas, joiners too, and names the target', async (t) => {
+secondTier.serial('the bound on sends is the same at all replicas, joiners too, and names the target', async (t) => {
   const large = new Uint8Array(4 * mebibyte - 1);
   const spawn = (system: Ref<never>) =>
     spawnReplicated(
@@ -133,7 +134,7 @@ test.serial('the bound on sends is the same at all replicas, joiners too, and na
     t.deepEqual(await domain.until(read(actors, (refused) => refused)), [`${fitting + 1} absent`]);
 });
 
-test.serial('the bound on timers counts those of the running call', async (t) => {
+secondTier.serial('the bound on timers counts those of the running call', async (t) => {
   const large = new Uint8Array(4 * mebibyte - 1);
   let set = 0;
   const domain = await started(t, {
@@ -186,7 +187,7 @@ test('calls that only one replica makes get an error in the log', async (t) => {
   t.deepEqual(named(/the replicas of '(\w+)' at a and b differ in the sends at position 1/), ['hidden']);
 });
 
-test.serial('one full target leaves room for others, and all of them together have a bound', async (t) => {
+secondTier.serial('one full target leaves room for others, and all of them together have a bound', async (t) => {
   const large = new Uint8Array(4 * mebibyte - 1);
   const refused: string[] = [];
   const spawn = (system: Ref<never>) =>

@@ -5,13 +5,14 @@ import { memberOf } from '../../../actors/host/registry.js';
 import { outlineOf } from '../../../actors/host/replica/system-state.js';
 import { explain, groupRef, read, type ReplicatedProps, type TimerOptions } from '../../../actors/index.js';
 import { type KeyedContext, spawnSharded } from '../../../actors/sharding/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { type Ctx, type Got, gotBy, recorder, started } from './kit.js';
 
 const beat = { name: 'beat', every: 1000 };
 const ended = (log: readonly string[]) => log.filter((line) => /warn .*timer.* has ended/.test(line));
 
 for (const from of ['a message', 'onView'] as const) {
-  test(`a timer from ${from} outlives throws, a crash and a restart, and keeps its phase`, async (t) => {
+  secondTier(`a timer from ${from} outlives throws, a crash and a restart, and keeps its phase`, async (t) => {
     let brokenUntil = Infinity;
     const act = async (message: string, ctx: Ctx): Promise<void> => {
       if (message === 'start') ctx.after(1000, 'tick', beat);

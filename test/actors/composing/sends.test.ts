@@ -13,6 +13,7 @@ import {
   spawnMember,
 } from '../../../actors/index.js';
 import { forEachSeed } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { drained, type Ctx, type Got, gotBy, messagesOf, recorder, started, upTo } from './kit.js';
 
 /** A source that passes each message on to `target`. */
@@ -25,7 +26,7 @@ function pair(system: Ref<never>, durable = false) {
   return { source: source(system, { durable }), target: recorder(system, 'target', undefined, { durable }) };
 }
 
-test('each send arrives once, in order, at a position of its own', async (t) => {
+secondTier('each send arrives once, in order, at a position of its own', async (t) => {
   const domain = await started(t, { spawn: (system) => pair(system) });
   const { actors } = domain.node('b');
   for (const n of upTo(5000)) dispatch(actors.source, n);
@@ -43,7 +44,7 @@ for (const durable of [false, true]) {
   const where = durable ? 'on disk' : 'in memory';
   const groups = durable ? { directory: 'data' } : {};
 
-  test(`sends ${where} survive the crash of the oldest node and joins, at any moment`, async (t) => {
+  secondTier(`sends ${where} survive the crash of the oldest node and joins, at any moment`, async (t) => {
     await forEachSeed(6, async (seed) => {
       const domain = await started(t, {
         seed,
@@ -65,7 +66,7 @@ for (const durable of [false, true]) {
     });
   });
 
-  test(`sends ${where} wait for a target that does not exist, and joiners take them over`, async (t) => {
+  secondTier(`sends ${where} wait for a target that does not exist, and joiners take them over`, async (t) => {
     const domain = await started(t, { groups, nodes: 3, spawn: (system) => source(system, { durable }) });
     const large = 'x'.repeat(700_000);
     for (const message of [...upTo(3000), large]) dispatch(domain.node('b').actors, message);
@@ -86,7 +87,7 @@ for (const durable of [false, true]) {
   });
 }
 
-test('after a power loss of all, the target has just the sends whose causes the source has', async (t) => {
+secondTier('after a power loss of all, the target has just the sends whose causes the source has', async (t) => {
   await forEachSeed(8, async (seed) => {
     const spawn = (system: Ref<never>) => ({
       source: source(system, { durable: true, snapshotEvery: 25 }),
@@ -238,7 +239,7 @@ test('the last node of a source waits for its sends before it leaves', async (t)
   t.deepEqual(await messagesOf(domain, domain.node('a').actors), upTo(50));
 });
 
-test('a cycle that never ends lets other groups work', async (t) => {
+secondTier('a cycle that never ends lets other groups work', async (t) => {
   const domain = await started(t, {
     spawn: (system) => ({
       loop: recorder(system, 'loop', (n: number, ctx) => ctx.send(ctx.self, n + 1)),

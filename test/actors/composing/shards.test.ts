@@ -14,6 +14,7 @@ import { isCongested } from '../../../actors/messages/backpressure.js';
 import { answerInquiry } from '../../../actors/messages/batch-admission.js';
 import { send, sendInMembership } from '../../../actors/messages/sending.js';
 import { type KeyedContext, type ShardedProps, spawnSharded } from '../../../actors/sharding/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { keysUpTo } from '../sharding/kit.js';
 import { messagesOf, recorder, started, upTo } from './kit.js';
 
@@ -145,7 +146,7 @@ test.serial('M13: a contact with a short queue passes a shared batch on in parts
   for (const shard of [0, 1, 2, 3]) t.deepEqual(await got(shard), upTo(20));
 });
 
-test.serial('M13: a failed message follows its key', async (t) => {
+secondTier.serial('M13: a failed message follows its key', async (t) => {
   const { member, tell, split } = await opened(t);
   for (const shard of [1, 2, 3]) await tell(shard, 'flood');
   await split(0);
@@ -233,7 +234,7 @@ test.serial(
   },
 );
 
-test.serial('M11: a backlog for its own shards holds back the callers of a group, and then clears', async (t) => {
+secondTier.serial('M11: a backlog for its own shards holds back the callers of a group, and then clears', async (t) => {
   const { domain, member, tell, got } = await opened(t);
   let isFull = true;
   const accept = ({ message: [, given] }: { message: unknown[] }): true => {
@@ -249,7 +250,7 @@ test.serial('M11: a backlog for its own shards holds back the callers of a group
   t.deepEqual([await got(2), await got(3)], [[1], Array.from({ length: heavyCount }, () => heavyBytes)]);
 });
 
-test.serial('M13: a new group that is given up takes the sends from there on', async (t) => {
+secondTier.serial('M13: a new group that is given up takes the sends from there on', async (t) => {
   const { domain, type, member, key, tell, got, split } = await opened(t, { replicas: 1, waitForHolders: true }, 3);
   await tell(0, [[key(3), 1]]);
   await domain.untilAtRest();

@@ -1,8 +1,9 @@
 /** Sends into and out of groups of many shards arrive once and in order, through splits and crashes. */
 import test from 'ava';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { crashInSplit, expectAll, pour, started } from './packed.js';
 
-for (const durable of [false, true]) {
+for (const durable of sweep([false, true], [true])) {
   const where = durable ? 'on disk' : 'in memory';
 
   for (const to of ['left', 'right'] as const)
@@ -14,7 +15,7 @@ for (const durable of [false, true]) {
       await expectAll(t, domain, to, 20);
     });
 
-  test.serial(`sends outlast crashes in a split, ${where}`, async (t) => {
+  secondTier.serial(`sends outlast crashes in a split, ${where}`, async (t) => {
     const victims = durable ? ['a', 'b', 'abc'] : ['a', 'b', 'c'];
     for (const [i, millis] of [1, 3, 6, 10, 17, 30].entries()) await crashInSplit(t, durable, millis, victims[i % 3]!);
   });

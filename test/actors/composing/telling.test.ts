@@ -6,6 +6,7 @@ import { decodeHead } from '../../../actors/disk/format.js';
 import { environment, groupRef, leave, leaveDomain, multicast, views } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { type Ctx, messagesOf, recorder, type Recorder, started } from './kit.js';
 
 type Order = { readonly to: Ref<string>; readonly say: string };
@@ -17,8 +18,8 @@ function obey({ to, say }: Order, ctx: Pick<Ctx, 'send'>): void {
 
 const teller = defineObject({ state: () => 0, methods: { obey: (ctx, order: Order) => obey(order, ctx) } });
 
-for (const home of ['a', 'c', 'z']) {
-  test(`replicated actors, keyed actors and objects each reach an actor at ${home} once`, async (t) => {
+for (const home of sweep(['a', 'c', 'z'])) {
+  secondTier(`replicated actors, keyed actors and objects each reach an actor at ${home} once`, async (t) => {
     const domain = await started(t, {
       nodes: ['a', 'b', 'c', 'z'],
       groups: { directory: 'data' },
@@ -143,7 +144,7 @@ test('a replay of the log sends nothing to an actor', async (t) => {
   t.deepEqual(got, ['before', 'after']);
 });
 
-test('a durable replica that leaves under traffic loses no send to an actor', async (t) => {
+secondTier('a durable replica that leaves under traffic loses no send to an actor', async (t) => {
   const domain = await started(t, {
     nodes: ['a', 'b', 'c', 'z'],
     groups: { directory: 'data' },
@@ -173,12 +174,15 @@ test('a durable replica that leaves under traffic loses no send to an actor', as
   t.deepEqual([said.filter((say) => !got.includes(say)), got.length], [[], said.length]);
 });
 
-for (const [kind, durable] of [
-  ['keyed actors', false],
-  ['durable keyed actors', true],
-  ['objects', true],
-] as const) {
-  test(`an actor gets each send of ${kind} once while shards move`, async (t) => {
+for (const [kind, durable] of sweep(
+  [
+    ['keyed actors', false],
+    ['durable keyed actors', true],
+    ['objects', true],
+  ] as const,
+  [['objects', true]],
+)) {
+  secondTier(`an actor gets each send of ${kind} once while shards move`, async (t) => {
     const domain = await started(t, {
       groups: { directory: 'data' },
       spawn(system) {
@@ -223,7 +227,7 @@ for (const [how, millis] of [
   ['stop', 0],
 ] as const) {
   for (const durable of [false, true]) {
-    test(`a busy holder that ends by ${how} loses no send to an actor (durable: ${durable})`, async (t) => {
+    secondTier(`a busy holder that ends by ${how} loses no send to an actor (durable: ${durable})`, async (t) => {
       // only the holder that has passed a message on dispatches its sends
       let busy = '';
       const domain = await started(t, {

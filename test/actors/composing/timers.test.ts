@@ -3,6 +3,7 @@ import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { lastValueFrom } from 'rxjs';
 import { system } from '../../harness/systems.js';
+import { secondTier } from '../../harness/tiers.js';
 import {
   explain,
   flush,
@@ -59,7 +60,7 @@ test('timers fire by deadline, then by creation; a name replaces, a cancel remov
 });
 
 for (const durable of [false, true]) {
-  test(`each timer ${durable ? 'on disk' : 'in memory'} fires once through crashes and joins`, async (t) => {
+  secondTier(`each timer ${durable ? 'on disk' : 'in memory'} fires once through crashes and joins`, async (t) => {
     await forEachSeed(5, async (seed) => {
       const groups = durable ? { directory: 'data' } : {};
       const domain = await started(t, {
@@ -81,7 +82,7 @@ for (const durable of [false, true]) {
   });
 }
 
-test('overdue timers fire after a restart of all, from the log and from a snapshot', async (t) => {
+secondTier('overdue timers fire after a restart of all, from the log and from a snapshot', async (t) => {
   const domain = await started(t, {
     groups: { directory: 'data' },
     spawn: (system) => clock(system, { durable: true, snapshotEvery: 2000 }),

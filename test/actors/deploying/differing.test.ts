@@ -15,6 +15,7 @@ import { Fleet, kinds, type Program, programOf } from './fleet.js';
 import { dispatch } from 'nact';
 import { SendLog, tagOf } from '../../../actors/queues/send-log.js';
 import { listingOf } from '../../../actors/member/composing/aligning.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 
 type Func = (sum: number, n: number, ctx: ReplicatedContext<number>) => number;
 const add: Func = (sum, n, ctx) => (ctx.reply('ok'), sum + n);
@@ -115,14 +116,18 @@ const setting =
   };
 
 for (const props of [{}, { snapshot: structuredClone }])
-  test(`the sweep finds one entry of a large state${'snapshot' in props ? ' with a snapshot' : ''}`, async (t) => {
-    const program = (n: number) => programOf('replicated', setting('k17000', n), { initialStateFunc: table, ...props });
-    const fleet = await Fleet.open(t, program(1));
-    await fleet.roll(program(2), 'a');
-    await fleet.ask('');
-    await fleet.domain.until(() => fleet.errors.length > 0, 30_000);
-    t.regex(fleet.errors[0] ?? '', /of key 'rows'.'k17000'/);
-  });
+  secondTier(
+    `the sweep finds one entry of a large state${'snapshot' in props ? ' with a snapshot' : ''}`,
+    async (t) => {
+      const program = (n: number) =>
+        programOf('replicated', setting('k17000', n), { initialStateFunc: table, ...props });
+      const fleet = await Fleet.open(t, program(1));
+      await fleet.roll(program(2), 'a');
+      await fleet.ask('');
+      await fleet.domain.until(() => fleet.errors.length > 0, 30_000);
+      t.regex(fleet.errors[0] ?? '', /of key 'rows'.'k17000'/);
+    },
+  );
 
 test('a replay compares the entry of a large state that a message names', async (t) => {
   const program = (n: number) =>
@@ -176,12 +181,15 @@ function paying(...types: string[]): Program {
   };
 }
 
-for (const [before, after] of [
-  ['book', 'notice book'],
-  ['book', 'book notice'],
-  ['notice book', 'book'],
-  ['book', 'book!'],
-] as const)
+for (const [before, after] of sweep(
+  [
+    ['book', 'notice book'],
+    ['book', 'book notice'],
+    ['notice book', 'book'],
+    ['book', 'book!'],
+  ] as const,
+  [['notice book', 'book']],
+))
   for (const way of ['deploy', 'replay'])
     test(`a ${way} from '${before}' to '${after}' books each payment once`, async (t) => {
       const fleet = await Fleet.open(t, paying(...before.split(' ')));
@@ -202,32 +210,35 @@ for (const [before, after] of [
       t.is(new Set(books).size, books.length);
     });
 
-test('equal states raise no alarm, also after an object was wide, or with a cache that a snapshot leaves out', async (t) => {
-  type State = { readonly lists: [Record<number, number>]; cache?: number };
-  const f = (state: State, count: number, ctx: Context): State => {
-    for (let i = 0; i < 5000; i++)
-      if (i < count) state.lists[0][i] = i;
-      else Reflect.deleteProperty(state.lists[0], i);
-    ctx.reply(0);
-    return state;
-  };
-  const cached = {
-    snapshot: ({ lists }: State) => structuredClone({ lists }),
-    restore: (state: State) => ({ ...state, cache: Math.random() }),
-  };
-  for (const props of [{}, cached]) {
-    const fleet = await Fleet.open(
-      t,
-      programOf('replicated', f, { initialState: { lists: [{}] }, durable: true, version: 1, ...props }),
-    );
-    for (const count of [5000, 1, 2]) {
-      await fleet.ask(count);
-      await fleet.roll(fleet.program, 'c');
+secondTier(
+  'equal states raise no alarm, also after an object was wide, or with a cache that a snapshot leaves out',
+  async (t) => {
+    type State = { readonly lists: [Record<number, number>]; cache?: number };
+    const f = (state: State, count: number, ctx: Context): State => {
+      for (let i = 0; i < 5000; i++)
+        if (i < count) state.lists[0][i] = i;
+        else Reflect.deleteProperty(state.lists[0], i);
+      ctx.reply(0);
+      return state;
+    };
+    const cached = {
+      snapshot: ({ lists }: State) => structuredClone({ lists }),
+      restore: (state: State) => ({ ...state, cache: Math.random() }),
+    };
+    for (const props of [{}, cached]) {
+      const fleet = await Fleet.open(
+        t,
+        programOf('replicated', f, { initialState: { lists: [{}] }, durable: true, version: 1, ...props }),
+      );
+      for (const count of [5000, 1, 2]) {
+        await fleet.ask(count);
+        await fleet.roll(fleet.program, 'c');
+      }
+      await fleet.reboot(fleet.program);
+      t.deepEqual(fleet.errors, []);
     }
-    await fleet.reboot(fleet.program);
-    t.deepEqual(fleet.errors, []);
-  }
-});
+  },
+);
 
 test('a replay notices a function that no longer throws', async (t) => {
   const program = (f: Func) => programOf('replicated', f, { initialState: 0, durable: true });
@@ -411,7 +422,7 @@ test('a target gets the sends of one message from one function', async (t) => {
   t.deepEqual(await bookedAcrossCrash(t, ['book', 'audit'], ['notice', 'book!']), ['book', 'audit']);
 });
 
-test('a message with very many sends has each taken once', async (t) => {
+secondTier('a message with very many sends has each taken once', async (t) => {
   const lines = Array.from({ length: 40_000 }, (_, i) => `book ${i}`);
   // some of them have the hash of a line
   const notices = Array.from({ length: 20 }, (_, i) => `notice ${i}`);

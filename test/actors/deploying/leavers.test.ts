@@ -2,6 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { versions } from '../../../actors/index.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { Fleet, kinds, type Program, programOf } from './fleet.js';
 
 const f = (sum: number, n: number): number => sum + n;
@@ -20,7 +21,7 @@ function versionOf({ domain }: Fleet): number | null {
   return versions(domain.nodes[0]!.actors.all).current;
 }
 
-for (const kind of kinds) {
+for (const kind of sweep(kinds)) {
   const props = { initialState: 0, durable: kind === 'keyed', ...(kind === 'keyed' && { shards: 1 }) };
   const withVersion = (version: number): Program =>
     programOf(kind, f, { ...props, version, previous: { version: version - 1, f, initialState: 0 } });
@@ -32,7 +33,7 @@ for (const kind of kinds) {
   };
 
   for (const steps of ['-a +a -c -b', '-c +c -a +a -b', '-a -b +a2 +b2 -c'])
-    test(`${kind}: the old program can start again after ${steps}`, async (t) => {
+    secondTier(`${kind}: the old program can start again after ${steps}`, async (t) => {
       const fleet = await opened(t);
       await play(fleet, next, steps);
       t.is(versionOf(fleet), 0);
@@ -63,7 +64,7 @@ for (const kind of kinds) {
   });
 
   for (const steps of ['+a2 -a +b2 -b +c2 -c', '+a2 +b2 +c2 -a -b -c', '+a2 -a -b -c +b2 +c2'])
-    test(`${kind}: successors that start first do not delay the switch: ${steps}`, async (t) => {
+    secondTier(`${kind}: successors that start first do not delay the switch: ${steps}`, async (t) => {
       const fleet = await opened(t);
       await play(fleet, next, steps);
       t.is(versionOf(fleet), 1);
@@ -71,7 +72,7 @@ for (const kind of kinds) {
       t.is(versionOf(fleet), 2);
     });
 
-  test(`${kind}: old scripts before and during a deploy do not delay the switch`, async (t) => {
+  secondTier(`${kind}: old scripts before and during a deploy do not delay the switch`, async (t) => {
     const fleet = await opened(t);
     await play(fleet, old, '+script -script');
     await play(fleet, next, '+a2');

@@ -14,6 +14,7 @@ import { describeSwitch } from '../../../actors/operating/switching.js';
 import type { SimulatedDisk } from '../../../actors/testkit/disk.js';
 import { testDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
 import { holdBack } from '../../harness/simulated-faults.js';
+import { secondTier } from '../../harness/tiers.js';
 
 type Options = NonNullable<TestDomainOptions<unknown>['groups']>;
 
@@ -50,7 +51,7 @@ async function started(t: ExecutionContext, options: Options, isNeeded = true) {
 }
 
 for (const options of [{}, voters]) {
-  test(`a new domain has switched before the first method runs: ${JSON.stringify(options)}`, async (t) => {
+  secondTier(`a new domain has switched before the first method runs: ${JSON.stringify(options)}`, async (t) => {
     for (let seed = 1; seed <= 5; seed++) {
       const answers: Promise<boolean>[] = [];
       const domain = await testDomain({
@@ -68,13 +69,13 @@ for (const options of [{}, voters]) {
   });
 }
 
-test('a domain that has no use for the switch keeps the format of its votes', async (t) => {
+secondTier('a domain that has no use for the switch keeps the format of its votes', async (t) => {
   const { switchedAfter, formatAt } = await started(t, voters, false);
   t.is(await switchedAfter(70_000), '');
   t.is(formatAt('a'), 2);
 });
 
-test('a node waits a minute for an absent voter whose release it has never seen', async (t) => {
+secondTier('a node waits a minute for an absent voter whose release it has never seen', async (t) => {
   const weights = { a: 1, b: 1, c: 1, z: 0 };
   const { domain, switchedAfter } = await started(t, { ...voters, weights }, false);
   domain.crash('c');
@@ -86,7 +87,7 @@ test('a node waits a minute for an absent voter whose release it has never seen'
   t.is(await switchedAfter(10_000, 'abz'), 'abz');
 });
 
-test('a held domain switches when it is told, and its votes then have format 6', async (t) => {
+secondTier('a held domain switches when it is told, and its votes then have format 6', async (t) => {
   const { domain, systemOf, switchedAfter, formatAt, waiting } = await started(t, { ...voters, switchWhen: 'told' });
   t.is(await switchedAfter(70_000), '');
   t.regex(waiting(), /b#\d+ has the option switchWhen: 'told'/);

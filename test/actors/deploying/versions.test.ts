@@ -2,6 +2,7 @@
 import test from 'ava';
 import { type Context, explain, InvalidOption, switchVersion, versions } from '../../../actors/index.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier } from '../../harness/tiers.js';
 import { Fleet, kinds, programOf } from './fleet.js';
 
 const v1 = (sum: number, n: number, ctx: Context): number => (ctx.reply([ctx.version, sum + n]), sum + n);
@@ -120,7 +121,7 @@ test('no version may go while a shard is away, whose log may need it', async (t)
   t.deepEqual(versions(fleet.domain.node('a').actors.all).unneeded, []);
 });
 
-test('a switch that was refused does not happen later by itself', async (t) => {
+secondTier('a switch that was refused does not happen later by itself', async (t) => {
   const upgrade = (sum: number): object => (sum === 1 ? (JSON.parse('') as object) : { sum });
   const fleet = await Fleet.open(t, programOf('keyed', v1, { initialState: 0 }));
   await fleet.roll(programOf('keyed', v2, { version: 2, previous: { ...previous, upgrade }, switchWhen: 'told' }));
@@ -133,7 +134,7 @@ test('a switch that was refused does not happen later by itself', async (t) => {
   t.is(await order(), 2);
 });
 
-test('the switch waits for a crashed process, although others come and go', async (t) => {
+secondTier('the switch waits for a crashed process, although others come and go', async (t) => {
   const old = programOf('replicated', v1, { initialState: 0 });
   const fleet = await Fleet.open(t, old, 4);
   await fleet.roll(programOf('replicated', v2, { initialState: { sum: 0 }, version: 2, previous }));
@@ -145,7 +146,7 @@ test('the switch waits for a crashed process, although others come and go', asyn
   t.deepEqual(await fleet.ask(1), [2, 3]);
 });
 
-test('a caller without shards holds the switch up, and reads no state of a version that it lacks', async (t) => {
+secondTier('a caller without shards holds the switch up, and reads no state of a version that it lacks', async (t) => {
   const fleet = await Fleet.open(t, programOf('keyed', v1, { initialState: 0 }));
   const caller = programOf('keyed', v1, { initialState: 0, replica: false });
   const props = { initialState: { sum: 0 }, version: 2, previous };

@@ -8,6 +8,7 @@ import { groupRef, memoryHub, multicast } from '../../../actors/index.js';
 import { run } from '../../harness/commands.js';
 import { cli, openStage, stageOf } from '../../harness/stage.js';
 import { system } from '../../harness/systems.js';
+import { secondTier } from '../../harness/tiers.js';
 import { type Note, program } from './desk.js';
 import { spawnDesk, writeComposing } from './kept/composing.js';
 
@@ -50,7 +51,7 @@ test('with the function it fires timers, and shows what is pending at the end', 
   t.is(lines.length, 9);
 });
 
-test('without it, it shows what the snapshot has pending, and says what it cannot know', async (t) => {
+secondTier('without it, it shows what the snapshot has pending, and says what it cannot know', async (t) => {
   const { lines, stderr } = await printed(directory, '--group', 'desk');
   t.is(stderr, '');
   t.deepEqual(pendingIn(lines), [
@@ -62,7 +63,7 @@ test('without it, it shows what the snapshot has pending, and says what it canno
   t.regex(JSON.stringify(lines.at(-1)), /"unknown".*sent and set since the snapshot.*give --module/);
 });
 
-test('the sends that a target has got are messages with a source', async (t) => {
+secondTier('the sends that a target has got are messages with a source', async (t) => {
   const texts = ['early booked', 'late booked', 'last'];
   const { lines } = await printed(directory, '--group', 'ledger');
   t.deepEqual(
@@ -72,7 +73,7 @@ test('the sends that a target has got are messages with a source', async (t) => 
   t.like((await printed(directory, '--group', 'ledger', ...withFunction)).lines, [{ value: [...texts, ''] }]);
 });
 
-test('a send takes a ref from a message or one that the module lacks, and a throw discards it', async (t) => {
+secondTier('a send takes a ref from a message or one that the module lacks, and a throw discards it', async (t) => {
   const { folder } = stageOf(t);
   const node = system(t, memoryHub(), 'a', { directory: folder });
   const desk = spawnDesk(node, 'desk');
@@ -93,7 +94,7 @@ test('a send takes a ref from a message or one that the module lacks, and a thro
   t.regex(String(lines[2]?.['what']), /whether 1 of the sends .* no ref to their targets/);
 });
 
-test('it fails if the module throws at a message that the node had applied', async (t) => {
+secondTier('it fails if the module throws at a message that the node had applied', async (t) => {
   const module = join(stage.folder, 'broken.mjs');
   writeFileSync(module, 'export default () => { throw new Error("no ref"); };');
   await t.throwsAsync(printed(directory, '--group', 'desk', '--module', module), {
@@ -101,7 +102,7 @@ test('it fails if the module throws at a message that the node had applied', asy
   });
 });
 
-test('a send that a marker lists and the module cannot make is not shown', async (t) => {
+secondTier('a send that a marker lists and the module cannot make is not shown', async (t) => {
   const { folder } = stageOf(t);
   const node = system(t, memoryHub(), 'a', { directory: folder });
   const desk = spawnDesk(node, 'desk');
@@ -113,7 +114,7 @@ test('a send that a marker lists and the module cannot make is not shown', async
   t.deepEqual(pendingIn(lines), ['null: one', 'null: two']);
 });
 
-test('a send to a single actor is neither pending nor unknown', async (t) => {
+secondTier('a send to a single actor is neither pending nor unknown', async (t) => {
   const { folder } = stageOf(t);
   const node = system(t, memoryHub(), 'a', { directory: folder });
   const desk = spawnDesk(node, 'desk');

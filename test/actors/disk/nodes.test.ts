@@ -8,6 +8,7 @@ import { DiskFailed, leaveDomain, read, spawnReplicated } from '../../../actors/
 import { crc32 } from '../../../transport/encryption/crc32.js';
 import { run } from '../../harness/commands.js';
 import { stageOf } from '../../harness/stage.js';
+import { secondTier } from '../../harness/tiers.js';
 import { flipped, hashesIn } from './folders.js';
 import { testWithNamespaces } from './namespaces.js';
 import { logIn, salesOf, sell, startShop, stateIn, writeShops } from './shops.js';
@@ -79,7 +80,7 @@ test.serial('a log that is put back after such a stop brings the state back', as
   t.deepEqual(salesOf(await stateIn(directory)), expected);
 });
 
-test.serial('damage to one of two logs, marks or copies of the votes loses nothing', async (t) => {
+secondTier.serial('damage to one of two logs, marks or copies of the votes loses nothing', async (t) => {
   const { directory, expected, copyWith } = await killedShops(t, ['a', 'b']);
   const [log, votes] = [logIn(directory), join(directory, 'b', '1.votes')];
   const copies = [
@@ -135,7 +136,7 @@ test('a second node in a folder is refused, and the first goes on', async (t) =>
   await leaveDomain(node.system);
 });
 
-test('a copy that is made under load has all that was confirmed before it', async (t) => {
+secondTier('a copy that is made under load has all that was confirmed before it', async (t) => {
   const { folder } = stageOf(t);
   const node = startShop(join(folder, 'data'), 'a', { snapshotEvery: 200 });
   let confirmed = await sell(node, 1);

@@ -10,6 +10,7 @@ import { systemFiles } from '../../../actors/disk/system-files.js';
 import { readVotes } from '../../../actors/disk/votes.js';
 import { DiskFailed } from '../../../actors/types/disk-failed.js';
 import { stageOf } from '../../harness/stage.js';
+import { secondTier } from '../../harness/tiers.js';
 import { flipped, hashesIn, open, published, recordsOf, texts } from './folders.js';
 
 const records = Array.from({ length: 8 }, (_, i) => `record ${i}`);
@@ -112,7 +113,7 @@ test('one changed bit neither loses votes nor brings back older ones', async (t)
   }
 });
 
-test('records from 0 bytes to more than 64 MiB, and megabytes of votes, come back', async (t) => {
+secondTier('records from 0 bytes to more than 64 MiB, and megabytes of votes, come back', async (t) => {
   const folder = await folderFor(t);
   const written = [0, 2 ** 20 - 19, 1, 2 ** 26 + 5, 0, 300_000, 7].map((size) => Buffer.alloc(size, `${size} `));
   const writer = await published(folder, []);

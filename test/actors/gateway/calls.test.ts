@@ -7,6 +7,7 @@ import { z } from 'zod';
 import { expose, gateway } from '../../../actors/gateway/index.js';
 import { groups, leaveDomain, memory, memoryHub, spawnReplicated } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { freshDomain } from '../../harness/waiting.js';
 import { ask, begin, outcomeOf, Reading, watching } from './asking.js';
 import { listening, startSite } from './site.js';
@@ -42,7 +43,7 @@ test('a key in the body names the same call, and leaves the arguments their room
   t.like(JSON.parse((await ask(`${url}/lists/read?key-in-body`, { body: '["k"]' })).text), [{ text }]);
 });
 
-test('the default limits can be reached all at once', async (t) => {
+secondTier('the default limits can be reached all at once', async (t) => {
   const [{ api }] = await startSite(t, {
     authenticate: () => ({ id: 'ann' }),
     limits: { bodyMillis: 120_000 },

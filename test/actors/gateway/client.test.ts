@@ -10,6 +10,7 @@ import { type ClientOptions, connect, GatewayError } from '../../../actors/clien
 import { expose, gateway } from '../../../actors/gateway/index.js';
 import { jsonOf } from '../../../actors/gateway/json.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { type Api, listening, startSite } from './site.js';
 
@@ -105,7 +106,7 @@ test('a client goes on at another gateway, and a call whose answer was lost take
   t.deepEqual([states, counts], [['idle', 'connecting', 'live', 'reconnecting', 'live'], [...new Set(counts)].sort()]);
 });
 
-test('a renewed stream repeats no value, and a withdrawn right ends it', async (t) => {
+secondTier('a renewed stream repeats no value, and a withdrawn right ends it', async (t) => {
   let [isSignedIn, visits] = [true, 0];
   const authenticate = () => (visits++, isSignedIn ? { id: 'ann' } : undefined);
   const [{ url }] = await startSite(t, { authenticate, limits: { streamMillis: 100 } });
@@ -235,7 +236,7 @@ test('subscriptions that change quicker than a stream begins still get values', 
   t.deepEqual(values, [[]]);
 });
 
-test('subscriptions that change quickly do not begin a large stream anew each time', async (t) => {
+secondTier('subscriptions that change quickly do not begin a large stream anew each time', async (t) => {
   const [{ url }] = await startSite(t);
   let streams = 0;
   const client = clientOf(t, url, 'ann', { headers: () => (streams++, { 'x-user': 'ann' }) });

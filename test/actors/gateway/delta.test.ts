@@ -3,6 +3,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import { isWellFormed } from '../../../actors/common/checks.js';
 import { deltaOf } from '../../../actors/gateway/delta.js';
+import { secondTier } from '../../harness/tiers.js';
 
 /** The size of the delta. Throws unless it is right. */
 function sizeOfDelta(before: string, after: string): number {
@@ -62,7 +63,7 @@ for (const [name, itemOf] of Object.entries(items)) {
   });
 }
 
-test('megabytes without long matches take no more than their text', (t) => {
+secondTier('megabytes without long matches take no more than their text', (t) => {
   const textOf = (f: (n: number) => unknown): string => Array.from({ length: 2 ** 19 }, (_, n) => f(n)).join('');
   // the Thue-Morse word and its complement collide in polynomial hashes
   const parity = (n: number): number => (n === 0 ? 0 : (n & 1) ^ parity(n >> 1));

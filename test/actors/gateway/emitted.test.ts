@@ -4,6 +4,7 @@ import test from 'ava';
 import { emitted, type GatewayClient, type GatewayError } from '../../../actors/client/index.js';
 import { expose } from '../../../actors/gateway/index.js';
 import { leaveDomain } from '../../../actors/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { begin, Reading, responsesAt, watching } from './asking.js';
 import { startChat } from './chat.js';
@@ -72,7 +73,7 @@ test('events need their rule and the right to the key, and an async rule shows n
   t.throws(() => expose(prices, { events: () => true } as never), { message: /only the result of spawnObjects/ });
 });
 
-test('events come once and in order through renewals, cuts and a server that leaves', async (t) => {
+secondTier('events come once and in order through renewals, cuts and a server that leaves', async (t) => {
   const { clientOf, servers, cut, system } = await startChat(t, 3, { streamMillis: 150 });
   const heard = await Promise.all(['ann', 'bob'].map((user) => heardAt(clientOf(user).rooms.of('hall'))));
   const said = ['(start)'];
@@ -130,7 +131,7 @@ test('a client that has missed too much gets a gap, but not for events that it m
   t.deepEqual(heard, ['(start)', 'one', '(gap)', 'two']);
 });
 
-test('a client that does not read takes bounded memory, and then gets a gap', async (t) => {
+secondTier('a client that does not read takes bounded memory, and then gets a gap', async (t) => {
   const { url, hall, server } = await startChat(t, 1, { streamMillis: 3_600_000 });
   const responses = responsesAt(server);
   const stream = await watching(url, ['rooms:events/hall']);

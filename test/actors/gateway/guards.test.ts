@@ -4,6 +4,7 @@ import test from 'ava';
 import { z } from 'zod';
 import { expose, gateway } from '../../../actors/gateway/index.js';
 import { InvalidOption } from '../../../actors/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { leftoversAt } from '../../verification/objects/leftovers.js';
 import { problemOfCall } from '../../../actors/gateway/problem.js';
@@ -320,7 +321,7 @@ test('bad arguments of expose are refused with their value and a remedy', async 
     t.throws(() => expose(target as never, rules as never), { instanceOf: InvalidOption, message }, String(message));
 });
 
-test('failed calls that claim to be repetitions leave room for all calls that commit', async (t) => {
+secondTier('failed calls that claim to be repetitions leave room for all calls that commit', async (t) => {
   const [{ url }] = await startSite(t, { authenticate: 'public', props: { shards: 1, rememberBytesMax: 64 * 1024 } });
   const outcomes = new Set<string>();
   for (let i = 0; i < 200; i++) {

@@ -6,6 +6,7 @@ import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { expose, gateway, type GatewayLimits } from '../../../actors/gateway/index.js';
 import { leaveDomain } from '../../../actors/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { ask, begin, headOf, outcomeOf, Reading, responsesAt, userOf, watching, written } from './asking.js';
 import { listening, startSite } from './site.js';
@@ -161,7 +162,7 @@ test('a stream whose backlog does not fit into bytesMax is cut off', async (t) =
   t.is(await outcomeOf(`${url}/padded`), '200', 'ann has her share back');
 });
 
-test('large answers are refused while unread ones fill bytesMax', async (t) => {
+secondTier('large answers are refused while unread ones fill bytesMax', async (t) => {
   const { url, raise, responses } = await startPadded(t, 12 * kib * kib, { bytesMax: 30 * kib * kib });
   const first = await begin(`${url}/padded`);
   t.is(await outcomeOf(`${url}/padded`), '429 too-many');

@@ -16,6 +16,7 @@ import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { stageOf } from '../../harness/stage.js';
 import { toolFile } from '../../harness/tools.js';
 import { system as systemAt } from '../../harness/systems.js';
+import { secondTier } from '../../harness/tiers.js';
 import { listening } from './site.js';
 
 /** A method's schemas, arguments that it takes, and arguments that must not compile. */
@@ -119,7 +120,7 @@ function programFor(paths: readonly string[]): string {
     }`;
 }
 
-test('a generated client refuses wrong arguments, and calls each method', async (t) => {
+secondTier('a generated client refuses wrong arguments, and calls each method', async (t) => {
   t.timeout(300_000);
   const { api, document } = gatewayOfCases(t);
   const { folder } = stageOf(t);

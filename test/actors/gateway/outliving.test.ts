@@ -6,6 +6,7 @@ import { constants, createGzip } from 'node:zlib';
 import test from 'ava';
 import { firstValueFrom, from } from 'rxjs';
 import { connect, emitted, type GatewayError, userChanged, type Watchable } from '../../../actors/client/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { ask, responsesAt, watching } from './asking.js';
 import { startChat } from './chat.js';
@@ -136,7 +137,7 @@ for (const [status, form] of [
     t.true(refusals <= 2, `${refusals} refusals`);
   });
 
-test('a client reaches the limits of subscriptions and of keys, and passing one ends nothing else', async (t) => {
+secondTier('a client reaches the limits of subscriptions and of keys, and passing one ends nothing else', async (t) => {
   const { clientOf, rooms } = await startChat(t);
   const client = clientOf('ann');
   const keyOf = (i: number): string => String(i).padEnd(i < 50 ? 4096 : 100, '茶');
@@ -181,7 +182,7 @@ test('a client leaves a gateway that says nothing', async (t) => {
   t.is(client.status.get()?.server, String(1 - frozen));
 });
 
-test('a gateway that is slow to authenticate serves all the same, and each call counts once', async (t) => {
+secondTier('a gateway that is slow to authenticate serves all the same, and each call counts once', async (t) => {
   const [{ url }] = await startSite(t, { authenticate: () => sleep(2500, { id: 'ann' }) });
   const client = connect<Api>(url);
   t.teardown(client.close);

@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import test from 'ava';
 import { build } from 'esbuild';
 import ts from 'typescript';
+import { secondTier } from '../../harness/tiers.js';
 import { bun, deno } from '../../system/portable/runtimes.js';
 import { closeBrowser, openPage, until, whyNoBrowser } from '../inspector/browser.js';
 import { startSite } from './site.js';
@@ -27,7 +28,7 @@ test('the client imports only itself', async (t) => {
   );
 });
 
-test("the client compiles with a browser's types alone", (t) => {
+secondTier("the client compiles with a browser's types alone", (t) => {
   const options = { strict: true, noEmit: true, types: [], lib: ['lib.es2023.d.ts', 'lib.dom.d.ts'] };
   const program = ts.createProgram([path.join(root, 'actors/client/index.ts')], {
     ...options,

@@ -8,6 +8,7 @@ import { expose, gateway } from '../../../actors/gateway/index.js';
 import { peersOf } from '../../../actors/gateway/peers/peers.js';
 import { environment } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { outcomeOf, responsesAt } from './asking.js';
 import { startChat } from './chat.js';
@@ -47,7 +48,7 @@ test('a page sees the others come, change and go, and a change of gateway is non
   void (() => presence(client.whispers.of('hall'), ''));
 });
 
-test.serial('a gateway that lags shows a new page nothing older than another gateway has shown', async (t) => {
+secondTier.serial('a gateway that lags shows a new page nothing older than another gateway has shown', async (t) => {
   const { clientOf, servers, system, url, hooks } = await startChat(t, 2);
   const enter = (user: string, at: string) => follow(presence(clientOf(user, {}, [at]).rooms.of('hall'), 'idle'));
   const other = servers[1]!.url;

@@ -8,6 +8,7 @@ import { expose, gateway } from '../../../actors/gateway/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { environment } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { listening, startSite } from './site.js';
 
 type Stage = 'middleware' | 'authenticate' | 'allow';
@@ -97,7 +98,7 @@ for (const [where, isBalanced] of [
   });
 }
 
-test('a gateway says that a process has failed, and not that one has left', async (t) => {
+secondTier('a gateway says that a process has failed, and not that one has left', async (t) => {
   const domain = await testDomain({ nodes: 4, spawn: (system) => spawnObjects(system, till, 'tills', { shards: 1 }) });
   t.teardown(() => domain.stop());
   const { system, actors } = domain.node('a');

@@ -7,6 +7,7 @@ import { z } from 'zod';
 import { connect } from '../../../actors/client/index.js';
 import { expose, gateway } from '../../../actors/gateway/index.js';
 import { defineObject, spawnObjects, type User } from '../../../actors/objects/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { ask, begin, headOf, Reading, responsesAt, written } from './asking.js';
 import { listening, startSite } from './site.js';
@@ -78,7 +79,7 @@ test('a streamed answer resumes after its connection has broken', async (t) => {
   t.is(await client.desks.of('k').read(), 'hello ann 1');
 });
 
-test('an allow that hangs keeps no client, and its call is not made twice', async (t) => {
+secondTier('an allow that hangs keeps no client, and its call is not made twice', async (t) => {
   const { waiting, allow } = heldAllow();
   const { client } = await startDesks(t, allow);
   const called = client.desks.of('called');
@@ -87,7 +88,7 @@ test('an allow that hangs keeps no client, and its call is not made twice', asyn
   t.is(await called.add(0), 5);
 });
 
-test('a call whose client has left while allow hangs gives its room back, and is not made later', async (t) => {
+secondTier('a call whose client has left while allow hangs gives its room back, and is not made later', async (t) => {
   const { waiting, allow } = heldAllow();
   const { url } = await startDesks(t, (user, key) => key === 'quick' || allow(user, key), 1);
   const { socket } = written(t, url, `${headOf('POST /api/desks/add?key-in-body&v=2', 'content-length: 7')}["k",5]`);

@@ -6,6 +6,7 @@ import { indented, labelOf } from '../../../actors/inspector/page/spelling.js';
 import { runWatch } from '../../../actors/cli/watch.js';
 import { startEventProcess } from '../../harness/event-process.js';
 import { cli, stageOf } from '../../harness/stage.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { post, shop } from './shop.js';
 
@@ -128,7 +129,7 @@ test('the token is given, or from the environment, or random; a weak one is refu
   t.throws(() => inspector({ allowChanges: 'false' as never }), { message: /true or false, not 'false'/ });
 });
 
-test('watch changes data only with --allow-changes, under its own name and metadata', async (t) => {
+secondTier('watch changes data only with --allow-changes, under its own name and metadata', async (t) => {
   const authorize = ({ operation, node }: { operation?: unknown; node: { metadata: Record<string, string> } }) =>
     !operation || node.metadata['role'] === 'operator';
   const { domain, carts: map, logged } = await shop(t, {}, { transport: udpMulticast(), authorize });

@@ -8,6 +8,7 @@ import type { Page } from 'playwright-core';
 import { memory } from '../../../actors/index.js';
 import { openInspector } from '../../../actors/inspector/inspector.js';
 import { lookFromOutside } from '../../../actors/inspector/outside.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { closeBrowser, faultsOf, openPage, scrollsSideways, until, whyNoBrowser } from './browser.js';
 import { markup, press, shop, shows } from './shop.js';
@@ -67,7 +68,7 @@ test('the page asks for the token, then says which jobs have failed and why, and
   await isSound(t, page);
 });
 
-test('from outside the domain: retry, cancel, remove, pause and release; what destroys asks first', async (t) => {
+secondTier('from outside the domain: retry, cancel, remove, pause and release; what destroys asks first', async (t) => {
   const { domain, hub, fail, mail, mails, till } = await shop(t);
   await Promise.all(Array.from({ length: 60 }, (_, i) => fail(`m${i}`)));
   await mails.add('hang', { id: 'slow' });
@@ -118,7 +119,7 @@ test('from outside the domain: retry, cancel, remove, pause and release; what de
   await isSound(t, page);
 });
 
-test('a map by keyboard: prefix, pages, and an edit that keeps key, types and expiry', async (t) => {
+secondTier('a map by keyboard: prefix, pages, and an edit that keeps key, types and expiry', async (t) => {
   const { privateUrl, carts } = await shop(t, { allowChanges: true, token: 'a+b/c=d&e#f%g-0123456789' });
   const key = `k:99\n${markup}`;
   const value = { at: new Date(5), big: 7n, $set: new Set([-0]), text: markup };
@@ -160,38 +161,41 @@ test('a map by keyboard: prefix, pages, and an edit that keeps key, types and ex
   t.false(carts.has(key));
 });
 
-test('a wrong value, a key that exists and a refusal appear in words; a large value is cut, and saved whole', async (t) => {
-  const authorize = ({ operation }: { operation?: { action: string } }) =>
-    operation?.action !== 'map.delete' || 'nobody deletes';
-  const { privateUrl, carts, look } = await shop(t, { allowChanges: true }, { authorize });
-  const large = { text: 'x'.repeat(3_000_000) };
-  await carts.set('large', large);
-  const page = await openPage(t, privateUrl);
-  await choose(page, 'tools.map.carts');
-  await press(page, 'New key');
-  await page.getByLabel('Key', { exact: true }).fill('ada');
-  await page.fill(`${detail} textarea`, 'coffee');
-  await press(page, 'Save');
-  await shows(page, '#question[open]', 'ada exists already');
-  await press(page, 'Replace', '#question');
-  await shows(page, said, 'not JSON');
-  await page.getByLabel('Key', { exact: true }).fill('bob');
-  await page.fill(`${detail} textarea`, '"coffee"');
-  await change(page, 'Save', null, 'Saved the key bob');
-  t.deepEqual([carts.get('ada'), carts.get('bob')], ['secret tea', 'coffee']);
-  await change(page, 'Delete', 'Delete', 'nobody deletes');
+secondTier(
+  'a wrong value, a key that exists and a refusal appear in words; a large value is cut, and saved whole',
+  async (t) => {
+    const authorize = ({ operation }: { operation?: { action: string } }) =>
+      operation?.action !== 'map.delete' || 'nobody deletes';
+    const { privateUrl, carts, look } = await shop(t, { allowChanges: true }, { authorize });
+    const large = { text: 'x'.repeat(3_000_000) };
+    await carts.set('large', large);
+    const page = await openPage(t, privateUrl);
+    await choose(page, 'tools.map.carts');
+    await press(page, 'New key');
+    await page.getByLabel('Key', { exact: true }).fill('ada');
+    await page.fill(`${detail} textarea`, 'coffee');
+    await press(page, 'Save');
+    await shows(page, '#question[open]', 'ada exists already');
+    await press(page, 'Replace', '#question');
+    await shows(page, said, 'not JSON');
+    await page.getByLabel('Key', { exact: true }).fill('bob');
+    await page.fill(`${detail} textarea`, '"coffee"');
+    await change(page, 'Save', null, 'Saved the key bob');
+    t.deepEqual([carts.get('ada'), carts.get('bob')], ['secret tea', 'coffee']);
+    await change(page, 'Delete', 'Delete', 'nobody deletes');
 
-  await openRow(page, 'large');
-  t.true((await page.innerText(detail)).length < 101_000);
-  const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Download all')]);
-  t.is(readFileSync(await download.path(), 'utf8'), JSON.stringify(large));
-  await isSound(t, page);
-  await press(page, 'Replace');
-  t.is(await page.inputValue(`${detail} textarea`), '');
-  look.close();
-  await press(page, 'Refresh');
-  await shows(page, said, 'does not answer');
-});
+    await openRow(page, 'large');
+    t.true((await page.innerText(detail)).length < 101_000);
+    const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Download all')]);
+    t.is(readFileSync(await download.path(), 'utf8'), JSON.stringify(large));
+    await isSound(t, page);
+    await press(page, 'Replace');
+    t.is(await page.inputValue(`${detail} textarea`), '');
+    look.close();
+    await press(page, 'Refresh');
+    await shows(page, said, 'does not answer');
+  },
+);
 
 /** Another site. It passes `/ask` on to the inspector unchanged, as if its name had come to point there. */
 async function otherSite(t: ExecutionContext, inspectorUrl: string): Promise<number> {
@@ -236,42 +240,45 @@ const attempts = (url: string, token: string) => `(async () => {
   };
 })()`;
 
-test('another site or port gets nothing and changes nothing, even with the token, while the page is open', async (t) => {
-  const { url, privateUrl, token, carts, logged } = await shop(t, { allowChanges: true, names: ['look.test'] });
-  const port = await otherSite(t, url);
-  // the browser tells a named host less about a request than an address on loopback
-  const named = url.replace('127.0.0.1', 'look.test');
-  const page = await openPage(t, privateUrl);
-  await choose(page, 'tools.map.carts');
-  await openRow(page, 'ada');
-  const before = logged();
-  const other = await page.context().newPage();
-  t.teardown(() => other.close());
-  for (const [host, target] of [
-    ['other.test', url],
-    ['127.0.0.1', url],
-    ['look.test', named],
-  ] as const) {
-    await other.goto(`http://${host}:${port}/`);
-    t.deepEqual(await other.evaluate(attempts(target, token)), {
-      ...{ events: 'error', fetch: 'failed', page: 'failed', image: 'error', script: 'error', socket: 'error' },
-      rebound: host === 'other.test' && 421,
-    });
-    for (const frame of other.frames()) t.is(await frame.locator('#data').count(), 0);
-    t.is(await other.evaluate('document.cookie + JSON.stringify([sessionStorage, localStorage])'), '[{},{}]');
-  }
-  const [opened] = await Promise.all([
-    other.waitForEvent('popup'),
-    other.evaluate(`void (window.opened = open('${url}'))`),
-  ]);
-  await shows(opened, '#data-note', "need the inspector's token");
-  await until(other, 'opened.closed');
-  await opened.close();
-  t.deepEqual(logged(), before);
-  t.true(carts.has('ada'));
-  await other.goto(`${named}#token=${token}`);
-  await choose(other, 'tools.map.carts');
-  await openRow(other, 'ada');
-  await change(other, 'Delete', 'Delete', 'Deleted');
-  t.false(carts.has('ada'));
-});
+secondTier(
+  'another site or port gets nothing and changes nothing, even with the token, while the page is open',
+  async (t) => {
+    const { url, privateUrl, token, carts, logged } = await shop(t, { allowChanges: true, names: ['look.test'] });
+    const port = await otherSite(t, url);
+    // the browser tells a named host less about a request than an address on loopback
+    const named = url.replace('127.0.0.1', 'look.test');
+    const page = await openPage(t, privateUrl);
+    await choose(page, 'tools.map.carts');
+    await openRow(page, 'ada');
+    const before = logged();
+    const other = await page.context().newPage();
+    t.teardown(() => other.close());
+    for (const [host, target] of [
+      ['other.test', url],
+      ['127.0.0.1', url],
+      ['look.test', named],
+    ] as const) {
+      await other.goto(`http://${host}:${port}/`);
+      t.deepEqual(await other.evaluate(attempts(target, token)), {
+        ...{ events: 'error', fetch: 'failed', page: 'failed', image: 'error', script: 'error', socket: 'error' },
+        rebound: host === 'other.test' && 421,
+      });
+      for (const frame of other.frames()) t.is(await frame.locator('#data').count(), 0);
+      t.is(await other.evaluate('document.cookie + JSON.stringify([sessionStorage, localStorage])'), '[{},{}]');
+    }
+    const [opened] = await Promise.all([
+      other.waitForEvent('popup'),
+      other.evaluate(`void (window.opened = open('${url}'))`),
+    ]);
+    await shows(opened, '#data-note', "need the inspector's token");
+    await until(other, 'opened.closed');
+    await opened.close();
+    t.deepEqual(logged(), before);
+    t.true(carts.has('ada'));
+    await other.goto(`${named}#token=${token}`);
+    await choose(other, 'tools.map.carts');
+    await openRow(other, 'ada');
+    await change(other, 'Delete', 'Delete', 'Deleted');
+    t.false(carts.has('ada'));
+  },
+);

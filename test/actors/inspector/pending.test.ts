@@ -17,6 +17,7 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { startEventProcess } from '../../harness/event-process.js';
 import { stageOf } from '../../harness/stage.js';
 import { system } from '../../harness/systems.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
 import { recorder, upTo } from '../composing/kit.js';
 import { closeBrowser, faultsOf, openPage, scrollsSideways, until, whyNoBrowser } from './browser.js';
@@ -111,7 +112,7 @@ test('the time of a timer has a unit that fits', (t) => {
   ]);
 });
 
-test('watch --json prints the timers and sends of another process', async (t) => {
+secondTier('watch --json prints the timers and sends of another process', async (t) => {
   const domain = freshDomain();
   await ordersIn(system(t, memoryHub(), 'a', { domain, transport: udpMulticast() }), ['stock']);
   const cli = fileURLToPath(new URL('../../../package/actors/cli/cli.js', import.meta.url));

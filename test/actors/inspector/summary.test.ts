@@ -27,6 +27,7 @@ import { stageOf } from '../../harness/stage.js';
 import { rememberingLogger, system } from '../../harness/systems.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier } from '../../harness/tiers.js';
 import { closeBrowser, faultsOf, openPage, scrollsSideways, until, whyNoBrowser } from './browser.js';
 
 const why = whyNoBrowser();
@@ -128,7 +129,7 @@ test('the terminal shows the tables, without control characters', async (t) => {
   t.deepEqual(summaryChanges(snapshot, structuredClone(snapshot)), []);
 });
 
-test('watch --json prints the tables of another process', async (t) => {
+secondTier('watch --json prints the tables of another process', async (t) => {
   const domain = freshDomain();
   await stockIn(system(t, memoryHub(), 'a', { domain, transport: udpMulticast() }));
   const cli = fileURLToPath(new URL('../../../package/actors/cli/cli.js', import.meta.url));

@@ -6,6 +6,7 @@ import type { Shared } from '../../../actors/objects/replica/records.js';
 import { MemoryIndex } from '../../../actors/objects/rows/memory-index.js';
 import { MemoryStore } from '../../../actors/objects/rows/memory.js';
 import { type Rows, rowStore } from '../../../actors/objects/rows/rows.js';
+import { secondTier } from '../../harness/tiers.js';
 import { nodes, started, upTo } from './scripted.js';
 
 test('an earlier timer of another key brings the alarm forward', async (t) => {
@@ -18,7 +19,7 @@ test('an earlier timer of another key brings the alarm forward', async (t) => {
   t.is(replica().shared.timers.size, 0);
 });
 
-test('a new term reads no timer before it is due', async (t) => {
+secondTier('a new term reads no timer before it is due', async (t) => {
   const rangesRead: string[] = [];
   class Spying extends MemoryStore {
     override rowsOf(shared: object): Rows {

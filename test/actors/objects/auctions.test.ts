@@ -5,11 +5,12 @@ import { read } from 'nact-groups';
 import { testDomain } from 'nact-groups/testkit';
 import { auctionHouse, type SendMail } from '../../../examples/auctions.js';
 import { run, shows } from '../../harness/examples.js';
+import { secondTier } from '../../harness/tiers.js';
 import { freshDomain } from '../../harness/waiting.js';
 
 const named = (stem: string, length: number): string[] => Array.from({ length }, (_, n) => `${stem}${n}`);
 
-test.serial(
+secondTier.serial(
   'a deploy of a new rule, under load and crashes, loses no money, and each winner gets one mail',
   async (t) => {
     const mails = new Map<string, string>();

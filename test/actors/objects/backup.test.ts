@@ -16,6 +16,7 @@ import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { runCli } from '../../harness/commands.js';
 import { stageOf } from '../../harness/stage.js';
 import { patient, system as systemAt } from '../../harness/systems.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { hostOf } from '../../../actors/host/registry.js';
 import { testDomain } from '../../../actors/testkit/index.js';
@@ -48,7 +49,7 @@ function open(t: ExecutionContext, hub: MemoryHub, name: string, directory: stri
   return { system, accounts };
 }
 
-test('after a restore each send and timer commits once, and disk shows the same objects', async (t) => {
+secondTier('after a restore each send and timer commits once, and disk shows the same objects', async (t) => {
   t.timeout(300_000);
   const [at, hub] = [join.bind(undefined, stageOf(t).folder), memoryHub()];
   const { system, accounts } = open(t, hub, 'a', at('a'));

@@ -6,6 +6,7 @@ import { read } from '../../../actors/index.js';
 import { followDomain } from '../../../actors/messages/remote.js';
 import { defineObject, emitted, spawnObjects, watch } from '../../../actors/objects/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { started, upTo } from './scripted.js';
 
 function spawnBoth(system: Ref<never>, durable: boolean) {
@@ -49,7 +50,7 @@ function spawnBoth(system: Ref<never>, durable: boolean) {
 
 for (const durable of [false, true]) {
   for (const [victim, caller] of ['ab', 'bc', 'ca'] as unknown as [string, string][]) {
-    test(`all takes effect once when ${victim} crashes, ${durable ? 'on disk' : 'in memory'}`, async (t) => {
+    secondTier(`all takes effect once when ${victim} crashes, ${durable ? 'on disk' : 'in memory'}`, async (t) => {
       const groups = durable ? { voters: 3, directory: 'data' } : {};
       const domain = await testDomain({ groups, spawn: (system) => spawnBoth(system, durable) });
       t.teardown(() => domain.stop());

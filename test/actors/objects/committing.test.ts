@@ -2,6 +2,7 @@
 import test from 'ava';
 import { leaveDomain, read, ShardLost } from '../../../actors/index.js';
 import { defineObject, emitted, spawnObjects, watch } from '../../../actors/objects/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { listed } from '../sharding/kit.js';
 import { domainOf, fail, never, nodes, outcomes, script, seen, started, upTo } from './scripted.js';
 
@@ -49,7 +50,7 @@ test("a holder's result comes after the events of its call", async (t) => {
   for (const n of upTo(20)) t.is(await domain.until(ref.add(n).then(() => events.length)), n);
 });
 
-test('states, timers and waiting sends outlast a loss of all power, and no method is replayed', async (t) => {
+secondTier('states, timers and waiting sends outlast a loss of all power, and no method is replayed', async (t) => {
   for (const snapshotEvery of [1, 1000]) {
     const { domain, act } = await started(t, { durable: true, snapshotEvery });
     let [runs, isMended] = [0, false];

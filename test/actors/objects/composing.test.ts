@@ -5,6 +5,7 @@ import { groupRef, multicast, read, spawnReplicated } from '../../../actors/inde
 import { emitted } from '../../../actors/objects/index.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { jobs, topic } from '../../../actors/toolkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { fail, type Lists, never, nodes, outcomes, script, seen, spawnLists, started, upTo } from './scripted.js';
 
 test('sends and timers commit once and keep their ids, if the coordinator dies in their methods', async (t) => {
@@ -239,7 +240,7 @@ test("a subscriber's call is no part of a method that runs meanwhile", async (t)
   t.deepEqual(await domain.until(Promise.all(calls)), [[1], [2]]);
 });
 
-test('a method whose process leaves does not fail by its calls of other objects', async (t) => {
+secondTier('a method whose process leaves does not fail by its calls of other objects', async (t) => {
   const others = new Map<string, Lists>();
   const spawn = (system: Ref<never>, node: string): Lists => {
     others.set(node, spawnLists(system, node, { replica: node === 'z' }, 'others'));

@@ -2,6 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { explain } from '../../../actors/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { outcomes, script, started, upTo } from './scripted.js';
 
 /** Starts a domain in which the key `full` is busy for a second, and has three sends in its inbox. */
@@ -53,7 +54,7 @@ test('at the time limit such a call fails as busy, and such a send goes on', asy
   t.deepEqual(await list('full'), [1, 2, 3, 'send']);
 });
 
-test('two full inboxes that send to each other drain without a pause', async (t) => {
+secondTier('two full inboxes that send to each other drain without a pause', async (t) => {
   const { domain, act, list } = await started(t, { inboxMax: 3 });
   const hop = (left: number): number =>
     script(async (ctx, { lists, sleep }) => {

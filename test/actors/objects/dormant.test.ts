@@ -8,6 +8,7 @@ import { rowStore } from '../../../actors/objects/rows/rows.js';
 import { TabletStore } from '../../../actors/objects/rows/stored/store.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import type { ShardLayer } from '../../../actors/sharding/layer.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { domainOf, never, nodes, script, spawnLists, started, upTo } from './scripted.js';
 
 const groups = { directory: 'data' };
@@ -58,12 +59,15 @@ test('a message begins the term of its own shard, and of no other', async (t) =>
   t.deepEqual(terms, [{ shard: actors.shardOf('k'), wasBlank: true }]);
 });
 
-for (const [fault, durable] of [
-  ['failover', false],
-  ['failover', true],
-  ['restart', true],
-] as const) {
-  test(`timers, inboxes and journals wake without a call after a ${fault}, durable: ${durable}`, async (t) => {
+for (const [fault, durable] of sweep(
+  [
+    ['failover', false],
+    ['failover', true],
+    ['restart', true],
+  ] as const,
+  [['restart', true]],
+)) {
+  secondTier(`timers, inboxes and journals wake without a call after a ${fault}, durable: ${durable}`, async (t) => {
     const { domain, act, lists, coordinator } = await started(t, { durable, shards: 64 }, { nodes: [...nodes, 'y'] });
     const keys = ['k', 'timer', 'inbox', 'journal', 'blank'];
     t.is(new Set(keys.map((key) => lists.shardOf(key))).size, keys.length);

@@ -6,6 +6,7 @@ import { groups, leaveDomain, memory, memoryHub } from '../../../actors/index.js
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { type FullPort, spawnSharded } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { keysUpTo, placementOf } from '../sharding/kit.js';
 
 const file = defineObject({
@@ -68,8 +69,8 @@ const worker = defineObject({
   },
 });
 
-for (const method of ['before', 'after', 'for long after'] as const) {
-  test.serial(`methods that compute ${method} an await split their group`, async (t) => {
+for (const method of sweep(['before', 'after', 'for long after'] as const)) {
+  secondTier.serial(`methods that compute ${method} an await split their group`, async (t) => {
     const hub = memoryHub();
     const systems = ['a', 'b'].map((name) => start(groups({ domain: 'growing', name, transport: memory(hub) })));
     t.teardown(async () => void (await Promise.all(systems.map((system) => leaveDomain(system)))));
@@ -83,7 +84,7 @@ for (const method of ['before', 'after', 'for long after'] as const) {
   });
 }
 
-test('types of one group each use all hosts, also those that come late', async (t) => {
+secondTier('types of one group each use all hosts, also those that come late', async (t) => {
   const domain = await testDomain({
     nodes: 6,
     spawn: (system) => keysUpTo(16).map((name) => spawnObjects(system, file, name, { shards: 2, replicas: 2 })),

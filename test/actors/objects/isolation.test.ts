@@ -3,6 +3,7 @@ import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import test from 'ava';
 import { dispatch } from 'nact';
 import { CallFailed, detached } from '../../../actors/objects/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { fail, never, nodes, outcomes, script, started, upTo } from './scripted.js';
 
 test('callbacks of a run that has timed out throw nothing, and their finally blocks run', async (t) => {
@@ -75,26 +76,29 @@ for (const how of ['throws', 'rejects']) {
   });
 }
 
-test('timers that are due together take turns, which costs them no time and holds back nobody else', async (t) => {
-  const { domain, lists, act, list } = await started(t, { shards: 3, timeLimit: 1500 });
-  const count = { begun: 0, ended: 0, most: 0 };
-  const mail = script(async (_, { sleep }) => {
-    count.most = Math.max(count.most, ++count.begun - count.ended);
-    await sleep(1000);
-    count.ended += 1;
-  });
-  await domain.until(
-    Promise.all(upTo(300).map((n) => act(`k${n}`, (ctx, { self }) => ctx.after(100 + n, self).act(mail)))),
-  );
-  await domain.advance(500);
-  dispatch(lists.of('k300'), ['add', 'send']);
-  await domain.advance(50);
-  t.deepEqual([await list('k300'), count.ended], [['send'], 0]);
-  await domain.advance(5000);
-  t.deepEqual(count, { begun: 300, ended: 300, most: 64 });
-});
+secondTier(
+  'timers that are due together take turns, which costs them no time and holds back nobody else',
+  async (t) => {
+    const { domain, lists, act, list } = await started(t, { shards: 3, timeLimit: 1500 });
+    const count = { begun: 0, ended: 0, most: 0 };
+    const mail = script(async (_, { sleep }) => {
+      count.most = Math.max(count.most, ++count.begun - count.ended);
+      await sleep(1000);
+      count.ended += 1;
+    });
+    await domain.until(
+      Promise.all(upTo(300).map((n) => act(`k${n}`, (ctx, { self }) => ctx.after(100 + n, self).act(mail)))),
+    );
+    await domain.advance(500);
+    dispatch(lists.of('k300'), ['add', 'send']);
+    await domain.advance(50);
+    t.deepEqual([await list('k300'), count.ended], [['send'], 0]);
+    await domain.advance(5000);
+    t.deepEqual(count, { begun: 300, ended: 300, most: 64 });
+  },
+);
 
-test('the slots of a shard that has moved are free again', async (t) => {
+secondTier('the slots of a shard that has moved are free again', async (t) => {
   const { domain, lists } = await started(t, { shards: 4, concurrency: 1 }, { nodes });
   const slow = script((ctx, { sleep }) => sleep(100).then(() => ctx.state.push(0)));
   for (const n of upTo(60)) dispatch(lists.of(`k${n}`), ['act', slow]);

@@ -14,6 +14,7 @@ import { snapshotOfShared } from '../../../actors/objects/rows/memory-snapshot.j
 import { MemoryRows } from '../../../actors/objects/rows/memory.js';
 import { deferred } from '../../../actors/queues/deferred.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { sweep } from '../../harness/tiers.js';
 import { placementOf } from '../sharding/kit.js';
 
 const textBytes = 50_000;
@@ -57,12 +58,12 @@ function countEncoded(t: ExecutionContext): { bytes: number } {
 }
 
 // the joiner's name decides which groups it will order and coordinate
-for (const [hosts, joiner] of [
+for (const [hosts, joiner] of sweep([
   ['b', 'a'],
   ['ab', 'c'],
   ['bc', 'a'],
   ['abc', 'd'],
-] as const) {
+] as const)) {
   test.serial(`calls go on while ${joiner} waits for the objects of ${hosts}`, async (t) => {
     const spawn = (system: Ref<never>) => spawnObjects(system, counter, 'counters', { shards: 8 });
     const domain = await testDomain({ nodes: [...hosts], spawn });

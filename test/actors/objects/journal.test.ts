@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { read } from '../../../actors/index.js';
 import { callAs, type ObjectProps, watch } from '../../../actors/objects/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { askingAt } from '../operating/asking.js';
 import { fail, type Lists, never, nodes, outcomes, script, seen, spawnLists, started, upTo } from './scripted.js';
 
@@ -78,33 +79,36 @@ test('the watchers of a later run have the effect of a call that it gets from th
 });
 
 for (const timeout of [30_000, 1000])
-  test(`a later run keeps its time and its order while its watchers wait, with a timeout of ${timeout}`, async (t) => {
-    const others = new Map<string, Lists>();
-    const spawn = (system: Ref<never>, node: string): Lists => {
-      others.set(node, spawnLists(system, node, { replica: node === 'h', timeout }, 'others'));
-      return spawnLists(system, node, { replica: node < 'h', timeLimit: 500 });
-    };
-    const { domain, coordinator, act } = await started(t, {}, { nodes: [...nodes, 'h'], spawn });
-    for (const node of nodes) seen(watch(others.get(node)!.of('to')));
-    const slow = script((_, { sleep }) => sleep(100).then(() => 'slow'));
-    let isDue = false;
-    const call = act('k', async (_, { lists, node }) => {
-      const both = [others.get(node)!.of('to').add(1), lists.of('slow').act(slow)];
-      const winner = await Promise.race(both);
-      await Promise.all(both);
-      await lists.of('other').add(winner);
-      isDue = true;
-      return node === coordinator ? never : winner;
-    });
-    await domain.until(() => isDue);
-    domain.crash(coordinator);
-    domain.pause('h');
-    await domain.advance(2500);
-    domain.resume('h');
-    t.deepEqual(await domain.until(outcomes([call])), [1]);
-  });
+  secondTier(
+    `a later run keeps its time and its order while its watchers wait, with a timeout of ${timeout}`,
+    async (t) => {
+      const others = new Map<string, Lists>();
+      const spawn = (system: Ref<never>, node: string): Lists => {
+        others.set(node, spawnLists(system, node, { replica: node === 'h', timeout }, 'others'));
+        return spawnLists(system, node, { replica: node < 'h', timeLimit: 500 });
+      };
+      const { domain, coordinator, act } = await started(t, {}, { nodes: [...nodes, 'h'], spawn });
+      for (const node of nodes) seen(watch(others.get(node)!.of('to')));
+      const slow = script((_, { sleep }) => sleep(100).then(() => 'slow'));
+      let isDue = false;
+      const call = act('k', async (_, { lists, node }) => {
+        const both = [others.get(node)!.of('to').add(1), lists.of('slow').act(slow)];
+        const winner = await Promise.race(both);
+        await Promise.all(both);
+        await lists.of('other').add(winner);
+        isDue = true;
+        return node === coordinator ? never : winner;
+      });
+      await domain.until(() => isDue);
+      domain.crash(coordinator);
+      domain.pause('h');
+      await domain.advance(2500);
+      domain.resume('h');
+      t.deepEqual(await domain.until(outcomes([call])), [1]);
+    },
+  );
 
-test('each recorded answer waits for its watchers up to its own timeout', async (t) => {
+secondTier('each recorded answer waits for its watchers up to its own timeout', async (t) => {
   const types = new Map<string, { hasty: Lists; patient: Lists }>();
   const spawn = (system: Ref<never>, node: string): Lists => {
     const typeOf = (timeout: number) => spawnLists(system, node, { replica: node === 'h', timeout }, `in-${timeout}`);
@@ -278,7 +282,7 @@ test('a run goes on without its caller, as its user and before other calls', asy
 });
 
 for (const who of ['an operator', 'its caller']) {
-  test(`a failed run without a caller is kept until ${who} comes`, async (t) => {
+  secondTier(`a failed run without a caller is kept until ${who} comes`, async (t) => {
     let isDown = true;
     const transfer: Twice = async (ctx, { lists, crash }) => {
       await lists.of('from').add(-1).then(crash);

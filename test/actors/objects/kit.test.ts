@@ -5,6 +5,7 @@ import { dispatch, type Ref } from 'nact';
 import { environment, read } from '../../../actors/index.js';
 import { defineObject, NotUnique, spawnObjects } from '../../../actors/objects/index.js';
 import { testDomain, testObject } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 
 const hour = 3_600_000;
 
@@ -55,7 +56,7 @@ test('testObject gives typed calls, records effects, and fires timers', async (t
   await cart.ref.remind('soon');
 });
 
-test('testObject commits nothing of what fails', async (t) => {
+secondTier('testObject commits nothing of what fails', async (t) => {
   const { cart, definition } = shop();
   await t.throwsAsync(cart.ref.buy(-1), { instanceOf: RangeError, message: 'no gifts' });
   await t.throwsAsync(cart.ref.keep(Symbol()), { name: 'NotEncodable' });

@@ -3,6 +3,7 @@ import test from 'ava';
 import { dispatch } from 'nact';
 import { groupRef, InvalidOption, multicast, read, RequestRefused, spawnReplicated } from '../../../actors/index.js';
 import { defineObject, emitted, spawnObjects, watch } from '../../../actors/objects/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { domainOf, fail, never, outcomes, script, seen, started, upTo } from './scripted.js';
 
 const counter = defineObject({ state: () => 0, emits: '', methods: { add: (ctx, n: number) => (ctx.state += n) } });
@@ -33,7 +34,7 @@ test('smaller limits of sizes hold, many calls just below them pass, and errors 
   await t.notThrowsAsync(domain.until(Promise.all(calls)));
 });
 
-test('a method has ten seconds, and a caller waits for thirty', async (t) => {
+secondTier('a method has ten seconds, and a caller waits for thirty', async (t) => {
   const { domain, act } = await started(t);
   const calls = [9000, 11_000, 9000, 9000].map((millis) => act('k', (_, { sleep }) => sleep(millis)));
   const all = outcomes(calls);
@@ -270,7 +271,7 @@ test('a message that is no list holds back no later one', async (t) => {
   t.deepEqual(await list('k'), [1]);
 });
 
-test('sends keep up with a steady queue of slow calls', async (t) => {
+secondTier('sends keep up with a steady queue of slow calls', async (t) => {
   const { domain, act, replica } = await started(t);
   const slow = script((_, { sleep }) => sleep(20));
   const caller = async (): Promise<void> => {

@@ -3,6 +3,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import { RecentEvents } from '../../../actors/objects/events/recent.js';
 import { listen } from '../../../actors/objects/index.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { hear } from './listening.js';
 import { domainOf, fail, nodes, script, spawnLists, started, upTo } from './scripted.js';
 
@@ -94,7 +95,7 @@ test('a busy key gives its neighbours no gap', async (t) => {
   t.deepEqual(heard, ['start', 2]);
 });
 
-test("a coordinator has all of a key's events above its floor, in bounded memory", (t) => {
+secondTier("a coordinator has all of a key's events above its floor, in bounded memory", (t) => {
   const recent = new RecentEvents({ last: [], count: 0 });
   const picks = fc.sample(fc.noBias(fc.nat(9999)), { seed: 1, numRuns: 20_000 });
   const keys = picks.map((n) => (n % 2 === 0 ? `busy ${n % 6}` : String(n % 999).padEnd(500)));
@@ -112,7 +113,7 @@ test("a coordinator has all of a key's events above its floor, in bounded memory
   t.true(kept > 200 && kept < 2000, `${kept} events`);
 });
 
-test('a listener gets the events that a full connection has dropped', async (t) => {
+secondTier('a listener gets the events that a full connection has dropped', async (t) => {
   const { domain, lists } = await started(t);
   const near = domain.node('a').actors;
   const busy = hear(lists.of('busy'));
@@ -167,8 +168,8 @@ test('a lost shard ends its listeners, and bad arguments are refused', async (t)
     t.throws(() => listen(ref, { next: ignore, end: ignore, [name]: 5 }), { message: new RegExp(`${name} must.*5`) });
 });
 
-for (const seed of upTo(4)) {
-  test(`readers that move between processes get each event once through kills, with seed ${seed}`, async (t) => {
+for (const seed of sweep(upTo(4))) {
+  secondTier(`readers that move between processes get each event once through kills, with seed ${seed}`, async (t) => {
     const domain = await domainOf(t, { seed, nodes, spawn: (system, node) => spawnLists(system, node) });
     const numbers = fc.sample(fc.noBias(fc.nat(9999)), { seed, numRuns: 5000 });
     const pick = <Item>(items: readonly Item[]): Item => items[(numbers.pop() ?? fail()) % items.length] as Item;

@@ -3,6 +3,7 @@ import test from 'ava';
 import { dispatch } from 'nact';
 import type { CallFailed } from '../../../actors/objects/index.js';
 import type { Shared } from '../../../actors/objects/replica/records.js';
+import { secondTier } from '../../harness/tiers.js';
 import { fail, type Lists, never, nodes, outcomes, script, spawnLists, started, upTo } from './scripted.js';
 
 /** The number of calls that have a memo. */
@@ -81,7 +82,7 @@ test('the next attempt reads anew, also through another object', async (t) => {
   t.deepEqual(await list('k'), [['open']]);
 });
 
-test('memos end soon after their call or send, along a whole chain', async (t) => {
+secondTier('memos end soon after their call or send, along a whole chain', async (t) => {
   const { domain, lists, act, list, replica } = await started(t, {}, { nodes });
   const forward = script((_, here) => Promise.all([here.lists.of('last').add(0), here.lists.of('last').list()]));
   const chain = script((_, here) => here.lists.of('middle').act(forward));

@@ -1,4 +1,5 @@
 /** Objects in the command line, `explain`, the metrics, the inspector and traces. */
+// @alone because it sets OpenTelemetry's global context
 import { context, ROOT_CONTEXT } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
@@ -15,6 +16,7 @@ import { registerMetrics } from '../../../actors/telemetry/prometheus.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { runCli } from '../../harness/commands.js';
 import { patient, rememberingLogger, system as systemAt } from '../../harness/systems.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
 import { askingAt } from '../operating/asking.js';
 
@@ -50,7 +52,7 @@ async function started(t: ExecutionContext, props: ObjectProps = {}) {
   return { domain, bank, tills: domain.node('c').actors };
 }
 
-test('the command line shows and calls objects, and retries what has failed', async (t) => {
+secondTier('the command line shows and calls objects, and retries what has failed', async (t) => {
   t.timeout(300_000);
   const [domain, bank] = [freshDomain(), { isDown: true }];
   const system = start({ name: domain }, groups({ domain, logger: rememberingLogger().logger, ...patient }));

@@ -8,6 +8,7 @@ import { clientOf } from '../../../actors/objects/layer.js';
 import { ProgressSender } from '../../../actors/objects/progress/sender.js';
 import { RecentTranscripts, Transcript } from '../../../actors/objects/progress/transcript.js';
 import type { Cells } from '../../../actors/sharding/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { itemsOf, Page } from './reading.js';
 import { nodes, script, started, upTo } from './scripted.js';
 
@@ -225,7 +226,7 @@ async function readThroughFaults(t: ExecutionContext, seed: number): Promise<unk
   return seen;
 }
 
-test('through crashes a reader has the values of the run that commits, or a gap', async (t) => {
+secondTier('through crashes a reader has the values of the run that commits, or a gap', async (t) => {
   const seen = new Set<unknown>();
   for (const seed of upTo(8)) for (const item of await readThroughFaults(t, seed)) seen.add(item);
   t.true(seen.has('restart') && seen.has('gap'));

@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { Serials } from '../../../actors/client/serials.js';
 import { explain } from '../../../actors/index.js';
 import { callAs, type Caller, type ObjectProps } from '../../../actors/objects/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { nodes, outcomes, started, upTo } from './scripted.js';
 
 async function withClient(t: ExecutionContext, props: ObjectProps = {}, options: Parameters<typeof started>[2] = {}) {
@@ -37,7 +38,7 @@ test('a late duplicate has no effect for rememberFor, also at the next coordinat
   t.deepEqual(replica(cohorts[0]).shared.receipts, { bytes: 0, byUser: new Map(), clients });
 });
 
-test('closed calls stay closed after a loss of all power', async (t) => {
+secondTier('closed calls stay closed after a loss of all power', async (t) => {
   for (const snapshotEvery of [1, 1000]) {
     const { domain, call, send } = await withClient(t, { durable: true, snapshotEvery });
     const closed = await call();

@@ -5,6 +5,7 @@ import { ask, groupRef } from '../../../actors/index.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { keysUpTo, placementOf } from '../sharding/kit.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier } from '../../harness/tiers.js';
 import { domainOf, started } from './scripted.js';
 
 test('a target that is away may owe a type more than it may owe one shard', async (t) => {
@@ -14,7 +15,7 @@ test('a target that is away may owe a type more than it may owe one shard', asyn
     await t.notThrowsAsync(domain.until(act(key, (ctx, { system }) => ctx.send(groupRef(system, 'mailer'), letter))));
 });
 
-test('a flood of messages ends no term', async (t) => {
+secondTier('a flood of messages ends no term', async (t) => {
   const options = { nodes: ['a', 'b', 'c', 'd', 'z'], groups: { limits: { queueLengthMax: 32 } } };
   const { domain, lists, coordinator } = await started(t, { shards: 4, replicas: 2 }, options);
   const item = 'x'.repeat(100_000);

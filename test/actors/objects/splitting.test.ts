@@ -6,6 +6,7 @@ import { InvalidOption } from '../../../actors/index.js';
 import { defineObject, emitted, type ObjectProps, spawnObjects } from '../../../actors/objects/index.js';
 import { watch } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { keysUpTo, placementOf } from '../sharding/kit.js';
 
 const counter = defineObject({
@@ -49,7 +50,7 @@ async function started(t: ExecutionContext, props: ObjectProps) {
 for (const durable of [false, true]) {
   const where = durable ? 'on disk' : 'in memory';
 
-  test(`calls, events and watchers go through splits, ${where}`, async (t) => {
+  secondTier(`calls, events and watchers go through splits, ${where}`, async (t) => {
     const { domain, counters, groups, callDuring } = await started(t, { durable });
     t.deepEqual(groups(), ['counters', 'counters+0of64']);
     const seen = keys.map((key) => {
@@ -70,7 +71,7 @@ for (const durable of [false, true]) {
     await domain.expectConverged();
   });
 
-  test(`a split ends although a holder crashes in it and stays away, ${where}`, async (t) => {
+  secondTier(`a split ends although a holder crashes in it and stays away, ${where}`, async (t) => {
     for (let millis = 0; millis < 32; millis += 4) {
       const { domain, counters, callDuring } = await started(t, { durable, shards: 4 });
       const calls = callDuring(counters.split(0));

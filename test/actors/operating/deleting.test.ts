@@ -6,6 +6,7 @@ import { domain, multicast, read, spawnReplicated } from '../../../actors/index.
 import { operatorWithin } from '../../../actors/operating/admin-endpoint.js';
 import { type TestDomain, testDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { askingAt } from './asking.js';
 
 const group = 'tools.map.stock';
@@ -37,7 +38,7 @@ function filesAt<T>(shop: TestDomain<T>, ...names: string[]): string[] {
 }
 
 for (const [where, options] of Object.entries({ apart, together })) {
-  test.serial(`deleting, disks ${where}: members end, files go, and the name is free`, async (t) => {
+  secondTier.serial(`deleting, disks ${where}: members end, files go, and the name is free`, async (t) => {
     const { shop, a, b, ask, open, entriesAt } = await filled(t, options);
     t.deepEqual((await ask(group, 'group.delete', null)).toSorted(), ['a', 'b', 'c']);
     await shop.until(() => filesAt(shop, 'a', 'b', 'c').length === 0);
@@ -53,7 +54,7 @@ for (const [where, options] of Object.entries({ apart, together })) {
     t.true(shop.check().ok);
   });
 
-  test.serial(
+  secondTier.serial(
     `deleting, disks ${where}: a group that nobody opens goes, and stays gone after all have left`,
     async (t) => {
       const { shop, a, b, c, ask, open, entriesAt } = await filled(t, options);
@@ -97,7 +98,7 @@ test.serial('deleting: an old disk joins the group that has begun anew, and a se
   t.deepEqual(await entriesAt('b'), []);
 });
 
-test.serial('deleting: a power cut at any moment leaves the whole state or none', async (t) => {
+secondTier.serial('deleting: a power cut at any moment leaves the whole state or none', async (t) => {
   const outcomes = new Set<string>();
   for (const millis of [0, 4, 8, 12, 16, 24, 60]) {
     const { shop, ask, open, entriesAt } = await filled(t, { ...apart, seed: millis + 1 });

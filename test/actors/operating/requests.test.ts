@@ -12,6 +12,7 @@ import { groupFor } from '../../../actors/toolkit/link/registry.js';
 import { groupOfTool } from '../../../actors/cli/operating.js';
 import { takeApart } from '../../../lib/wire/parts.js';
 import { Section } from '../../../lib/wire/packet.js';
+import { secondTier } from '../../harness/tiers.js';
 import { times } from '../toolkit/trio.js';
 import { askingAt } from './asking.js';
 
@@ -42,30 +43,33 @@ test.serial('operator: the command line names the groups of tools as the toolkit
   for (const name of ['carts', 'a b/ü', 'x'.repeat(200)]) t.is(groupOfTool('map', name), groupFor('map', name));
 });
 
-test.serial('operator: sets, gets and deletes values of megabytes, and keeps the limits of the map', async (t) => {
-  const { shop, b, ask } = await opened(t, (system) => sharedMap(system, 'stock', { maxEntries: 1, ttl: 50 }));
-  const large = Buffer.from(times(700_000, (n) => n).join(''));
-  await ask(stock, 'map.set', { key: 'tea', value: encodeShown(large), ttl: null });
-  await shop.advance(100);
-  const { entry } = await ask(stock, 'map.get', { key: 'tea' });
-  t.true(large.equals(decodeShown(entry!.value) as Buffer) && large.equals(b.get('tea') as Buffer));
-  const more = { key: 'rum', value: encodeShown(1), ttl: null };
-  await t.throwsAsync(ask(stock, 'map.set', more), { code: 'failed', message: /maxEntries/ });
-  t.like(await ask(stock, 'map.import', { rows: [['rum', more.value, null]] }), { written: 0 });
-  t.deepEqual(
-    [await ask(stock, 'map.delete', { key: 'tea' }), await ask(stock, 'map.delete', { key: 'tea' })],
-    [true, false],
-  );
-  await t.throwsAsync(ask('tools.map.stok', 'map.set', more), { code: 'missing' });
-  t.deepEqual(
-    domain(shop.node('a').system).groups.map(({ members }) => members.length),
-    [2],
-  );
-  t.regex(
-    shop.log.join('\n'),
-    /operator a#\d+ sets the key 'tea' of map 'stock'[^]*has failed: [^]*deletes the key 'tea'/,
-  );
-});
+secondTier.serial(
+  'operator: sets, gets and deletes values of megabytes, and keeps the limits of the map',
+  async (t) => {
+    const { shop, b, ask } = await opened(t, (system) => sharedMap(system, 'stock', { maxEntries: 1, ttl: 50 }));
+    const large = Buffer.from(times(700_000, (n) => n).join(''));
+    await ask(stock, 'map.set', { key: 'tea', value: encodeShown(large), ttl: null });
+    await shop.advance(100);
+    const { entry } = await ask(stock, 'map.get', { key: 'tea' });
+    t.true(large.equals(decodeShown(entry!.value) as Buffer) && large.equals(b.get('tea') as Buffer));
+    const more = { key: 'rum', value: encodeShown(1), ttl: null };
+    await t.throwsAsync(ask(stock, 'map.set', more), { code: 'failed', message: /maxEntries/ });
+    t.like(await ask(stock, 'map.import', { rows: [['rum', more.value, null]] }), { written: 0 });
+    t.deepEqual(
+      [await ask(stock, 'map.delete', { key: 'tea' }), await ask(stock, 'map.delete', { key: 'tea' })],
+      [true, false],
+    );
+    await t.throwsAsync(ask('tools.map.stok', 'map.set', more), { code: 'missing' });
+    t.deepEqual(
+      domain(shop.node('a').system).groups.map(({ members }) => members.length),
+      [2],
+    );
+    t.regex(
+      shop.log.join('\n'),
+      /operator a#\d+ sets the key 'tea' of map 'stock'[^]*has failed: [^]*deletes the key 'tea'/,
+    );
+  },
+);
 
 test.serial('operator: pages of keys have each key once and in order', async (t) => {
   const { shop, b, ask } = await opened(t, openStock);

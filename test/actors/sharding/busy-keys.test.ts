@@ -6,6 +6,7 @@ import { type BusyKey, isNews, withReport } from '../../../actors/sharding/place
 import { KeyCounts } from '../../../actors/sharding/shard/key-counts.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
 import { createRandom, integer } from '../../../transport/simulation/random.js';
+import { secondTier } from '../../harness/tiers.js';
 import { first, keysUpTo, type Lists, lists, started, writeAll } from './kit.js';
 
 function busiest(actors: Lists) {
@@ -16,38 +17,41 @@ function send(domain: TestDomain<Lists>, key: string, count: number): void {
   for (let i = 0; i < count; i++) dispatch(first(domain).of(key), i);
 }
 
-test('every process sees the busiest keys by their labels, until they calm down; then nothing is sent', async (t) => {
-  const label = (key: string): string => {
-    if (key === 'secret-eve') throw new Error(key);
-    return key.slice(-3);
-  };
-  const domain = await started(t, { nodes: 4, spawn: (system) => lists(system, { label }) });
-  const caller = domain.start('caller');
-  await domain.expectConverged();
-  send(domain, 'secret-ann', 500);
-  send(domain, 'secret-bob', 100);
-  send(domain, 'secret-eve', 50);
-  await writeAll(domain, keysUpTo(30), 'once');
-  await domain.advance(5500);
-  const rows = busiest(caller.actors) ?? [];
-  t.deepEqual(
-    rows.map(([key, , shard]) => [key, shard]),
-    [
-      ['ann', caller.actors.shardOf('secret-ann')],
-      ['bob', caller.actors.shardOf('secret-bob')],
-      ['(label has thrown)', caller.actors.shardOf('secret-eve')],
-    ],
-  );
-  t.true(Math.abs(Number(rows[0]?.[1]) - 100) <= 3, 'three replicas count a message once');
-  for (const { actors } of domain.nodes) t.deepEqual(busiest(actors), rows);
-  t.notRegex(JSON.stringify([explain(caller.actors), domain.log]), /secret/);
-  await domain.advance(5500);
-  t.deepEqual(busiest(caller.actors), []);
-  const deliveries = () => domain.trace.filter(({ e }) => e === 'deliver').length;
-  const before = deliveries();
-  await domain.advance(3_600_000);
-  t.is(deliveries(), before);
-});
+secondTier(
+  'every process sees the busiest keys by their labels, until they calm down; then nothing is sent',
+  async (t) => {
+    const label = (key: string): string => {
+      if (key === 'secret-eve') throw new Error(key);
+      return key.slice(-3);
+    };
+    const domain = await started(t, { nodes: 4, spawn: (system) => lists(system, { label }) });
+    const caller = domain.start('caller');
+    await domain.expectConverged();
+    send(domain, 'secret-ann', 500);
+    send(domain, 'secret-bob', 100);
+    send(domain, 'secret-eve', 50);
+    await writeAll(domain, keysUpTo(30), 'once');
+    await domain.advance(5500);
+    const rows = busiest(caller.actors) ?? [];
+    t.deepEqual(
+      rows.map(([key, , shard]) => [key, shard]),
+      [
+        ['ann', caller.actors.shardOf('secret-ann')],
+        ['bob', caller.actors.shardOf('secret-bob')],
+        ['(label has thrown)', caller.actors.shardOf('secret-eve')],
+      ],
+    );
+    t.true(Math.abs(Number(rows[0]?.[1]) - 100) <= 3, 'three replicas count a message once');
+    for (const { actors } of domain.nodes) t.deepEqual(busiest(actors), rows);
+    t.notRegex(JSON.stringify([explain(caller.actors), domain.log]), /secret/);
+    await domain.advance(5500);
+    t.deepEqual(busiest(caller.actors), []);
+    const deliveries = () => domain.trace.filter(({ e }) => e === 'deliver').length;
+    const before = deliveries();
+    await domain.advance(3_600_000);
+    t.is(deliveries(), before);
+  },
+);
 
 test('messages that a restart reads from the logs do not count', async (t) => {
   const domain = await started(t, {

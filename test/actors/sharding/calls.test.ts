@@ -16,6 +16,7 @@ import {
 import { hostOf } from '../../../actors/host/registry.js';
 import { type KeyedContext, spawnSharded } from '../../../actors/sharding/index.js';
 import { shardOf } from '../../../actors/sharding/keys.js';
+import { secondTier } from '../../harness/tiers.js';
 import { first, keysUpTo, lists, loadsOf, readAll, settled, started, writeAll } from './kit.js';
 
 test('each key has a state of its own, which every process reads, holder or not', async (t) => {
@@ -94,7 +95,7 @@ test("timers and their names are each key's own, and end with the actor", async 
   t.is(await domain.until(first(domain).count()), 4);
 });
 
-test('keyed refs travel in messages, and take ctx.send from keyed and other actors', async (t) => {
+secondTier('keyed refs travel in messages, and take ctx.send from keyed and other actors', async (t) => {
   type Hop = { readonly to?: Ref<unknown> };
   const pass = ({ to }: Hop, ctx: KeyedContext<unknown>): unknown => to && ctx.send(to, { from: ctx.self });
   const domain = await started(t, { nodes: 4, spawn: (system) => lists(system, {}, pass) });
@@ -215,7 +216,7 @@ test('a holder reads what another process has just confirmed, although it has no
   }
 });
 
-test('no node hears of the past of a shard that it does not hold', async (t) => {
+secondTier('no node hears of the past of a shard that it does not hold', async (t) => {
   const domain = await started(t, { nodes: 6, spawn: (system) => lists(system) });
   for (const { actors } of domain.nodes) await readAll(domain, keysUpTo(20), actors);
   t.deepEqual(

@@ -16,6 +16,7 @@ import { testDomain } from '../../../actors/testkit/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
 import { throttle } from '../../harness/throttle.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier } from '../../harness/tiers.js';
 import { first, keysUpTo, lists, placementOf, readAll, settled, started, writeAll } from './kit.js';
 
 const keys = keysUpTo(24);
@@ -43,7 +44,7 @@ test('T9: a hasty rolling restart of distant hosts keeps a map with shards', asy
   );
 });
 
-test('T9: two hosts that leave together both stay, although only one is the donor', async (t) => {
+secondTier('T9: two hosts that leave together both stay, although only one is the donor', async (t) => {
   const domain = await started(t, {
     network: far,
     nodes: 2,
@@ -72,7 +73,7 @@ test('T9: hosts that leave without a grace do not count on each other', async (t
   t.deepEqual(await readAll(domain, keys), ones);
 });
 
-test('T9: leavers whose reports a stalled host holds up do not count on each other', async (t) => {
+secondTier('T9: leavers whose reports a stalled host holds up do not count on each other', async (t) => {
   const domain = await started(t, {
     groups: { detector: { timeout: 20_000 } },
     spawn: (system) => lists(system, { shards: 9, replicas: 2 }),
@@ -86,7 +87,7 @@ test('T9: leavers whose reports a stalled host holds up do not count on each oth
   t.deepEqual(await readAll(domain, keys), ones);
 });
 
-test('T9: a host that is excluded in its hand-over comes back to end it', async (t) => {
+secondTier('T9: a host that is excluded in its hand-over comes back to end it', async (t) => {
   const domain = await started(t, { groups, spawn: (system) => lists(system, { replicas: 1, shards: 3 }) });
   await writeAll(domain, keys, 1);
   domain.partition(['c']);
@@ -110,21 +111,24 @@ test('hosts that all stop wait for nobody, and name each shard', async (t) => {
   );
 });
 
-test('each host of a first boot gets ready when it has its copies, and a later crash leaves it ready', async (t) => {
-  const domain = await testDomain({ nodes: [], spawn: (system) => lists(system, { moves: 1 }) });
-  t.teardown(() => domain.stop());
-  for (const name of 'abcd') {
-    const { system, actors } = domain.start(name);
-    await domain.until(() => readiness(system).isReady);
-    t.true(placementOf(actors)?.shards.every(({ holders }) => holders.length === Math.min(3, domain.nodes.length)));
-  }
-  domain.crash('a');
-  const answer = () => readiness(domain.node('d').system);
-  await domain.until(() => !answer().isSafe);
-  t.regex(answer().reasons.join(), /'lists': shards 0, 1, .* are short of a copy/);
-  await domain.until(() => answer().isSafe || !answer().isReady);
-  t.true(answer().isSafe);
-});
+secondTier(
+  'each host of a first boot gets ready when it has its copies, and a later crash leaves it ready',
+  async (t) => {
+    const domain = await testDomain({ nodes: [], spawn: (system) => lists(system, { moves: 1 }) });
+    t.teardown(() => domain.stop());
+    for (const name of 'abcd') {
+      const { system, actors } = domain.start(name);
+      await domain.until(() => readiness(system).isReady);
+      t.true(placementOf(actors)?.shards.every(({ holders }) => holders.length === Math.min(3, domain.nodes.length)));
+    }
+    domain.crash('a');
+    const answer = () => readiness(domain.node('d').system);
+    await domain.until(() => !answer().isSafe);
+    t.regex(answer().reasons.join(), /'lists': shards 0, 1, .* are short of a copy/);
+    await domain.until(() => answer().isSafe || !answer().isReady);
+    t.true(answer().isSafe);
+  },
+);
 
 test('a host with another number of shards is never ready', async (t) => {
   const domain = await started(t, { spawn: (system, name) => lists(system, { shards: name === 'd' ? 4 : 2 }) });
@@ -140,40 +144,43 @@ function spoil(message: { page?: unknown }, ctx: KeyedContext<unknown>): void {
 }
 
 for (const durable of [false, true]) {
-  test(`Z8: a state that cannot be sent is reported, and costs only its key, with durable: ${durable}`, async (t) => {
-    const domain = await started(t, { groups, spawn: (system) => lists(system, { shards: 1, durable }, spoil) });
-    await writeAll(domain, keys, 1);
-    await writeAll(domain, ['ann', 'cycle'], {});
-    await domain.advance(1200);
-    t.regex(
-      domain.log.join('\n'),
-      /error .*key 'ann': state\[0\].page cannot be sent.*URL.*key 'cycle'.*contains itself/,
-    );
-    t.is(await domain.until(first(domain).count()), keys.length + 2);
-    await domain.leave('c');
-    const { system } = domain.start('c');
-    // ever more keys get such a state meanwhile
-    for (let n = 0; n < 1000 && !readiness(system).isSafe; n++) {
-      dispatch(first(domain).of(`more${n}`), {});
-      await domain.advance(2);
-    }
-    t.true(readiness(system).isSafe);
-    await domain.expectConverged();
-    t.true((domainOf(domain.node('a').system).setAside.get('lists+0of1') as Map<string, unknown>).has('ann'));
-    await writeAll(domain, ['bob'], {});
-    t.is((await readAll(domain, ['bob']))[0]?.length, 1);
-    if (durable) {
-      domain.losePower();
-      for (const name of 'abc') domain.start(name);
-      await settled(domain);
-    }
-    await domain.advance(61_000);
-    t.deepEqual(await readAll(domain, [...keys, 'ann']), [...ones, []]);
-  });
+  secondTier(
+    `Z8: a state that cannot be sent is reported, and costs only its key, with durable: ${durable}`,
+    async (t) => {
+      const domain = await started(t, { groups, spawn: (system) => lists(system, { shards: 1, durable }, spoil) });
+      await writeAll(domain, keys, 1);
+      await writeAll(domain, ['ann', 'cycle'], {});
+      await domain.advance(1200);
+      t.regex(
+        domain.log.join('\n'),
+        /error .*key 'ann': state\[0\].page cannot be sent.*URL.*key 'cycle'.*contains itself/,
+      );
+      t.is(await domain.until(first(domain).count()), keys.length + 2);
+      await domain.leave('c');
+      const { system } = domain.start('c');
+      // ever more keys get such a state meanwhile
+      for (let n = 0; n < 1000 && !readiness(system).isSafe; n++) {
+        dispatch(first(domain).of(`more${n}`), {});
+        await domain.advance(2);
+      }
+      t.true(readiness(system).isSafe);
+      await domain.expectConverged();
+      t.true((domainOf(domain.node('a').system).setAside.get('lists+0of1') as Map<string, unknown>).has('ann'));
+      await writeAll(domain, ['bob'], {});
+      t.is((await readAll(domain, ['bob']))[0]?.length, 1);
+      if (durable) {
+        domain.losePower();
+        for (const name of 'abc') domain.start(name);
+        await settled(domain);
+      }
+      await domain.advance(61_000);
+      t.deepEqual(await readAll(domain, [...keys, 'ann']), [...ones, []]);
+    },
+  );
 }
 
 for (const durable of [false, true]) {
-  test(`Z8: a key that spoils its state and then throws is dropped too, with durable: ${durable}`, async (t) => {
+  secondTier(`Z8: a key that spoils its state and then throws is dropped too, with durable: ${durable}`, async (t) => {
     const keep = (got: unknown[], message: unknown, ctx: KeyedContext<unknown, number>): unknown[] => {
       if (message === 'begin') ctx.after(10_000, 'timer');
       got.push(message === 'spoil' ? new URL('https://shop.example') : message);
@@ -208,26 +215,29 @@ for (const durable of [false, true]) {
   });
 }
 
-test('calls wait for hosts that restart beside the caller, and nobody is advised to give a disk up', async (t) => {
-  const spawn = (system: Ref<never>, name: string) =>
-    lists(system, { shards: 2, replicas: 1, durable: name > 'c', replica: name > 'c' });
-  const domain = await testDomain({ nodes: 5, groups: { ...groups, voters: 5 }, spawn });
-  t.teardown(() => domain.stop());
-  await writeAll(domain, keys, 1);
-  for (const name of 'de') domain.crash(name);
-  const reading = Promise.all(keys.map((key) => read(first(domain).of(key), (got) => got)));
-  for (const name of 'de') {
-    await domain.advance(12_000);
-    domain.start(name);
-  }
-  t.deepEqual(await domain.until(reading), ones);
-  domain.crash('e');
-  await t.throwsAsync(readAll(domain, keys), { instanceOf: ShardLost, message: /Its keys are on disk/ });
-  t.notRegex([...domain.log, ...explain(first(domain)).waiting].join(), phrases('give-up'));
-  t.like(readiness(domain.node('d').system), { isReady: true, isSafe: false });
-});
+secondTier(
+  'calls wait for hosts that restart beside the caller, and nobody is advised to give a disk up',
+  async (t) => {
+    const spawn = (system: Ref<never>, name: string) =>
+      lists(system, { shards: 2, replicas: 1, durable: name > 'c', replica: name > 'c' });
+    const domain = await testDomain({ nodes: 5, groups: { ...groups, voters: 5 }, spawn });
+    t.teardown(() => domain.stop());
+    await writeAll(domain, keys, 1);
+    for (const name of 'de') domain.crash(name);
+    const reading = Promise.all(keys.map((key) => read(first(domain).of(key), (got) => got)));
+    for (const name of 'de') {
+      await domain.advance(12_000);
+      domain.start(name);
+    }
+    t.deepEqual(await domain.until(reading), ones);
+    domain.crash('e');
+    await t.throwsAsync(readAll(domain, keys), { instanceOf: ShardLost, message: /Its keys are on disk/ });
+    t.notRegex([...domain.log, ...explain(first(domain)).waiting].join(), phrases('give-up'));
+    t.like(readiness(domain.node('d').system), { isReady: true, isSafe: false });
+  },
+);
 
-test('a shard whose holder is cut off outlives all other processes, and their placement', async (t) => {
+secondTier('a shard whose holder is cut off outlives all other processes, and their placement', async (t) => {
   const domain = await started(t, { groups, spawn: (system) => lists(system, { shards: 3, replicas: 1 }) });
   const { shards } = await settled(domain);
   const held = keys.filter((key) => shards[first(domain).shardOf(key)]?.holders.includes('c'));
@@ -279,7 +289,7 @@ test('a shard that waits for its holder is not said to start from the initial st
   t.notRegex(domain.log.join('\n'), phrases('starts from the initial state'));
 });
 
-test('T9: a host that runs out of time names no shard that has arrived', async (t) => {
+secondTier('T9: a host that runs out of time names no shard that has arrived', async (t) => {
   const domain = await started(t, { network: far, nodes: 1, spawn: (system) => lists(system, { shards: 4 }) });
   await writeAll(domain, keys, 1);
   await writeAll(domain, ['big'], 'x'.repeat(6e6));

@@ -5,6 +5,7 @@ import { Registry } from 'prom-client';
 import { explain, type GroupRef, leave, multicast, read, ShardLost, spawnReplicated } from '../../../actors/index.js';
 import { registerMetrics } from '../../../actors/telemetry/prometheus.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { askingAt } from '../operating/asking.js';
 import { first, keysUpTo, type Lists, lists, placementOf, readAll, started, writeAll } from './kit.js';
 
@@ -86,7 +87,7 @@ test('a process without sharded actors explains a keyed ref that it got in a mes
   t.deepEqual(explain(ref).waiting, ["no process has shard 0 of 'lists'"]);
 });
 
-test('the metrics count shards by status, and have one series for all shards', async (t) => {
+secondTier('the metrics count shards by status, and have one series for all shards', async (t) => {
   const registry = new Registry();
   const spawn = (system: Ref<never>, node: string): Lists => {
     registerMetrics(system, registry, { node });

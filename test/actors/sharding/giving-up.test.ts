@@ -4,6 +4,7 @@ import type { Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
 import { storedGroups } from '../../../actors/operating/deleting.js';
 import type { SimulatedDisk } from '../../../actors/testkit/disk.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { lists, placementOf, readAll, started, writeAll } from './kit.js';
 
 const group = 'lists+0of1';
@@ -35,7 +36,7 @@ test('a shard is given up while a host with an old log waits for it', async (t) 
   t.deepEqual(await readAll(domain, ['ann']), [[]]);
 });
 
-test('a host with an old log begins no deleted shard, however late the give-up comes', async (t) => {
+secondTier('a host with an old log begins no deleted shard, however late the give-up comes', async (t) => {
   const { domain, isDeleted, giveUp } = await lost(t);
   const { members } = hostOf((await domain.join('old')).system);
   await domain.advance(1000);
@@ -52,7 +53,7 @@ test('a host with an old log begins no deleted shard, however late the give-up c
 });
 
 // a host of release 0.3.0 does the same a second after the deletion
-for (const lead of [-8, -6, -5, -4, -3, -2, -1, 0, 2, 4, 6, 8, 12, 20, 50]) {
+for (const lead of sweep([-8, -6, -5, -4, -3, -2, -1, 0, 2, 4, 6, 8, 12, 20, 50])) {
   test(`a give-up succeeds although a newcomer begins the deleted shard ${lead} ms before`, async (t) => {
     const { domain, isDeleted, giveUp } = await lost(t);
     const isLog = (path: string) => path.endsWith('.log');

@@ -1,13 +1,14 @@
 /** Shards move when processes come and go, and a shard without a replica never begins empty. */
 import test from 'ava';
 import { domain as domainAt, leave, multicast, ShardLost } from '../../../actors/index.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { first, placementOf, readAll, settled, writeAll } from './kit.js';
 import { domainOf, keys, underLoad } from './load.js';
 
 for (const durable of [false, true]) {
   const where = durable ? 'on disk' : 'in memory';
 
-  test(`${where}: a node hands its only replicas over before it leaves`, async (t) => {
+  secondTier(`${where}: a node hands its only replicas over before it leaves`, async (t) => {
     const domain = await domainOf(t, 4, { durable, replicas: 1 });
     await underLoad(t, domain, async () => {
       await domain.leave('b');
@@ -16,7 +17,7 @@ for (const durable of [false, true]) {
     t.deepEqual(placementOf(first(domain))?.nodes, ['a', 'd']);
   });
 
-  test(`${where}: a shard without a replica fails by name until an operator gives it up`, async (t) => {
+  secondTier(`${where}: a shard without a replica fails by name until an operator gives it up`, async (t) => {
     const domain = await domainOf(t, 5, { durable, replicas: 2 });
     await writeAll(domain, keys, 1);
     const { shard, holders } = (await settled(domain)).shards.find((each) => !each.holders.includes('a')) ?? t.fail();
@@ -36,7 +37,7 @@ for (const durable of [false, true]) {
     t.deepEqual(await readAll(domain, [key]), [[3]]);
   });
 
-  test(`${where}: a shard whose replicas were all cut off goes on when one returns`, async (t) => {
+  secondTier(`${where}: a shard whose replicas were all cut off goes on when one returns`, async (t) => {
     const domain = await domainOf(t, 5, { durable, replicas: 2 });
     await writeAll(domain, keys, 1);
     const { shard, holders } = (await settled(domain)).shards.find((each) => !each.holders.includes('a')) ?? t.fail();
@@ -58,7 +59,7 @@ test('a cache begins a lost shard anew', async (t) => {
   t.deepEqual([...new Set((await readAll(domain, keys)).map(String))].sort(), ['1,2', '2']);
 });
 
-test('durable shards come back after all machines have lost power, and only holders keep logs', async (t) => {
+secondTier('durable shards come back after all machines have lost power, and only holders keep logs', async (t) => {
   const domain = await domainOf(t, 5, { durable: true });
   await writeAll(domain, keys, 1);
   await domain.advance(3000);
@@ -79,29 +80,32 @@ test('durable shards come back after all machines have lost power, and only hold
   t.is(logs().length, 24);
 });
 
-for (const durable of [false, true]) {
-  test(`${durable ? 'on disk' : 'in memory'}: a node that waits for a lost shard goes on serving its others`, async (t) => {
-    const domain = await domainOf(t, 4, { durable, replicas: 1, shards: 20 });
-    await writeAll(domain, keys, 1);
-    const joiner = await domain.join('e');
-    const isWaiting = (shard: number): boolean =>
-      domainAt(joiner.system).groups.some(
-        ({ name, members }) => name === `lists+${shard}of20` && members.includes(joiner.id),
-      );
-    const moving = () =>
-      placementOf(joiner.actors)?.shards.find(({ shard, holders }) => holders[0] !== 'a' && isWaiting(shard));
-    await domain.until(() => moving() !== undefined);
-    const { shard, holders } = moving() ?? t.fail();
-    domain.partition(holders);
-    await domain.until(() => placementOf(first(domain))?.shards[shard]?.status === 'lost');
-    await domain.advance(5000);
-    const held = placementOf(first(domain))?.shards.filter((each) => each.holders.includes('e')) ?? [];
-    const served = keys.filter((key) => held.some((each) => each.shard === first(domain).shardOf(key)));
-    t.true(served.length > 0);
-    await writeAll(domain, served, 2);
-    domain.heal();
-    await settled(domain);
-    t.true((await readAll(domain, keys)).every((got) => got.length > 0));
-    t.deepEqual(domain.check().violations, []);
-  });
+for (const durable of sweep([false, true], [true])) {
+  secondTier(
+    `${durable ? 'on disk' : 'in memory'}: a node that waits for a lost shard goes on serving its others`,
+    async (t) => {
+      const domain = await domainOf(t, 4, { durable, replicas: 1, shards: 20 });
+      await writeAll(domain, keys, 1);
+      const joiner = await domain.join('e');
+      const isWaiting = (shard: number): boolean =>
+        domainAt(joiner.system).groups.some(
+          ({ name, members }) => name === `lists+${shard}of20` && members.includes(joiner.id),
+        );
+      const moving = () =>
+        placementOf(joiner.actors)?.shards.find(({ shard, holders }) => holders[0] !== 'a' && isWaiting(shard));
+      await domain.until(() => moving() !== undefined);
+      const { shard, holders } = moving() ?? t.fail();
+      domain.partition(holders);
+      await domain.until(() => placementOf(first(domain))?.shards[shard]?.status === 'lost');
+      await domain.advance(5000);
+      const held = placementOf(first(domain))?.shards.filter((each) => each.holders.includes('e')) ?? [];
+      const served = keys.filter((key) => held.some((each) => each.shard === first(domain).shardOf(key)));
+      t.true(served.length > 0);
+      await writeAll(domain, served, 2);
+      domain.heal();
+      await settled(domain);
+      t.true((await readAll(domain, keys)).every((got) => got.length > 0));
+      t.deepEqual(domain.check().violations, []);
+    },
+  );
 }

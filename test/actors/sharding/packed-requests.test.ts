@@ -10,6 +10,7 @@ import { keyedRef } from '../../../actors/messages/references.js';
 import { type KeyedContext, type ShardedProps, spawnSharded } from '../../../actors/sharding/index.js';
 import { shardOf } from '../../../actors/sharding/keys.js';
 import { testDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { keysUpTo, listed, type Lists, placementOf, readAll } from './kit.js';
 
 const shards = 4;
@@ -68,10 +69,10 @@ function call(ref: ReturnType<Lists['of']>, message: unknown, turn: number): unk
   return ask(ref, message, { replies: turn % 4 === 2 ? 'one' : 'all', timeout: 30_000 });
 }
 
-for (const durable of [false, true]) {
+for (const durable of sweep([false, true])) {
   for (const crashAt of [0, 3, 12]) {
     const how = `${durable ? 'on disk' : 'in memory'}${crashAt > 0 ? `, with a crash in turn ${crashAt}` : ''}`;
-    test(`Z17: calls go through splits once and in order, ${how}`, async (t) => {
+    secondTier(`Z17: calls go through splits once and in order, ${how}`, async (t) => {
       const { domain, at } = await started(t, { durable }, { seed: 1 + crashAt });
       const callers = ['b', 'c', 'd'];
       const splits = at('c')
@@ -246,7 +247,7 @@ test('Z17: before the switch neither a table nor a guess leads to another group'
   }
 });
 
-test('Z17: a slow target can ask the shard whose sends wait for it', async (t) => {
+secondTier('Z17: a slow target can ask the shard whose sends wait for it', async (t) => {
   const { domain, at } = await started(t);
   const answers: unknown[] = [];
   const askBack = async (state: number): Promise<number> => {

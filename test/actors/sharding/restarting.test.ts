@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import {
   first,
   keysUpTo,
@@ -55,7 +56,7 @@ const meanwhile: Record<string, (domain: TestDomain<Lists>) => unknown> = {
   },
 };
 
-for (const [what, disturb] of Object.entries(meanwhile)) {
+for (const [what, disturb] of sweep(Object.entries(meanwhile))) {
   test.serial(`small shards that have resumed go to the other hosts at once, and ${what}`, async (t) => {
     const domain = await restarted(t, 'tea');
     t.not(early(domain).length, 0);
@@ -67,11 +68,11 @@ for (const [what, disturb] of Object.entries(meanwhile)) {
   });
 }
 
-test.serial('large shards keep the pace of the placement', async (t) => {
+secondTier.serial('large shards keep the pace of the placement', async (t) => {
   t.deepEqual(early(await restarted(t, 'x'.repeat(600_000))), []);
 });
 
-test.serial('the logs of a node divide the messages between two snapshots', async (t) => {
+secondTier.serial('the logs of a node divide the messages between two snapshots', async (t) => {
   const domain = await machine(t, 1, 100);
   await domain.advance(2000);
   await writeAll(domain, Array<string>(1100).fill('k'), 1);
@@ -80,7 +81,7 @@ test.serial('the logs of a node divide the messages between two snapshots', asyn
   t.true(journals.every(({ current }) => current!.cursor.messages <= 100));
 });
 
-test.serial('a joiner fetches a state that costs less than the replay of its log', async (t) => {
+secondTier.serial('a joiner fetches a state that costs less than the replay of its log', async (t) => {
   const domain = await machine(t, 3, 1);
   await writeAll(domain, keysUpTo(1500), 'x'.repeat(40));
   domain.crash('c');

@@ -6,6 +6,7 @@ import { testDomain } from '../../../actors/testkit/index.js';
 import { keysUpTo, lists, orderedBy, started, writeAll } from './kit.js';
 import { sequencerOf } from '../../../lib/membership/sequencers.js';
 import { shardedMark } from '../../../lib/wire/capabilities.js';
+import { secondTier } from '../../harness/tiers.js';
 
 test('one holder orders all shards of keyed actors, also after a rolling restart', async (t) => {
   const domain = await started(t, { spawn: (system) => lists(system, { shards: 12 }) });
@@ -43,7 +44,7 @@ test('the oldest member orders a group that only has the name of a shard', async
   t.deepEqual(domain.nodes.map(orderedBy), [1, 0, 0]);
 });
 
-test('64 idle shards send no more packets than one, and wait for no timer of the core', async (t) => {
+secondTier('64 idle shards send no more packets than one, and wait for no timer of the core', async (t) => {
   const packetsWith = async (shards: number): Promise<number> => {
     const domain = await started(t, { spawn: (system) => lists(system, { shards }) });
     await writeAll(domain, keysUpTo(200), 'a');

@@ -8,6 +8,7 @@ import { testDomain } from '../../../actors/testkit/index.js';
 import { patient, rememberingLogger } from '../../harness/systems.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier } from '../../harness/tiers.js';
 import { lists } from './kit.js';
 
 /** Actors that wait for as long as a message says, and never reply. Only `a` and `b` hold their shard. */
@@ -38,7 +39,7 @@ test('a timeout says slow, blocked or never answered, with and without a replica
   for (const node of ['c', 'a']) t.regex(await whyLate(node, 'bob'), /key 'bob' has never answered.*ctx\.reply/);
 });
 
-test('a key that hangs is named by its label, also to a latecomer; afterwards nothing is sent', async (t) => {
+secondTier('a key that hangs is named by its label, also to a latecomer; afterwards nothing is sent', async (t) => {
   const { domain, whyLate, caller } = await sleepers(t, () => 'hidden');
   dispatch(caller.of('secret'), 5000);
   t.regex(await whyLate('c', 'secret too'), /shard is blocked: the function of key 'hidden'/);

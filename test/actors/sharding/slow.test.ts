@@ -6,6 +6,7 @@ import { applyToPlacement } from '../../../actors/sharding/placement/actor.js';
 import { placementOf } from '../../../actors/sharding/placement/describing.js';
 import { emptyPlacement, type Report } from '../../../actors/sharding/placement/state.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { first, keysUpTo, lists, readAll, settled, started, writeAll } from './kit.js';
 
 test('shards that begin only after the calm are spread too', (t) => {
@@ -55,7 +56,7 @@ test('after a restart of all, calls wait for a machine that comes up some second
   );
 });
 
-test('idle shards add no packets', async (t) => {
+secondTier('idle shards add no packets', async (t) => {
   const packetsOf = async (shards: number): Promise<number> => {
     const domain = await started(t, { spawn: (system) => lists(system, { shards }) });
     await writeAll(domain, keysUpTo(100), 'tea');

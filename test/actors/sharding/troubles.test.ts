@@ -6,6 +6,7 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { beginRejoin } from '../../../actors/member/lifecycle.js';
 import type { KeyedContext } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { first, keysUpTo, lists, loadsOf, placementOf, readAll, settled, started, writeAll } from './kit.js';
 
 test('an outdated copy fires no timer and sends nothing', async (t) => {
@@ -39,7 +40,7 @@ test('an outdated copy fires no timer and sends nothing', async (t) => {
   t.deepEqual(await domain.until(read(to, (got) => got)), ['expired']);
 });
 
-test('a shard that cannot be sent holds up no other move', async (t) => {
+secondTier('a shard that cannot be sent holds up no other move', async (t) => {
   const domain = await started(t, { nodes: 4, spawn: (system) => lists(system, { moves: 1 }) });
   const { shard, holders } = (await settled(domain)).shards.find((each) => each.holders.includes('d')) ?? t.fail();
   for (const name of holders) {
@@ -99,7 +100,7 @@ test('a member that fetches its state anew ends with its actors too', async (t) 
   t.deepEqual([...members.keys()], []);
 });
 
-test('no call waits for 100 ms while shards move', async (t) => {
+secondTier('no call waits for 100 ms while shards move', async (t) => {
   const domain = await started(t, { nodes: 4, spawn: (system) => lists(system) });
   const keys = keysUpTo(20);
   const moving = { isOver: false, longest: 0 };
@@ -119,7 +120,7 @@ test('no call waits for 100 ms while shards move', async (t) => {
   t.true(moving.longest > 0 && moving.longest < 100, `${moving.longest} ms`);
 });
 
-test('durable shards resume soon after a restart of all, although one holder stays away', async (t) => {
+secondTier('durable shards resume soon after a restart of all, although one holder stays away', async (t) => {
   const spawn = (system: Ref<never>) => lists(system, { durable: true, shards: 4 });
   const domain = await started(t, { nodes: 5, groups: { directory: '/data' }, spawn });
   await writeAll(domain, keysUpTo(20), 1);

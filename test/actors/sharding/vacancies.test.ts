@@ -1,5 +1,6 @@
 /** A host that restarts keeps its place in groups with much data (rule Z4). */
 import test from 'ava';
+import { secondTier } from '../../harness/tiers.js';
 import { filled } from '../store/transfers/kit.js';
 import { keysUpTo, placementOf } from './kit.js';
 import { Planner } from './planner.js';
@@ -49,7 +50,7 @@ test('a shard with one copy left waits for nobody', (t) => {
   t.is(two.incoming.length, 1);
 });
 
-test('stored objects move no rows for a restart, although a spare host is there', async (t) => {
+secondTier('stored objects move no rows for a restart, although a spare host is there', async (t) => {
   const { domain, docs, tap } = await filled(t);
   for (const key of keysUpTo(90)) await domain.until(docs().of(`large ${key}`).put('x'.repeat(50_000)));
   await domain.join('d');

@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { explain, groupRef, read, spawnReplicated } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { keysUpTo, placementOf } from '../sharding/kit.js';
 
 const megabyte = 'x'.repeat(1_000_000);
@@ -47,7 +48,7 @@ async function started(t: ExecutionContext, shards: number) {
   return { domain, writers, first, post, deliver };
 }
 
-test.serial('splits on command under a backlog fail no timer and no call', async (t) => {
+secondTier.serial('splits on command under a backlog fail no timer and no call', async (t) => {
   const { domain, writers, first, post, deliver } = await started(t, 8);
   await post(34);
   for (let i = 0; i < 3; i++) await domain.until(writers().split(0));
@@ -58,7 +59,7 @@ test.serial('splits on command under a backlog fail no timer and no call', async
   await deliver(36);
 });
 
-test.serial('a new holder has the limits from before the split, which end with the backlog', async (t) => {
+secondTier.serial('a new holder has the limits from before the split, which end with the backlog', async (t) => {
   const { domain, writers, post, deliver } = await started(t, 2);
   await post(9);
   await domain.until(writers().split(0));

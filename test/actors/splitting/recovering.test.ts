@@ -6,6 +6,7 @@ import { rollouts } from '../../../actors/member/versions/rollout.js';
 import { defineObject } from '../../../actors/objects/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { nameOf, type NodeId } from '../../../lib/ids.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { placementOf } from '../sharding/kit.js';
 import { counter, programOf, Stage } from './stage.js';
 
@@ -21,7 +22,7 @@ test.serial('another node clears the child if the clearer dies too', async (t) =
   await stage.expectSplit();
 });
 
-test.serial('the log of a founder does not count after a clearing', async (t) => {
+secondTier.serial('the log of a founder does not count after a clearing', async (t) => {
   const stage = await Stage.open(t, 'abcz', { durable: true });
   await stage.splitUntil('the child has a state');
   const { domain, founder } = stage;
@@ -33,7 +34,7 @@ test.serial('the log of a founder does not count after a clearing', async (t) =>
   await stage.expectSplit();
 });
 
-for (const durable of [false, true]) {
+for (const durable of sweep([false, true], [true])) {
   const where = durable ? 'on disk' : 'in memory';
 
   for (const order of [
@@ -73,7 +74,7 @@ for (const durable of [false, true]) {
   }
 
   for (const step of ['the parent has split', 'the child has a member'] as const) {
-    test.serial(`each object is upgraded once if the version switches when ${step}, ${where}`, async (t) => {
+    secondTier.serial(`each object is upgraded once if the version switches when ${step}, ${where}`, async (t) => {
       const stage = await Stage.open(t, 'abc', { durable });
       const { domain } = stage;
       const next = defineObject({ ...counter, version: 1, previous: counter, upgrade: (old: number) => old + 100 });
@@ -89,7 +90,7 @@ for (const durable of [false, true]) {
   }
 }
 
-test.serial('a child that is given up begins from what its parent still keeps', async (t) => {
+secondTier.serial('a child that is given up begins from what its parent still keeps', async (t) => {
   const stage = await Stage.open(t, 'abcdz', { durable: true, replicas: 2 });
   await stage.splitUntil('the child has a state');
   const { domain, founder } = stage;

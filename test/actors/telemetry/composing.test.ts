@@ -14,6 +14,7 @@ import { Registry } from 'prom-client';
 import { explain, groupRef } from '../../../actors/index.js';
 import { instrument } from '../../../actors/telemetry/index.js';
 import { registerMetrics } from '../../../actors/telemetry/prometheus.js';
+import { secondTier } from '../../harness/tiers.js';
 import { type Ctx, messagesOf, recorder, type Recorder, started, upTo } from '../composing/kit.js';
 
 context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
@@ -123,7 +124,7 @@ function pathsIn(spans: readonly ReadableSpan[]): string[] {
 const pathBy = (first: string, second: string) => (last: string) =>
   `root > send orders@b > process orders@${first} > send stock@${first} > process stock@${second} > send payment@${second} > process payment@${last}`;
 
-test('each trace follows its own message through three actors, also within one batch', async (t) => {
+secondTier('each trace follows its own message through three actors, also within one batch', async (t) => {
   const { domain, order, exporter } = await chain(t);
   const { orders } = domain.node('b').actors;
   // enough messages for the library to take the functions' fast paths
@@ -159,7 +160,7 @@ test('a trace goes on through an oldest member without telemetry', async (t) => 
   );
 });
 
-test('a trace goes on when all nodes restart from their disks, and a replay adds no spans', async (t) => {
+secondTier('a trace goes on when all nodes restart from their disks, and a replay adds no spans', async (t) => {
   const { domain, order } = await chain(t, { isDurable: true });
   const { orders } = domain.node('b').actors;
   const done = order(orders, 1);

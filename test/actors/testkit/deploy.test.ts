@@ -23,6 +23,7 @@ import {
   type TestNode,
 } from '../../../actors/testkit/index.js';
 import { hostOf } from '../../../actors/host/registry.js';
+import { secondTier } from '../../harness/tiers.js';
 
 type Till = GroupRef<number, number>;
 type Rule = (
@@ -56,28 +57,31 @@ const changes = {
   timers: (sum, n, ctx) => (n > 0 && ctx.after(50, 0), add(sum, n, ctx)),
 } satisfies Record<string, Rule>;
 
-test.serial('a deploy with crashes changes rule and state, and the next one may drop the old function', async (t) => {
-  const old = await testDomain({
-    groups,
-    spawn: (system) => spawnReplicated(system, add, 'till', { initialState: 0, durable: true }),
-  });
-  const f = ({ cents }: { cents: number }, n: number) => ({ cents: cents + 100 * n });
-  const props = { initialState: { cents: 0 }, durable: true, version: 1 };
-  const previous = { version: 0, f: add, upgrade: (sum: number) => ({ cents: 100 * sum }) };
-  let [sent, confirmed] = [0, 0];
-  const domain = await old.deploy((system) => spawnReplicated(system, f, 'till', { ...props, previous }), {
-    crashes: 2,
-    during: ({ actors }) => (sent++, multicast(actors, 1).durable.then(() => confirmed++)),
-  });
-  t.like(versions(domain.node('a').actors), { current: 1, unneeded: [0] });
-  t.is(domain.trace.filter(({ e }) => e === 'start').length, 3 + 3 + 2);
-  await domain.deploy((system) => spawnReplicated(system, f, 'till', props), { atOnce: true });
-  const euros = await domain.until(read((await domain.join('d')).actors, ({ cents }) => cents / 100));
-  t.true(confirmed > 50 && confirmed <= euros && euros <= sent, `${confirmed} ${euros} ${sent}`);
-  domain.stop();
-});
+secondTier.serial(
+  'a deploy with crashes changes rule and state, and the next one may drop the old function',
+  async (t) => {
+    const old = await testDomain({
+      groups,
+      spawn: (system) => spawnReplicated(system, add, 'till', { initialState: 0, durable: true }),
+    });
+    const f = ({ cents }: { cents: number }, n: number) => ({ cents: cents + 100 * n });
+    const props = { initialState: { cents: 0 }, durable: true, version: 1 };
+    const previous = { version: 0, f: add, upgrade: (sum: number) => ({ cents: 100 * sum }) };
+    let [sent, confirmed] = [0, 0];
+    const domain = await old.deploy((system) => spawnReplicated(system, f, 'till', { ...props, previous }), {
+      crashes: 2,
+      during: ({ actors }) => (sent++, multicast(actors, 1).durable.then(() => confirmed++)),
+    });
+    t.like(versions(domain.node('a').actors), { current: 1, unneeded: [0] });
+    t.is(domain.trace.filter(({ e }) => e === 'start').length, 3 + 3 + 2);
+    await domain.deploy((system) => spawnReplicated(system, f, 'till', props), { atOnce: true });
+    const euros = await domain.until(read((await domain.join('d')).actors, ({ cents }) => cents / 100));
+    t.true(confirmed > 50 && confirmed <= euros && euros <= sent, `${confirmed} ${euros} ${sent}`);
+    domain.stop();
+  },
+);
 
-test.serial('a deploy leaves a switch that has to be told to the test', async (t) => {
+secondTier.serial('a deploy leaves a switch that has to be told to the test', async (t) => {
   const domain = await testDomain({ groups, spawn: program('replicated', add) });
   await domain.deploy(
     program('replicated', changes.state, { version: 1, switchWhen: 'told', previous: { version: 0, f: add } }),
@@ -92,7 +96,7 @@ for (const kind of ['replicated', 'keyed']) {
   const begin = (more = {}) => testDomain({ groups, spawn: program(kind, add, more) });
 
   for (const [what, rule] of Object.entries(changes)) {
-    test.serial(
+    secondTier.serial(
       `${kind}: the function is blamed for a change of ${what}, between replicas and in a replay`,
       async (t) => {
         for (const durable of [false, true]) {
@@ -105,7 +109,7 @@ for (const kind of ['replicated', 'keyed']) {
     );
   }
 
-  test.serial(`${kind}: a missing version is named`, async (t) => {
+  secondTier.serial(`${kind}: a missing version is named`, async (t) => {
     for (const [durable, atOnce] of [
       [false, false],
       [true, false],
@@ -118,7 +122,7 @@ for (const kind of ['replicated', 'keyed']) {
     }
   });
 
-  test.serial(`${kind}: an upgrade is blamed if it throws, or is not deterministic`, async (t) => {
+  secondTier.serial(`${kind}: an upgrade is blamed if it throws, or is not deterministic`, async (t) => {
     const deploy = async (upgrade: () => unknown) => {
       const previous = { version: 0, f: add, upgrade, ...(kind === 'keyed' && { initialState: 0 }) };
       await (await begin()).deploy(program(kind, add, { version: 1, previous }), { during, atOnce: true });
@@ -130,7 +134,7 @@ for (const kind of ['replicated', 'keyed']) {
     await t.throwsAsync(deploy(Math.random), { instanceOf: ReplicasDiffer });
   });
 
-  test.serial(`${kind}: nobody is blamed for a restore, and what came before it is still checked`, async (t) => {
+  secondTier.serial(`${kind}: nobody is blamed for a restore, and what came before it is still checked`, async (t) => {
     const domain = await testDomain({
       groups,
       spawn: program(kind, (...all) => (changes.sends(...all), all[1] > 0 && all[2].after(500, 0), all[0] + all[1])),

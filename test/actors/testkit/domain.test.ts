@@ -29,6 +29,7 @@ import {
   type TestDomain,
   type TestDomainOptions,
 } from 'nact-groups/testkit';
+import { secondTier } from '../../harness/tiers.js';
 import { stock, type Change, type Stock } from './functions.js';
 
 interface Actors {
@@ -176,7 +177,7 @@ test('differing replicas are reported with the group, the states and the seed', 
   t.regex(error.message, /NACT_GROUPS_SEED=11/);
 });
 
-test('members whose function threw are reported, whatever the others do', async (t) => {
+secondTier('members whose function threw are reported, whatever the others do', async (t) => {
   const strict = (sum: number, n: number) => {
     if (n < 0) throw new RangeError(`${n} is negative`);
     return sum + n;
@@ -197,7 +198,7 @@ test('members whose function threw are reported, whatever the others do', async 
   }
 });
 
-test('convergence waits until leaving members are out of the last configuration of the domain', async (t) => {
+secondTier('convergence waits until leaving members are out of the last configuration of the domain', async (t) => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const domain = await shop({ seed });
     for (const name of ['b', 'c', 'a']) {
@@ -347,7 +348,7 @@ test('if the machine reports deaths, any remaining node goes on, as over loopbac
   domain.stop();
 });
 
-test('convergence waits until a barrier is delivered, not only until all have received it', async (t) => {
+secondTier('convergence waits until a barrier is delivered, not only until all have received it', async (t) => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const domain = await shop({ seed });
     const { delivered } = multicast(domain.node('b').actors.stock, tea(1), { order: 'barrier' });

@@ -6,6 +6,7 @@ import { NotInTime, ReplicasDiffer, type TestDomain } from '../../../actors/test
 import { jobs, lock, sharedMap } from '../../../actors/toolkit/index.js';
 import { type Ctx, gotBy, messagesOf, recorder, started } from '../composing/kit.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier } from '../../harness/tiers.js';
 
 const [second, minute, hour, day] = [1000, 60_000, 3_600_000, 86_400_000];
 
@@ -160,7 +161,7 @@ function pingPong(system: Ref<never>) {
   return { ping: recorder(system, 'ping', to('pong')), pong: recorder(system, 'pong', to('ping')) };
 }
 
-test('expectConverged waits for the end of a chain of sends, but not for that of an endless one', async (t) => {
+secondTier('expectConverged waits for the end of a chain of sends, but not for that of an endless one', async (t) => {
   const domain = await started(t, { nodes: 2, spawn: pingPong });
   const { ping, pong } = domain.node('b').actors;
   dispatch(ping, 20);

@@ -14,6 +14,7 @@ import {
 } from '../../../actors/index.js';
 import { beginRejoin } from '../../../actors/member/lifecycle.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 
 const add = (sum: number, n: number): number => sum + n;
 const counter = (system: Parameters<typeof spawnReplicated>[0]) =>
@@ -88,30 +89,33 @@ test("a leave from a subscriber of the status 'joining' ends a member that was a
   domain.stop();
 });
 
-test('the seed cuts turns short, and no simulated time passes while a member works off its backlog', async (t) => {
-  const cutsOf = async (seed: number): Promise<number[]> => {
-    const cuts: number[] = [];
-    let isSameTurn = false;
-    const noting = (count: number): number => {
-      if (!isSameTurn) cuts.push(count);
-      if (!isSameTurn) setImmediate(() => (isSameTurn = false));
-      isSameTurn = true;
-      return count + 1;
+secondTier(
+  'the seed cuts turns short, and no simulated time passes while a member works off its backlog',
+  async (t) => {
+    const cutsOf = async (seed: number): Promise<number[]> => {
+      const cuts: number[] = [];
+      let isSameTurn = false;
+      const noting = (count: number): number => {
+        if (!isSameTurn) cuts.push(count);
+        if (!isSameTurn) setImmediate(() => (isSameTurn = false));
+        isSameTurn = true;
+        return count + 1;
+      };
+      const spawn: typeof counter = (system) => spawnReplicated(system, noting, 'g', { initialState: 0 });
+      const domain = await testDomain({ nodes: 1, seed, spawn });
+      domain.simulation.preemption = 1 / 16;
+      for (let n = 0; n < 20_000; n++) dispatch(domain.node('a').actors, n);
+      await domain.advance(0);
+      t.is(memberOf(domain.node('a').actors).membership.state, 20_000);
+      domain.stop();
+      return cuts;
     };
-    const spawn: typeof counter = (system) => spawnReplicated(system, noting, 'g', { initialState: 0 });
-    const domain = await testDomain({ nodes: 1, seed, spawn });
-    domain.simulation.preemption = 1 / 16;
-    for (let n = 0; n < 20_000; n++) dispatch(domain.node('a').actors, n);
-    await domain.advance(0);
-    t.is(memberOf(domain.node('a').actors).membership.state, 20_000);
-    domain.stop();
-    return cuts;
-  };
-  const cuts = await cutsOf(1);
-  t.true(cuts.length > 16);
-  t.deepEqual(await cutsOf(1), cuts);
-  t.notDeepEqual(await cutsOf(2), cuts);
-});
+    const cuts = await cutsOf(1);
+    t.true(cuts.length > 16);
+    t.deepEqual(await cutsOf(1), cuts);
+    t.notDeepEqual(await cutsOf(2), cuts);
+  },
+);
 
 test("idle rounds of the event loop between a test's steps do not change the run of a seed", async (t) => {
   const traceOf = async (pause: () => Promise<unknown>): Promise<string> => {

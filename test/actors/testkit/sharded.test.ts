@@ -1,5 +1,4 @@
 /** The test kit with sharded actors. */
-import test from 'ava';
 import {
   type DeterminismCheck,
   expectDeterministic,
@@ -7,11 +6,12 @@ import {
   NotDeterministic,
   testDomain,
 } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { domainOf, testResting } from './sharded-checks.js';
 
 testResting(false);
 
-test('the options machine and metadata decide where replicas go', async (t) => {
+secondTier('the options machine and metadata decide where replicas go', async (t) => {
   const side = (node: string): string => ('ab'.includes(node) ? 'left' : 'right');
   for (const [props, more] of [
     [{}, { machine: side }],
@@ -36,7 +36,7 @@ function check(name: string, more: Partial<DeterminismCheck<string>> = {}): Prom
   });
 }
 
-test('expectDeterministic checks a keyed function', async (t) => {
+secondTier('expectDeterministic checks a keyed function', async (t) => {
   await t.notThrowsAsync(check('cart'));
   t.like(await t.throwsAsync(check('removesAtOneMember'), { instanceOf: NotDeterministic }), { at: 3 });
   await t.throwsAsync(check('cart', { key: () => 5 as never }), { instanceOf: Misused, message: /string, not 5/ });

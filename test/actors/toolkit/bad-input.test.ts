@@ -3,6 +3,7 @@ import test from 'ava';
 import { start, stop } from 'nact';
 import { domain } from '../../../actors/index.js';
 import { jobs, leader, lock, rateLimit, sharedMap, topic, whileLeader } from '../../../actors/toolkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { times, trio } from './trio.js';
 
 const bad = (value: unknown) => value as never;
@@ -37,7 +38,7 @@ test.serial('a tool with bad arguments throws and joins no group', async (t) => 
   stop(plain);
 });
 
-test.serial('a bad call fails alone', async (t) => {
+secondTier.serial('a bad call fails alone', async (t) => {
   const { shop, a, c, now, fails } = await trio(t, (system) => system, {
     groups: { limits: { messageBytesMax: 10_000 } },
   });

@@ -4,6 +4,7 @@ import type { Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
 import { environment } from '../../../actors/index.js';
 import { jobs, rateLimit, sharedMap, topic } from '../../../actors/toolkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { collect, trio } from './trio.js';
 
 const second = 1000;
@@ -84,7 +85,7 @@ test.serial('after a sleep, what is due happens and the rest waits for what is l
   logs(/a warn the clock has jumped ahead by 7200.0 s/);
 });
 
-test.serial('clocks that are set back stop neither old deadlines nor new ones', async (t) => {
+secondTier.serial('clocks that are set back stop neither old deadlines nor new ones', async (t) => {
   const { shop, at, begin, endsIn, keepsTime, setAll, logs } = await withClocks(t, { wrong: {}, client: 'c' });
   await begin('b', 'old', 5 * second);
   await shop.advance(2 * second);
@@ -151,7 +152,7 @@ test.serial('a joiner takes over the time of an idle group that is ahead', async
   await endsIn('b', 'old', end - shop.now);
 });
 
-test.serial(
+secondTier.serial(
   'a state on disk that was written under a clock far ahead keeps time, also while it is stopped',
   async (t) => {
     const wrong = { a: year, b: year };

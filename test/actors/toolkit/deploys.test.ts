@@ -8,6 +8,7 @@ import {
   sharedMap,
   type SharedMapOptions,
 } from '../../../actors/toolkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { times, trio } from './trio.js';
 
 const onDisk = { groups: { directory: 'data' } } as const;
@@ -73,7 +74,7 @@ test.serial('a lower limit of a map evicts at once, or refuses growth and keeps 
 });
 
 for (const replica of [true, false]) {
-  test.serial(`an old process with replica: ${replica} leaves no limit of a map behind`, async (t) => {
+  secondTier.serial(`an old process with replica: ${replica} leaves no limit of a map behind`, async (t) => {
     const { shop, map, room, now } = await bare(t);
     const observer = await map('c');
     const old = await map('a', { maxEntries: 2, replica });
@@ -93,20 +94,23 @@ for (const replica of [true, false]) {
   });
 }
 
-test.serial('after a restart a durable map has the limits of the new program, from its first write on', async (t) => {
-  const { shop, map, room, restart, now } = await bare(t, onDisk);
-  const deploy = async (options: SharedMapOptions<number>) => {
-    await restart();
-    const [a] = shop.nodes.map(({ system }) => sharedMap<number>(system, 'm', { ...options, durable: true }));
-    return a as SharedMap<number>;
-  };
-  t.deepEqual(await room(await deploy({ maxEntries: 2, whenFull: 'evict' })), [2, 0]);
-  const unlimited = await deploy({});
-  await now(unlimited.set('more', 1));
-  t.deepEqual([...unlimited.keys()], ['8', '9', 'more']);
-  t.deepEqual(await room(await deploy({ maxEntries: 4 })), [4, 6]);
-  t.deepEqual(await room(await map('a', { durable: true })), [4, 6]);
-});
+secondTier.serial(
+  'after a restart a durable map has the limits of the new program, from its first write on',
+  async (t) => {
+    const { shop, map, room, restart, now } = await bare(t, onDisk);
+    const deploy = async (options: SharedMapOptions<number>) => {
+      await restart();
+      const [a] = shop.nodes.map(({ system }) => sharedMap<number>(system, 'm', { ...options, durable: true }));
+      return a as SharedMap<number>;
+    };
+    t.deepEqual(await room(await deploy({ maxEntries: 2, whenFull: 'evict' })), [2, 0]);
+    const unlimited = await deploy({});
+    await now(unlimited.set('more', 1));
+    t.deepEqual([...unlimited.keys()], ['8', '9', 'more']);
+    t.deepEqual(await room(await deploy({ maxEntries: 4 })), [4, 6]);
+    t.deepEqual(await room(await map('a', { durable: true })), [4, 6]);
+  },
+);
 
 test.serial('in a log, the limits of a client of 0.2.0 last while it does, and other keys stay', (t) => {
   const claims = new BoundsClaims<{ max: number; paused?: boolean }>({ max: 9 });
@@ -147,32 +151,35 @@ for (const durable of [true, false]) {
 }
 
 for (const [kind, options] of Object.entries({ exact: {}, inexact: { exact: false }, remote: { replica: false } })) {
-  test.serial(`a limit that is ${kind} follows a changed window and limit in the windows that are open`, async (t) => {
-    const { shop, limit, now } = await bare(t);
-    const old = limit('a', { limit: 2, window: 3_600_000 });
-    const { resetAt } = await now(old.take('ann', { cost: 2 }));
-    await now(old.take('bob', { cost: 2 }));
-    const brief = limit('b', { ...options, limit: 2, window: 10_000 });
-    await now(brief.ready());
-    t.like(await now(brief.take('ann')), { allowed: false, resetAt: resetAt - 3_590_000 });
-    t.like(await now(limit('b', { ...options, limit: 3, window: 10_000 }).take('ann')), { allowed: true, used: 3 });
-    await shop.advance(10_000);
-    t.like(await now(brief.get('bob')), { allowed: true, used: 0 });
-    t.like(await now(limit('b', { ...options, limit: 2 }).get('bob')), {
-      used: 2,
-      resetAt: (await now(old.get('bob'))).resetAt,
-    });
-    t.like(await now(brief.take('bob')), { allowed: true, used: 1 });
-    await now(brief.ready());
-    t.like(await now(old.take('bob')), { allowed: true, used: 2 });
-    await shop.advance(20_000);
-    t.like(await now(old.take('bob')), { allowed: false });
-    await now(limit('c', { limit: 1 }).ready());
-    await shop.expectConverged();
-  });
+  secondTier.serial(
+    `a limit that is ${kind} follows a changed window and limit in the windows that are open`,
+    async (t) => {
+      const { shop, limit, now } = await bare(t);
+      const old = limit('a', { limit: 2, window: 3_600_000 });
+      const { resetAt } = await now(old.take('ann', { cost: 2 }));
+      await now(old.take('bob', { cost: 2 }));
+      const brief = limit('b', { ...options, limit: 2, window: 10_000 });
+      await now(brief.ready());
+      t.like(await now(brief.take('ann')), { allowed: false, resetAt: resetAt - 3_590_000 });
+      t.like(await now(limit('b', { ...options, limit: 3, window: 10_000 }).take('ann')), { allowed: true, used: 3 });
+      await shop.advance(10_000);
+      t.like(await now(brief.get('bob')), { allowed: true, used: 0 });
+      t.like(await now(limit('b', { ...options, limit: 2 }).get('bob')), {
+        used: 2,
+        resetAt: (await now(old.get('bob'))).resetAt,
+      });
+      t.like(await now(brief.take('bob')), { allowed: true, used: 1 });
+      await now(brief.ready());
+      t.like(await now(old.take('bob')), { allowed: true, used: 2 });
+      await shop.advance(20_000);
+      t.like(await now(old.take('bob')), { allowed: false });
+      await now(limit('c', { limit: 1 }).ready());
+      await shop.expectConverged();
+    },
+  );
 }
 
-test.serial('a durable limit follows a shorter window and more keys after a restart', async (t) => {
+secondTier.serial('a durable limit follows a shorter window and more keys after a restart', async (t) => {
   const { shop, limit, now, restart, fails } = await bare(t, onDisk);
   const open = (options: Partial<RateLimitOptions>) =>
     ['a', 'b', 'c'].map((node) => limit(node, { limit: 1, durable: true, ...options }))[0]!;

@@ -3,6 +3,7 @@ import test from 'ava';
 import type { Ref } from 'nact';
 import { environment, leaveDomain } from '../../../actors/index.js';
 import { jobs, lock, sharedMap, type Tool, whileLeader } from '../../../actors/toolkit/index.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { sleep } from './jobs/sleeping.js';
 import { trio } from './trio.js';
 
@@ -147,8 +148,10 @@ test.serial('a listener that always returns a promise does not hold up a leave',
   await t.notThrowsAsync(shop.until(leaveDomain(a), 1000));
 });
 
-for (const options of [{}, { replica: false }, { shards: 4 }, { shards: 4, replica: false }] as const) {
-  test.serial(`leaveDomain finishes a map's writes of several steps: ${JSON.stringify(options)}`, async (t) => {
+for (const options of sweep([{}, { replica: false }, { shards: 4 }, { shards: 4, replica: false }] as const, [
+  { shards: 4 },
+])) {
+  secondTier.serial(`leaveDomain finishes a map's writes of several steps: ${JSON.stringify(options)}`, async (t) => {
     const { a, b, now } = await trio(t, (system) => system);
     const [own, other] = [
       sharedMap<number>(a, 'm', options as object),

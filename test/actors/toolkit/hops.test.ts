@@ -2,6 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { jobs, lock, rateLimit, sharedMap, topic } from '../../../actors/toolkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { trio } from './trio.js';
 
 /** How long every packet takes, in milliseconds. */
@@ -45,7 +46,7 @@ for (const [caller, where] of [
   ['d', 'without a replica'],
   ['b', 'with replica: false beside a replica'],
 ] as const) {
-  test.serial(`a call ${where} takes at most two hops more than at a replica`, async (t) => {
+  secondTier.serial(`a call ${where} takes at most two hops more than at a replica`, async (t) => {
     const { shop, hopsOf } = await opened(t);
     let held: Record<string, Call> = {};
     for (const name of ['a', 'b', 'c']) {

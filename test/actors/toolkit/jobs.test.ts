@@ -3,6 +3,7 @@ import test from 'ava';
 import { type Ref, spawnStateless, stop } from 'nact';
 import { environment } from '../../../actors/index.js';
 import { type JobContext, jobs, type JobsOptions } from '../../../actors/toolkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { times, trio } from './trio.js';
 
 /** A queue whose jobs take as many milliseconds as their data says, and return the node's name and the attempt. */
@@ -115,7 +116,7 @@ test.serial('close waits for running jobs, and its timeout hands them on', async
   t.is(await done, 'a1');
 });
 
-test.serial(
+secondTier.serial(
   'a job whose result cannot be sent is done, and only those who wait for the result get an error',
   async (t) => {
     const results = { odd: Symbol('odd'), large: Buffer.alloc(70 * 1024 * 1024) };

@@ -1,6 +1,7 @@
 /** `rateLimit` in the test kit. */
 import test from 'ava';
 import { rateLimit } from '../../../actors/toolkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { times, trio } from './trio.js';
 
 test.serial('all processes together get exactly the limit in each window', async (t) => {
@@ -42,7 +43,7 @@ test.serial('a limit that is not exact stays within what it says', async (t) => 
   t.true(all.every(({ offBy }) => offBy === 10) && length >= 50 && length <= 60, `${length} allowed`);
 });
 
-test.serial('a limit that is not exact answers while no time passes, also when it is cut off', async (t) => {
+secondTier.serial('a limit that is not exact answers while no time passes, also when it is cut off', async (t) => {
   const { shop, a, c } = await trio(t, (system) => rateLimit(system, 'api', { limit: 2, window: 3000, exact: false }));
   t.like(await a.take('ann'), { allowed: true, left: 1, offBy: 4 });
   await shop.expectConverged();

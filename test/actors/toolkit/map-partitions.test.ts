@@ -11,6 +11,7 @@ import {
   type SharedMapOptions,
   topic,
 } from '../../../actors/toolkit/index.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { collect, times, trio } from './trio.js';
 
 const both =
@@ -75,11 +76,11 @@ test.serial('three sides call merge only for keys that several have changed, and
   t.regex(shop.log.join('\n'), /merge has failed for 'bad' of map 'm', so the last write stays: Error: no idea/);
 });
 
-for (const [seed, ...sides] of [
+for (const [seed, ...sides] of sweep([
   [1, 'ad'],
   [3, 'b', 'c'],
-] as const) {
-  test.serial(
+] as const)) {
+  secondTier.serial(
     `while ${sides.join(' and ')} are cut off again and again, each write applies once and in order`,
     async (t) => {
       const merge = (last: string[] = [], other: string[] = []) => [...new Set([...last, ...other])];
@@ -115,7 +116,7 @@ for (const [seed, ...sides] of [
   );
 }
 
-test.serial(
+secondTier.serial(
   'a process starts at the minority, and never misses a write of its side during a large merge',
   async (t) => {
     const { shop, a, c, now } = await trio(t, both({ initial: [['x', 0]] }));

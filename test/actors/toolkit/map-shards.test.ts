@@ -6,6 +6,7 @@ import { domain, environment, ShardLost } from '../../../actors/index.js';
 import { decodeShown, encodeShown } from '../../../actors/operating/values.js';
 import type { TestDomainOptions } from '../../../actors/testkit/index.js';
 import { type SpawnedMap, sharedMap, type ShardOptions, type SharedMapOptions } from '../../../actors/toolkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { askingAt } from '../operating/asking.js';
 import { times, trio } from './trio.js';
 
@@ -80,7 +81,7 @@ test.serial('calls keep their order from the first moment, and versions grow als
   t.deepEqual(await now(Promise.all(versions.slice(-2).map((version) => a.replace('n', 0, version)))), [false, true]);
 });
 
-test.serial('one replace wins, and no update or increment is lost through a join and a crash', async (t) => {
+secondTier.serial('one replace wins, and no update or increment is lost through a join and a crash', async (t) => {
   const { shop, a, b, c, now } = await opened(t);
   const won = await now(Promise.all([a, b, c].map((map) => map.replace('n', 0, 0))));
   t.is(won.filter(Boolean).length, 1);
@@ -110,7 +111,7 @@ test.serial('a slow update gets its turn among quick ones', async (t) => {
   await now(quick);
 });
 
-test.serial('entries end by their last ttl, free their memory, and outlast a crash until then', async (t) => {
+secondTier.serial('entries end by their last ttl, free their memory, and outlast a crash until then', async (t) => {
   const { shop, b, c, now } = await opened(t, { ttl: 1000 }, { nodes: 4 });
   await now(c.setMany(['usual', 'ever', 'touched', 'cut', 'again'].map((key) => [key, 1])));
   await now(Promise.all([c.touch('ever', { ttl: Infinity }), c.touch('cut', { ttl: 100 }), c.delete('again')]));
@@ -143,7 +144,7 @@ test.serial('a holder reads the latest entry without a message', async (t) => {
   t.deepEqual([(await now(a.latest('tea')))?.value, shop.now], [1, before]);
 });
 
-test.serial('cut off, calls fail or wait as in a map without shards', async (t) => {
+secondTier.serial('cut off, calls fail or wait as in a map without shards', async (t) => {
   const { shop, a, b, now, fails } = await opened(t);
   const patient = open<number>(shop.node('a').system, 'a', { whileWedged: 'queue' });
   await now(a.set('tea', 1));
@@ -227,7 +228,7 @@ test.serial('once a new process is ready an old one may be killed, and close han
   t.false(domain(shop.node('b').system).groups.some(({ name }) => name.includes('brief')));
 });
 
-test.serial('a power cut takes back no confirmed write and no ttl, and repeats no version', async (t) => {
+secondTier.serial('a power cut takes back no confirmed write and no ttl, and repeats no version', async (t) => {
   const { shop, now } = await opened(t, { durable: true }, { groups: { directory: 'data' } });
   let version = 0;
   await now(shop.node('c').actors.set('code', 1, { ttl: 50 }));
@@ -302,7 +303,7 @@ test.serial('an operator reads and changes keys, and is told what needs a progra
   t.like(await ask(group, 'map.get', { key: 'tea' }), { entry: null });
 });
 
-test.serial('a burst larger than the queue of the node keeps its order, and ready() follows it', async (t) => {
+secondTier.serial('a burst larger than the queue of the node keeps its order, and ready() follows it', async (t) => {
   const { c, now } = await opened(t, {}, { groups: { limits: { queueLengthMax: 5000 } } });
   const sums: number[][] = times(10, () => []);
   for (let n = 0; n < 8000; n++) void c.increment(`k${n % 10}`).then((sum) => sums[n % 10]?.push(sum));
@@ -311,25 +312,28 @@ test.serial('a burst larger than the queue of the node keeps its order, and read
   t.deepEqual(new Set(await now(Promise.all(times(1500, () => c.count())))), new Set([10]));
 });
 
-test.serial('calls of an ended session that wait for a lost shard take no room from the next session', async (t) => {
-  const options = { replicas: 1, durable: true, whileWedged: 'queue' } as const;
-  const groups = { directory: 'data', limits: { messageBytesMax: 32 * 1024 * 1024 } };
-  const { shop, c } = await opened<Uint8Array>(t, options, { nodes: 4, groups });
-  for (const shard of [0, 0, 2]) await shop.until(c.split(shard));
-  await shop.advance(3000);
-  shop.crash('a');
-  await shop.advance(2000);
-  const [keys, served] = [times(20, (n) => `k${n}`), new Set<string>()];
-  for (const key of keys) c.get(key).then(() => served.add(key), String);
-  await shop.advance(100);
-  const lost = keys.find((key) => !served.has(key)) ?? t.fail();
-  // this fills the window
-  c.set(lost, new Uint8Array(16 * 1024 * 1024)).catch(String);
-  const behind = c.has([...served][0] ?? t.fail());
-  await t.throwsAsync(shop.until(behind, 1000), { name: 'NotInTime' });
-  shop.partition(['c']);
-  await shop.until(() => hostOf(shop.node('b').system).domain.value?.nodes.length === 2);
-  shop.heal();
-  await shop.until(() => c.status.isCurrent && hostOf(shop.node('b').system).domain.value?.nodes.length === 3);
-  t.false(await shop.until(behind, 1000));
-});
+secondTier.serial(
+  'calls of an ended session that wait for a lost shard take no room from the next session',
+  async (t) => {
+    const options = { replicas: 1, durable: true, whileWedged: 'queue' } as const;
+    const groups = { directory: 'data', limits: { messageBytesMax: 32 * 1024 * 1024 } };
+    const { shop, c } = await opened<Uint8Array>(t, options, { nodes: 4, groups });
+    for (const shard of [0, 0, 2]) await shop.until(c.split(shard));
+    await shop.advance(3000);
+    shop.crash('a');
+    await shop.advance(2000);
+    const [keys, served] = [times(20, (n) => `k${n}`), new Set<string>()];
+    for (const key of keys) c.get(key).then(() => served.add(key), String);
+    await shop.advance(100);
+    const lost = keys.find((key) => !served.has(key)) ?? t.fail();
+    // this fills the window
+    c.set(lost, new Uint8Array(16 * 1024 * 1024)).catch(String);
+    const behind = c.has([...served][0] ?? t.fail());
+    await t.throwsAsync(shop.until(behind, 1000), { name: 'NotInTime' });
+    shop.partition(['c']);
+    await shop.until(() => hostOf(shop.node('b').system).domain.value?.nodes.length === 2);
+    shop.heal();
+    await shop.until(() => c.status.isCurrent && hostOf(shop.node('b').system).domain.value?.nodes.length === 3);
+    t.false(await shop.until(behind, 1000));
+  },
+);

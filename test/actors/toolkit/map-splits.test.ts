@@ -2,12 +2,13 @@
 import test from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
+import { sweep } from '../../harness/tiers.js';
 import { keysUpTo, listed } from '../sharding/kit.js';
 import { collect, times, trio } from './trio.js';
 
 const keys = keysUpTo(12);
 
-for (const durable of [false, true]) {
+for (const durable of sweep([false, true])) {
   test.serial(
     `writes, ttls, listings and watchers go through splits, ${durable ? 'on disk' : 'in memory'}`,
     async (t) => {

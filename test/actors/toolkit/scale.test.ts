@@ -1,4 +1,5 @@
 /** Many names, and a large map. With `MAP_ENTRIES=1000000` in the environment the map has its full size. */
+// @alone because it measures the heap
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import test from 'ava';
@@ -6,6 +7,7 @@ import fc from 'fast-check';
 import { domain } from '../../../actors/index.js';
 import { Heap, place } from '../../../actors/toolkit/base/heap.js';
 import { lock, rateLimit, sharedMap, topic } from '../../../actors/toolkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 import { collect, times, trio } from './trio.js';
 
 const entries = Number(process.env['MAP_ENTRIES'] ?? 200_000);
@@ -13,7 +15,7 @@ const entries = Number(process.env['MAP_ENTRIES'] ?? 200_000);
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 
-test.serial('ten thousand locks, topics and limits make three groups, and leave no memory behind', async (t) => {
+secondTier.serial('ten thousand locks, topics and limits make three groups, and leave no memory behind', async (t) => {
   const { shop, a, b, now } = await trio(t, (system) => system, { nodes: 2 });
   const use = async (name: string, system: typeof a) => {
     const hold = await lock(system, name).acquire();
@@ -34,7 +36,7 @@ test.serial('ten thousand locks, topics and limits make three groups, and leave 
   t.is(domain(a).groups.length, 3);
 });
 
-test.serial('all topics together keep 64 MiB, and those that were silent longest give way', async (t) => {
+secondTier.serial('all topics together keep 64 MiB, and those that were silent longest give way', async (t) => {
   const { a, now } = await trio(t, (system) => system, { nodes: 1 });
   await now(topic(a, 'lively').publish('first'));
   for (let n = 0; n < 70; n++)
@@ -43,7 +45,7 @@ test.serial('all topics together keep 64 MiB, and those that were silent longest
   t.deepEqual(['t0', 't2', 't3', 't69', 'lively'].map(kept), [0, 0, 1, 1, 71]);
 });
 
-test.serial(`a joiner gets a map of ${entries} entries while reads and writes go on`, async (t) => {
+secondTier.serial(`a joiner gets a map of ${entries} entries while reads and writes go on`, async (t) => {
   const { shop, a, now } = await trio(t, (system) => sharedMap<number>(system, 'large'), { nodes: 1 });
   // with shorter keys the transfer takes only two or three round trips
   const key = (n: number) => `k${n}`.padEnd(80, '.');
@@ -80,14 +82,17 @@ test('a heap gives its items in order, whichever were removed', (t) => {
   t.notThrows(() => fc.assert(property));
 });
 
-test.serial('a process without a replica gets more than a backlog holds, and an error beyond the limit', async (t) => {
-  const { b, now, fails } = await trio(t, (system, name) => sharedMap(system, 'files', { replica: name === 'a' }), {
-    nodes: 2,
-  });
-  await now(b.set('file', new Uint8Array(1_500_000)));
-  const read = (count: number) => Promise.all(times(count, async () => b.has('file')));
-  t.true((await now(read(50))).every(Boolean));
-  await fails(read(200), 'MulticastFailed', /too much has waited/);
-  await now(b.ready());
-  t.deepEqual(await now(read(1)), [true]);
-});
+secondTier.serial(
+  'a process without a replica gets more than a backlog holds, and an error beyond the limit',
+  async (t) => {
+    const { b, now, fails } = await trio(t, (system, name) => sharedMap(system, 'files', { replica: name === 'a' }), {
+      nodes: 2,
+    });
+    await now(b.set('file', new Uint8Array(1_500_000)));
+    const read = (count: number) => Promise.all(times(count, async () => b.has('file')));
+    t.true((await now(read(50))).every(Boolean));
+    await fails(read(200), 'MulticastFailed', /too much has waited/);
+    await now(b.ready());
+    t.deepEqual(await now(read(1)), [true]);
+  },
+);

@@ -5,6 +5,7 @@ import { environment, explain, type SendTarget, sendTo } from '../../../actors/i
 import { type JobContext, jobs, type JobsOptions, lock, sharedMap, topic } from '../../../actors/toolkit/index.js';
 import { JobState } from '../../../actors/toolkit/jobs/state.js';
 import { SendGate } from '../../../actors/toolkit/link/send-gate.js';
+import { secondTier } from '../../harness/tiers.js';
 import { type Ctx, drained, messagesOf, recorder, upTo } from '../composing/kit.js';
 import { collect, trio } from './trio.js';
 
@@ -58,21 +59,24 @@ for (const millis of [2, 14]) {
     t.deepEqual([await queued('d'), c.heard], [all, all]);
   });
 
-  test.serial(`a durable queue has one job for each step that outlasts a power loss after ${millis} ms`, async (t) => {
-    const { shop, at, now, queued } = await shopOf(t, () => ({}), true);
-    for (const n of upTo(10)) dispatch(at('b').orders, n);
-    await drained(shop, at('b').orders);
-    const early = await now(at('b').mails.waiting());
-    for (const n of upTo(30)) dispatch(at('b').orders, 10 + n);
-    await shop.advance(5 + millis);
-    shop.losePower();
-    for (const name of ['a', 'b', 'c']) shop.start(name);
-    dispatch(at('c').orders, 'last');
-    await drained(shop, at('c').orders);
-    t.deepEqual(await queued('a'), await messagesOf(shop, at('c').orders));
-    t.deepEqual((await now(at('a').mails.waiting())).slice(0, 10), early);
-    await shop.expectConverged();
-  });
+  secondTier.serial(
+    `a durable queue has one job for each step that outlasts a power loss after ${millis} ms`,
+    async (t) => {
+      const { shop, at, now, queued } = await shopOf(t, () => ({}), true);
+      for (const n of upTo(10)) dispatch(at('b').orders, n);
+      await drained(shop, at('b').orders);
+      const early = await now(at('b').mails.waiting());
+      for (const n of upTo(30)) dispatch(at('b').orders, 10 + n);
+      await shop.advance(5 + millis);
+      shop.losePower();
+      for (const name of ['a', 'b', 'c']) shop.start(name);
+      dispatch(at('c').orders, 'last');
+      await drained(shop, at('c').orders);
+      t.deepEqual(await queued('a'), await messagesOf(shop, at('c').orders));
+      t.deepEqual((await now(at('a').mails.waiting())).slice(0, 10), early);
+      await shop.expectConverged();
+    },
+  );
 }
 
 test.serial('processes without a replica send, work and subscribe', async (t) => {

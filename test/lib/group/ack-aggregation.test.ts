@@ -3,6 +3,7 @@ import test from 'ava';
 import { watermarkFlag } from '../../../lib/group/ack-vectors.js';
 import { explain } from '../../../lib/inspection/explain.js';
 import { Section } from '../../../lib/wire/packet.js';
+import { secondTier } from '../../harness/tiers.js';
 import {
   type Network,
   type Packet,
@@ -165,7 +166,7 @@ test('a sequencer that has missed the end of a pause stops no other sender', (t)
   t.deepEqual(viewOf(net, 'b').aggregation?.slowest.length, names.length, 'floors have come');
 });
 
-test('while others send, each member names only the one that lacks a multicast', (t) => {
+secondTier('while others send, each member names only the one that lacks a multicast', (t) => {
   const net = large();
   const isLost = ({ to, bytes }: Packet) => to === addressOf(net, 'd') && Buffer.from(bytes).includes('the lost one');
   ackVectorsToAll(net, isLost);

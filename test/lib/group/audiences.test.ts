@@ -7,6 +7,7 @@ import { Routing } from '../../../lib/links/routing.js';
 import type { NodeOptions } from '../../../lib/state/options.js';
 import { Reader } from '../../../lib/wire/bytes.js';
 import { readHeader } from '../../../lib/wire/packet.js';
+import { secondTier } from '../../harness/tiers.js';
 import {
   type Network,
   type Packet,
@@ -172,7 +173,7 @@ function routesOfFrame(net: Network, rule?: (packet: Packet) => Verdict): string
   return packets.filter(({ holds }) => holds.includes('data')).map(({ by, to }) => `${by} ${to.slice(3)}`);
 }
 
-test('a busy sender publishes each frame once, and the members unsubscribe when it is idle', (t) => {
+secondTier('a busy sender publishes each frame once, and the members unsubscribe when it is idle', (t) => {
   const net = busy();
   keepBusy(net, 12_000);
   t.deepEqual(routesOfFrame(net), ['multicast b', 'multicast c', 'multicast d', 'multicast e']);

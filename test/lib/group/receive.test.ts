@@ -3,6 +3,7 @@ import test from 'ava';
 import { gauge } from '../../../lib/inspection/inspect.js';
 import { frameOverheadBytes, futureBytesMax } from '../../../lib/limits.js';
 import { Section as Kind } from '../../../lib/wire/packet.js';
+import { secondTier } from '../../harness/tiers.js';
 import {
   type Member,
   type Network,
@@ -68,7 +69,7 @@ test('a member keeps a limited number of bytes for later views', (t) => {
   t.true((group?.futureBytes ?? 0) > 0 && (group?.futureBytes ?? 0) <= futureBytesMax);
 });
 
-test('a member keeps a limited number of empty frames for later views', (t) => {
+secondTier('a member keeps a limited number of empty frames for later views', (t) => {
   const net = grouped(['a', 'b']);
   const group = at(net, 'b').node.groups.get('g');
   const header = headerOf(at(net, 'a'));

@@ -5,6 +5,7 @@
 import test from 'ava';
 import { explain } from '../../../lib/inspection/explain.js';
 import { gauge } from '../../../lib/inspection/inspect.js';
+import { secondTier } from '../../harness/tiers.js';
 import {
   type Network,
   actorOf,
@@ -70,7 +71,7 @@ test('acknowledgements travel with the data while it flows both ways', (t) => {
   t.true((counts.get('row') ?? 0) < 8, `${counts.get('row') ?? 0} rows for 400 frames`);
 });
 
-test('two hundred idle groups cost no more packets than one', (t) => {
+secondTier('two hundred idle groups cost no more packets than one', (t) => {
   const names = ['a', 'b', 'c', 'd'];
   const rates = [1, 200].map((groups) => {
     const net = createNetwork();

@@ -1,6 +1,7 @@
 /** A joiner gets exactly the state of the group at its view, though donors die, streams break and members come back. */
 import test from 'ava';
 import { linkMessageBytesMax, linkWindowBytes, stateChunksMax } from '../../../lib/limits.js';
+import { secondTier } from '../../harness/tiers.js';
 import {
   type Network,
   act,
@@ -107,7 +108,7 @@ test("another member replaces a donor that dies, and the joiner gets exactly the
   t.true(i > 5);
 });
 
-test('other members replace dying donors until one lives long enough', (t) => {
+secondTier('other members replace dying donors until one lives long enough', (t) => {
   const net = withState(['a', 'b', 'c', 'e', 'f', 'g', 'h']);
   start(net, 'd');
   join(net, 'd');
@@ -227,7 +228,7 @@ test('the oldest joiner bootstraps the group anew if all members with the state 
   t.true(statesAgree(net));
 });
 
-test('a donor prepares no more than a window and a chunk of state at a time', (t) => {
+secondTier('a donor prepares no more than a window and a chunk of state at a time', (t) => {
   const net = grouped(['a']);
   net.chunkBytes = 512 * 1024;
   actorOf(at(net, 'a')).state?.push('x'.repeat(20 * 1024 * 1024));
@@ -257,7 +258,7 @@ test('a node that leaves and comes back gets the present state as a new member',
   t.true(statesAgree(net));
 });
 
-test('many joiners get the state from several donors at once', (t) => {
+secondTier('many joiners get the state from several donors at once', (t) => {
   const net = withState(['a', 'b', 'c']);
   const donors = new Set<string>();
   net.rule = ({ from, holds }) => {

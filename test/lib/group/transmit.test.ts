@@ -24,6 +24,7 @@ import {
   type Network,
 } from '../network.js';
 import { createRandom, draw } from '../../../transport/simulation/random.js';
+import { secondTier } from '../../harness/tiers.js';
 
 /** Bytes that are not the same anywhere. */
 function filler(length: number, seed = 1): Uint8Array {
@@ -193,7 +194,7 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((a, b) => a + b, 0);
 }
 
-test('a sender gets about two acknowledgements for each window, and no more with a small share', (t) => {
+secondTier('a sender gets about two acknowledgements for each window, and no more with a small share', (t) => {
   const windowBytes = 160_000;
   const net = grouped(['a', 'b', 'c', 'd'], { windowBytes, datagramBytesMax: 1500 });
   flow(net, 100);
@@ -217,7 +218,7 @@ test('a sender with a smaller window than the others does not wait for their del
   t.true(bytes > (100 / 3) * windowBytes * 0.5, `${bytes}`);
 });
 
-test('a sender that shares its window among groups does not wait for delayed acknowledgements', (t) => {
+secondTier('a sender that shares its window among groups does not wait for delayed acknowledgements', (t) => {
   const windowBytes = 160_000;
   const net = grouped(['a', 'b'], { windowBytes, datagramBytesMax: 1500 });
   const groups = ['g', 'h', 'i', 'j', 'k', 'l', 'm', 'n'];
@@ -303,7 +304,7 @@ test('small waiting multicasts go with other frames, even if the window is full'
   t.is(fromA(), 100);
 });
 
-test('a member of a large view acknowledges all streams, though not all in each frame', (t) => {
+secondTier('a member of a large view acknowledges all streams, though not all in each frame', (t) => {
   const names = Array.from({ length: 36 }, (_, i) => `n${i}`);
   const net = grouped(names);
   // only what rides on data

@@ -3,6 +3,7 @@ import test from 'ava';
 import type { ControlMessage } from '../../../lib/membership/membership.js';
 import { isQuorate } from '../../../lib/membership/membership.js';
 import type { ConfigChange, Config } from '../../../lib/membership/configuration.js';
+import { secondTier } from '../../harness/tiers.js';
 import type { Process } from './world.js';
 import { World, p2pMessages, plain } from './world.js';
 
@@ -209,7 +210,7 @@ test('a new member that alone knows of its join tells the others', (t) => {
   w.until('two', () => w.settled(['b', 'c']), 5000);
 });
 
-test('the nodes agree though the proposer dies at any moment of a configuration change', (t) => {
+secondTier('the nodes agree though the proposer dies at any moment of a configuration change', (t) => {
   for (let seed = 0; seed < 150; seed++) {
     const w = domainOf(5, seed);
     w.weather = { loss: seed % 3 === 0 ? 0.2 : 0, duplication: 0.1, delayMin: 1, delayMax: 20 };
@@ -222,7 +223,7 @@ test('the nodes agree though the proposer dies at any moment of a configuration 
   t.pass();
 });
 
-test('two simultaneous proposers end in one domain', (t) => {
+secondTier('two simultaneous proposers end in one domain', (t) => {
   for (let seed = 0; seed < 50; seed++) {
     const w = domainOf(5, seed);
     // b and c both believe that it is up to them, and everybody hears both

@@ -5,6 +5,7 @@
 import test from 'ava';
 import { noteWritten } from '../../../lib/membership/membership.js';
 import { type ControlMessage, type ControlOutput, noteDeath } from '../../../lib/membership/membership.js';
+import { secondTier } from '../../harness/tiers.js';
 import { calm, p2pMessages, World, type Packet, type Process } from './world.js';
 
 /** The steps of a join at which something may happen to the joiner: right after it has said this, or a member has. */
@@ -53,7 +54,7 @@ function arrive(
 
 const verified = { quorum: 'verified-deaths', process: 'of this machine' } as const;
 
-test('members keep their quorum when newcomers die at any step of their join', (t) => {
+secondTier('members keep their quorum when newcomers die at any step of their join', (t) => {
   for (let seed = 0; seed < 200; seed++) {
     const isVerified = seed % 2 === 0;
     // once they are heard in the domain they are the most of it, and only the system's word on their deaths can make up for them
@@ -96,7 +97,7 @@ test('an exclusion does not leave the quorum to newcomers that do not know that 
   }
 });
 
-test('a leaver does not leave the quorum to newcomers that do not know that they are in', (t) => {
+secondTier('a leaver does not leave the quorum to newcomers that do not know that they are in', (t) => {
   for (let seed = 0; seed < 20; seed++) {
     const w = withUnawareNewcomers(seed, () => false);
     const [leaver, other] = seed % 2 === 0 ? (['a', 'b'] as const) : (['b', 'a'] as const);
@@ -118,7 +119,7 @@ test('newcomers help to exclude a dead node as soon as they know that they are i
   }
 });
 
-test('members suspect nobody when newcomers leave at any step of their join', (t) => {
+secondTier('members suspect nobody when newcomers leave at any step of their join', (t) => {
   for (let seed = 0; seed < 200; seed++) {
     const suspected: ControlOutput[] = [];
     const settings = seed % 2 === 0 ? verified : {};
@@ -184,7 +185,7 @@ test('a node that restarts while its offer waits joins with its new incarnation 
   }
 });
 
-test('a used domain wins over one that others bootstrapped while it was frozen on another machine', (t) => {
+secondTier('a used domain wins over one that others bootstrapped while it was frozen on another machine', (t) => {
   for (let seed = 0; seed < 50; seed++) {
     const w = new World(seed);
     // nobody sees there who stalls
@@ -201,7 +202,7 @@ test('a used domain wins over one that others bootstrapped while it was frozen o
   }
 });
 
-test('joiners wait for a frozen node that alone has the state', (t) => {
+secondTier('joiners wait for a frozen node that alone has the state', (t) => {
   const settings = { kind: 'replicated', order: 'total', codec: 'none' } as const;
   for (let seed = 0; seed < 100; seed++) {
     const w = new World(seed, seed % 2 === 0 ? verified : {});
@@ -225,7 +226,7 @@ test('joiners wait for a frozen node that alone has the state', (t) => {
   }
 });
 
-test('nobody is excluded when a node returns that was spared for its last copy', (t) => {
+secondTier('nobody is excluded when a node returns that was spared for its last copy', (t) => {
   const settings = { kind: 'replicated', order: 'total', codec: 'none' } as const;
   for (let seed = 0; seed < 20; seed++) {
     const w = new World(seed);

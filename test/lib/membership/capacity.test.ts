@@ -9,6 +9,7 @@ import { createLedger, followInLedger } from '../../../lib/membership/restart/le
 import { whyNoRoom, withinRoom } from '../../../lib/membership/capacity.js';
 import type { Change, Config, GroupSettings } from '../../../lib/membership/configuration.js';
 import { capabilitiesOf, durableMark } from '../../../lib/wire/capabilities.js';
+import { secondTier } from '../../harness/tiers.js';
 
 /** A domain of forty nodes, whose proposer takes whatever fits. */
 function domainOf(settings: GroupSettings) {
@@ -66,7 +67,7 @@ test('a full list has room for five members of each group, and refuses the membe
   t.true(domain.bytes() <= configBytesMax && domain.bytes() > 0.95 * configBytesMax, `${domain.bytes()} bytes`);
 });
 
-test('the durable groups of a full list resume after all their members have gone', (t) => {
+secondTier('the durable groups of a full list resume after all their members have gone', (t) => {
   const domain = domainOf({ ...plain, codec: plain.codec + durableMark });
   const groups = domain.fill();
   for (let rank = 1; rank < 5; rank++) domain.move('group-join', rank, groups);

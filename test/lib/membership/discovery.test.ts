@@ -6,6 +6,7 @@ import { multicastSent, receive } from '../../../lib/membership/membership.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { defaults } from '../../../lib/state/options.js';
 import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
+import { secondTier } from '../../harness/tiers.js';
 import type { Process } from './world.js';
 import { World, calm, p2pMessages } from './world.js';
 
@@ -63,7 +64,7 @@ test('a newcomer and the domain both say so when a lost quorum keeps the newcome
   ]);
 });
 
-test('nodes that start at the same instant bootstrap one domain, every time', (t) => {
+secondTier('nodes that start at the same instant bootstrap one domain, every time', (t) => {
   for (let seed = 0; seed < 200; seed++) {
     const w = new World(seed);
     const names = p2pMessages(2 + (seed % 6));
@@ -76,7 +77,7 @@ test('nodes that start at the same instant bootstrap one domain, every time', (t
   }
 });
 
-test('a node that freezes during discovery bootstraps no second domain', (t) => {
+secondTier('a node that freezes during discovery bootstraps no second domain', (t) => {
   for (let seed = 0; seed < 200; seed++) {
     const w = new World(seed);
     const names = p2pMessages(2 + (seed % 3));
@@ -105,7 +106,7 @@ test('newcomers bootstrap no domain beside one whose only process is frozen', (t
   }
 });
 
-test('a hundred nodes that start at once join within a second, by few configuration changes', (t) => {
+secondTier('a hundred nodes that start at once join within a second, by few configuration changes', (t) => {
   const w = new World(7);
   w.startAll(p2pMessages(100));
   t.true(w.until('one domain of all', () => w.settled(), 3000) < 1000);

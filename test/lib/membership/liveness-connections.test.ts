@@ -6,6 +6,7 @@ import test from 'ava';
 import type { Found } from '../../../lib/events.js';
 import { nameOf } from '../../../lib/ids.js';
 import { isQuorate, noteDeath, noteProbe, livenessConnectionBroke } from '../../../lib/membership/membership.js';
+import { secondTier } from '../../harness/tiers.js';
 import { type Settings, World, p2pMessages } from './world.js';
 
 /** A settled domain with liveness connections, and what a probe of an address finds. */
@@ -68,7 +69,7 @@ test('a domain excludes any crashed node within milliseconds', (t) => {
   }
 });
 
-test('neighbours notice a crash in a large domain, and their report leads to its exclusion at once', (t) => {
+secondTier('neighbours notice a crash in a large domain, and their report leads to its exclusion at once', (t) => {
   for (const victim of ['a', 'i', 'r']) {
     const { w, livenessConnections, breakLivenessConnections } = livenessAddresses(20);
     t.true([...livenessConnections.values()].every((to) => to.length === 3));
@@ -95,13 +96,13 @@ function killedAmongMany(victim: string, quorum: 'majority' | 'verified-deaths',
   return { millis, probers: new Set(probes.filter((probe) => probe.endsWith(`at-${victim}`))).size };
 }
 
-test('in a large domain only neighbours and the two oldest probe a crashed node', (t) => {
+secondTier('in a large domain only neighbours and the two oldest probe a crashed node', (t) => {
   const { millis, probers } = killedAmongMany('k', 'majority', false);
   t.true(millis < 20, `${millis}`);
   t.is(probers, 6 + 2);
 });
 
-test('the confirmed death of the oldest node needs no reports of a majority', (t) => {
+secondTier('the confirmed death of the oldest node needs no reports of a majority', (t) => {
   const { millis, probers } = killedAmongMany('a', 'verified-deaths', true);
   t.true(millis < 20, `${millis}`);
   t.is(probers, 6);
@@ -113,7 +114,7 @@ test('if the system does not confirm the death of the oldest, all others probe i
   t.is(probers, 19);
 });
 
-test('on one machine, a node that is no neighbour waits a heartbeat before it probes a broken stream', (t) => {
+secondTier('on one machine, a node that is no neighbour waits a heartbeat before it probes a broken stream', (t) => {
   for (const [quorum, soon] of [
     ['majority', 1],
     ['verified-deaths', 0],
@@ -130,7 +131,7 @@ test('on one machine, a node that is no neighbour waits a heartbeat before it pr
   }
 });
 
-test('on one machine, a node of a large domain never probes those that are far from it in age', (t) => {
+secondTier('on one machine, a node of a large domain never probes those that are far from it in age', (t) => {
   const probesOf = (quorum: 'majority' | 'verified-deaths'): number => {
     const { w, probes } = livenessAddresses(20, whatIsThere, { quorum, process: 'p' });
     w.run(500);

@@ -1,5 +1,6 @@
 /** Many nodes of one machine start at once (J3, J12). */
 import test from 'ava';
+import { secondTier } from '../../harness/tiers.js';
 import { World } from './world.js';
 
 const names = Array.from({ length: 64 }, (_, i) => `n${i}`);
@@ -28,7 +29,7 @@ test('the bootstrapper invites a mass start, so few discovering nodes say hello 
   t.true((sent.get('late hello') ?? 0) < 16, String(sent.get('late hello')));
 });
 
-test('one configuration change lets many newcomers into their group, and as many more into the domain', (t) => {
+secondTier('one configuration change lets many newcomers into their group, and as many more into the domain', (t) => {
   const { w } = throng();
   untilAllAreIn(w);
   const sizes = [...[...w.chains.values()][0]!.values()].map(({ nodes, groups }) => {
@@ -37,7 +38,7 @@ test('one configuration change lets many newcomers into their group, and as many
   t.deepEqual(sizes.slice(-4), ['16 8', '32 16', '64 32', '64 64']);
 });
 
-test('newcomers to a large domain send one heartbeat each', (t) => {
+secondTier('newcomers to a large domain send one heartbeat each', (t) => {
   const { w, sent } = throng();
   w.until('thirty-two', () => (w.get('n0').membership.config?.nodes.length ?? 0) >= 32, 5000);
   w.run(30);

@@ -9,6 +9,7 @@ import type { ControlMessage } from '../../../lib/membership/messages.js';
 import type { Change, ConfigChange, Config } from '../../../lib/membership/configuration.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
+import { secondTier } from '../../harness/tiers.js';
 
 const a = 'a#17' as NodeId;
 const b = 'bé#18' as NodeId;
@@ -192,7 +193,7 @@ test('the reader refuses a truncated message', (t) => {
   }
 });
 
-test('the reader reads or refuses a message with any byte changed', (t) => {
+secondTier('the reader reads or refuses a message with any byte changed', (t) => {
   for (const message of samples) {
     const bytes = write(message);
     for (let i = 0; i < bytes.length; i++) {

@@ -1,6 +1,7 @@
 /** Loss, jitter and garbage collections exclude nobody. A process that stays silent is out after the timeout. */
 import test from 'ava';
 import { isQuorate } from '../../../lib/membership/membership.js';
+import { secondTier } from '../../harness/tiers.js';
 import { World, p2pMessages } from './world.js';
 
 const loss = 0.05;
@@ -44,7 +45,7 @@ test('5 % loss, 50 ms of jitter and pauses of 500 ms exclude nobody in two minut
   }
 });
 
-test('a timeout that is too short for its network grows, and then excludes hardly anybody', (t) => {
+secondTier('a timeout that is too short for its network grows, and then excludes hardly anybody', (t) => {
   t.timeout(120_000);
   const configChanges = (timeoutMax: number): number => {
     let count = 0;
@@ -114,7 +115,7 @@ test('the oldest of two nodes is a quorum by itself when it wakes up, and the yo
   t.is(w.get('a').membership.config?.nodes.length, 2);
 });
 
-test('nodes settle a proposal from before a partition soon after it heals', (t) => {
+secondTier('nodes settle a proposal from before a partition soon after it heals', (t) => {
   const late: string[] = [];
   for (let seed = 0; seed < 60; seed++) {
     const w = new World(seed);

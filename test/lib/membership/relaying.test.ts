@@ -3,6 +3,7 @@ import test from 'ava';
 import { heartbeatsToConfirm } from '../../../lib/limits.js';
 import { noteDeath } from '../../../lib/membership/membership.js';
 import type { Peer } from '../../../lib/membership/peers.js';
+import { secondTier } from '../../harness/tiers.js';
 import { type Packet, type Settings, World } from './world.js';
 
 const names = [...'abcdefghijklmnopqrst'];
@@ -226,31 +227,34 @@ test('nodes send heartbeats until all know that the domain has become large', (t
 });
 
 for (const seed of [1, 2, 3]) {
-  test(`only a node that has hung is suspected, whoever comes and goes, and whatever is lost or late (${seed})`, (t) => {
-    const w = new World(seed, { ...oneMachine, relayAbove: 3 });
-    w.weather = { loss: 0.1, duplication: 0.1, delayMin: 0.1, delayMax: 20 };
-    const hung = new Set<string>();
-    w.watch = ({ name }, output) => {
-      if (output.kind === 'suspect' && !hung.has(output.who)) t.fail(`at ${w.now} ms ${name} suspects ${output.who}`);
-    };
-    let relayed = 0;
-    for (let step = 0; step < 60; step++) {
-      const running = [...w.processes.values()].filter(({ alive }) => alive);
-      const one = running[w.random() < 0.5 ? 0 : w.below(running.length)];
-      if (!one || running.length < 3 + w.below(5)) w.start(`n${step}`);
-      else if (w.random() < 0.5) w.stall(one.key, w.below(300));
-      else {
-        hung.add(one.membership.id);
-        if (w.random() < 0.5) w.leave(one.key);
-        else w.crash(one.key);
+  secondTier(
+    `only a node that has hung is suspected, whoever comes and goes, and whatever is lost or late (${seed})`,
+    (t) => {
+      const w = new World(seed, { ...oneMachine, relayAbove: 3 });
+      w.weather = { loss: 0.1, duplication: 0.1, delayMin: 0.1, delayMax: 20 };
+      const hung = new Set<string>();
+      w.watch = ({ name }, output) => {
+        if (output.kind === 'suspect' && !hung.has(output.who)) t.fail(`at ${w.now} ms ${name} suspects ${output.who}`);
+      };
+      let relayed = 0;
+      for (let step = 0; step < 60; step++) {
+        const running = [...w.processes.values()].filter(({ alive }) => alive);
+        const one = running[w.random() < 0.5 ? 0 : w.below(running.length)];
+        if (!one || running.length < 3 + w.below(5)) w.start(`n${step}`);
+        else if (w.random() < 0.5) w.stall(one.key, w.below(300));
+        else {
+          hung.add(one.membership.id);
+          if (w.random() < 0.5) w.leave(one.key);
+          else w.crash(one.key);
+        }
+        w.run(4000);
+        relayed += running.filter(
+          ({ alive, membership }) => alive && w.now - membership.beats.lastMulticast > 1000,
+        ).length;
       }
-      w.run(4000);
-      relayed += running.filter(
-        ({ alive, membership }) => alive && w.now - membership.beats.lastMulticast > 1000,
-      ).length;
-    }
-    t.true(relayed > 50, `${relayed}`);
-  });
+      t.true(relayed > 50, `${relayed}`);
+    },
+  );
 }
 
 test('a node that departs and reads no polls still sees that the others know it', (t) => {

@@ -5,6 +5,7 @@
 import test from 'ava';
 import { World, p2pMessages } from './world.js';
 import { chance, createRandom } from '../../../transport/simulation/random.js';
+import { secondTier } from '../../harness/tiers.js';
 
 const timeout = 1000;
 /** By then it has to be over, and for so long it is watched afterwards. */
@@ -57,7 +58,7 @@ function outcomeOf(count: number, seed: number, link: Link): Outcome {
 
 const isCalm = ({ configChanges }: Outcome) => configChanges === 0;
 
-test('a domain settles when two halves see each other through one node only', (t) => {
+secondTier('a domain settles when two halves see each other through one node only', (t) => {
   t.timeout(120_000);
   for (const count of [3, 4, 5]) {
     for (let bridge = 0; bridge < count; bridge++) {
@@ -76,7 +77,7 @@ test('a domain settles when each node sees only its neighbours', (t) => {
   }
 });
 
-test('a domain settles when a single link is gone, in one direction or both', (t) => {
+secondTier('a domain settles when a single link is gone, in one direction or both', (t) => {
   t.timeout(120_000);
   for (let a = 0; a < 4; a++) {
     for (let b = 0; b < 4; b++) {
@@ -90,7 +91,7 @@ test('a domain settles when a single link is gone, in one direction or both', (t
   }
 });
 
-test('a domain settles when one node hears all and none hears it, or the reverse', (t) => {
+secondTier('a domain settles when one node hears all and none hears it, or the reverse', (t) => {
   t.timeout(120_000);
   for (const victim of [0, 1, 4]) {
     for (const mute of [true, false]) {
@@ -100,7 +101,7 @@ test('a domain settles when one node hears all and none hears it, or the reverse
   }
 });
 
-test('a domain settles when random links are gone, each in one direction', (t) => {
+secondTier('a domain settles when random links are gone, each in one direction', (t) => {
   t.timeout(120_000);
   const restless: Outcome[] = [];
   for (let seed = 1; seed <= 40; seed++) {

@@ -5,6 +5,7 @@
 import test from 'ava';
 import { check } from '../../../lib/trace/check.js';
 import type { Traced } from '../../../lib/trace/format.js';
+import { secondTier } from '../../harness/tiers.js';
 import {
   deliver,
   goodOptions,
@@ -38,7 +39,7 @@ test('how the records of different processes are interleaved does not matter', (
   t.deepEqual(other.antecedents, one.antecedents);
 });
 
-test('every prefix of a good trace is good: processes may be killed at any time', (t) => {
+secondTier('every prefix of a good trace is good: processes may be killed at any time', (t) => {
   const records = goodTrace();
   for (let i = 0; i <= records.length; i++) t.deepEqual(check(records.slice(0, i)).violations, [], `${i} records`);
 });

@@ -3,10 +3,11 @@ import test from 'ava';
 import fc from 'fast-check';
 import { Malformed } from '../../../lib/wire/bytes.js';
 import { decodeUtf8, encodeUtf8 } from '../../../lib/wire/utf8.js';
+import { secondTier } from '../../harness/tiers.js';
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-test('the core encodes and decodes text as the platform does, even lone surrogates', (t) => {
+secondTier('the core encodes and decodes text as the platform does, even lone surrogates', (t) => {
   fc.assert(
     fc.property(fc.oneof(fc.string({ unit: 'binary' }), utf16()), (text) => {
       t.deepEqual(encodeUtf8(text), new TextEncoder().encode(text));

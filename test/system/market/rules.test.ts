@@ -10,6 +10,7 @@ import { listing } from '../../../examples/market/objects/listing.js';
 import { order } from '../../../examples/market/objects/order.js';
 import { wallet } from '../../../examples/market/objects/wallet.js';
 import { payments } from '../../../examples/market/payments.js';
+import { secondTier } from '../../harness/tiers.js';
 
 const password = { salt: new Uint8Array(), hash: new Uint8Array() };
 const by = (name: string) => ({ user: { id: name, account: name } });
@@ -48,7 +49,7 @@ test('a checkout that fails changes nothing, and a payment lets it pass', async 
   t.deepEqual(dollars(), [230, 0]);
 });
 
-test('a deleted account trades no more, and all its listings go with their chats', async (t) => {
+secondTier('a deleted account trades no more, and all its listings go with their chats', async (t) => {
   const { ann, sell, buy, dollars } = await twoMembers();
   const titles = Array.from({ length: 120 }, (_, n) => `spoon ${n}`);
   for (const title of titles) await sell(title, 1);

@@ -4,15 +4,16 @@ import test from 'ava';
 import { NotEncodable } from '../../../actors/index.js';
 import { decodeValue, encodeValue } from '../../../actors/codec/values.js';
 import { run } from '../../harness/commands.js';
+import { sweep } from '../../harness/tiers.js';
 import { freshDomain } from '../../harness/waiting.js';
 
 const program = fileURLToPath(new URL('./heavy-traffic.js', import.meta.url));
 
-for (const [how, flags, globals] of [
+for (const [how, flags, globals] of sweep([
   ['without a flag', [], []],
   ['with --expose-gc', ['--expose-gc'], ['gc']],
   ['with --expose-gc-as', ['--expose-gc-as=sweep'], ['sweep']],
-] as const) {
+] as const)) {
   test(`${how}, large messages set no flag of V8 and force no collection`, async (t) => {
     const { stdout } = await run(process.execPath, [...flags, '--trace-gc', program, freshDomain()]);
     t.deepEqual(JSON.parse(/^result (.*)$/m.exec(stdout)?.[1] ?? 'null'), { flags: [], globals });

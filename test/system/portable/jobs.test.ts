@@ -5,6 +5,7 @@ import type { Act } from '../../actors/toolkit/pool/job.js';
 import { startEventProcess } from '../../harness/event-process.js';
 import { isGone } from '../../harness/orphans.js';
 import { stageOf } from '../../harness/stage.js';
+import { sweep } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { lack, runtimes } from './runtimes.js';
 
@@ -23,7 +24,7 @@ async function begin(t: ExecutionContext, runtime: 'bun' | 'deno', isolation: st
   return { program, told, pids, allGone: () => eventually(() => pids.every(isGone), 'the end of the job') };
 }
 
-for (const runtime of ['bun', 'deno'] as const) {
+for (const runtime of sweep(['bun', 'deno'] as const)) {
   for (const isolation of ['process', 'thread']) {
     maybe(`${runtime}, ${isolation}: an aborted job is ended by force, with its programs${lack}`, async (t) => {
       const { program, told, allGone } = await begin(t, runtime, isolation, 'spinWithPrograms');

@@ -3,9 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { ExecutionContext, SerialFn } from 'ava';
+import type { ExecutionContext } from 'ava';
 import { buildSync, version as esbuildVersion } from 'esbuild';
 import { root } from '../../harness/stage.js';
+import type { Declare } from '../../harness/tiers.js';
 
 /** The commit of each release, the newest first. A test compares this with the table in CONTRIBUTING.md. */
 export const commits = {
@@ -43,7 +44,7 @@ export function whyMissing(release: Release): string | undefined {
 }
 
 /** Declares tests that need these releases. Where one is missing they are skipped, and their titles say why. */
-export function needing(test: SerialFn, ...releases: readonly Release[]) {
+export function needing(test: Declare & { readonly skip: Declare }, ...releases: readonly Release[]) {
   const why = releases.map(whyMissing).find(Boolean);
   return (title: string, run: (t: ExecutionContext) => Promise<void>): void =>
     why === undefined ? test(title, run) : test.skip(`${title} (${why})`, run);

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import test, { type ExecutionContext } from 'ava';
 import { freePort } from '../../harness/ports.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
 import type { Order, Report } from './member.js';
 
@@ -54,7 +55,7 @@ test('threads agree over UDP multicast', async (t) => {
 });
 
 // over TCP, because Node.js 20 can abort if a thread is terminated while it receives a datagram
-test('threads lose nothing when one stalls, one is terminated, and a process joins and dies', async (t) => {
+secondTier('threads lose nothing when one stalls, one is terminated, and a process joins and dies', async (t) => {
   const domain = freshDomain();
   const seeds = [await freePort(), await freePort()].map((port) => `127.0.0.1:${port}`);
   const thread = (name: string): Worker => startThread(t, domain, name, ...seeds);

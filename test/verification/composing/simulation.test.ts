@@ -1,14 +1,15 @@
 /** A short form of `npm run verify -- composing`, and a test of its oracle. */
 import test from 'ava';
+import { sweep } from '../../harness/tiers.js';
 import type { Books } from './actor.js';
 import { faultsIn, type Outcome } from './oracle.js';
 import { play } from './run.js';
 
-for (const [seed, hasVoters] of [
+for (const [seed, hasVoters] of sweep([
   [1, true],
   [2, true],
   [10, false],
-] as const) {
+] as const)) {
   test.serial(`npm run verify -- composing${hasVoters ? ' --voters' : ''} --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed, hasVoters);
     t.is(violation, undefined);

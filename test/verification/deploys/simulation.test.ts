@@ -1,12 +1,10 @@
 /** A short form of `npm run verify -- deploys`, and a test of its oracle. */
-import { randomInt } from 'node:crypto';
 import test from 'ava';
+import { sweep } from '../../harness/tiers.js';
 import { faultIn } from './oracle.js';
 import { play } from './run.js';
 
-const first = randomInt(1, 1e9);
-
-for (const seed of [first, first + 1, first + 2]) {
+for (const seed of sweep([1, 2, 3])) {
   test.serial(`npm run verify -- deploys --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);

@@ -20,6 +20,7 @@ import {
   DiskFailed,
 } from '../../../actors/index.js';
 import { testDomain, type TestDomain } from '../../../actors/testkit/index.js';
+import { secondTier } from '../../harness/tiers.js';
 
 type Lines = readonly string[];
 type Shop = TestDomain<GroupRef<string, Lines>>;
@@ -206,7 +207,7 @@ test('an actor goes on once its snapshot is encoded, and the old log counts unti
   t.is((await linesOf(shop))[0], 'tea');
 });
 
-test('by default a log of 100,000 messages is replaced, but not in its first two seconds', async (t) => {
+secondTier('by default a log of 100,000 messages is replaced, but not in its first two seconds', async (t) => {
   let snapshots = 0;
   const snapshot = (lines: Lines): Lines => {
     snapshots += 1;

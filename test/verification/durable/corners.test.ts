@@ -4,6 +4,7 @@ import { spawnReplicated } from '../../../actors/index.js';
 import { nodeId } from '../../../lib/ids.js';
 import { addUnknown, createLedger } from '../../../lib/membership/restart/ledger.js';
 import { phrases } from '../../harness/phrases.js';
+import { sweep } from '../../harness/tiers.js';
 import { confirms, lose, reach, scenario } from './scenario.js';
 
 scenario(
@@ -151,11 +152,11 @@ test('P4: a force does not cover members that went after it, in whichever ledger
   t.deepEqual([4, 5].map(forcedAtAfter), [1, 0]);
 });
 
-for (const [seed, millis] of [
+for (const [seed, millis] of sweep([
   [1, 300],
   [3, 400],
   [4, 400],
-] as const) {
+] as const)) {
   scenario(
     `P6: a late look does not disturb a group that has resumed, seed ${seed}`,
     { nodes: 'b x a c', seed },

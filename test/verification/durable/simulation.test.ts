@@ -1,9 +1,10 @@
 /** A short form of `npm run verify -- durable`, and a test of its oracle. */
 import test from 'ava';
+import { sweep } from '../../harness/tiers.js';
 import { Oracle } from './oracle.js';
 import { play, storyOf } from './run.js';
 
-for (const seed of [1, 2]) {
+for (const seed of sweep([1, 2])) {
   test.serial(`npm run verify -- durable --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);

@@ -4,8 +4,9 @@ import { dispatch, type Ref, spawnStateless, stop } from 'nact';
 import { read, spawnReplicated, multicast } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { hostOf } from '../../../actors/host/registry.js';
+import { secondTier } from '../../harness/tiers.js';
 
-test('twenty nodes that start at once agree through loss, the crash of the oldest and a partition', async (t) => {
+secondTier('twenty nodes that start at once agree through loss, the crash of the oldest and a partition', async (t) => {
   const domain = await testDomain({
     nodes: [],
     network: { loss: 0.05 },
@@ -22,7 +23,7 @@ test('twenty nodes that start at once agree through loss, the crash of the oldes
   t.is(await domain.until(read(domain.node('n19').actors, (sum) => sum)), 14);
 });
 
-test('of twenty nodes on one machine, one goes on alone when all others die at once', async (t) => {
+secondTier('of twenty nodes on one machine, one goes on alone when all others die at once', async (t) => {
   const domain = await testDomain({
     nodes: 20,
     groups: { quorum: 'verified-deaths' },
@@ -70,7 +71,7 @@ test('a message to one actor follows earlier multicasts in many groups', async (
   t.deepEqual(missed, new Array(8).fill(0));
 });
 
-test('idle groups do not delay the new view of another', async (t) => {
+secondTier('idle groups do not delay the new view of another', async (t) => {
   const domain = await testDomain({ spawn: () => undefined });
   counter(domain.node('b').system, 'hot');
   await domain.advance(100);

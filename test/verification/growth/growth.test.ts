@@ -1,6 +1,7 @@
 /** The fit, and that what is counted is plausible in small groups. */
 import test from 'ava';
 import { defaults } from '../../../lib/state/options.js';
+import { secondTier } from '../../harness/tiers.js';
 import { exponentOf } from '../../../bench/fit.js';
 import { measure } from './measure.js';
 
@@ -32,7 +33,7 @@ test('what no power law has gives no exponent', (t) => {
   );
 });
 
-test('two, four and eight members: what is counted is what a group of that size costs', (t) => {
+secondTier('two, four and eight members: what is counted is what a group of that size costs', (t) => {
   const all = [2, 4, 8].map(measure);
   for (const { members, counts } of all) {
     const { one, idle } = counts;

@@ -4,6 +4,7 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { domain as domainOf, DomainRefused, ready } from '../../../actors/index.js';
 import { holdBack, keepLatePackets, rejectInCuts } from '../../harness/simulated-faults.js';
 import { phrases } from '../../harness/phrases.js';
+import { secondTier } from '../../harness/tiers.js';
 import { Site, type Options } from './site.js';
 
 const inMemory = { voters: 3 };
@@ -126,7 +127,7 @@ test('Q5: two voters that crash and restart at new ports go on, if their systems
   t.deepEqual(await site.list('a'), ['first']);
 });
 
-test('Q5: two replacements wait for an operator, and all three say the same', async (t) => {
+secondTier('Q5: two replacements wait for an operator, and all three say the same', async (t) => {
   const site = await Site.written('abc', inMemory);
   site.split('ab', 'cxy');
   await site.form('ab');
@@ -142,7 +143,7 @@ test('Q5: two replacements wait for an operator, and all three say the same', as
   t.deepEqual(await site.list('x'), ['first']);
 });
 
-test('Q5: the ends of all voters that a node knew prove nothing while a voter is missing', async (t) => {
+secondTier('Q5: the ends of all voters that a node knew prove nothing while a voter is missing', async (t) => {
   const site = await Site.written('abc', inMemory);
   site.split('abx', 'c');
   site.start('x');
@@ -182,7 +183,7 @@ test('H4: a new lineage waits for a node without a vote, which may hold later wr
   t.deepEqual(await site.settle('c'), ['first', 'second']);
 });
 
-test('Q6: a voter that has given up its lineage begins no other with a bare majority', async (t) => {
+secondTier('Q6: a voter that has given up its lineage begins no other with a bare majority', async (t) => {
   const site = await Site.written('abcde', { voters: 5 });
   await site.restart('cde');
   await site.domain.until(() => /have founded/.test(site.complaints('b')));
@@ -340,7 +341,7 @@ test('J9: a restarted voter keeps its votes while its peer may have writes', asy
   t.deepEqual(await site.settle('b'), ['second']);
 });
 
-test('J9: a restarted voter gives up a lineage that had no writes', async (t) => {
+secondTier('J9: a restarted voter gives up a lineage that had no writes', async (t) => {
   const site = await twoLineages();
   site.kill('bc');
   site.split();

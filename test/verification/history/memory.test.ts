@@ -5,6 +5,7 @@ import { domain, type GroupsOptions, multicast, read, spawnReplicated } from '..
 import { testDomain } from '../../../actors/testkit/index.js';
 import { lock, sharedMap } from '../../../actors/toolkit/index.js';
 import { cutOnly } from '../../harness/simulated-faults.js';
+import { secondTier } from '../../harness/tiers.js';
 
 /** Three nodes with a map and a list that are not durable, and one write in each. */
 async function three(t: ExecutionContext, groups: Omit<GroupsOptions, 'domain'>) {
@@ -122,7 +123,7 @@ test.serial('after an orderly stop of all, no group in memory waits for a machin
   }
 });
 
-test.serial("the domain's first write counts at a node that has received it and not applied it", async (t) => {
+secondTier.serial("the domain's first write counts at a node that has received it and not applied it", async (t) => {
   let unapplied = 0;
   for (let seed = 1; seed <= 20 && unapplied === 0; seed++) {
     const shop = await testDomain({ seed, nodes: 3, groups: { voters: 3 }, spawn: (system) => sharedMap(system, 'm') });

@@ -2,6 +2,7 @@
 import test from 'ava';
 import { domain as domainOf, DomainRefused, groupRef, multicast, ready } from '../../../actors/index.js';
 import { cutOnly } from '../../harness/simulated-faults.js';
+import { secondTier } from '../../harness/tiers.js';
 import { Site, type Options } from './site.js';
 
 const inMemory = { voters: 3 };
@@ -37,7 +38,7 @@ test('Q1: one of three voters confirms nothing after the domain has shrunk to tw
   t.deepEqual(await site.settle('b'), ['first']);
 });
 
-test('Q1: nodes without a vote take part, and make no majority', async (t) => {
+secondTier('Q1: nodes without a vote take part, and make no majority', async (t) => {
   const site = await Site.written('abcxy', { ...inMemory, weights: { x: 0, y: 0 } });
   await site.write('x', 'by x');
   site.split('axy', 'bc');
@@ -73,7 +74,7 @@ for (const [how, options] of both) {
   });
 }
 
-test('Q2: an empty disk does not vote for the seat of a lost one', async (t) => {
+secondTier('Q2: an empty disk does not vote for the seat of a lost one', async (t) => {
   const site = await Site.written('abc', onDisk);
   site.split('ab', 'c');
   await site.form('ab');
@@ -138,7 +139,7 @@ for (const [how, turns] of [
   });
 }
 
-test('Q4: two voters that stop at once while the third is busy can start without it', async (t) => {
+secondTier('Q4: two voters that stop at once while the third is busy can start without it', async (t) => {
   // the requests race with each other
   for (const seed of [1, 2, 3, 4, 5, 6]) {
     const site = await Site.open('abc', onDisk, {}, seed);
@@ -178,27 +179,30 @@ test('Q5: a process that has lost its memory makes no majority with a node that 
 });
 
 for (const [first = '', second = ''] of ['ab', 'ba']) {
-  test(`Q5: a voter that restarts beside ${first} and then beside ${second} makes no second history`, async (t) => {
-    const site = await Site.written('abc', { voters: 3 });
-    await site.domain.advance(2000);
-    site.split('ac', 'bc');
-    site.kill('c');
-    await site.domain.advance(100);
-    for (const [one = '', other = ''] of [
-      [first, second],
-      [second, first],
-    ]) {
-      site.split(`${one}c`, other);
-      site.start('c');
-      await site.domain.advance(6000);
-      t.false(await site.confirms(one));
+  secondTier(
+    `Q5: a voter that restarts beside ${first} and then beside ${second} makes no second history`,
+    async (t) => {
+      const site = await Site.written('abc', { voters: 3 });
+      await site.domain.advance(2000);
+      site.split('ac', 'bc');
       site.kill('c');
       await site.domain.advance(100);
-    }
-    site.split();
-    site.start('c');
-    t.deepEqual(await site.settle('a'), ['first']);
-  });
+      for (const [one = '', other = ''] of [
+        [first, second],
+        [second, first],
+      ]) {
+        site.split(`${one}c`, other);
+        site.start('c');
+        await site.domain.advance(6000);
+        t.false(await site.confirms(one));
+        site.kill('c');
+        await site.domain.advance(100);
+      }
+      site.split();
+      site.start('c');
+      t.deepEqual(await site.settle('a'), ['first']);
+    },
+  );
 }
 
 test('Q6: two restarted processes that hear the third a little late go on from its state', async (t) => {

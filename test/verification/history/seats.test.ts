@@ -4,6 +4,7 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { domain as domainOf, explain, multicast, read, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { nameOf } from '../../../lib/ids.js';
+import { secondTier } from '../../harness/tiers.js';
 
 test('two such voters resume a durable group without the oldest', async (t) => {
   const domain = await testDomain({
@@ -131,7 +132,7 @@ async function replacedBesideAbsent(name: string) {
 }
 
 for (const remedy of ['the replacement is back', 'an operator forces the domain on']) {
-  test(`Q9: a voter whose seat a replacement has taken loses no write, and waits until ${remedy}`, async (t) => {
+  secondTier(`Q9: a voter whose seat a replacement has taken loses no write, and waits until ${remedy}`, async (t) => {
     const { domain, sum } = await replacedBesideAbsent('x');
     const { system, actors } = domain.node('b');
     const { status, waiting } = explain(actors);
@@ -144,8 +145,11 @@ for (const remedy of ['the replacement is back', 'an operator forces the domain 
   });
 }
 
-test("Q9: a replacement with the lost voter's name leaves the absent voter its seat, so nothing waits", async (t) => {
-  const { domain, sum } = await replacedBesideAbsent('e');
-  t.is(await sum(), 4);
-  domain.stop();
-});
+secondTier(
+  "Q9: a replacement with the lost voter's name leaves the absent voter its seat, so nothing waits",
+  async (t) => {
+    const { domain, sum } = await replacedBesideAbsent('e');
+    t.is(await sum(), 4);
+    domain.stop();
+  },
+);

@@ -1,5 +1,6 @@
 /** The short form of `npm run verify -- history`, and two courses that chance finds only now and then. */
 import test, { type ExecutionContext } from 'ava';
+import { sweep } from '../../harness/tiers.js';
 import { excuses } from './excuses.js';
 import { only } from './facts.js';
 import { leaseFaults } from './faults.js';
@@ -78,7 +79,7 @@ function expectOneHistory(t: ExecutionContext, played: Played): void {
   t.true(only(played.world.facts, 'wrote').length > 0);
 }
 
-for (const setup of ['minimum', 'voters'] as const) {
+for (const setup of sweep(['voters', 'minimum'] as const)) {
   for (const [title, course] of Object.entries(courses)) {
     test.serial(`one history with ${setup}: ${title}`, async (t) => {
       expectOneHistory(t, await play(2, { ...plain, setup, fixedNames: true }, course));

@@ -15,6 +15,7 @@ import {
 } from '../../../actors/index.js';
 import { boardAt, type boardProps, bustle, partition, formed, healed, office, pin, viewAt } from './board.js';
 import type { NetworkRule } from '../../../transport/simulation/network.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 
 test('two sides go on, say that they are parts, and merge once', async (t) => {
   const domain = await office(5);
@@ -46,26 +47,29 @@ test('a component that has written nothing is merged too', async (t) => {
   t.deepEqual(await healed(domain), ['', 1]);
 });
 
-for (const components of [
+for (const components of sweep([
   ['abc', 'de'],
   ['ab', 'cde'],
-]) {
-  test(`X5: repeated cuts into ${components.join(' and ')} under load lose nothing, keep each sender's order and merge once each`, async (t) => {
-    const domain = await office(5, {}, { network: { delay: [5, 30], loss: 0.02 } });
-    const notes: string[] = [];
-    for (let round = 0; round < 2; round++) {
-      domain.partition(...components.map((component) => [...component]));
-      await bustle(domain, notes, 4000);
-      domain.heal();
-      await bustle(domain, notes, 1500);
-      t.deepEqual(await healed(domain), [[...notes].sort().join(' '), round + 1]);
-    }
-    const board = await boardAt(domain, 'a');
-    for (const { name } of domain.nodes) {
-      const own = (all: string[]) => all.filter((note) => note.startsWith(name));
-      t.deepEqual(own(board.notes), own(notes));
-    }
-  });
+])) {
+  secondTier(
+    `X5: repeated cuts into ${components.join(' and ')} under load lose nothing, keep each sender's order and merge once each`,
+    async (t) => {
+      const domain = await office(5, {}, { network: { delay: [5, 30], loss: 0.02 } });
+      const notes: string[] = [];
+      for (let round = 0; round < 2; round++) {
+        domain.partition(...components.map((component) => [...component]));
+        await bustle(domain, notes, 4000);
+        domain.heal();
+        await bustle(domain, notes, 1500);
+        t.deepEqual(await healed(domain), [[...notes].sort().join(' '), round + 1]);
+      }
+      const board = await boardAt(domain, 'a');
+      for (const { name } of domain.nodes) {
+        const own = (all: string[]) => all.filter((note) => note.startsWith(name));
+        t.deepEqual(own(board.notes), own(notes));
+      }
+    },
+  );
 }
 
 test('what is under way at the partition is delivered, with its receipts, replies and flushes', async (t) => {
@@ -118,7 +122,7 @@ test('nodes join at both sides, and one that has joined brings the state back al
   t.deepEqual(await healed(domain), ['a1 c1 x1 y1', 1]);
 });
 
-test('a component is cut again, and its parts merge while the majority is still away', async (t) => {
+secondTier('a component is cut again, and its parts merge while the majority is still away', async (t) => {
   const domain = await office(7);
   await partition(domain, 'abcd', 'efg');
   await partition(domain, 'abcd', 'ef', 'g');
@@ -128,7 +132,7 @@ test('a component is cut again, and its parts merge while the majority is still 
   t.deepEqual(await healed(domain), ['e1 g1', 1]);
 });
 
-test('a partition at any moment of the merge loses nothing', async (t) => {
+secondTier('a partition at any moment of the merge loses nothing', async (t) => {
   for (let millis = 60; millis < 700; millis += 90) {
     const domain = await office(5, {}, { network: { delay: [5, 15] } });
     await partition(domain, 'abc', 'de');
@@ -145,7 +149,7 @@ test('a partition at any moment of the merge loses nothing', async (t) => {
   }
 });
 
-test('sites that have started apart merge once when they meet', async (t) => {
+secondTier('sites that have started apart merge once when they meet', async (t) => {
   const domain = await office(3, {}, { network: { delay: [5, 30] } });
   domain.start('x');
   domain.start('y');

@@ -4,10 +4,11 @@ import { brotliDecompressSync } from 'node:zlib';
 import test from 'ava';
 import { check } from '../../../lib/trace/check.js';
 import type { Traced } from '../../../lib/trace/format.js';
+import { sweep } from '../../harness/tiers.js';
 import { excuses } from './excuses.js';
 import { play, storyOf } from './run.js';
 
-for (const seed of [14, 6020]) {
+for (const seed of sweep([14, 6020])) {
   test.serial(`npm run verify -- cuts --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);

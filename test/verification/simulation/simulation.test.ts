@@ -2,6 +2,7 @@
  * A short run of the simulator, and that a seed is all it takes to play a run again.
  */
 import test from 'ava';
+import { secondTier } from '../../harness/tiers.js';
 import { libraryChecker, libraryCore } from './library.js';
 import { cutKinds } from './plan.js';
 import { run } from './run.js';
@@ -38,7 +39,7 @@ test('a seed gives the same trace, byte for byte, each time', (t) => {
     t.deepEqual(play({ seed, twice: true }).result.violations, [], `seed ${seed}`);
 });
 
-test('seeds give different traces', (t) => {
+secondTier('seeds give different traces', (t) => {
   const lengths = seeds(1, 5).map((seed) => run(seed, libraryCore, libraryChecker).result.records);
   t.true(new Set(lengths).size > 1);
 });

@@ -2,6 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { explain, multicast, read } from '../../../actors/index.js';
 import type { DiskCall, SimulatedDisk } from '../../../actors/testkit/disk.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { openShop, timeout, viewCount, warnings, write, type Shop, type Written } from './writing.js';
 
 /** Checks that all members are back, and that what was confirmed outlasts a power cut. */
@@ -25,9 +26,9 @@ const calls: Record<string, (call: DiskCall) => boolean> = {
   'sync of a directory': ({ path }) => !path.includes('.log'),
 };
 
-for (const name of ['a', 'c']) {
+for (const name of sweep(['a', 'c'])) {
   for (const [call, fits] of Object.entries(calls)) {
-    test(`the others take writes again when a ${call} hangs at ${name}`, async (t) => {
+    secondTier(`the others take writes again when a ${call} hangs at ${name}`, async (t) => {
       // the small backlog makes the member stop all senders, and itself
       const shop = await openShop({ snapshotEvery: 10, limits: { backlogBytesMax: 30 } });
       const views = viewCount(shop);
@@ -43,7 +44,7 @@ for (const name of ['a', 'c']) {
   }
 }
 
-test('the others take writes again when the file of a snapshot hangs', async (t) => {
+secondTier('the others take writes again when the file of a snapshot hangs', async (t) => {
   const shop = await openShop({ snapshotEvery: 10, limits: { backlogBytesMax: 30 } });
   const disk = shop.disk('a') as SimulatedDisk;
   const release = disk.hold(({ path }) => disk.files().includes(path) && path.endsWith('.draft'));
@@ -109,7 +110,7 @@ for (const [name, behindMax] of [
   ['a', 100],
   ['c', 500],
 ] as const) {
-  test(`with behindMax ${behindMax}, the slow disk of ${name} stays out until it is quick`, async (t) => {
+  secondTier(`with behindMax ${behindMax}, the slow disk of ${name} stays out until it is quick`, async (t) => {
     const shop = await openShop({ limits: { behindMax } });
     const others = ['a', 'b', 'c'].filter((each) => each !== name);
     shop.disk(name).syncDelay = [300, 300];

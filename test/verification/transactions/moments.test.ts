@@ -1,5 +1,6 @@
 /** Moments that random faults meet too seldom for a short run. */
 import test, { type ExecutionContext } from 'ava';
+import { sweep } from '../../harness/tiers.js';
 import { spawnBank, started, transfer } from '../../actors/objects/atomic/bank.js';
 
 /** Only the node `a` holds the keys with x, and only `b` those with y. So a fault strikes either root or participant. */
@@ -37,10 +38,10 @@ for (const [what, amount] of [
   });
 }
 
-for (const [role, slow] of [
+for (const [role, slow] of sweep([
   ['root', 'a'],
   ['participant', 'b'],
-] as const) {
+] as const)) {
   test.serial(`all lose power while the ${role} has a slow disk, and a transfer is whole or absent`, async (t) => {
     const { domain, atomic, balances, expectRest } = await startedApart(t);
     // a power loss may keep what is not synced, so each moment comes several times

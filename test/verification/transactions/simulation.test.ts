@@ -1,5 +1,6 @@
 /** A short form of `npm run verify -- transactions`. */
 import test from 'ava';
+import { secondTier } from '../../harness/tiers.js';
 import { play, type World } from './run.js';
 import { callOf, type Script, scriptOf, type Step } from './scripts.js';
 
@@ -50,7 +51,7 @@ test.serial('npm run verify -- transactions --seed 11', async (t) => {
   t.is((await play(11)).violation, undefined);
 });
 
-test.serial('npm run verify -- transactions --seed 12', async (t) => {
+secondTier.serial('npm run verify -- transactions --seed 12', async (t) => {
   const { world, violation } = await play(12);
   t.is(violation, undefined);
   for (const how of ['call', 'keyed', 'nested', 'send', 'timer'])

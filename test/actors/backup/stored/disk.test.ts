@@ -8,6 +8,7 @@ import type { Volume } from '../../../../actors/store/volume.js';
 import { openStore } from '../../../../actors/store/volumes/store.js';
 import { run, runCli } from '../../../harness/commands.js';
 import { cli } from '../../../harness/stage.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { lastBackup, newFolder, restoreAnew } from '../office.js';
 import { chat, contentsOf, filesBelow, keys, line, lineCount, printedRooms, startIn } from './kit.js';
 
@@ -28,7 +29,7 @@ async function changeVolume(path: string, change: (volume: Volume) => unknown): 
   await store.close();
 }
 
-test.serial('it prints stored objects with their timers and collections, and changes nothing', async (t) => {
+secondTier.serial('it prints stored objects with their timers and collections, and changes nothing', async (t) => {
   const { folder, directory } = await restored(t);
   const before = contentsOf(directory);
   const printed = await printedRooms(t, directory);
@@ -48,7 +49,7 @@ test.serial('it prints stored objects with their timers and collections, and cha
   t.deepEqual(contentsOf(directory), before);
 });
 
-test.serial('it names a damaged store and a volume that does not fit', async (t) => {
+secondTier.serial('it names a damaged store and a volume that does not fit', async (t) => {
   const { directory } = await restored(t);
   // opening turns the engine's log into a table
   await changeVolume(storeIn(directory), () => undefined);
@@ -75,7 +76,7 @@ test.serial('it names a damaged store and a volume that does not fit', async (t)
   }
 });
 
-test.serial('a running node is not taken for damage', async (t) => {
+secondTier.serial('a running node is not taken for damage', async (t) => {
   const { directory } = await restored(t);
   const { rooms, counts } = startIn(t, [directory])[0]!;
   await counts();
@@ -101,7 +102,7 @@ function runAsUser(...args: string[]) {
   return run('setpriv', ['--bounding-set=-all', '--inh-caps=-all', process.execPath, cli, ...args]);
 }
 
-test.serial('read-only files are read, and a restore need not list the parent of its target', async (t) => {
+secondTier.serial('read-only files are read, and a restore need not list the parent of its target', async (t) => {
   const folder = await lastBackup(t, await chat(t));
   const parent = newFolder(t);
   const target = join(parent, 'shop');

@@ -1,4 +1,4 @@
-/** More seeds than lives.test.ts has. */
+/** More seeds than lives.second.ts has. */
 import test from 'ava';
 import { checkLives } from './lives.js';
 

@@ -5,6 +5,7 @@ import { hostOf } from '../../../../actors/host/registry.js';
 import { homeIn, under } from '../../../../actors/objects/collections/layout.js';
 import { operatorWithin } from '../../../../actors/operating/admin-endpoint.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { lastBackup } from '../office.js';
 import { chat, filesBelow, roomsIn } from './kit.js';
 
@@ -30,8 +31,8 @@ test.serial('preparing needs the right to take a backup, and pinning needs a hol
   t.is((await pin()).logs.length, 1);
 });
 
-for (const place of ['volumes', 'snapshots']) {
-  test.serial(`a dead mark in ${place} names no row`, async (t) => {
+for (const place of sweep(['volumes', 'snapshots'])) {
+  secondTier.serial(`a dead mark in ${place} names no row`, async (t) => {
     const domain = await (place === 'volumes'
       ? chat(t)
       : testDomain({ nodes: 1, groups: { directory: 'data' }, spawn: (system) => roomsIn(system) }));

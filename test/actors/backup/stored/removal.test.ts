@@ -11,6 +11,7 @@ import { Splits } from '../../../../actors/sharding/node/splits.js';
 import { partingShard } from '../../../../actors/store/keeping/stored-state.js';
 import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
 import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { eventually } from '../../../harness/waiting.js';
 import { never } from '../../objects/scripted.js';
 import { lastBackup, restoreAnew, startRestored } from '../office.js';
@@ -163,7 +164,7 @@ for (const remedy of ['nothing', 'failed.remove', 'another removal']) {
   });
 }
 
-test.serial('a backup waits for an erasing that takes seconds', async (t) => {
+secondTier.serial('a backup waits for an erasing that takes seconds', async (t) => {
   const domain = await shop(t);
   await domain.until(
     Promise.all(Array.from({ length: 5000 }, (_, n) => keyed(domain, `${n}`).put(`a private item ${n}`))),
@@ -191,7 +192,7 @@ async function erasingSlowly(t: ExecutionContext, results: number, millis: numbe
   return domain;
 }
 
-test.serial('a backup waits beyond its time while the erasing goes on', async (t) => {
+secondTier.serial('a backup waits beyond its time while the erasing goes on', async (t) => {
   t.deepEqual(secretsBelow(await lastBackup(t, await erasingSlowly(t, 2100, 1500), { wait: 500 })), []);
 });
 
@@ -212,17 +213,17 @@ async function erasingInSplit(t: ExecutionContext) {
   return domain;
 }
 
-test.serial('a backup does not wait for the end of a split whose child erases', async (t) => {
+secondTier.serial('a backup does not wait for the end of a split whose child erases', async (t) => {
   t.deepEqual(secretsBelow(await lastBackup(t, await erasingInSplit(t), { wait: 500 })), []);
 });
 
-test.serial('a backup without that child fails, and names the split', async (t) => {
+secondTier.serial('a backup without that child fails, and names the split', async (t) => {
   await t.throwsAsync(lastBackup(t, await erasingInSplit(t), { wait: 500, without: ['rooms+1of2'] }), {
     message: /is splitting, and has results of removed objects/,
   });
 });
 
-test.serial('a backup in a split lacks what the child has removed, and has all else', async (t) => {
+secondTier.serial('a backup in a split lacks what the child has removed, and has all else', async (t) => {
   const domain = await chat(t, 2);
   const { system, actors } = domain.node('a');
   const room = actors.of(keys.map((key) => `a private ${key}`).find((key) => actors.shardOf(key) === 1)!);
@@ -251,7 +252,7 @@ test.serial('a backup in a split lacks what the child has removed, and has all e
   t.is(await nodes[1]!.rooms.count(), keys.length);
 });
 
-test.serial('a removed object leaves all files within an hour, with its key, events and results', async (t) => {
+secondTier.serial('a removed object leaves all files within an hour, with its key, events and results', async (t) => {
   const domain = await chat(t);
   const disk = domain.disk('a') as SimulatedDisk;
   const secrets = (part = '') =>

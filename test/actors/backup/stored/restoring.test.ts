@@ -14,6 +14,7 @@ import { restOf } from '../../../../actors/store/tablets/pages.js';
 import type { KeyRange, Row } from '../../../../actors/store/volume.js';
 import { run, runCli } from '../../../harness/commands.js';
 import { cli } from '../../../harness/stage.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { eventually } from '../../../harness/waiting.js';
 import { lastRelease, needing } from '../../../system/processes/release.js';
 import { upgraded } from '../../deploying/last-release.js';
@@ -33,7 +34,7 @@ import {
   tabletsAt,
 } from './kit.js';
 
-test.serial('restored machines keep their own volumes, and a backup of them under load is whole', async (t) => {
+secondTier.serial('restored machines keep their own volumes, and a backup of them under load is whole', async (t) => {
   const folder = await lastBackup(t, await chat(t));
   let last = {};
   const first = await restoreAnew(t, folder, { onProgress: (progress) => (last = progress) });
@@ -62,7 +63,7 @@ test.serial('restored machines keep their own volumes, and a backup of them unde
     t.true(printed.includes(JSON.stringify({ event: 'object', key, version: 0, state: restored[i] })), key);
 });
 
-needing(test.serial, lastRelease)(
+needing(secondTier.serial, lastRelease)(
   'an old type of 64 groups is packed with its volumes and its last messages',
   async (t) => {
     const old = await upgraded({
@@ -92,7 +93,7 @@ needing(test.serial, lastRelease)(
   },
 );
 
-test.serial('a file of rows that is not whole is named, and nothing is restored', async (t) => {
+secondTier.serial('a file of rows that is not whole is named, and nothing is restored', async (t) => {
   const folder = await lastBackup(t, await chat(t));
   const [file = '', other = ''] = filesBelow(folder).filter((path) => path.endsWith('.pages'));
   const whole = readFileSync(file);
@@ -144,7 +145,7 @@ test.serial('no node starts on a restore that has not ended, and a signal remove
   t.false(existsSync(target));
 });
 
-test.serial('without the engine a backup can be read, and a restore refuses before it writes', async (t) => {
+secondTier.serial('without the engine a backup can be read, and a restore refuses before it writes', async (t) => {
   const folder = await lastBackup(t, await chat(t));
   const preload = 'data:text/javascript,import c from "node:child_process";import m from "node:module";';
   const noChildren = `${preload}c.fork=c.spawn=()=>{throw new Error("no children")};m.syncBuiltinESMExports()`;

@@ -12,12 +12,13 @@ import { emptyTablet, Tablets } from '../../../../actors/store/tablets/tablets.j
 import type { Page, Row } from '../../../../actors/store/volume.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { DiskFailed } from '../../../../actors/types/disk-failed.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { lastBackup } from '../office.js';
 import { type Chat, chat, filesBelow, keys, lineCount, printedRooms, roomsIn } from './kit.js';
 
-for (const place of ['volumes', 'snapshots']) {
+for (const place of sweep(['volumes', 'snapshots'])) {
   for (const lines of [3, 40_000]) {
-    test.serial(`a removed room of ${lines} lines in ${place} is in no file of the next backup`, async (t) => {
+    secondTier.serial(`a removed room of ${lines} lines in ${place} is in no file of the next backup`, async (t) => {
       const small = { nodes: 1, groups: { directory: 'data' } };
       const domain = await (place === 'volumes'
         ? chat(t)
@@ -55,8 +56,8 @@ function tapPages(domain: Chat, change: (page: Page<Row>, node: string) => Page<
 
 const withoutRow = (page: Page<Row>): Page<Row> => ({ ...page, items: page.items.slice(1) });
 
-for (const fault of ['hides a row', 'cannot read', 'dies']) {
-  test.serial(`another holder serves if one ${fault}`, async (t) => {
+for (const fault of sweep(['hides a row', 'cannot read', 'dies'])) {
+  secondTier.serial(`another holder serves if one ${fault}`, async (t) => {
     const domain = await chat(t, 3);
     const asked = new Set<string>();
     tapPages(domain, (page, node) => {
@@ -80,7 +81,7 @@ for (const fault of ['hides a row', 'cannot read', 'dies']) {
   });
 }
 
-test.serial('it fails if all holders have damaged rows', async (t) => {
+secondTier.serial('it fails if all holders have damaged rows', async (t) => {
   const domain = await chat(t);
   tapPages(domain, withoutRow);
   await t.throwsAsync(lastBackup(t, domain), { message: /sends damaged rows of 'rooms\+0of2'/ });

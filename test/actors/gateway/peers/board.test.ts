@@ -2,6 +2,7 @@
 import ava from 'ava';
 import { environment, leaveDomain, readiness } from '../../../../actors/index.js';
 import { peersOf } from '../../../../actors/gateway/peers/peers.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { complaints, entry, gateways, shown, Tab } from './gateways.js';
 
 const test = ava.serial;
@@ -17,7 +18,7 @@ test('the first list of a new gateway is whole and sorted', async (t) => {
   t.is(peersOf(environment(kit.node('c').system)), c);
 });
 
-test('a page that moves does not flicker, and goes with its last hold', async (t) => {
+secondTier('a page that moves does not flicker, and goes with its last hold', async (t) => {
   const { kit, a, b, c } = await gateways(t);
   let changes = 0;
   c.board.changes('hall').subscribe(() => changes++);
@@ -97,7 +98,7 @@ test('holds go with a crash, and linger after a leave, which nothing holds up', 
   t.deepEqual(await kit.until(leaveDomain(kit.node('a').system, { report: true })), []);
 });
 
-test('floods coalesce and take bounded memory', async (t) => {
+secondTier('floods coalesce and take bounded memory', async (t) => {
   const { kit, a, b } = await gateways(t);
   a.board.hold('hall', entry('ann'));
   await shown(kit, b);

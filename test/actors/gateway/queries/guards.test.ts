@@ -2,6 +2,7 @@
 import test from 'ava';
 import { readQuery } from '../../../../actors/client/index.js';
 import { expose } from '../../../../actors/gateway/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { gives, outcomeOf, startShop, textOf, Watched } from './shop.js';
 
 test('pages are as if the hidden objects did not exist', async (t) => {
@@ -34,7 +35,7 @@ test('only true from allow shows an item', async (t) => {
   await gives(t, '', clientOf('ann').orders, 'mine');
 });
 
-test('a page skips a thousand hidden objects at most, and its cursor leads on', async (t) => {
+secondTier('a page skips a thousand hidden objects at most, and its cursor leads on', async (t) => {
   const [{ orders, clientOf, hooks }] = await startShop(t);
   await Promise.all(Array.from({ length: 1010 }, (_, at) => orders.of(`b${at}`).place('bob', at)));
   await orders.of('a').place('ann', 2000);
@@ -168,7 +169,7 @@ test('a list outlasts a watch that throws, and an allow that throws behind the p
   t.is(await outcomeOf(clientOf('ann').orders, 'all'), 'failed');
 });
 
-test('large hidden states make a page short, and its cursor leads past them', async (t) => {
+secondTier('large hidden states make a page short, and its cursor leads past them', async (t) => {
   const [{ orders, clientOf }] = await startShop(t);
   await Promise.all(
     Array.from({ length: 120 }, async (_, at) => {

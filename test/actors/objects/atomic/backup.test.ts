@@ -4,6 +4,7 @@ import { explain } from '../../../../actors/index.js';
 import { lastRelease, needing } from '../../../system/processes/release.js';
 import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
 import { phrases } from '../../../harness/phrases.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { apart } from './apart.js';
 import { delayPins, expectWhole, underLoad } from './backups.js';
 import { spawnServices } from './services.js';
@@ -16,7 +17,7 @@ needing(test.serial, lastRelease)('the participants pin late, and have no effect
   await expectWhole(t, await lastBackup(t, domain), confirmed);
 });
 
-test.serial('without the type of the root, a restore frees the locks and logs what is in doubt', async (t) => {
+secondTier.serial('without the type of the root, a restore frees the locks and logs what is in doubt', async (t) => {
   const { domain: first, begin, spawned } = await apart(t, true);
   await begin(2000);
   // the shop commits, and the carrier keeps its intent
@@ -41,7 +42,7 @@ test.serial('without the type of the root, a restore frees the locks and logs wh
   }
 });
 
-test.serial('without the type of a participant, a restore has the transaction in all others', async (t) => {
+secondTier.serial('without the type of a participant, a restore has the transaction in all others', async (t) => {
   const { domain: first, begin } = await apart(t, true);
   await begin(2000);
   first.crash('c');
@@ -58,7 +59,7 @@ test.serial('without the type of a participant, a restore has the transaction in
   t.deepEqual(explain(actors.buyers).waiting, []);
 });
 
-test.serial('a restored participant waits for a root that the backup has', async (t) => {
+secondTier.serial('a restored participant waits for a root that the backup has', async (t) => {
   const { domain: first, begin } = await apart(t, true);
   await begin(9000);
   const { directory } = await restoreAnew(t, await lastBackup(t, first));

@@ -3,6 +3,7 @@ import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { ask, multicast, read } from '../../../../actors/index.js';
 import { callAs, defineObject, emitted, spawnObjects } from '../../../../actors/objects/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { coldProps } from '../cold/rows.js';
 import { domainOf, fail, never, outcomes, seen, upTo } from '../scripted.js';
 import { type Script, script, spawnBank, started, transfer } from './bank.js';
@@ -209,7 +210,7 @@ test('an error that is awaited late fails nothing', async (t) => {
 });
 
 for (const paid of [0, 1]) {
-  test(`a send that has failed after ${paid} effects, and then becomes atomic`, async (t) => {
+  secondTier(`a send that has failed after ${paid} effects, and then becomes atomic`, async (t) => {
     const program = (atomic: string[]) => (system: Ref<never>, node: string) => {
       const { of } = spawnBank(system, node);
       const order = defineObject({

@@ -1,6 +1,7 @@
 /** Transactions neither deadlock nor starve, and crashes leave no lock. */
 import test from 'ava';
 import { read } from '../../../../actors/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { never, upTo } from '../scripted.js';
 import { type Script, script, started, transfer } from './bank.js';
 
@@ -103,7 +104,7 @@ for (const [wait, millis, passingMax] of [
   });
 }
 
-test('a seed repeats its run, although the ids of attempts are random', async (t) => {
+secondTier('a seed repeats its run, although the ids of attempts are random', async (t) => {
   const play = async (): Promise<string[]> => {
     const { domain, atomic, coordinatorOf } = await started(t, { durable: true });
     const victim = await coordinatorOf('x1');
@@ -148,7 +149,7 @@ test('the locks of a run that is lost with its caller become free', async (t) =>
 });
 
 for (const key of ['x', 'y']) {
-  test(`a transfer commits once, whenever the coordinator of ${key} crashes`, async (t) => {
+  secondTier(`a transfer commits once, whenever the coordinator of ${key} crashes`, async (t) => {
     const { domain, atomic, balances, coordinatorOf, expectRest } = await started(t, { durable: true });
     await domain.until(atomic('x', transfer('y', 0)));
     const since = domain.now;

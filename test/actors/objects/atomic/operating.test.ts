@@ -1,4 +1,5 @@
 /** Transactions among processes with different types, with lost shards, and as operators see them. */
+// @alone because it sets OpenTelemetry's global context
 import { context } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
@@ -7,6 +8,7 @@ import { Registry } from 'prom-client';
 import { explain, read, sendTo } from '../../../../actors/index.js';
 import { instrument } from '../../../../actors/telemetry/index.js';
 import { registerMetrics } from '../../../../actors/telemetry/prometheus.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { outcomes, upTo } from '../scripted.js';
 import { apart, giveUpRoot } from './apart.js';
 import { type Script, script, started, transfer } from './bank.js';
@@ -32,7 +34,7 @@ test('a process that authorize keeps from the root says so, and still hears the 
   t.is(await domain.until(carriers.of('k').add(0)), 1);
 });
 
-test('a message takes another process if the root refuses the first that passes it on', async (t) => {
+secondTier('a message takes another process if the root refuses the first that passes it on', async (t) => {
   const { domain, carriers } = await apart(t, false, {
     authorize: (request) => request.kind !== 'request' || request.group !== 'buyers' || request.node.name !== 'd',
   });
@@ -46,34 +48,37 @@ test('a message takes another process if the root refuses the first that passes 
 });
 
 for (const isLost of [true, false]) {
-  test(`after a split and a full restart, a root that was ${isLost ? 'given up leaves' : 'kept leaves no'} doubt`, async (t) => {
-    const { domain, buyers } = await apart(t, true);
-    // the split moves this key to the new group
-    const key = upTo(9)
-      .map(String)
-      .find((each) => buyers.shardOf(each) === 1)!;
-    const root = isLost ? 'e' : 'a';
-    void buyers.of(key).pay(9000).catch(String);
-    await domain.advance(500);
-    await domain.leave('d');
-    for (const node of ['f', 'g']) await domain.join(node);
-    for (const node of ['c', 'a']) domain.crash(node);
-    const next = domain.start(root).actors.buyers;
-    await domain.until(next.ready(), 90_000);
-    if (isLost) await domain.until(next.giveUp(1));
-    await domain.until(next.split(1));
-    for (const node of [root, 'b', 'f', 'g']) domain.crash(node);
-    for (const node of [root, 'b', 'c', 'f', 'g']) domain.start(node);
-    const { carriers } = domain.node('c').actors;
-    t.is(await domain.until(carriers.of(key).add(0)), 0);
-    await domain.advance(200);
-    t.is(/in doubt.*carriers.of/.test(explain(carriers).waiting.join()), isLost);
-  });
+  secondTier(
+    `after a split and a full restart, a root that was ${isLost ? 'given up leaves' : 'kept leaves no'} doubt`,
+    async (t) => {
+      const { domain, buyers } = await apart(t, true);
+      // the split moves this key to the new group
+      const key = upTo(9)
+        .map(String)
+        .find((each) => buyers.shardOf(each) === 1)!;
+      const root = isLost ? 'e' : 'a';
+      void buyers.of(key).pay(9000).catch(String);
+      await domain.advance(500);
+      await domain.leave('d');
+      for (const node of ['f', 'g']) await domain.join(node);
+      for (const node of ['c', 'a']) domain.crash(node);
+      const next = domain.start(root).actors.buyers;
+      await domain.until(next.ready(), 90_000);
+      if (isLost) await domain.until(next.giveUp(1));
+      await domain.until(next.split(1));
+      for (const node of [root, 'b', 'f', 'g']) domain.crash(node);
+      for (const node of [root, 'b', 'c', 'f', 'g']) domain.start(node);
+      const { carriers } = domain.node('c').actors;
+      t.is(await domain.until(carriers.of(key).add(0)), 0);
+      await domain.advance(200);
+      t.is(/in doubt.*carriers.of/.test(explain(carriers).waiting.join()), isLost);
+    },
+  );
 }
 
-test('giving up a lost root frees its locks, and logs what is in doubt', (t) => giveUpRoot(t, false));
+secondTier('giving up a lost root frees its locks, and logs what is in doubt', (t) => giveUpRoot(t, false));
 
-test('a root that comes back with its disk leaves no doubt', async (t) => {
+secondTier('a root that comes back with its disk leaves no doubt', async (t) => {
   const { domain, carriers, begin, waits } = await apart(t, true);
   await begin(5000);
   await domain.leave('d');
@@ -130,7 +135,7 @@ test('the spans of inner calls nest under the atomic call', async (t) => {
     t.is(spans[i]?.parentSpanContext?.spanId, outer.spanContext().spanId);
 });
 
-test('decided sends pass the limit of the outbox', async (t) => {
+secondTier('decided sends pass the limit of the outbox', async (t) => {
   const { domain, atomic, balances } = await started(t, { shards: 1 }, { nodes: ['a', 'z'] });
   const absent = { [sendTo]: (message: Uint8Array) => ({ group: 'absent', message }) };
   const send = script((ctx) => (ctx.send(absent, new Uint8Array(3_000_000)), ++ctx.state));

@@ -4,6 +4,7 @@ import { firstValueFrom, from, toArray } from 'rxjs';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { read } from '../../../../actors/index.js';
 import { type ObjectProps, watch, watchRange } from '../../../../actors/objects/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { never, outcomes, seen, upTo } from '../scripted.js';
 import { type Here, script, started, transfer } from './bank.js';
 
@@ -45,7 +46,7 @@ test('each kind of read waits for a decided transaction, and holds up no other k
   for (const look of looks) t.deepEqual(await domain.until(look), [101, 101, 101, 101, [[101, 'paid']], 1, ['y']]);
 });
 
-test('the wait of a read is bounded, and a plain one ends when its node is wedged', async (t) => {
+secondTier('the wait of a read is bounded, and a plain one ends when its node is wedged', async (t) => {
   const { domain, others } = await decided(t, { timeLimit: 1000, timeout: 20_000 });
   const node = others[0]!;
   const { of } = node.actors;
@@ -63,7 +64,7 @@ test('the wait of a read is bounded, and a plain one ends when its node is wedge
   t.deepEqual(await domain.until(look(), 10), [100, true]);
 });
 
-test('a new watcher that waits outlasts the exclusion of its node', async (t) => {
+secondTier('a new watcher that waits outlasts the exclusion of its node', async (t) => {
   const { domain, of, release } = await decided(t);
   const { id } = domain.node('z');
   const states = seen(watch(of('y')));
@@ -105,7 +106,7 @@ test('transactions count and watch what they and others have locked', async (t) 
   for (const call of calls) t.deepEqual(await domain.until(call, 1000), [0, 100]);
 });
 
-test('reads and watchers keep up with a stream of transactions', async (t) => {
+secondTier('reads and watchers keep up with a stream of transactions', async (t) => {
   const { domain, of, atomic } = await started(t);
   let confirmed = 100;
   let isOver = false;

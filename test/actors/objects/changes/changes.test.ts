@@ -19,6 +19,7 @@ import { testObject } from '../../../../actors/testkit/index.js';
 import { domainOf } from '../scripted.js';
 import { refusalOf } from '../../../../actors/gateway/refusals.js';
 import { phrases } from '../../../harness/phrases.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 
 const groups = { directory: 'data' };
 const atOnce = { atOnce: true };
@@ -310,8 +311,8 @@ function routed(upgradeBroken?: (old: number) => unknown) {
 
 const faults: Record<string, () => void> = { throws: refuse, 'gives nothing': () => undefined };
 
-for (const [fault, upgrade] of Object.entries(faults))
-  test(`timers and sends wait for another object whose upgrade ${fault}`, async (t) => {
+for (const [fault, upgrade] of sweep(Object.entries(faults)))
+  secondTier(`timers and sends wait for another object whose upgrade ${fault}`, async (t) => {
     const domain = await domainOf(t, { nodes: 1, groups, spawn: routed() });
     const of = (key: string) => domain.node('a').actors.of(key);
     await domain.until(of('broken').up());

@@ -8,6 +8,7 @@ import { defineObject, type ObjectProps, spawnObjects } from '../../../../actors
 import { askingAt } from '../../operating/asking.js';
 import { domainOf } from '../scripted.js';
 import { phrases } from '../../../harness/phrases.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 
 const till = defineObject({
   version: 1,
@@ -82,12 +83,12 @@ async function started(t: ExecutionContext, holders = ['a'], right: Program = ti
   };
 }
 
-for (const [title, wrong, cause] of [
+for (const [title, wrong, cause] of sweep([
   ['a lower version', tills({}, 'tills', 0), /at a .*start the newer program/],
   ['other shards', tills({ shards: 2 }), /at a .*say shards: 1/],
   ['a renamed type', renamed, /at a .*storedAs: 'tills'/],
   ['replica: false', tills({ replica: false }), /at a .*replica: false/],
-] as const)
+] as const))
   test(`a shard stays closed when a host without its log comes: ${title}`, async (t) => {
     const { domain, start, expectClosed, outcome } = await started(t);
     domain.crash('a');
@@ -99,7 +100,7 @@ for (const [title, wrong, cause] of [
     t.is(await outcome(), '5');
   });
 
-test('the causes of two nodes are both named', async (t) => {
+secondTier('the causes of two nodes are both named', async (t) => {
   const { domain, start, expectClosed } = await started(t, ['a', 'b']);
   for (const node of 'ab') domain.crash(node);
   await start('a', tills({ shards: 2 }));
@@ -107,7 +108,7 @@ test('the causes of two nodes are both named', async (t) => {
   await expectClosed(/^(?=.*at a .*say shards: 1)(?=.*at b .*say durable: true)/m);
 });
 
-test('a shard is closed while a host with an outdated log waits for it', async (t) => {
+secondTier('a shard is closed while a host with an outdated log waits for it', async (t) => {
   const { domain, start, expectClosed } = await started(t, ['a', 'b']);
   await domain.leave('b');
   await domain.advance(500);
@@ -132,7 +133,7 @@ test('a shard whose last holder has left for good can be given up at once, as in
   await expectLost();
 });
 
-test('a shard is closed for as long as the node with its log runs, and lost ten minutes later', async (t) => {
+secondTier('a shard is closed for as long as the node with its log runs, and lost ten minutes later', async (t) => {
   const { domain, start, expectClosed, expectLost } = await started(t);
   domain.crash('a');
   await start('a', tills({ replica: false }));
@@ -152,7 +153,7 @@ test('a shard is lost if its holder returns without the log', async (t) => {
   await expectLost();
 });
 
-test('mistakes at nodes with an outdated log or none hide no lost shard', async (t) => {
+secondTier('mistakes at nodes with an outdated log or none hide no lost shard', async (t) => {
   const { domain, start, expectLost } = await started(t, ['a', 'b']);
   await domain.leave('b');
   await start('b', renamed);
@@ -206,8 +207,8 @@ async function withoutCaller(t: ExecutionContext, right: Program) {
   };
 }
 
-for (const shards of [1, 64]) {
-  test(`a placement of hosts alone hears of each node that lacks the type: ${shards} shards`, async (t) => {
+for (const shards of sweep([1, 64])) {
+  secondTier(`a placement of hosts alone hears of each node that lacks the type: ${shards} shards`, async (t) => {
     const { restart, restartAll, expectClosedAt, outcomeAt } = await withoutCaller(t, tills({ shards }));
     await restartAll({ b: renamed, c: renamed });
     await expectClosedAt('a', /^(?=.*at b has the data)(?=.*at c has the data)/);
@@ -215,7 +216,7 @@ for (const shards of [1, 64]) {
     t.is(await outcomeAt('a'), '5');
   });
 
-  test(`a shard is closed while the mend of a forgotten storedAs rolls out: ${shards} shards`, async (t) => {
+  secondTier(`a shard is closed while the mend of a forgotten storedAs rolls out: ${shards} shards`, async (t) => {
     const { domain, restart, expectClosedAt, outcomeAt } = await withoutCaller(t, tills({ shards }));
     const mended = tills({ shards, storedAs: 'tills' }, 'boxes');
     for (const node of 'abc') await restart(node, tills({ shards }, 'cash')).then(() => domain.advance(1500));
@@ -226,22 +227,25 @@ for (const shards of [1, 64]) {
   });
 }
 
-test('a placement of hosts alone reports the loss if the node without the type returns without its log', async (t) => {
-  const { domain, restart, restartAll, expectClosedAt, outcomeAt } = await withoutCaller(t, tills());
-  await restartAll({ c: renamed });
-  await expectClosedAt('a', /at c has the data/);
-  await domain.leave('c');
-  domain.disk('c').wipe();
-  await restart('c');
-  await domain.advance(graceMillis);
-  t.regex(await outcomeAt('a'), /no replica/);
-});
+secondTier(
+  'a placement of hosts alone reports the loss if the node without the type returns without its log',
+  async (t) => {
+    const { domain, restart, restartAll, expectClosedAt, outcomeAt } = await withoutCaller(t, tills());
+    await restartAll({ c: renamed });
+    await expectClosedAt('a', /at c has the data/);
+    await domain.leave('c');
+    domain.disk('c').wipe();
+    await restart('c');
+    await domain.advance(graceMillis);
+    t.regex(await outcomeAt('a'), /no replica/);
+  },
+);
 
-for (const [title, wrong] of [
+for (const [title, wrong] of sweep([
   ['other shards', tills({ shards: 2 })],
   ['no durable', tills({ durable: false })],
-] as const)
-  test(`a placement that refused processes hand on reports no loss of state: ${title}`, async (t) => {
+] as const))
+  secondTier(`a placement that refused processes hand on reports no loss of state: ${title}`, async (t) => {
     const { domain, restart, outcomeAt } = await withoutCaller(t, tills());
     // a node must join just while the last member leaves
     for (let millis = 0; millis < 12; millis++) {

@@ -12,11 +12,12 @@ import { runCli } from '../../../harness/commands.js';
 import { patient, rememberingLogger } from '../../../harness/systems.js';
 import { freshDomain } from '../../../harness/waiting.js';
 import { phrases } from '../../../harness/phrases.js';
+import { secondTier } from '../../../harness/tiers.js';
 
 const till = defineObject({ state: () => 0, methods: { add: (ctx) => ++ctx.state } });
 const props = { durable: true, shards: 1, timeout: 120_000 };
 
-test('an operator removes an object that cannot be upgraded, and a type that nobody spawns', async (t) => {
+secondTier('an operator removes an object that cannot be upgraded, and a type that nobody spawns', async (t) => {
   t.timeout(300_000);
   const [domain, directory] = [freshDomain(), mkdtempSync(join(tmpdir(), 'changes-'))];
   const { logger, lines } = rememberingLogger();

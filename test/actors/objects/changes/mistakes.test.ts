@@ -9,6 +9,7 @@ import { askingAt } from '../../operating/asking.js';
 import { domainOf } from '../scripted.js';
 import { started as withStore } from '../../store/keeping/kit.js';
 import { phrases } from '../../../harness/phrases.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 
 type Program = (system: Ref<never>, node: string) => { all: GroupRef<never>; add(n: number): Promise<unknown> };
 
@@ -91,7 +92,7 @@ const mistakes: [title: string, wrong: Program, cause: RegExp, right?: Program][
   ['objects under the name of keyed actors', objects(), /in use for sharded actors/, keyed],
 ];
 
-for (const how of ['rolling', 'crash'] as const) {
+for (const how of sweep(['rolling', 'crash'] as const, ['crash'])) {
   for (const [title, wrong, cause, right = objects()] of mistakes)
     test(`${how}, ${title}: all processes name the cause, and nothing is lost`, async (t) => {
       const { domain, restart, outcomeAt } = await started(t, right);
@@ -151,7 +152,7 @@ test('a process without the storage engine names that, and nothing is lost', asy
   t.deepEqual(new Set(await edits()), new Set([1]));
 });
 
-test('an old caller of a renamed type is told that nobody spawns it', async (t) => {
+secondTier('an old caller of a renamed type is told that nobody spawns it', async (t) => {
   const { restart, outcomeAt } = await started(t);
   await restart(objects({}, {}, 'boxes'), 'rolling');
   t.regex(await outcomeAt('z', 25_000), /does not spawn it.*storedAs: 'tills'/);
@@ -162,7 +163,7 @@ for (const [title, wrong, cause] of [
   ['other shards', objects({}, { shards: 2 }), /is not lost.*say shards: 1/],
   ['a renamed type', objects({}, {}, 'boxes'), /is not lost.*storedAs/],
 ] as const)
-  test(`a closed shard counts as starting, and cannot be given up: ${title}`, async (t) => {
+  secondTier(`a closed shard counts as starting, and cannot be given up: ${title}`, async (t) => {
     const { domain, restart, outcomeAt } = await started(t);
     await restart(wrong, 'rolling');
     await outcomeAt('z', 25_000);
@@ -216,7 +217,7 @@ for (const how of ['crash', 'leave'] as const)
   });
 
 for (const how of ['leave', 'crash', 'new one first'] as const)
-  test(`the switch follows the last voter, although all have new names: ${how}`, async (t) => {
+  secondTier(`the switch follows the last voter, although all have new names: ${how}`, async (t) => {
     let program = objects({}, { durable: false });
     const domain = await domainOf(t, { groups: { voters: 3 }, spawn: (system, node) => program(system, node) });
     program = objects({ version: 2, previous: till }, { durable: false });

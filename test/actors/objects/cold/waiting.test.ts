@@ -2,6 +2,7 @@
 import test from 'ava';
 import { read } from '../../../../actors/index.js';
 import { watch } from '../../../../actors/objects/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { nodes, seen, started, upTo } from '../scripted.js';
 import { coldProps } from './rows.js';
 
@@ -28,7 +29,7 @@ test('other keys go on while one waits for its state', async (t) => {
   t.is(await domain.until(slow), 2);
 });
 
-test('calls that reach a new coordinator before its rows are served', async (t) => {
+secondTier('calls that reach a new coordinator before its rows are served', async (t) => {
   const { domain, lists, act, coordinator } = await started(t, coldProps([300]), { nodes });
   await domain.until(lists.of('k').add(0));
   // a takeover reads rows only for open journals, and only for those that are too large for a front
@@ -58,7 +59,7 @@ test('read and watch wait for a state, at a holder and elsewhere', async (t) => 
   for (const states of watched) t.deepEqual(states, [[1], [1, 2], []]);
 });
 
-test('keys and count cover more states than one fetch has', async (t) => {
+secondTier('keys and count cover more states than one fetch has', async (t) => {
   const { domain, lists } = await started(t, coldProps([0]));
   const many = upTo(1100)
     .map((n) => `m${n}`)

@@ -15,6 +15,7 @@ import {
 import { testObject } from '../../../../actors/testkit/index.js';
 import { runCli } from '../../../harness/commands.js';
 import { patient, rememberingLogger } from '../../../harness/systems.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { freshDomain } from '../../../harness/waiting.js';
 import { coldProps } from '../cold/rows.js';
 import { domainOf, fail, seen, upTo } from '../scripted.js';
@@ -65,7 +66,7 @@ test('testObject has typed collections, and a stream commits its rows only at it
   t.deepEqual([await hall.ref.recite(false), hall.collections.lines], [[], []]);
 });
 
-test('bad keys, values, ranges and names get clear errors', async (t) => {
+secondTier('bad keys, values, ranges and names get clear errors', async (t) => {
   const { run, shelves } = await started(t, { stateBytesMax: 1000 }, { nodes: ['a', 'z'] });
   const fails = (f: Script, message: RegExp) => t.throwsAsync(run(f), { message });
   const cycle: unknown[] = [];
@@ -96,7 +97,7 @@ test('an object with rows exists, and a deletion creates none', async (t) => {
   t.is(await domain.until(shelves.count()), 1);
 });
 
-test('a removal hides all rows at once, and frees them in steps that outlast its coordinator', async (t) => {
+secondTier('a removal hides all rows at once, and frees them in steps that outlast its coordinator', async (t) => {
   const { run, domain, itemKeys, coordinator } = await started(t);
   const victim = await coordinator();
   await run(fill(10_000));
@@ -186,7 +187,7 @@ test('reads end in the order of their calls, and many ranges follow one call', a
   t.deepEqual(order, [1, 'at hand']);
 });
 
-test('rows are upgraded as they are read, and a watcher follows through the deploy and a split', async (t) => {
+secondTier('rows are upgraded as they are read, and a watcher follows through the deploy and a split', async (t) => {
   const louder = defineObject({
     version: 1,
     previous: room,
@@ -220,7 +221,7 @@ test('rows are upgraded as they are read, and a watcher follows through the depl
   t.deepEqual([await domain.until(hall('a').page()), pages[1]], [expected, expected]);
 });
 
-test('the command line prints ranges', async (t) => {
+secondTier('the command line prints ranges', async (t) => {
   t.timeout(300_000);
   const domain = freshDomain();
   const system = start({ name: domain }, groups({ domain, logger: rememberingLogger().logger, ...patient }));

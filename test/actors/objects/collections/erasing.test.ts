@@ -8,6 +8,7 @@ import type { Control } from '../../../../actors/objects/replica/records.js';
 import { coldProps } from '../cold/rows.js';
 import { fail, upTo } from '../scripted.js';
 import { phrases } from '../../../harness/phrases.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { type Script, script, started } from './shelves.js';
 
 const remove: Script = (ctx) => ctx.remove();
@@ -52,7 +53,7 @@ async function durable(t: ExecutionContext, props: ObjectProps = coldProps([0]))
   return { ...kit, holds, erase, retryFailed, hear };
 }
 
-test('events go, and only a listener that has missed one gets a gap', async (t) => {
+secondTier('events go, and only a listener that has missed one gets a gap', async (t) => {
   const { domain, hear, run, erase, holds, coordinator } = await durable(t, {});
   const before = [await hear('k'), await hear('k2')];
   await run((ctx) => ctx.emit('secret'));
@@ -91,29 +92,32 @@ test('a withheld event goes when newer ones take its room', async (t) => {
   t.deepEqual(itemKeys(), []);
 });
 
-test('receipts become marks, but not those of other objects or of later calls, and all answer retries', async (t) => {
-  const { domain, shelves, run, keyed, holds, itemKeys } = await durable(t);
-  const first = keyed(tell);
-  const kept = [
-    keyed((ctx) => `other ${++ctx.state}`, {}, 'k2'),
-    keyed((ctx) => (ctx.remove(), 'secret bye')),
-    keyed((ctx) => `new ${++ctx.state}`),
-  ];
-  await first();
-  await domain.until(
-    Promise.all(upTo(2100).map((n) => callAs(shelves.of('k'), { idempotencyKey: `${n}` }).act(script(tell)))),
-  );
-  for (const _ of upTo(2)) {
-    for (const [place, each] of kept.entries()) t.is(await each(), ['other 1', 'secret bye', 'new 1'][place]);
-    await domain.advance(300);
-  }
-  t.false(holds());
-  t.true(holds('other 1') && holds('new 1'));
-  t.is(await first(), 'secret 1');
-  t.is(await run(count), 2);
-  await domain.advance(400_000);
-  t.deepEqual(itemKeys(), []);
-});
+secondTier(
+  'receipts become marks, but not those of other objects or of later calls, and all answer retries',
+  async (t) => {
+    const { domain, shelves, run, keyed, holds, itemKeys } = await durable(t);
+    const first = keyed(tell);
+    const kept = [
+      keyed((ctx) => `other ${++ctx.state}`, {}, 'k2'),
+      keyed((ctx) => (ctx.remove(), 'secret bye')),
+      keyed((ctx) => `new ${++ctx.state}`),
+    ];
+    await first();
+    await domain.until(
+      Promise.all(upTo(2100).map((n) => callAs(shelves.of('k'), { idempotencyKey: `${n}` }).act(script(tell)))),
+    );
+    for (const _ of upTo(2)) {
+      for (const [place, each] of kept.entries()) t.is(await each(), ['other 1', 'secret bye', 'new 1'][place]);
+      await domain.advance(300);
+    }
+    t.false(holds());
+    t.true(holds('other 1') && holds('new 1'));
+    t.is(await first(), 'secret 1');
+    t.is(await run(count), 2);
+    await domain.advance(400_000);
+    t.deepEqual(itemKeys(), []);
+  },
+);
 
 test('objects in memory keep their receipts', async (t) => {
   const { run, keyed } = await started(t);
@@ -130,7 +134,7 @@ test('answers go, of processes that are idle or have left', async (t) => {
   await erase();
 });
 
-test('a call that removes its object gets its result through a crash', async (t) => {
+secondTier('a call that removes its object gets its result through a crash', async (t) => {
   const { domain, act, run, holds, coordinator } = await durable(t);
   for (const millis of [1, 3, 5, 7]) {
     const victim = await coordinator();
@@ -196,7 +200,7 @@ test('a failed journal becomes a mark, and a retry goes on from its steps', asyn
   t.deepEqual([ids.length, new Set(ids).size], [3, 3]);
 });
 
-test('failed sends and orphans go, and the caller of an orphan repeats no step', async (t) => {
+secondTier('failed sends and orphans go, and the caller of an orphan repeats no step', async (t) => {
   const { domain, shelves, keyed, erase, holds, shared } = await durable(t, {
     ...coldProps([0]),
     attempts: 1,
@@ -226,34 +230,37 @@ test('failed sends and orphans go, and the caller of an orphan repeats no step',
   t.is(charges, 2);
 });
 
-for (const ahead of [0, 1600])
-  test(`retries and repetitions right behind a removal bring nothing back, with ${ahead} results to erase first`, async (t) => {
-    const { domain, shelves, act, holds, itemKeys } = await durable(t);
-    const call = (idempotencyKey: string, number: number, isRepetition = false) =>
-      callAs(shelves.of('k'), { idempotencyKey, isRepetition }).act(number).catch(String);
-    let charges = 0;
-    const paying = (failures: number): number =>
-      script(async (ctx) => {
-        const charge = await ctx.step('charge', () => `secret ${++charges}`);
-        if (failures-- > 0) throw new Error(charge);
-        return charge;
-      });
-    const [repeated, failing, passing] = [paying(1), paying(Infinity), paying(1)];
-    const pay = (isAgain: boolean) =>
-      domain.until(Promise.all([call('r', repeated, isAgain), call('f', failing), call('p', passing)]));
-    await domain.until(Promise.all(upTo(ahead).map((n) => call(`${n}`, script(tell)))));
-    await pay(false);
-    void act(remove);
-    for (const _ of upTo(2)) {
-      t.deepEqual(await pay(true), ['Error: secret 1', 'Error: secret 2', 'secret 3']);
-      await domain.advance(300);
-      t.false(holds());
-    }
-    await domain.advance(450_000);
-    t.deepEqual(itemKeys(), []);
-  });
+for (const ahead of sweep([0, 1600]))
+  secondTier(
+    `retries and repetitions right behind a removal bring nothing back, with ${ahead} results to erase first`,
+    async (t) => {
+      const { domain, shelves, act, holds, itemKeys } = await durable(t);
+      const call = (idempotencyKey: string, number: number, isRepetition = false) =>
+        callAs(shelves.of('k'), { idempotencyKey, isRepetition }).act(number).catch(String);
+      let charges = 0;
+      const paying = (failures: number): number =>
+        script(async (ctx) => {
+          const charge = await ctx.step('charge', () => `secret ${++charges}`);
+          if (failures-- > 0) throw new Error(charge);
+          return charge;
+        });
+      const [repeated, failing, passing] = [paying(1), paying(Infinity), paying(1)];
+      const pay = (isAgain: boolean) =>
+        domain.until(Promise.all([call('r', repeated, isAgain), call('f', failing), call('p', passing)]));
+      await domain.until(Promise.all(upTo(ahead).map((n) => call(`${n}`, script(tell)))));
+      await pay(false);
+      void act(remove);
+      for (const _ of upTo(2)) {
+        t.deepEqual(await pay(true), ['Error: secret 1', 'Error: secret 2', 'secret 3']);
+        await domain.advance(300);
+        t.false(holds());
+      }
+      await domain.advance(450_000);
+      t.deepEqual(itemKeys(), []);
+    },
+  );
 
-test('a retry stays withheld while it runs, and the next coordinator repeats none of its steps', async (t) => {
+secondTier('a retry stays withheld while it runs, and the next coordinator repeats none of its steps', async (t) => {
   const { domain, shelves, erase, holds, coordinator, itemKeys } = await durable(t);
   const victim = await coordinator();
   let runs = 0;
@@ -279,7 +286,7 @@ test('a retry stays withheld while it runs, and the next coordinator repeats non
   t.deepEqual(itemKeys(), []);
 });
 
-test('an operator cannot retry a failed send that the erasing has yet to come to', async (t) => {
+secondTier('an operator cannot retry a failed send that the erasing has yet to come to', async (t) => {
   const { domain, shelves, run, shared } = await durable(t, { attempts: 1 });
   const shelf = shelves.of('k');
   await domain.until(Promise.all(upTo(2600).map((n) => callAs(shelf, { idempotencyKey: `${n}` }).act(script(tell)))));
@@ -316,7 +323,7 @@ test('a send that waits for its retry keeps its journal, which is withheld while
 });
 
 for (const who of ['its caller', 'an operator'])
-  test(`the log says that an orphan is erased, after a retry by ${who}`, async (t) => {
+  secondTier(`the log says that an orphan is erased, after a retry by ${who}`, async (t) => {
     const { domain, keyed, act, shared, retryFailed } = await durable(t, {
       ...coldProps([0]),
       attempts: 2,

@@ -4,6 +4,7 @@ import { decodeKeys, encodeKey } from '../../../../actors/objects/collections/ke
 import { type ObjectProps, type RowKey, type RowRange, watchRange } from '../../../../actors/objects/index.js';
 import { SortedPages } from '../../../../actors/objects/rows/sorted-pages.js';
 import { chance, createRandom, integer, pick, type SimulationRandom } from '../../../../transport/simulation/random.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { coldProps } from '../cold/rows.js';
 import { fail, outcomes, seen, upTo } from '../scripted.js';
 import { anyKey, anyRange, compare, listed, type Model } from './model.js';
@@ -94,9 +95,9 @@ const modes: Record<string, [props: ObjectProps, padding: number]> = {
   'on disk': [{ durable: true, snapshotEvery: 20 }, 3000],
 };
 
-for (const [mode, [props, padding]] of Object.entries(modes)) {
+for (const [mode, [props, padding]] of sweep(Object.entries(modes))) {
   for (const seed of upTo(Number(process.env['SEEDS'] ?? 1))) {
-    test.serial(`collections are sorted maps through crashes, ${mode}, seed ${seed}`, async (t) => {
+    secondTier.serial(`collections are sorted maps through crashes, ${mode}, seed ${seed}`, async (t) => {
       const random = createRandom(seed);
       const { domain, shelves, act, coordinator } = await started(t, props, {
         seed,

@@ -11,6 +11,7 @@ import { errorOf, ownClasses } from '../../../../actors/objects/errors.js';
 import * as objects from '../../../../actors/objects/index.js';
 import { testObject } from '../../../../actors/testkit/index.js';
 import * as toolkit from '../../../../actors/toolkit/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { domainOf, never, nodes } from '../scripted.js';
 import { caught, classesOf, type Errors, job, loadErrors, shopWith, startShops, throwing } from './shop.js';
 
@@ -61,7 +62,7 @@ test('an error is whole after inner calls, steps, streams and receipts', async (
   t.deepEqual(summary(await caught(testObject(shopWith(local)).ref.act(step)), local), whole);
 });
 
-test('a run after a crash gets the same errors from its journal', async (t) => {
+secondTier('a run after a crash gets the same errors from its journal', async (t) => {
   const { domain, at, shops, coordinator } = await startShops(t, { durable: true });
   const seen: unknown[] = [];
   let made = 0;

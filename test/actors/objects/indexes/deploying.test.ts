@@ -6,13 +6,14 @@ import { switchVersion, versions } from '../../../../actors/index.js';
 import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
 import { fail, nodes, seen } from '../scripted.js';
 import { phrases } from '../../../harness/phrases.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { byA, byB, type Card, keysOf, program, script, started, type Variant } from './kit.js';
 import { expectIndexesEqualScan } from './scan.js';
 
 const none: Variant = { indexes: {} };
 const reloading = { nodes: 1, groups: { reload: true } };
 
-for (const durable of [false, true]) {
+for (const durable of sweep([false, true])) {
   const where = durable ? 'on disk' : 'in memory';
 
   test.serial(`a deploy adds, changes and drops an index, and a rollback brings it back, ${where}`, async (t) => {
@@ -41,7 +42,7 @@ for (const durable of [false, true]) {
     t.is(looks, 200);
   });
 
-  test.serial(`a build does not chase the objects that are appended meanwhile, ${where}`, async (t) => {
+  secondTier.serial(`a build does not chase the objects that are appended meanwhile, ${where}`, async (t) => {
     const props = { durable, shards: 1 };
     const { domain, cards, fill, set } = await started(t, props, { ...reloading, nodes: 2 }, none);
     await fill(700);
@@ -57,7 +58,7 @@ for (const durable of [false, true]) {
     t.is(looked.filter((key) => key === 'z').length, 1);
   });
 
-  test.serial(`a build goes on where its coordinator has crashed, and its queries wait, ${where}`, async (t) => {
+  secondTier.serial(`a build goes on where its coordinator has crashed, and its queries wait, ${where}`, async (t) => {
     const props = { durable, shards: 1 };
     const { domain, cards, fill, coordinator } = await started(t, props, { nodes, groups: { reload: true } }, none);
     await fill(500);

@@ -3,6 +3,7 @@ import test from 'ava';
 import { LiveRange, LiveRanges } from '../../../../actors/objects/indexes/live-ranges.js';
 import { SpanTree } from '../../../../actors/objects/indexes/span-tree.js';
 import { chance, createRandom, integer } from '../../../../transport/simulation/random.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { upTo } from '../scripted.js';
 import { checkHistory } from './histories.js';
 
@@ -57,4 +58,4 @@ test('a write makes only its own pages stale, also while they are read', (t) => 
   }
 });
 
-test('indexes equal a scan through faults and deploys', (t) => checkHistory(t, 'on disk', 3, 3));
+secondTier('indexes equal a scan through faults and deploys', (t) => checkHistory(t, 'on disk', 3, 3));

@@ -2,6 +2,7 @@
 import test from 'ava';
 import { defineObject, type Objects, spawnObjects } from '../../../../actors/objects/index.js';
 import { testObject } from '../../../../actors/testkit/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { coldProps } from '../cold/rows.js';
 import { domainOf, fail, never, nodes, seen, upTo } from '../scripted.js';
 import { byA, byB, keysOf, script, started } from './kit.js';
@@ -112,7 +113,7 @@ test.serial('a page that is too large fails, and a count does not', async (t) =>
   t.is(await keys({ limit: 2 }), 'k1 k2');
 });
 
-test.serial('objects that move in a range are on each page once, with fitting states', async (t) => {
+secondTier.serial('objects that move in a range are on each page once, with fitting states', async (t) => {
   const { domain, cards, fill } = await started(t, coldProps());
   await fill(8);
   const moves = upTo(8).map(async (n) => {

@@ -5,6 +5,7 @@ import { read } from '../../../../actors/index.js';
 import { defineObject, provide, service, spawnObjects } from '../../../../actors/objects/index.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { jobs, type Jobs } from '../../../../actors/toolkit/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { courier, order, wallet } from './shop.js';
 
 const counter = defineObject({ state: () => 0, methods: { add: (ctx) => ++ctx.state } });
@@ -35,7 +36,7 @@ async function alone(t: ExecutionContext, reload = false) {
 }
 
 for (const victim of ['a', 'c'])
-  test(`the systems of one process share definitions, also after a crash of ${victim}`, async (t) => {
+  secondTier(`the systems of one process share definitions, also after a crash of ${victim}`, async (t) => {
     const domain = await testDomain({
       spawn(system) {
         provide(system, courier, { book: (id) => `${id} without ${victim}`, cancel() {} });

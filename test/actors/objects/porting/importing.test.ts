@@ -11,6 +11,7 @@ import { defineObject, spawnObjects } from '../../../../actors/objects/index.js'
 import { RequestFailed } from '../../../../actors/operating/requests.js';
 import type { TestDomain } from '../../../../actors/testkit/index.js';
 import { stageOf } from '../../../harness/stage.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { askingAt } from '../../operating/asking.js';
 import { domainOf, never } from '../scripted.js';
 import { person } from './people.js';
@@ -91,7 +92,7 @@ for (const durable of [false, true]) {
   });
 }
 
-test('the repetition of an interrupted import starts its timers and sends once', async (t) => {
+secondTier('the repetition of an interrupted import starts its timers and sends once', async (t) => {
   const { domain, heard } = await started(t);
   await t.throwsAsync(imported(t, domain, [ann, zoe], { writes: 1 }), {
     message: /after at least 1 of 2 objects; repeat/,
@@ -181,15 +182,18 @@ for (const fails of [true, false]) {
   }
 }
 
-test('a node answers for the objects that it writes in a second, and the command sends the rest again', async (t) => {
-  const { domain } = await started(t);
-  const { actors } = domain.node('a');
-  const lines = Array.from({ length: 200 }, (_, i) => ({ key: `k${i}`, state: { name: `n${i}`, heard: [] } }));
-  const occupy = (): void => lines.slice(0, 64).forEach(({ key }) => void actors.of(key).rest(6000));
-  occupy();
-  await t.throwsAsync(imported(t, domain, lines, { writes: 1 }), { message: /after at least 64 of 200 objects/ });
-  t.is(await domain.until(actors.count()), 64);
-  occupy();
-  t.regex(await imported(t, domain, lines), /^Imported 136 objects .* Kept 64 /);
-  t.is(await domain.until(actors.count()), 200);
-});
+secondTier(
+  'a node answers for the objects that it writes in a second, and the command sends the rest again',
+  async (t) => {
+    const { domain } = await started(t);
+    const { actors } = domain.node('a');
+    const lines = Array.from({ length: 200 }, (_, i) => ({ key: `k${i}`, state: { name: `n${i}`, heard: [] } }));
+    const occupy = (): void => lines.slice(0, 64).forEach(({ key }) => void actors.of(key).rest(6000));
+    occupy();
+    await t.throwsAsync(imported(t, domain, lines, { writes: 1 }), { message: /after at least 64 of 200 objects/ });
+    t.is(await domain.until(actors.count()), 64);
+    occupy();
+    t.regex(await imported(t, domain, lines), /^Imported 136 objects .* Kept 64 /);
+    t.is(await domain.until(actors.count()), 200);
+  },
+);

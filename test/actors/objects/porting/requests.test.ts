@@ -9,6 +9,7 @@ import { hostOf } from '../../../../actors/host/registry.js';
 import { callAs, defineObject, spawnObjects, watch, watchRange } from '../../../../actors/objects/index.js';
 import { operatorWithin } from '../../../../actors/operating/admin-endpoint.js';
 import { deferred } from '../../../../actors/queues/deferred.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { askingAt } from '../../operating/asking.js';
 import { domainOf } from '../scripted.js';
 import { hour, partsIn, person, spawnPeople } from './people.js';
@@ -54,10 +55,13 @@ async function started(t: ExecutionContext, durable: boolean) {
   return { domain, gate, begin, write, lines, ...domain.node('c').actors };
 }
 
-for (const [where, durable] of [
-  ['in memory', false],
-  ['on disk', true],
-] as const) {
+for (const [where, durable] of sweep(
+  [
+    ['in memory', false],
+    ['on disk', true],
+  ] as const,
+  [['on disk', true]],
+)) {
   test(`pages have each object once, also one with only a timer or a send: ${where}`, async (t) => {
     const { domain, people, lines } = await started(t, durable);
     for (const key of 'hgfba') await domain.until(people.of(key).set({ key }));
@@ -70,7 +74,7 @@ for (const [where, durable] of [
     t.deepEqual(found[4], { key: 'e', sends: [['hang']] });
   });
 
-  test(`an object of many parts appears whole, after an interruption and a crash: ${where}`, async (t) => {
+  secondTier(`an object of many parts appears whole, after an interruption and a crash: ${where}`, async (t) => {
     const { domain, people, write, lines } = await started(t, durable);
     const sizes: number[] = [];
     watchRange(people.of('ann'), 'notes').subscribe({ next: (rows) => sizes.push(rows.length), error: String });
@@ -101,7 +105,7 @@ for (const [where, durable] of [
     await domain.expectConverged();
   });
 
-  test(`overwriting replaces state, rows, timers and unique values, or else nothing: ${where}`, async (t) => {
+  secondTier(`overwriting replaces state, rows, timers and unique values, or else nothing: ${where}`, async (t) => {
     const { domain, people, write, lines } = await started(t, durable);
     const ann = people.of('ann');
     await domain.until(

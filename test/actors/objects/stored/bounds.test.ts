@@ -10,6 +10,7 @@ import { emptyStored } from '../../../../actors/objects/rows/stored/data.js';
 import { indexPrefixes, numberAt } from '../../../../actors/objects/rows/stored/layout.js';
 import { StoredIndex } from '../../../../actors/objects/rows/stored/marks.js';
 import { tabletsIn } from '../../../../actors/store/keeping/stored-state.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { coldProps } from '../cold/rows.js';
 import { ColdTablet } from '../cold/tablet.js';
 import { nodes, script, started, upTo } from '../scripted.js';
@@ -51,7 +52,7 @@ test('a term that ends gives back once what it has borrowed', (t) => {
   t.is(termAt(admitted, 10).leaves.length, 4096);
 });
 
-test('the timers of one shard use all slots, also with large states', async (t) => {
+secondTier('the timers of one shard use all slots, also with large states', async (t) => {
   const { domain, lists, begun, open, slow } = await gated(t, { shards: 64, concurrency: 100 });
   const keys = upTo(12_000)
     .map(String)
@@ -98,7 +99,7 @@ test('a floor is not above a mark that comes during its search', async (t) => {
   t.is(await index.findFloor(), 5);
 });
 
-test('a low inboxMax holds among more inboxes than have resident sizes', async (t) => {
+secondTier('a low inboxMax holds among more inboxes than have resident sizes', async (t) => {
   const { domain, lists, act, list, open, slow } = await gated(t, { inboxMax: 2 });
   const send = (key: string) => multicast(lists.of(key), ['act', slow]).delivered;
   // a process learns of full inboxes from its first send on
@@ -118,7 +119,7 @@ test('a low inboxMax holds among more inboxes than have resident sizes', async (
   t.deepEqual([hasSent, await list('last')], [true, [1]]);
 });
 
-test('keys() gives each key of several pages once, from the volume and from later changes', async (t) => {
+secondTier('keys() gives each key of several pages once, from the volume and from later changes', async (t) => {
   const groups = { directory: 'data', limits: { cacheBytesMax: 1024 * 1024 } };
   const { domain, lists, act } = await started(t, { durable: true }, { groups });
   const listed = async (prefix: string): Promise<string[]> => {

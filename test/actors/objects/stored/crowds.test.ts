@@ -2,6 +2,7 @@
 import test from 'ava';
 import { environment } from '../../../../actors/index.js';
 import { callAs, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { askingAt } from '../../operating/asking.js';
 import { coldProps } from '../cold/rows.js';
 import { domainOf, fail, script, started, upTo } from '../scripted.js';
@@ -39,7 +40,7 @@ async function crowded(t: Parameters<typeof domainOf>[0], stateBytes = 0, concur
   return { domain, bells, keys, other, ran, open, loaded };
 }
 
-test('due timers wait in the store, hold back no other method, and each fire once', async (t) => {
+secondTier('due timers wait in the store, hold back no other method, and each fire once', async (t) => {
   const { domain, bells, keys, other, ran, open, loaded } = await crowded(t);
   await domain.until(bells.of(other).set(6000, 'quick', 'x'));
   loaded.clear();
@@ -58,7 +59,7 @@ test('fewer keys are admitted if their states are large', async (t) => {
   t.true(loaded.size >= 17 && loaded.size <= 40, `${loaded.size} states were loaded`);
 });
 
-test('a key that is put off keeps its second timer when its first is cancelled', async (t) => {
+secondTier('a key that is put off keeps its second timer when its first is cancelled', async (t) => {
   const { domain, bells, other, ran, open } = await crowded(t);
   await domain.until(Promise.all([bells.of(other).set(6000, 'slow', 'x'), bells.of(other).set(6500, 'slow', 'y')]));
   await domain.advance(7000);
@@ -68,7 +69,7 @@ test('a key that is put off keeps its second timer when its first is cancelled',
   t.is(ran.filter((key) => key === other).length, 1);
 });
 
-test('one sweep ends more receipts than one message may', async (t) => {
+secondTier('one sweep ends more receipts than one message may', async (t) => {
   const { domain, lists, replica } = await started(t, { ...coldProps([0]), rememberFor: 30_000 });
   await domain.until(
     Promise.all(upTo(1200).map((n) => callAs(lists.of(`k${n % 9}`), { idempotencyKey: `${n}` }).add(0))),

@@ -17,6 +17,7 @@ import { TabletStore } from '../../../../actors/objects/rows/stored/store.js';
 import { StoredRows } from '../../../../actors/objects/rows/stored/stored-rows.js';
 import { Tablets } from '../../../../actors/store/tablets/tablets.js';
 import { chance, createRandom, pick } from '../../../../transport/simulation/random.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { ColdTablet } from '../cold/tablet.js';
 import { copyOfRows } from '../cold/thaw.js';
 import { randomEffects, randomMessage } from '../random-messages.js';
@@ -84,46 +85,49 @@ function withOneTime(effect: Effect): Effect {
   return effect.kind === 'receipt' ? { ...effect, receipt: { ...effect.receipt, until: 3 } } : effect;
 }
 
-for (const [seed, frontBytesMax] of [0, 700, 32_768].entries()) {
-  test(`any messages lead to the same rows in memory, offline and stored, with fronts of ${frontBytesMax} bytes`, async (t) => {
-    const random = createRandom(seed + 1);
-    const shared = emptyShared();
-    const offline = emptyShared();
-    const encoded = emptyStored(frontBytesMax);
-    const memory = new MemoryStore().rowsOf(shared);
-    const cold = coldRows(encoded);
-    // this replica runs no trials, and often restarts
-    let warm = emptyStored(frontBytesMax);
-    const used = new Set<string | undefined>();
-    for (let time = 1; time <= 3000; time++) {
-      const key = pick(random, ['j', 'j\0']);
-      const isCommit = chance(random, 0.85);
-      const effects = (): Effect[] => randomEffects(random, shared, key).map(withOneTime);
-      const more = (): Effect[] => effects().filter(({ kind }) => !kind.startsWith('journal-'));
-      const message = isCommit ? [...effects(), ...more()] : randomMessage(random, shared);
-      const replies = applied(memory, key, time, message, isCommit);
-      for (const rows of [new MemoryRows(offline), cold, store.rowsOf(warm)])
-        same(t, await applied(rows, key, time, message, isCommit), replies);
-      for (const row of encoded.$tablet.changes.keys()) used.add(row[0]);
-      if (time % 10 !== 0) continue;
-      same(t, [offline, warm, viewOf(encoded)], [shared, encoded, viewOf(shared)]);
-      same(t, derivedOf(memory, true), derivedOf(new MemoryRows(offline), true));
-      same(t, await derivedOf(cold), derivedOf(memory));
-      t.is(store.rowsOf(warm).derived.indexes.timers.firstAt, memory.derived.indexes.timers.firstAt);
-      if (time % 100 !== 0) continue;
-      const late = converted(shared);
-      const withLeads = asSnapshot(shared);
-      Array.from(leadOldLetters(memory, new MemoryRows(withLeads)));
-      same(t, [viewOf(late), derivedOf(store.rowsOf(late))], [viewOf(withLeads), derivedOf(memory)]);
-      same(t, converted(asSnapshot(offline)), late);
-      warm = asSnapshot(warm);
-    }
-    const expected = frontBytesMax === 0 ? '01234567ITaefhijkmnrst' : '0123457ITfmnst';
-    t.deepEqual(
-      [...expected].filter((prefix) => !used.has(prefix)),
-      [],
-    );
-  });
+for (const [seed, frontBytesMax] of sweep([...[0, 700, 32_768].entries()])) {
+  secondTier(
+    `any messages lead to the same rows in memory, offline and stored, with fronts of ${frontBytesMax} bytes`,
+    async (t) => {
+      const random = createRandom(seed + 1);
+      const shared = emptyShared();
+      const offline = emptyShared();
+      const encoded = emptyStored(frontBytesMax);
+      const memory = new MemoryStore().rowsOf(shared);
+      const cold = coldRows(encoded);
+      // this replica runs no trials, and often restarts
+      let warm = emptyStored(frontBytesMax);
+      const used = new Set<string | undefined>();
+      for (let time = 1; time <= 3000; time++) {
+        const key = pick(random, ['j', 'j\0']);
+        const isCommit = chance(random, 0.85);
+        const effects = (): Effect[] => randomEffects(random, shared, key).map(withOneTime);
+        const more = (): Effect[] => effects().filter(({ kind }) => !kind.startsWith('journal-'));
+        const message = isCommit ? [...effects(), ...more()] : randomMessage(random, shared);
+        const replies = applied(memory, key, time, message, isCommit);
+        for (const rows of [new MemoryRows(offline), cold, store.rowsOf(warm)])
+          same(t, await applied(rows, key, time, message, isCommit), replies);
+        for (const row of encoded.$tablet.changes.keys()) used.add(row[0]);
+        if (time % 10 !== 0) continue;
+        same(t, [offline, warm, viewOf(encoded)], [shared, encoded, viewOf(shared)]);
+        same(t, derivedOf(memory, true), derivedOf(new MemoryRows(offline), true));
+        same(t, await derivedOf(cold), derivedOf(memory));
+        t.is(store.rowsOf(warm).derived.indexes.timers.firstAt, memory.derived.indexes.timers.firstAt);
+        if (time % 100 !== 0) continue;
+        const late = converted(shared);
+        const withLeads = asSnapshot(shared);
+        Array.from(leadOldLetters(memory, new MemoryRows(withLeads)));
+        same(t, [viewOf(late), derivedOf(store.rowsOf(late))], [viewOf(withLeads), derivedOf(memory)]);
+        same(t, converted(asSnapshot(offline)), late);
+        warm = asSnapshot(warm);
+      }
+      const expected = frontBytesMax === 0 ? '01234567ITaefhijkmnrst' : '0123457ITfmnst';
+      t.deepEqual(
+        [...expected].filter((prefix) => !used.has(prefix)),
+        [],
+      );
+    },
+  );
 }
 
 test('a cold row is at hand only during its load, and a trial writes nothing', async (t) => {
@@ -205,7 +209,7 @@ for (const table of ['memos', 'journals'] as const) {
   });
 }
 
-test('what stays in memory does not grow with objects, timers, sends and receipts', (t) => {
+secondTier('what stays in memory does not grow with objects, timers, sends and receipts', (t) => {
   const data = emptyStored();
   const rows = store.rowsOf(data);
   const residentAfter = (first: number): number => {

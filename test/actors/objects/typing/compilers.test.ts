@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { sweep } from '../../../harness/tiers.js';
 import { programs } from './programs.js';
 
 const compilerOptions = {
@@ -32,10 +33,10 @@ async function errorsOf(t: ExecutionContext, compiler: string, files: [string, s
   return output.split(/\n(?=\S)/);
 }
 
-for (const [compiler, kind] of [
+for (const [compiler, kind] of sweep([
   ['@typescript/native', 'mts'],
   ['typescript', 'cts'],
-] as const)
+] as const))
   test.serial(`${compiler} gives each mistake one error, at its place`, async (t) => {
     t.timeout(300_000);
     const files = programs(kind);

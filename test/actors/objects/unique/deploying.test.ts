@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { Registry } from 'prom-client';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { registerMetrics } from '../../../../actors/telemetry/prometheus.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { fail, never, nodes, upTo } from '../scripted.js';
 import { lockOf, program, started, usual, type Variant, verdictOf } from './kit.js';
 
@@ -10,7 +11,7 @@ const none: Variant = {};
 const exact: Variant = { unique: { email: ({ email }) => email } };
 const reloading = { nodes: 1, groups: { reload: true } };
 
-test.serial('old duplicates are named until they are mended, also by the next coordinator', async (t) => {
+secondTier.serial('old duplicates are named until they are mended, also by the next coordinator', async (t) => {
   const props = { durable: true };
   const { domain, of, set, verdicts, explained } = await started(t, props, { nodes: 2 }, exact);
   await verdicts(of('ann').set('xy'), of('bob').set('XY'));
@@ -42,7 +43,7 @@ test.serial('a claim waits for a short build, and a dropped index refuses nothin
   t.is(await set('bob', 'e1'), 'ok');
 });
 
-test.serial('a plain index that becomes unique is searched to its end', async (t) => {
+secondTier.serial('a plain index that becomes unique is searched to its end', async (t) => {
   const { domain, of, set, verdicts, listed, explained } = await started(t, {}, reloading, {
     indexes: usual.unique,
   });
@@ -89,7 +90,7 @@ async function spread(t: ExecutionContext, variant: Variant) {
   return { ...kit, load, setSlowly, a: await kit.findAt('a'), b: await kit.findAt('b'), c: await kit.findAt('c') };
 }
 
-test.serial('old and new code never give one address to two objects', async (t) => {
+secondTier.serial('old and new code never give one address to two objects', async (t) => {
   const { domain, load, set, setSlowly, ways, verdicts, a, b, c, expectRest } = await spread(t, exact);
   load(usual, 'ac');
   for (const [first, second] of [
@@ -109,7 +110,7 @@ test.serial('old and new code never give one address to two objects', async (t) 
   await expectRest();
 });
 
-test.serial('an intent of the old code does not outlast the change of its function', async (t) => {
+secondTier.serial('an intent of the old code does not outlast the change of its function', async (t) => {
   const { domain, load, set, setSlowly, a, b, c } = await spread(t, exact);
   const slow = setSlowly(c, a, 'Ann');
   await domain.advance(300);
@@ -120,7 +121,7 @@ test.serial('an intent of the old code does not outlast the change of its functi
   t.deepEqual([await set(b, 'Ann'), await domain.until(slow)].sort(), ['ok', 'taken']);
 });
 
-test.serial('an intent from before an index claims its value', async (t) => {
+secondTier.serial('an intent from before an index claims its value', async (t) => {
   const { domain, load, set, setSlowly, a, b, c } = await spread(t, none);
   await set(b, 'x');
   load(usual, 'acz');
@@ -174,7 +175,7 @@ test.serial('a claim that a reload overtakes begins again', async (t) => {
   t.is(await verdicts(blocker, late), 'ok taken');
 });
 
-test.serial('a long build stops claims only if values may have changed', async (t) => {
+secondTier.serial('a long build stops claims only if values may have changed', async (t) => {
   const props = { shards: 1, durable: true, timeLimit: 5000, timeout: 10_000 };
   const pinned = (variant: Variant, revision: number): Variant => ({
     unique: { email: { by: variant.unique?.email as never, revision } },
@@ -196,7 +197,7 @@ test.serial('a long build stops claims only if values may have changed', async (
   t.deepEqual(await domain.until(of('bob').get()), {});
 });
 
-test.serial('calls go on while a deploy adds the index, and each duplicate is named', async (t) => {
+secondTier.serial('calls go on while a deploy adds the index, and each duplicate is named', async (t) => {
   const { domain, of, ways, split, explained, expectRest } = await started(
     t,
     {},
@@ -238,14 +239,14 @@ test.serial('a value is claimed although the old function has listed the object 
   t.is(await store('ann', 'y', 'x'), 'taken');
 });
 
-test.serial('a claim that was put off still meets the other function', async (t) => {
+secondTier.serial('a claim that was put off still meets the other function', async (t) => {
   const { load, set, a, b } = await spread(t, exact);
   await set(a, 'Ann');
   load(usual, 'a');
   t.is(await set(b, 'Ann'), 'taken');
 });
 
-test.serial('a query of an index that binds disturbs no transaction in a later term', async (t) => {
+secondTier.serial('a query of an index that binds disturbs no transaction in a later term', async (t) => {
   const props = { durable: true };
   const { domain, atomic, listed } = await started(t, props, { nodes: 2 });
   await listed();
@@ -279,7 +280,7 @@ async function orphaned(t: ExecutionContext) {
   return { ...kit, props };
 }
 
-test.serial('a lost root stops only the claims of an index that is being built, and is named', async (t) => {
+secondTier.serial('a lost root stops only the claims of an index that is being built, and is named', async (t) => {
   const { domain, props, set, plain } = await orphaned(t);
   for (const { system, name } of domain.nodes)
     program({ unique: { ...usual.unique, ...exact.unique } }, props)(system, name);
@@ -290,7 +291,7 @@ test.serial('a lost root stops only the claims of an index that is being built, 
   });
 });
 
-test.serial('a query that a lost root has stopped does not count as having bound the index', async (t) => {
+secondTier.serial('a query that a lost root has stopped does not count as having bound the index', async (t) => {
   const { domain, listed } = await orphaned(t);
   for (const _ of upTo(2)) {
     await t.throwsAsync(listed(), { code: 'unavailable', message: /claims that began before/ });

@@ -3,12 +3,13 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { hostOf } from '../../../../actors/host/registry.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
 import { nodes } from '../scripted.js';
 import { lockOf, program, started, usual, verdictOf } from './kit.js';
 import { race } from './races.js';
 
-test.serial('one claimant wins, whenever a holder crashes', (t) => race(t, 2, 3, 'crash'));
+secondTier.serial('one claimant wins, whenever a holder crashes', (t) => race(t, 2, 3, 'crash'));
 
 test.serial('a backup has no value of a removed object, and a restore keeps all others', async (t) => {
   const { domain, of, set, ways, verdicts } = await started(t, { durable: true }, { nodes: 1 });
@@ -64,7 +65,7 @@ test.serial('a claim goes by a decision that the other object has not heard yet'
   }
 });
 
-test.serial('a claim waits for no intent of an unrelated object', async (t) => {
+secondTier.serial('a claim waits for no intent of an unrelated object', async (t) => {
   const { domain, atomic, of, set, split, findAt } = await started(t, { replicas: 1, rebalanceAfter: 100 }, { nodes });
   await split();
   await domain.advance(2000);
@@ -98,7 +99,7 @@ test.serial('a claim waits for no intent of an unrelated object', async (t) => {
   await domain.until(open);
 });
 
-test.serial('no value changes hands while a backup holds the node of its holder', async (t) => {
+secondTier.serial('no value changes hands while a backup holds the node of its holder', async (t) => {
   const props = { durable: true, replicas: 1, rebalanceAfter: 100 };
   const { domain, of, set, split, findAt } = await started(t, props, { nodes });
   await split();

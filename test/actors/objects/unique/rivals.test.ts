@@ -1,6 +1,7 @@
 /** A transaction claims a value whose holder runs an ordinary method (rule UQ8). */
 import test from 'ava';
 import { read } from '../../../../actors/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { script, type Script, started, verdictOf } from './kit.js';
 
 const claims: Record<string, Script> = {
@@ -39,7 +40,7 @@ test('a holder that has thrown and waits for its step holds up no claim', async 
   await expectRest();
 });
 
-test('a holder whose journal waits for the caller in a new term holds up no claim', async (t) => {
+secondTier('a holder whose journal waits for the caller in a new term holds up no claim', async (t) => {
   const { domain, set, plain, verdicts, findAt, split } = await started(t, {}, { nodes: ['a', 'b', 'c', 'z'] });
   await split();
   const [holder, caller] = [await findAt('c'), await findAt('a')];

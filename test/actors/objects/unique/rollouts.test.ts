@@ -1,5 +1,6 @@
 /** Holders whose programs have different indexes. */
 import test from 'ava';
+import { secondTier } from '../../../harness/tiers.js';
 import { nodes, upTo } from '../scripted.js';
 import { program, started, usual, type Variant, verdictOf } from './kit.js';
 import { checkRollouts } from './rollouts.js';
@@ -7,7 +8,7 @@ import { checkRollouts } from './rollouts.js';
 const none: Variant = {};
 const exact: Variant = { unique: { email: ({ email }) => email } };
 
-test.serial('a unique index binds through random deploys', checkRollouts, 2, 8);
+secondTier.serial('a unique index binds through random deploys', checkRollouts, 2, 8);
 
 test.serial('an index comes with its last holder, goes with its last, and is built once', async (t) => {
   const props = { shards: 1 };
@@ -143,22 +144,25 @@ for (const hasDeparture of [false, true])
 const renamed: Variant = { unique: { address: ({ email }) => email } };
 
 for (const isStarting of [false, true])
-  test.serial(`a renamed index binds through a long build${isStarting ? ' while holders start' : ''}`, async (t) => {
-    const props = { shards: 1, replicas: 1, durable: true };
-    const { domain, of, set, verdicts } = await started(t, props, { nodes: 1, groups: { reload: true } }, exact);
-    await verdicts(...upTo(1500).map((n) => of(`k${n}`).set()));
-    await set('zoe', 'x');
-    if (isStarting) await domain.join('b');
-    await domain.advance(100);
-    domain.disk('a').syncDelay = [400, 400];
-    for (const { system, name } of domain.nodes) {
-      program(renamed, props)(system, name);
+  secondTier.serial(
+    `a renamed index binds through a long build${isStarting ? ' while holders start' : ''}`,
+    async (t) => {
+      const props = { shards: 1, replicas: 1, durable: true };
+      const { domain, of, set, verdicts } = await started(t, props, { nodes: 1, groups: { reload: true } }, exact);
+      await verdicts(...upTo(1500).map((n) => of(`k${n}`).set()));
+      await set('zoe', 'x');
+      if (isStarting) await domain.join('b');
       await domain.advance(100);
-    }
-    t.is(await set('bob', 'x'), 'taken');
-  });
+      domain.disk('a').syncDelay = [400, 400];
+      for (const { system, name } of domain.nodes) {
+        program(renamed, props)(system, name);
+        await domain.advance(100);
+      }
+      t.is(await set('bob', 'x'), 'taken');
+    },
+  );
 
-test.serial('a renamed index binds while one group hears of it before another', async (t) => {
+secondTier.serial('a renamed index binds while one group hears of it before another', async (t) => {
   const props = { replicas: 1 };
   const options = { nodes: 3, groups: { reload: true } };
   const { domain, set, ways, verdicts, split, findAt } = await started(t, props, options, exact);

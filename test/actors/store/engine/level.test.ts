@@ -9,6 +9,7 @@ import { isDamage } from '../../../../actors/store/volumes/directory.js';
 import { summaryOf } from '../../../../actors/store/volumes/summary.js';
 import { run } from '../../../harness/commands.js';
 import { stageOf } from '../../../harness/stage.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { eventually } from '../../../harness/waiting.js';
 import { open } from '../../disk/folders.js';
 import { testWithNamespaces } from '../../disk/namespaces.js';
@@ -58,7 +59,7 @@ test.serial('damage that hides a row together with its witness is noticed, open 
   await eventually(() => volume.get(['a']).then(() => false, isDamage), 'a failed read');
 });
 
-test.serial('a table that crashes LevelDB fails only its own store', async (t) => {
+secondTier.serial('a table that crashes LevelDB fails only its own store', async (t) => {
   const site = siteOf(t);
   await layeredFiles(site);
   const other = await siteOf(t).open('create');
@@ -75,7 +76,7 @@ test.serial('a table that crashes LevelDB fails only its own store', async (t) =
   await other.close();
 });
 
-test.serial("a kill of the engine's process costs only snapshots, and SIGTERM nothing", async (t) => {
+secondTier.serial("a kill of the engine's process costs only snapshots, and SIGTERM nothing", async (t) => {
   const site = siteOf(t);
   const store = await site.open('create');
   const volume = await store.create(0);
@@ -155,28 +156,31 @@ test.serial('a store works in a program that Node.js watches', async (t) => {
   t.is(stdout, 'opened 0\nconfirmed 1\n');
 });
 
-test.serial("files are their owner's alone, unless the directory and the umask are set up for a group", async (t) => {
-  const cases = [
-    { mode: 0o777, mask: 0o000, rights: ['600', '700'] },
-    { mode: 0o2775, mask: 0o022, rights: ['600', '700'] },
-    { mode: 0o2775, mask: 0o002, rights: ['660', '770'] },
-  ];
-  const original = process.umask(0);
-  t.teardown(() => void process.umask(original));
-  for (const { mode, mask, rights } of cases) {
-    const top = stageOf(t).folder;
-    chmodSync(top, mode);
-    process.umask(mask);
-    const folder = await open(systemFiles, 'a', join(top, 'data'));
-    await run(process.execPath, [writer, join(folder.path, 'a.rows'), '1']);
-    await fillEmpty(join(top, 'backup'), async (path) => systemFiles.open(join(path, 'log'), 'create').close());
-    const names = readdirSync(top, { recursive: true }).map(String);
-    t.true(names.includes('data/a/a.rows/CURRENT'));
-    const found = new Set(names.map((name) => (statSync(join(top, name)).mode & 0o777).toString(8)));
-    t.deepEqual([...found].sort(), rights);
-    await folder.close();
-  }
-});
+secondTier.serial(
+  "files are their owner's alone, unless the directory and the umask are set up for a group",
+  async (t) => {
+    const cases = [
+      { mode: 0o777, mask: 0o000, rights: ['600', '700'] },
+      { mode: 0o2775, mask: 0o022, rights: ['600', '700'] },
+      { mode: 0o2775, mask: 0o002, rights: ['660', '770'] },
+    ];
+    const original = process.umask(0);
+    t.teardown(() => void process.umask(original));
+    for (const { mode, mask, rights } of cases) {
+      const top = stageOf(t).folder;
+      chmodSync(top, mode);
+      process.umask(mask);
+      const folder = await open(systemFiles, 'a', join(top, 'data'));
+      await run(process.execPath, [writer, join(folder.path, 'a.rows'), '1']);
+      await fillEmpty(join(top, 'backup'), async (path) => systemFiles.open(join(path, 'log'), 'create').close());
+      const names = readdirSync(top, { recursive: true }).map(String);
+      t.true(names.includes('data/a/a.rows/CURRENT'));
+      const found = new Set(names.map((name) => (statSync(join(top, name)).mode & 0o777).toString(8)));
+      t.deepEqual([...found].sort(), rights);
+      await folder.close();
+    }
+  },
+);
 
 testWithNamespaces('a full disk is no damage, and all that was confirmed is there once there is room', async (t) => {
   // it fills up in a log, and in a table

@@ -2,13 +2,14 @@
 import test from 'ava';
 import { isDamage } from '../../../../actors/store/volumes/directory.js';
 import { summaryOf } from '../../../../actors/store/volumes/summary.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { newDisk, processOn } from '../../disk/folders.js';
 import { allRows, historyAt, rowsAt, Site } from './stores.js';
 
 /** Two batches for each version. */
 const shape = [9, 530_000] as const;
 
-test('a power loss at each step keeps what was confirmed, and shows a torn write', async (t) => {
+secondTier('a power loss at each step keeps what was confirmed, and shows a torn write', async (t) => {
   let torn = 0;
   for (let steps = 0, isDone = false; !isDone; steps++) {
     const disk = newDisk(steps);

@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { Database } from '../../../../actors/disk/engine.js';
 import { DiskWatch } from '../../../../actors/host/journal/disk-watch.js';
 import { phrases } from '../../../harness/phrases.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { all, keys, rested, started } from './kit.js';
 
 const never = () => new Promise<never>(() => undefined);
@@ -47,7 +48,7 @@ test.serial('later reads do not hide one that hangs', async (t) => {
   t.true(await hangsAfter(6000));
 });
 
-test.serial('a replica whose store pauses for seconds stays', async (t) => {
+secondTier.serial('a replica whose store pauses for seconds stays', async (t) => {
   const kit = await rested(t, { nodes: 3 });
   const release = kit.disk().hold(({ kind, path }) => kind === 'sync' && path.includes('.rows'));
   kit.host().runtime.after(6000, release);
@@ -57,7 +58,7 @@ test.serial('a replica whose store pauses for seconds stays', async (t) => {
   t.deepEqual(await kit.edits(), all(2));
 });
 
-test.serial('the last holder does not step out for a joiner on the word of a member that has left', async (t) => {
+secondTier.serial('the last holder does not step out for a joiner on the word of a member that has left', async (t) => {
   const kit = await rested(t, { nodes: 2 });
   const group = 'notes+0of2';
   const releaseJoiner = kit.disk('c').hold(({ path }) => path.endsWith('.log.draft') && isJoining());

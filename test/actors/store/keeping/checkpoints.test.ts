@@ -3,6 +3,7 @@ import test from 'ava';
 import { multicast, spawnReplicated } from '../../../../actors/index.js';
 import { checkpointNow } from '../../../../actors/member/durable/snapshots.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { placementOf } from '../../sharding/kit.js';
 import { lastRelease, needing } from '../../../system/processes/release.js';
 import { all, cacheBytesMax, editedUnswitched, keys, type Kit, rested, restMillis, resumed, started } from './kit.js';
@@ -45,14 +46,14 @@ test.serial('a removed value leaves the log of a small, busy type, which opens n
   t.deepEqual(kit.stores(), []);
 });
 
-test.serial('a removal reaches the volume although its message has left the log', async (t) => {
+secondTier.serial('a removal reaches the volume although its message has left the log', async (t) => {
   const kit = await rested(t, {}, { snapshotEvery: 1 });
   await kit.domain.until(kit.notes().of('note-0').erase());
   await kit.domain.advance(restMillis);
   t.is(kit.host().tablets.dirtyBytes, 0);
 });
 
-test.serial('writers wait for a store that falls behind', async (t) => {
+secondTier.serial('writers wait for a store that falls behind', async (t) => {
   const kit = await rested(t);
   const many = noteKeys(100).slice(keys.length);
   const release = kit.disk().hold(({ kind, path }) => kind === 'sync' && path.includes('.rows'));
@@ -160,7 +161,7 @@ withRelease('old groups of many times the cache migrate', async (t) => {
   t.deepEqual(await kit.edits(many), all(1, many));
 });
 
-test.serial('stored rows split a group only if there are hosts to spread to', async (t) => {
+secondTier.serial('stored rows split a group only if there are hosts to spread to', async (t) => {
   const kit = await started(t, { groups: { limits: {} } }, { replicas: 1, shards: 8 });
   for (const key of noteKeys(36)) await kit.edit([key], 2_000_000);
   await kit.domain.advance(5000);
@@ -171,7 +172,7 @@ test.serial('stored rows split a group only if there are hosts to spread to', as
   await kit.domain.until(() => placementOf(kit.notes())?.groups.length === 2);
 });
 
-test.serial('the logs of many groups share one budget', async (t) => {
+secondTier.serial('the logs of many groups share one budget', async (t) => {
   const props = { initialState: 0, durable: true };
   const domain = await testDomain({
     nodes: 1,

@@ -5,6 +5,7 @@ import { engineError } from '../../../../actors/disk/engine.js';
 import { withFile } from '../../../../actors/disk/file-system.js';
 import { DiskFailed, ready } from '../../../../actors/index.js';
 import { deleteGroup } from '../../../../actors/operating/deleting.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { processOn } from '../../disk/folders.js';
 import { all, keys, type Kit, rested, restMillis, started } from './kit.js';
 import { noteKeys } from './notes.js';
@@ -90,13 +91,13 @@ for (const [older, pattern] of [
   });
 }
 
-for (const [node, work] of [
+for (const [node, work] of sweep([
   ['a', 'listing'],
   ['a', 'call'],
   ['b', 'call'],
   ['c', 'call'],
-] as const) {
-  test.serial(`callers do not notice damage that ${node} finds in a ${work}`, async (t) => {
+] as const)) {
+  secondTier.serial(`callers do not notice damage that ${node} finds in a ${work}`, async (t) => {
     const kit = await rested(t, { nodes: 3 });
     await kit.edit(noteKeys(100).slice(keys.length));
     await kit.domain.advance(1000);
@@ -122,7 +123,7 @@ test.serial('damage that the last copy finds while it runs stops its node', asyn
   t.deepEqual(kit.filesLike(/\.log$|batches$/), files);
 });
 
-test.serial('a replica whose actor waits for a damaged row mends itself', async (t) => {
+secondTier.serial('a replica whose actor waits for a damaged row mends itself', async (t) => {
   const kit = await rested(t, { nodes: 3 });
   const plan = () => kit.domain.until(Promise.all(keys.map((key) => kit.notes().of(key).plan())));
   await plan();
@@ -146,7 +147,7 @@ test.serial('a log with a damaged start keeps its store', async (t) => {
   t.is(kit.stores().length, 1);
 });
 
-test.serial('a replica with a full disk comes back when there is room', async (t) => {
+secondTier.serial('a replica with a full disk comes back when there is room', async (t) => {
   for (const room of [10_000, 60_000, 200_000]) {
     const kit = await rested(t, { nodes: 3 });
     kit.disk('b').capacity = kit.disk('b').usedBytes + room;
@@ -158,7 +159,7 @@ test.serial('a replica with a full disk comes back when there is room', async (t
   }
 });
 
-test.serial('a replica whose store hangs steps out until it answers', async (t) => {
+secondTier.serial('a replica whose store hangs steps out until it answers', async (t) => {
   const kit = await rested(t, { nodes: 3 });
   const release = kit.disk('a').hold(({ kind, path }) => kind === 'sync' && path.includes('.rows'));
   for (let round = 2; round <= 4; round++) await kit.edit(keys, 5000);
@@ -168,7 +169,7 @@ test.serial('a replica whose store hangs steps out until it answers', async (t) 
   t.deepEqual(await editsAt(kit, 'a'), all(4));
 });
 
-test.serial('three new processes in one directory get one copy each', async (t) => {
+secondTier.serial('three new processes in one directory get one copy each', async (t) => {
   const kit = await rested(t, { nodes: 3, machine: () => 'one' });
   const ids = (): string[] =>
     kit
@@ -184,7 +185,7 @@ test.serial('three new processes in one directory get one copy each', async (t) 
   t.deepEqual(ids(), before);
 });
 
-test.serial('one new process ends up with one copy', async (t) => {
+secondTier.serial('one new process ends up with one copy', async (t) => {
   const kit = await rested(t, { nodes: 3, machine: () => 'one' });
   kit.domain.losePower();
   kit.domain.start('d');
@@ -193,7 +194,7 @@ test.serial('one new process ends up with one copy', async (t) => {
   t.deepEqual([...kit.stores(), ...kit.filesLike(/\.log/)].map(dirname), ['/data/d', '/data/d']);
 });
 
-test.serial('a process whose own copy is stale takes the latest too', async (t) => {
+secondTier.serial('a process whose own copy is stale takes the latest too', async (t) => {
   const kit = await rested(t, { nodes: 3, machine: () => 'one' });
   kit.domain.crash('c');
   await kit.edit();
@@ -202,7 +203,7 @@ test.serial('a process whose own copy is stale takes the latest too', async (t) 
   t.deepEqual(await kit.edits(), all(2));
 });
 
-test.serial('the volumes of a group that has moved away are removed', async (t) => {
+secondTier.serial('the volumes of a group that has moved away are removed', async (t) => {
   const kit = await rested(t, {}, { replicas: 1 });
   const names = kit.tablets().map(({ base }) => base!);
   await kit.domain.until(kit.notes().split(0));
@@ -212,7 +213,7 @@ test.serial('the volumes of a group that has moved away are removed', async (t) 
   t.deepEqual(await kit.edits(), all(1));
 });
 
-test.serial('a deleted group leaves no store, not even in the folder of a dead node', async (t) => {
+secondTier.serial('a deleted group leaves no store, not even in the folder of a dead node', async (t) => {
   const kit = await rested(t, { nodes: 3, machine: () => 'one' });
   kit.domain.crash('c');
   await kit.domain.advance(5000);
@@ -221,7 +222,7 @@ test.serial('a deleted group leaves no store, not even in the folder of a dead n
   t.deepEqual(kit.stores(), []);
 });
 
-test.serial('a node without the engine warns once, and is a full member', async (t) => {
+secondTier.serial('a node without the engine warns once, and is a full member', async (t) => {
   const kit = await rested(t, { nodes: 2 });
   kit.disk('c').hasEngine = false;
   await kit.domain.join('c');
@@ -232,7 +233,7 @@ test.serial('a node without the engine warns once, and is a full member', async 
   t.deepEqual(await editsAt(kit, 'c'), all(4));
 });
 
-test.serial('a store that cannot open for a while does not count as damaged', async (t) => {
+secondTier.serial('a store that cannot open for a while does not count as damaged', async (t) => {
   const kit = await rested(t, { nodes: 3 });
   kit.domain.crash('c');
   kit.domain.start('c');

@@ -1,4 +1,5 @@
 /** What a tablet's reads cost, in reads of its volume and in memory. */
+// @alone because it measures the heap
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -6,6 +7,7 @@ import test from 'ava';
 import type { Tablet } from '../../../../actors/store/tablet-types.js';
 import { emptyTablet, Tablets } from '../../../../actors/store/tablets/tablets.js';
 import type { KeyRange, Row } from '../../../../actors/store/volume.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { SlowVolume } from './slow-volume.js';
 
 const keyOf = (i: number): string => Buffer.from(`row ${String(i).padStart(8, '0')}`).toString();
@@ -115,7 +117,7 @@ test('a failed read rejects its load, unless somebody ends the replica for it', 
   t.throws(() => tablet.get('a'), { message: /"a" was read without a load/ });
 });
 
-test.serial('the counted memory is about that of the heap', (t) => {
+secondTier.serial('the counted memory is about that of the heap', (t) => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   const heap = (): number => {

@@ -1,5 +1,6 @@
 /** Hosts lose their power at the steps of a transfer of rows. */
 import test from 'ava';
+import { sweep } from '../../../harness/tiers.js';
 import { filled } from './kit.js';
 
 /** The questions and answers of each kind of transfer, and some milliseconds after the last. */
@@ -8,7 +9,7 @@ const steps = { join: 48, restart: 30, split: 30 };
 /** Declares tests for one in so many steps. */
 export function testCrashes(stride: number): void {
   for (const kind of ['join', 'restart', 'split'] as const) {
-    for (const [i, victim] of ['sender', 'receiver', 'all'].entries()) {
+    for (const [i, victim] of sweep([...['sender', 'receiver', 'all'].entries()], [[2, 'all']])) {
       for (let step = (5 * i + 2) % stride; step < steps[kind]; step += stride) {
         test.serial(`a ${kind} ends although power fails at step ${step}: ${victim}`, async (t) => {
           const { domain, tap, docs, write, expectWhole } = await filled(t, { seed: step + 1 });

@@ -9,6 +9,7 @@ import { testDomain } from '../../../../actors/testkit/index.js';
 import { DiskFailed } from '../../../../actors/types/disk-failed.js';
 import { must } from '../../../../lib/assert.js';
 import { phrases } from '../../../harness/phrases.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { type Arrival, doc, docBytes, docCount, filled, group } from './kit.js';
 
 type Kit = Awaited<ReturnType<typeof filled>>;
@@ -31,8 +32,8 @@ function phaseAt({ host }: Kit, name: string): string | undefined {
   return host(name).members.get(group)?.phase.kind;
 }
 
-for (const how of ['frozen', 'cut off']) {
-  test.serial(`a host that was ${how} fetches what it has missed before it joins again`, async (t) => {
+for (const how of sweep(['frozen', 'cut off'])) {
+  secondTier.serial(`a host that was ${how} fetches what it has missed before it joins again`, async (t) => {
     const kit = await filled(t);
     const { domain, tap, write, expectWhole } = kit;
     if (how === 'frozen') domain.pause('c');
@@ -50,7 +51,7 @@ for (const how of ['frozen', 'cut off']) {
   });
 }
 
-test.serial('an excluded host fills its vacancy, although a spare host is there', async (t) => {
+secondTier.serial('an excluded host fills its vacancy, although a spare host is there', async (t) => {
   const kit = await filled(t);
   const { domain, host, write } = kit;
   for (const name of 'abcz')
@@ -64,7 +65,7 @@ test.serial('an excluded host fills its vacancy, although a spare host is there'
   t.is(phaseAt(kit, 'd'), undefined);
 });
 
-test.serial('an excluded host whose place is taken does not join again', async (t) => {
+secondTier.serial('an excluded host whose place is taken does not join again', async (t) => {
   const kit = await filled(t);
   const { domain, tap, write } = kit;
   domain.pause('c');
@@ -77,7 +78,7 @@ test.serial('an excluded host whose place is taken does not join again', async (
   t.deepEqual([views(), tap.joining], [0, 0]);
 });
 
-test.serial('a holder whose disk is full stays out until it has room', async (t) => {
+secondTier.serial('a holder whose disk is full stays out until it has room', async (t) => {
   const kit = await filled(t);
   const { domain, tap, host, tablets, expectWhole } = kit;
   domain.disk('c').capacity = 1;
@@ -89,7 +90,7 @@ test.serial('a holder whose disk is full stays out until it has room', async (t)
   t.is(tap.joining, 0);
 });
 
-test.serial('a host stays out however long its donors fail', async (t) => {
+secondTier.serial('a host stays out however long its donors fail', async (t) => {
   const kit = await filled(t);
   const { domain, host, tap, expectWhole } = kit;
   await domain.leave('c');
@@ -103,7 +104,7 @@ test.serial('a host stays out however long its donors fail', async (t) => {
   t.is(tap.joining, 0);
 });
 
-test.serial('writes that outrun a joiner are slowed and never stopped', async (t) => {
+secondTier.serial('writes that outrun a joiner are slowed and never stopped', async (t) => {
   const kit = await filled(t);
   const { domain, host, tap, docs, expectWhole } = kit;
   await domain.leave('c');
@@ -130,7 +131,7 @@ test.serial('writes that outrun a joiner are slowed and never stopped', async (t
   await expectWhole();
 });
 
-test.serial('a joiner that finds much left goes out again to fetch it', async (t) => {
+secondTier.serial('a joiner that finds much left goes out again to fetch it', async (t) => {
   const kit = await filled(t);
   const { domain, host, tap, write, expectWhole } = kit;
   await domain.leave('c');
@@ -151,7 +152,7 @@ test.serial('a joiner that finds much left goes out again to fetch it', async (t
   t.notRegex(domain.log.join(), phrases('cannot give it'));
 });
 
-test.serial('after all were killed, a host that is far behind holds up nobody for long', async (t) => {
+secondTier.serial('after all were killed, a host that is far behind holds up nobody for long', async (t) => {
   const { domain, tap, write, expectWhole } = await filled(t);
   domain.crash('c');
   await domain.until(write(4 * docCount));
@@ -164,7 +165,7 @@ test.serial('after all were killed, a host that is far behind holds up nobody fo
   await expectWhole();
 });
 
-test.serial('a group that resumes keeps its second disk, however far that is behind', async (t) => {
+secondTier.serial('a group that resumes keeps its second disk, however far that is behind', async (t) => {
   const kit = await filled(t);
   const { domain, tap, write } = kit;
   domain.crash('c');
@@ -181,7 +182,7 @@ test.serial('a group that resumes keeps its second disk, however far that is beh
   t.is(phaseAt(kit, 'c'), 'active');
 });
 
-test.serial('a host that the writes outrun makes way for a faster one', async (t) => {
+secondTier.serial('a host that the writes outrun makes way for a faster one', async (t) => {
   const kit = await filled(t);
   const { domain, tap, write } = kit;
   await domain.leave('c');
@@ -197,7 +198,7 @@ test.serial('a host that the writes outrun makes way for a faster one', async (t
   t.is(phaseAt(kit, 'e'), 'active');
 });
 
-test.serial('a prefetch that waits for its turn ends when it is not wanted', async (t) => {
+secondTier.serial('a prefetch that waits for its turn ends when it is not wanted', async (t) => {
   const kit = await filled(t);
   const { domain, host } = kit;
   await domain.leave('c');
@@ -210,7 +211,7 @@ test.serial('a prefetch that waits for its turn ends when it is not wanted', asy
   t.false(await domain.until(ended, 5000));
 });
 
-test.serial('a prefetch that outlasts the change lists moves the rows once', async (t) => {
+secondTier.serial('a prefetch that outlasts the change lists moves the rows once', async (t) => {
   const { domain, host, tap, write, tablets, expectWhole } = await filled(t);
   await domain.leave('c');
   tap.delay = ({ batch }) => (batch ? 25_000 : 0);
@@ -231,7 +232,7 @@ test.serial('a prefetch that outlasts the change lists moves the rows once', asy
   t.true(tap.before + tap.joining < 1.2 * allBytes, JSON.stringify(tap));
 });
 
-test.serial('changes beyond the room of the process cost no further rows from the donor', async (t) => {
+secondTier.serial('changes beyond the room of the process cost no further rows from the donor', async (t) => {
   const { domain, host, tap, write, expectWhole } = await filled(t);
   domain.crash('c');
   await domain.until(write(80));
@@ -247,7 +248,7 @@ test.serial('changes beyond the room of the process cost no further rows from th
   await expectWhole();
 });
 
-test.serial('a host that starts with a damaged store says so before it fetches', async (t) => {
+secondTier.serial('a host that starts with a damaged store says so before it fetches', async (t) => {
   const { domain, host, tap, expectWhole } = await filled(t);
   const { files, path } = must(host('c').disk, 'a disk').folder;
   for (const name of files.list(path).filter((each) => each.endsWith('.rows'))) markDamaged(files, `${path}/${name}`);
@@ -259,7 +260,7 @@ test.serial('a host that starts with a damaged store says so before it fetches',
   await expectWhole();
 });
 
-test.serial('the log shows how a slow transfer goes on', async (t) => {
+secondTier.serial('the log shows how a slow transfer goes on', async (t) => {
   const { domain, tap, expectWhole } = await filled(t);
   await domain.leave('c');
   tap.delay = slowLink(300);
@@ -271,7 +272,7 @@ test.serial('the log shows how a slow transfer goes on', async (t) => {
   t.not(figures[0], figures.at(-1));
 });
 
-test.serial('objects in memory answer while a joiner gets their state over a slow link', async (t) => {
+secondTier.serial('objects in memory answer while a joiner gets their state over a slow link', async (t) => {
   const domain = await testDomain({
     nodes: 2,
     network: { delay: [40, 40] },

@@ -10,6 +10,7 @@ import { Asker, type Batch, type Offer } from '../../../../actors/sharding/fetch
 import type { Volume } from '../../../../actors/store/volume.js';
 import { docBytes, docCount, filled, group } from './kit.js';
 import { isTrusted } from '../../../../actors/host/callbacks/calls.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 
 const allBytes = docBytes * docCount;
 
@@ -17,12 +18,12 @@ function volumeAt({ host, tablets }: Awaited<ReturnType<typeof filled>>, name: s
   return host(name).tablets.volume(must(tablets(name)[0]?.base, 'a base'));
 }
 
-for (const [withoutEngine, title] of [
+for (const [withoutEngine, title] of sweep([
   ['', 'a new host fetches the rows before it joins, while writes go on'],
   ['d', 'so does one without the engine'],
   ['abc', 'so does one whose donors lack the engine'],
-] as const) {
-  test(title, async (t) => {
+] as const)) {
+  secondTier(title, async (t) => {
     const { domain, tap, write, tablets, expectWhole } = await filled(t, { withoutEngine });
     await domain.leave('c');
     tap.delay = ({ batch, isJoining }) => (batch && !isJoining ? 300 : 0);
@@ -45,7 +46,7 @@ for (const [withoutEngine, title] of [
   });
 }
 
-test('a restarted host fetches only what it has missed, flushed or not', async (t) => {
+secondTier('a restarted host fetches only what it has missed, flushed or not', async (t) => {
   const { domain, tap, write, expectWhole } = await filled(t);
   domain.crash('c');
   await domain.until(write(30).then(() => write(10, 'drop')));
@@ -56,32 +57,35 @@ test('a restarted host fetches only what it has missed, flushed or not', async (
   t.true(tap.before > 22 * docBytes && tap.before + tap.joining < 24 * docBytes, JSON.stringify(tap));
 });
 
-for (const staysUp of [true, false]) {
-  test(`a join needs summaries only if the donor of its prefetch has gone: ${staysUp ? 'it stays' : 'it goes'}`, async (t) => {
-    const { domain, tap, host, write, expectWhole } = await filled(t);
-    domain.crash('c');
-    await domain.until(write(1));
-    const ends: unknown[] = [];
-    let donor = '';
-    tap.delay = ({ from, batch, isJoining }) => {
-      if (batch && isJoining) ends.push(batch.summary);
-      else if (batch) donor = from;
-      return batch ? 100 : 0;
-    };
-    domain.start('c');
-    await domain.until(() => donor !== '');
-    await domain.until(write(1));
-    await domain.until(() => host('c').members.has(group));
-    if (!staysUp) domain.crash(donor);
-    await domain.until(() => host('c').members.get(group)?.phase.kind === 'active');
-    t.deepEqual(new Set(ends.map((end) => end === 'needless')), new Set([staysUp]));
-    t.regex(domain.log.join(), /before it joined, and \d{4} since/);
-    if (!staysUp) domain.start(donor);
-    await expectWhole();
-  });
+for (const staysUp of sweep([true, false])) {
+  secondTier(
+    `a join needs summaries only if the donor of its prefetch has gone: ${staysUp ? 'it stays' : 'it goes'}`,
+    async (t) => {
+      const { domain, tap, host, write, expectWhole } = await filled(t);
+      domain.crash('c');
+      await domain.until(write(1));
+      const ends: unknown[] = [];
+      let donor = '';
+      tap.delay = ({ from, batch, isJoining }) => {
+        if (batch && isJoining) ends.push(batch.summary);
+        else if (batch) donor = from;
+        return batch ? 100 : 0;
+      };
+      domain.start('c');
+      await domain.until(() => donor !== '');
+      await domain.until(write(1));
+      await domain.until(() => host('c').members.has(group));
+      if (!staysUp) domain.crash(donor);
+      await domain.until(() => host('c').members.get(group)?.phase.kind === 'active');
+      t.deepEqual(new Set(ends.map((end) => end === 'needless')), new Set([staysUp]));
+      t.regex(domain.log.join(), /before it joined, and \d{4} since/);
+      if (!staysUp) domain.start(donor);
+      await expectWhole();
+    },
+  );
 }
 
-test('after all were killed, one log resumes and the others fetch little', async (t) => {
+secondTier('after all were killed, one log resumes and the others fetch little', async (t) => {
   const { domain, tap, write, expectWhole } = await filled(t);
   await domain.until(write(3));
   domain.losePower(...'abcz');
@@ -90,7 +94,7 @@ test('after all were killed, one log resumes and the others fetch little', async
   t.true(tap.before + tap.joining < 8 * docBytes, JSON.stringify(tap));
 });
 
-test('a split moves no rows, and each host keeps its volumes', async (t) => {
+secondTier('a split moves no rows, and each host keeps its volumes', async (t) => {
   const { domain, tap, docs, write, tablets, expectWhole } = await filled(t);
   const volumes = () => [...'abc'].map((name) => tablets(name).map(({ base }) => base?.volume));
   const before = volumes();
@@ -101,7 +105,7 @@ test('a split moves no rows, and each host keeps its volumes', async (t) => {
   t.deepEqual(volumes(), before);
 });
 
-test('a host that has missed a split takes the rows of both groups from its old log', async (t) => {
+secondTier('a host that has missed a split takes the rows of both groups from its old log', async (t) => {
   const { domain, tap, docs, write, expectWhole } = await filled(t);
   domain.crash('c');
   await domain.until(write(4).then(() => docs().split(0)));
@@ -120,7 +124,7 @@ test('a copy with other rows gives way to all rows of the donor', async (t) => {
   t.true(tap.before > allBytes / 8 && tap.before < allBytes / 2 && tap.joining === 0, JSON.stringify(tap));
 });
 
-test('a donor that hides a row gives its store up, and the joiner gets the row from another', async (t) => {
+secondTier('a donor that hides a row gives its store up, and the joiner gets the row from another', async (t) => {
   const kit = await filled(t);
   const { domain, tap, expectWhole } = kit;
   await domain.leave('c');
@@ -162,7 +166,7 @@ test("changes beyond the bound go into a copy's own volume, and never into that 
   t.deepEqual([own.data.base?.version, own.data.changes.size, room.bytes], [head.version, 0, 0]);
 });
 
-test('rows reach a joiner whose own multicasts wait for them', async (t) => {
+secondTier('rows reach a joiner whose own multicasts wait for them', async (t) => {
   const { domain, host, expectWhole } = await filled(t);
   const member = must(host('c').members.get(group), 'a member');
   beginRejoin(member);
@@ -182,7 +186,7 @@ test('a node gets no rows that authorize keeps from it, or that are lent to anot
   await t.throwsAsync(domain.until(pulled), { message: /lent to another node/ });
 });
 
-test('replicas that have waited for rows still apply commits without an async context', async (t) => {
+secondTier('replicas that have waited for rows still apply commits without an async context', async (t) => {
   const { host } = await filled(t);
   for (const name of 'abc') t.true(isTrusted(must(host(name).members.get(group), 'a member')));
 });

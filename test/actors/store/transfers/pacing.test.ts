@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { from, lastValueFrom } from 'rxjs';
 import { Frozen } from '../../../../actors/store/tablets/frozen.js';
 import type { FrozenVolume } from '../../../../actors/store/volume.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { filled, group } from './kit.js';
 
 /** The host d replaces c, and its disk fills up as the first rows arrive. */
@@ -23,7 +24,7 @@ test('a joiner with a full disk gives way to another host', async (t) => {
   await t.notThrowsAsync(domain.until(() => tablets('e').length === 4, 4000));
 });
 
-test('a joiner with a full disk tries ever more rarely, until it has room', async (t) => {
+secondTier('a joiner with a full disk tries ever more rarely, until it has room', async (t) => {
   const { domain, expectWhole } = await withFullJoiner(t);
   await domain.advance(70_000);
   t.is(domain.log.filter((line) => line.includes('have not come')).length, 4);
@@ -31,7 +32,7 @@ test('a joiner with a full disk tries ever more rarely, until it has room', asyn
   await expectWhole();
 });
 
-test('a prefetch outlasts a short failure of all donors', async (t) => {
+secondTier('a prefetch outlasts a short failure of all donors', async (t) => {
   const { domain, host, tap, expectWhole } = await filled(t);
   await domain.leave('c');
   let isBroken = true;
@@ -51,7 +52,7 @@ test('a prefetch outlasts a short failure of all donors', async (t) => {
   t.is(tap.joining, 0);
 });
 
-test('a delta reads few large values at a time, also after many small ones', async (t) => {
+secondTier('a delta reads few large values at a time, also after many small ones', async (t) => {
   const { domain, host } = await filled(t);
   const { volume } = (await domain.until(host('a').disk!.stores.create(group, 0)))!;
   const values = Array.from({ length: 80 }, (_, i) => 'x'.repeat(i < 63 ? 1 : 300_000));

@@ -1,6 +1,7 @@
 /** A group that resumes keeps a slow joiner until a second disk has the state. */
 import test, { type ExecutionContext } from 'ava';
 import type { LoanQuestion } from '../../../../actors/sharding/fetching/questions.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { docCount, filled, group } from './kit.js';
 
 /** One host has resumed, and the two others get their batches every five seconds. */
@@ -20,14 +21,14 @@ async function resuming(t: ExecutionContext) {
   return { ...kit, hostsIn };
 }
 
-test.serial('two joiners that are overdue at the same moment do not both give up', async (t) => {
+secondTier.serial('two joiners that are overdue at the same moment do not both give up', async (t) => {
   const { domain, write, expectWhole, hostsIn } = await resuming(t);
   await domain.until(write(1));
   t.true(hostsIn('active').length >= 2, hostsIn('active').join());
   await expectWhole();
 });
 
-test.serial('a joiner whose transfer has failed is no second copy', async (t) => {
+secondTier.serial('a joiner whose transfer has failed is no second copy', async (t) => {
   const { domain, host, write, hostsIn } = await resuming(t);
   const [failing, healthy] = hostsIn('transferring') as [string, string];
   const { layers, incarnation } = host('abc'.replace(failing, '').replace(healthy, ''));

@@ -8,6 +8,7 @@ import { throttle } from '../../../harness/throttle.js';
 import { all, started } from '../keeping/kit.js';
 import { noteKeys, spawnNotes } from '../keeping/notes.js';
 import { phrases } from '../../../harness/phrases.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 
 const noteBytes = 100_000;
 const cacheBytesMax = 1e6;
@@ -97,22 +98,22 @@ async function behind(t: ExecutionContext, lacks: 'rows' | 'changes', count: num
   return { domain, meter, join };
 }
 
-for (const lacks of ['rows', 'changes'] as const) {
-  test.serial(`few of the ${lacks} that a slow disk waits for are in memory`, async (t) => {
+for (const lacks of sweep(['rows', 'changes'] as const)) {
+  secondTier.serial(`few of the ${lacks} that a slow disk waits for are in memory`, async (t) => {
     const { meter, join } = await behind(t, lacks, 200, 4, 100);
     await join();
     t.true(meter.heldMax < heldBytesMax[lacks], `${meter.heldMax} bytes`);
   });
 }
 
-test.serial('few of the rows that a slow link waits for are in memory', async (t) => {
+secondTier.serial('few of the rows that a slow link waits for are in memory', async (t) => {
   const { domain, meter, join } = await behind(t, 'rows', 120, 4);
   throttle(domain, megabitRate);
   await join();
   t.true(meter.heldMax < heldBytesMax.rows, `${meter.heldMax} bytes`);
 });
 
-test.serial('answers that queue on a slow link do not time out, also behind those of other groups', async (t) => {
+secondTier.serial('answers that queue on a slow link do not time out, also behind those of other groups', async (t) => {
   const { domain, join } = await behind(t, 'changes', 120, 16);
   throttle(domain, megabitRate / 2);
   await join();

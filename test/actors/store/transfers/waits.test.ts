@@ -3,9 +3,10 @@ import test from 'ava';
 import { restartAfterBug } from '../../../../actors/node/restart.js';
 import type { ShardState } from '../../../../actors/sharding/shard/state.js';
 import { must } from '../../../../lib/assert.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { filled, group } from './kit.js';
 
-test.serial('a child of two holders opens before a third host has its rows', async (t) => {
+secondTier.serial('a child of two holders opens before a third host has its rows', async (t) => {
   const { domain, tap, docs, write, expectWhole } = await filled(t);
   await domain.leave('c');
   tap.delay = ({ batch }) => (batch ? 3000 : 0);
@@ -18,7 +19,7 @@ test.serial('a child of two holders opens before a third host has its rows', asy
   await expectWhole();
 });
 
-test.serial('a prefetch rests while a child gathers, but not for long', async (t) => {
+secondTier.serial('a prefetch rests while a child gathers, but not for long', async (t) => {
   const { domain, tap, docs, expectWhole } = await filled(t);
   await domain.leave('c');
   // the child's joiner is slow to return its loan
@@ -35,7 +36,7 @@ test.serial('a prefetch rests while a child gathers, but not for long', async (t
   await expectWhole();
 });
 
-test.serial('a joiner without the state changes no coordinator', async (t) => {
+secondTier.serial('a joiner without the state changes no coordinator', async (t) => {
   const { domain, docs, host, tap, expectWhole } = await filled(t);
   for (const shard of [0, 0, 2]) await domain.until(docs().split(shard));
   await domain.leave('c');

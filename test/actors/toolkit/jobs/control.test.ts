@@ -2,6 +2,7 @@
 import test from 'ava';
 import { environment } from '../../../../actors/index.js';
 import { type JobContext, type JobFailed, jobs } from '../../../../actors/toolkit/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { collect, times, trio } from '../trio.js';
 import { sleep } from './sleeping.js';
 
@@ -142,7 +143,7 @@ test.serial('every subscriber hears the progress and the end of each job, in ord
   t.like(flood.at(-2), { progress: { step: 100_000 } });
 });
 
-test.serial('a pause holds at all processes, also at new ones and after a power cut', async (t) => {
+secondTier.serial('a pause holds at all processes, also at new ones and after a power cut', async (t) => {
   let begun = 0;
   const { shop, a, b, now } = await trio(
     t,

@@ -4,6 +4,7 @@ import type { Ref } from 'nact';
 import { environment } from '../../../../actors/index.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { type JobContext, jobs, type JobsOptions } from '../../../../actors/toolkit/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { times } from '../trio.js';
 import { sleep } from './sleeping.js';
 
@@ -164,29 +165,32 @@ async function poisoned(t: ExecutionContext, workers: readonly string[], downMil
 }
 
 for (const maxCrashes of [1, 4]) {
-  test.serial(`a job that crashes its process runs again after a pause and alone, up to ${maxCrashes}`, async (t) => {
-    const { shop, queue, begun, neighbours } = await poisoned(t, ['a'], 200, { concurrency: 4, maxCrashes });
-    const poison = queue.add('poison');
-    // these come due while the suspects run
-    for (let delay = 1000; delay < 12_000; delay += 90) void queue.add('brief', { delay });
-    const healthy = times(12, (n) => `job ${n}`);
-    t.deepEqual(await shop.until(Promise.all(healthy.map((data) => queue.add(data).done))), healthy);
-    await t.throwsAsync(shop.until(poison.done), { message: /maxCrashes/ });
-    t.deepEqual(neighbours, [3, ...times(Math.max(1, maxCrashes - 1), () => 0)]);
-    const starts = begun.filter(({ data }) => data === 'poison').map(({ at }) => at);
-    t.true(starts.every((at, place) => at - (starts[place - 1] ?? 0) >= 1000));
-    for (const data of healthy) t.true(begun.filter((each) => each.data === data).length <= 2);
-    await shop.expectConverged();
-  });
+  secondTier.serial(
+    `a job that crashes its process runs again after a pause and alone, up to ${maxCrashes}`,
+    async (t) => {
+      const { shop, queue, begun, neighbours } = await poisoned(t, ['a'], 200, { concurrency: 4, maxCrashes });
+      const poison = queue.add('poison');
+      // these come due while the suspects run
+      for (let delay = 1000; delay < 12_000; delay += 90) void queue.add('brief', { delay });
+      const healthy = times(12, (n) => `job ${n}`);
+      t.deepEqual(await shop.until(Promise.all(healthy.map((data) => queue.add(data).done))), healthy);
+      await t.throwsAsync(shop.until(poison.done), { message: /maxCrashes/ });
+      t.deepEqual(neighbours, [3, ...times(Math.max(1, maxCrashes - 1), () => 0)]);
+      const starts = begun.filter(({ data }) => data === 'poison').map(({ at }) => at);
+      t.true(starts.every((at, place) => at - (starts[place - 1] ?? 0) >= 1000));
+      for (const data of healthy) t.true(begun.filter((each) => each.data === data).length <= 2);
+      await shop.expectConverged();
+    },
+  );
 }
 
-test.serial('a job that crashes its processes spares the last one while the others start again', async (t) => {
+secondTier.serial('a job that crashes its processes spares the last one while the others start again', async (t) => {
   const { shop, queue, mostDown } = await poisoned(t, ['a', 'b', 'c'], 15_000, { maxCrashes: 5 });
   await t.throwsAsync(shop.until(queue.add('poison').done, 200_000), { message: /lost 5 times/ });
   t.is(mostDown(), 2);
 });
 
-test.serial('the pause after a crash counts from the crash, also if the queue was quiet for long', async (t) => {
+secondTier.serial('the pause after a crash counts from the crash, also if the queue was quiet for long', async (t) => {
   const { shop, queue, begun } = await crew(t, ['a', 'b'], (_, __, { system }) => sleep(system, 1e6), {
     concurrency: 2,
   });

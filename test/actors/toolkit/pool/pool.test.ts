@@ -13,6 +13,7 @@ import type { Isolation } from '../../../../actors/toolkit/jobs/pool/options.js'
 import { JobPool, Unsendable } from '../../../../actors/toolkit/jobs/pool/pool.js';
 import { startEventProcess, type EventProcess } from '../../../harness/event-process.js';
 import { stageOf } from '../../../harness/stage.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { eventually } from '../../../harness/waiting.js';
 import type { Act } from './job.js';
 
@@ -81,7 +82,7 @@ const program = (t: ExecutionContext, ...args: string[]): EventProcess =>
 const told = async (from: EventProcess, ...kinds: string[]): Promise<unknown> =>
   (await from.event(({ event }) => kinds.includes(event), kinds.join(' or ')))['value'];
 
-for (const isolation of ['thread', 'process'] as const) {
+for (const isolation of sweep(['thread', 'process'] as const)) {
   test(`${isolation}: data, progress, results and errors cross whole`, async (t) => {
     const pool = poolOf(t, isolation);
     const value = new Map<unknown, unknown>([
@@ -109,20 +110,23 @@ for (const isolation of ['thread', 'process'] as const) {
     t.deepEqual(next.notes, []);
   });
 
-  test.serial(`${isolation}: jobs share as many runners as the pool's size, and a crash costs one job`, async (t) => {
-    const pool = poolOf(t, isolation, 2);
-    const places = await Promise.all(Array.from({ length: 6 }, () => begin(pool, 'where').result));
-    t.is(new Set(places).size, 2);
-    t.false(places.includes(`${process.pid}/0`));
-    const neighbour = begin(pool, 'obey');
-    const [exit, uncaught, after] = [begin(pool, 'exit'), begin(pool, 'uncaught'), begin(pool, 'where')];
-    await t.throwsAsync(exit.result, { name: 'JobCrashed', message: `the job's ${isolation} exited with code 3` });
-    const crash = await t.throwsAsync(uncaught.result, { message: /uncaught exception: Error: from a callback/ });
-    t.regex((crash.cause as Error).stack ?? '', /job\.[jt]s/);
-    t.false(places.includes(await after.result));
-    neighbour.abort();
-    t.is(await neighbour.result, 'enough');
-  });
+  secondTier.serial(
+    `${isolation}: jobs share as many runners as the pool's size, and a crash costs one job`,
+    async (t) => {
+      const pool = poolOf(t, isolation, 2);
+      const places = await Promise.all(Array.from({ length: 6 }, () => begin(pool, 'where').result));
+      t.is(new Set(places).size, 2);
+      t.false(places.includes(`${process.pid}/0`));
+      const neighbour = begin(pool, 'obey');
+      const [exit, uncaught, after] = [begin(pool, 'exit'), begin(pool, 'uncaught'), begin(pool, 'where')];
+      await t.throwsAsync(exit.result, { name: 'JobCrashed', message: `the job's ${isolation} exited with code 3` });
+      const crash = await t.throwsAsync(uncaught.result, { message: /uncaught exception: Error: from a callback/ });
+      t.regex((crash.cause as Error).stack ?? '', /job\.[jt]s/);
+      t.false(places.includes(await after.result));
+      neighbour.abort();
+      t.is(await neighbour.result, 'enough');
+    },
+  );
 
   test.serial(`${isolation}: an aborted job may end by itself, and is ended by force otherwise`, async (t) => {
     const pool = poolOf(t, isolation);
@@ -215,13 +219,13 @@ for (const isolation of ['thread', 'process'] as const) {
     t.is(await begin(pool, 'where').result, 7);
   });
 
-  test(`${isolation}: a job that fills its heap fails, and the program ends without close()`, async (t) => {
+  secondTier(`${isolation}: a job that fills its heap fails, and the program ends without close()`, async (t) => {
     const hoarding = program(t, '--max-old-space-size=48', parent, isolation, 'hoard');
     t.regex(String(await told(hoarding, 'error')), /out of memory/);
     t.is(await hoarding.exited, 0);
   });
 
-  test(`${isolation}: a loader's flag reaches the module, and the debugger's does not`, async (t) => {
+  secondTier(`${isolation}: a loader's flag reaches the module, and the debugger's does not`, async (t) => {
     const source = "import { url } from 'node:inspector'; enum A { b = 4 } export default (): unknown => [A.b, url()];";
     const flags = ['--inspect=127.0.0.1:0', '--import', 'tsx'];
     const typed = program(t, ...flags, parent, isolation, 'where', fileWith(t, 'job.mts', source));
@@ -236,7 +240,7 @@ for (const isolation of ['thread', 'process'] as const) {
   });
 }
 
-test('a killed process costs its job, and none if it was idle', async (t) => {
+secondTier('a killed process costs its job, and none if it was idle', async (t) => {
   const pool = poolOf(t, 'process');
   await t.throwsAsync(begin(pool, 'kill').result, { name: 'JobCrashed', message: /ended by SIGKILL/ });
   const idle = parseInt(String(await begin(pool, 'where').result));
@@ -245,7 +249,7 @@ test('a killed process costs its job, and none if it was idle', async (t) => {
   t.not(parseInt(String(await begin(pool, 'where').result)), idle);
 });
 
-test('close() ends idle and busy processes with their programs, and refuses later jobs', async (t) => {
+secondTier('close() ends idle and busy processes with their programs, and refuses later jobs', async (t) => {
   const pool = poolOf(t, 'process', 2);
   const [busy, short] = [begin(pool, 'spinWithProgram'), begin(pool, 'where')];
   const [started, idle] = [await busy.started(), parseInt(String(await short.result))];
@@ -263,7 +267,7 @@ test.serial('a listener of progress that throws aborts its job', async (t) => {
   t.is(await poolOf(t, 'thread').run(['obey'], context), 'no such progress');
 });
 
-test('a process in an endless loop does not outlive a parent that is killed', async (t) => {
+secondTier('a process in an endless loop does not outlive a parent that is killed', async (t) => {
   const doomed = program(t, parent, 'process', 'spin');
   const child = await told(doomed, 'progress');
   t.false(isGone(child));
@@ -271,7 +275,7 @@ test('a process in an endless loop does not outlive a parent that is killed', as
   await eventually(() => isGone(child), "the child's end");
 });
 
-test.serial('signals to all processes of a service leave the job to its parent', async (t) => {
+secondTier.serial('signals to all processes of a service leave the job to its parent', async (t) => {
   const service = program(t, parent, 'process', 'obey');
   const child = (await told(service, 'progress')) as number;
   for (const signal of ['SIGINT', 'SIGTERM']) process.kill(child, signal);
@@ -281,7 +285,7 @@ test.serial('signals to all processes of a service leave the job to its parent',
   await eventually(() => isGone(child), "the child's end");
 });
 
-test('a worker of node:cluster has a pool', async (t) => {
+secondTier('a worker of node:cluster has a pool', async (t) => {
   const source = `const cluster = require('node:cluster');
     cluster.setupPrimary({ exec: ${JSON.stringify(parent)}, args: ['process', 'where'] });
     const worker = cluster.fork();

@@ -7,6 +7,7 @@ import { groups, leaveDomain, memory, memoryHub, readiness } from '../../../../a
 import { jobs, type JobsOptions } from '../../../../actors/toolkit/index.js';
 import { stageOf } from '../../../harness/stage.js';
 import { rememberingLogger } from '../../../harness/systems.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { eventually, freshDomain } from '../../../harness/waiting.js';
 import { times } from '../trio.js';
 
@@ -31,7 +32,7 @@ const faults = {
   'an exit': [`process.exit(0); ${healthy}`, /exited with code 0/],
 } as const;
 
-for (const isolation of ['process', 'thread'] as const) {
+for (const isolation of sweep(['process', 'thread'] as const)) {
   for (const [fault, [source, why]] of Object.entries(faults)) {
     test.serial(`${isolation}: a module with ${fault} leaves all jobs to others, and says so`, async (t) => {
       const { system, queue, said } = queueWith(t, source, { isolation });
@@ -44,14 +45,17 @@ for (const isolation of ['process', 'thread'] as const) {
     });
   }
 
-  test(`${isolation}: a process is not ready until its module has loaded, which halts a rolling deploy`, async (t) => {
-    const { system, queue, file } = queueWith(t, 'export default (', { isolation });
-    await queue.ready();
-    t.like(readiness(system), { isReady: false, isSafe: false });
-    t.regex(readiness(system).reasons.join(), /module of .*work.* has not loaded/);
-    writeFileSync(file, healthy);
-    await eventually(() => readiness(system).isSafe, 'the mended module has loaded');
-  });
+  secondTier(
+    `${isolation}: a process is not ready until its module has loaded, which halts a rolling deploy`,
+    async (t) => {
+      const { system, queue, file } = queueWith(t, 'export default (', { isolation });
+      await queue.ready();
+      t.like(readiness(system), { isReady: false, isSafe: false });
+      t.regex(readiness(system).reasons.join(), /module of .*work.* has not loaded/);
+      writeFileSync(file, healthy);
+      await eventually(() => readiness(system).isSafe, 'the mended module has loaded');
+    },
+  );
 
   test(`${isolation}: a module that breaks later fails no job, and works again when it is mended`, async (t) => {
     const { queue, file, said } = queueWith(t, healthy, { isolation });

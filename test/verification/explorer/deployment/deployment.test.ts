@@ -1,5 +1,6 @@
 /** The search of deployments, with bounds that are small enough for a test, and courses that it has found. */
 import test from 'ava';
+import { secondTier, sweep } from '../../../harness/tiers.js';
 import { playCourse, readCourse, writeCourse } from './course.js';
 import { excuses } from './excuses.js';
 import { readWords } from './plan.js';
@@ -17,7 +18,7 @@ function play(course: string, words = '--machines 3'): Trial {
 }
 
 for (const words of ['--faults 0', '--whole-boot --faults 1']) {
-  test(`every course of faults, and three voters keep all promises: ${words}`, (t) => {
+  secondTier(`every course of faults, and three voters keep all promises: ${words}`, (t) => {
     const { counterexamples, excused, frontier, states } = explore(words);
     const found = counterexamples.map(({ course, violation }) => `${violation.property}: ${writeCourse(course)}`);
     t.deepEqual(found, []);
@@ -34,7 +35,7 @@ test('a partition that moves after the boot makes no second history', (t) => {
   for (const words of ['--minimum-nodes 2', '--machines 3']) t.is(play(course, words).violation, null, words);
 });
 
-for (const [title, course] of [
+for (const [title, course] of sweep([
   ['a majority starts beside a lone voter that hears nobody', `cut ac>b +0; ${boot}`],
   ['a joiner that cannot hear its donor holds up no write', `cut a>c +0; ${boot}`],
   ['a majority goes on with a new voter when the second has stopped hearing', `cut a|bc +0; ${boot}; cut ab>c`],
@@ -60,7 +61,7 @@ for (const [title, course] of [
   ['a majority without the state goes past a deaf proposer', `${boot} +522; cut a|bc; cut ab>c; heal`],
   ['a voter that nobody hears stops soon after its exclusion', `${boot}; cut a|b +956; cut b>ac`],
   ['a voter that nobody hears counts on no newcomer', `${boot}; restart b +39; cut a>bc; heal`],
-] as const) {
+] as const)) {
   test(title, (t) => {
     const { violation, excuse, waitsBy, world } = play(course);
     t.deepEqual([violation, excuse, waitsBy], [null, null, null]);

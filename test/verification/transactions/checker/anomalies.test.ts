@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
 import { chance, createRandom, integer, pick, type SimulationRandom } from '../../../../transport/simulation/random.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { anomaliesIn } from './anomalies.js';
 import type { Access, History, Lists, Transaction } from './history.js';
 
@@ -89,7 +90,7 @@ function carelessHistory(random: SimulationRandom): History {
   return { transactions, lists };
 }
 
-test('a random history has an anomaly exactly if no serial order explains it', (t) => {
+secondTier('a random history has an anomaly exactly if no serial order explains it', (t) => {
   const random = createRandom(1);
   const histories = Array.from({ length: 3000 }, () => carelessHistory(random));
   const good = new Set(

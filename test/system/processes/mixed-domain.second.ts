@@ -1,4 +1,5 @@
 /** Each feature between a real node of the last release and one of this tree. All tests share that one domain. */
+// @alone because its domain lives as long as the process
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
