@@ -38,6 +38,7 @@ async function mixed(t: ExecutionContext, replicas: number, oldNames: string) {
 }
 
 const setups = [
+  { replicas: 1, oldNames: 'z', what: 'the successor runs' },
   { replicas: 1, oldNames: 'abcdez', what: 'all but the leaver run' },
   { replicas: 2, oldNames: 'abcdefz', what: 'two successors and all callers run' },
 ];
@@ -54,11 +55,19 @@ for (const { replicas, oldNames, what } of setups)
       await untilRecord('state-out');
       const actorsOf = (name: string): Lists => kitOf(name).node(name).actors;
       const send = (name: string, key: string, n: number) => libraryOf(name).multicast(actorsOf(name).of(key), n);
+      const groupOf = (key: string) => `lists+${actorsOf('a').shardOf(key)}of${replicas + 1}`;
       const writing = { isOn: true };
       const writers = keysUpTo(18).map(async (key, i) => {
         let count = 0;
-        while (writing.isOn) await send('abc'[i % 3]!, key, ++count).delivered;
-        return { key, count };
+        try {
+          while (writing.isOn) await send('abc'[i % 3]!, key, ++count).delivered;
+          return { key, count, isInDoubt: false };
+        } catch (error) {
+          // a leave that is decided in spite of the cut leaves the shard to the successors, until the cut heals
+          const hasLeft = domain.trace.some((each) => each.e === 'left' && each.g === groupOf(key));
+          if (fault === 'a crash' || !hasLeft || (error as Error).name !== 'ShardLost') throw error;
+          return { key, count, isInDoubt: true };
+        }
       });
       const { p, g } = await untilRecord('leave');
       writing.isOn = false;
@@ -71,12 +80,13 @@ for (const { replicas, oldNames, what } of setups)
       domain.heal();
       await domain.advance(3000);
       const all = await domain.until(Promise.all(writers));
-      const own = all.filter(({ key }) => `lists+${actorsOf('a').shardOf(key)}of${replicas + 1}` === g);
+      const own = all.filter(({ key }) => groupOf(key) === g);
       t.not(own.length, 0);
-      for (const { key, count } of own) {
+      for (const { key, count, isInDoubt } of own) {
         await domain.until(send('b', key, count + 1).delivered);
         const state = await domain.until(libraryOf('a').read(actorsOf('a').of(key), (got) => [...got]));
-        t.deepEqual(state, upTo(count + 1), key);
+        const owed = upTo(count + 1).filter((n) => n !== count || !isInDoubt || state.includes(n));
+        t.deepEqual(state, owed, key);
       }
       t.deepEqual(check(trace(), { alive: nodes().map(({ id }) => id), oneClock: true }).violations, []);
     });
