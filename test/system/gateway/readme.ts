@@ -33,7 +33,7 @@ const quietMillis = 3500;
 const samples = readmeSamples();
 const serverCode = samples.server.replace(/^(import |const system ).*$|^export /gm, '');
 const pageCode = samples.client.replace(/^import .*$|http:\/\/localhost:8080/gm, '');
-const client = readFileSync(new URL('../../../actors/client/index.js', import.meta.url));
+const client = readFileSync(new URL('../../../package/actors/client/index.js', import.meta.url));
 
 /** Each load likes once. `restored` counts its returns from the back/forward cache. */
 const page = `<!doctype html>
