@@ -117,7 +117,7 @@ function newsOf(sharding: Sharding, state: PlacementState, shard: LocalShard, sl
     history !== undefined ||
     isWaiting(sharding, shard) ||
     isAvoiding(sharding, shard, slot) ||
-    leavesToFormerHosts(sharding, state, slot);
+    leavesToFormerHosts(sharding, state, shard.number);
   if (!isHolder && isStuck === slot.stuck.includes(node)) return undefined;
   return isStuck ? 'stuck' : null;
 }

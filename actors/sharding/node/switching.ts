@@ -56,9 +56,16 @@ function formerHosts({ host }: Sharding, state: PlacementState): string[] {
   });
 }
 
-/** True if this node stands by, and an old host could give the shard a replica that it lacks. */
-export function leavesToFormerHosts(sharding: Sharding, state: PlacementState, { holders }: Slot): boolean {
-  if (!awaitsSwitch(sharding) || holders.length === 0) return false;
+/** True if a shard without a holder could begin at this node: it may begin empty, or this node has a log of it. */
+function canFound({ host }: Sharding, { hosts, slots }: PlacementState, shard: number): boolean {
+  return slots[shard]?.phase !== 'begun' || hosts.get(host.incarnation.id)?.logs.includes(shard) === true;
+}
+
+/** True if this node stands by, and leaves it to old hosts to give the shard a replica that it lacks. */
+export function leavesToFormerHosts(sharding: Sharding, state: PlacementState, shard: number): boolean {
+  if (!awaitsSwitch(sharding)) return false;
+  const { holders } = state.slots[shard] as Slot;
+  if (holders.length === 0) return !canFound(sharding, state, shard);
   const former = formerHosts(sharding, state);
   const wanted = Math.min(state.terms?.replicas ?? 0, former.length);
   return former.filter((node) => holders.includes(node)).length < wanted;
@@ -71,7 +78,7 @@ export function whyNeeded(sharding: Sharding, state: PlacementState): string | u
   const leaver = slots.flatMap(({ holders }) => holders).find((node) => hosts.get(node)?.isLeaving);
   if (leaver !== undefined && formerHosts(sharding, state).length < (terms?.replicas ?? 0))
     return `${leaver} leaves, and too few nodes of release 0.5.0 remain for its shards`;
-  const isFounder = (slot: Slot): boolean =>
-    slot.holders.length === 0 && isAssigned(slot, sharding.host.incarnation.id);
+  const isFounder = (slot: Slot, shard: number): boolean =>
+    slot.holders.length === 0 && isAssigned(slot, sharding.host.incarnation.id) && canFound(sharding, state, shard);
   return slots.some(isFounder) ? 'a shard without a holder has to begin here' : undefined;
 }

@@ -119,6 +119,22 @@ beside('V15: a node that waits switches the domain for a shard of which it has t
   t.deepEqual(await addAll(old), [2]);
 });
 
+beside('V15: a node that waits does not switch the domain for a shard of which it has nothing', async (t) => {
+  const { domain, last, library, old, addAll, start } = await counted(t, 'abc', { durable: true, replicas: 1 });
+  const d = await start('d');
+  // the balance gives it a shard of the node that has two
+  await domain.advance(35_000);
+  const holders = placementOf(old)?.shards.flatMap((shard) => shard.holders) ?? [];
+  const victim = holders.find((name, at) => holders.indexOf(name) !== at)!;
+  last.crash(victim);
+  await domain.advance(5000);
+  t.false(d.hasSwitched());
+  const back = spawnCounters(last.start(victim).system, { durable: true, replicas: 1 }, library);
+  await domain.advance(5000);
+  t.deepEqual(await addAll(back), [2]);
+  t.false(d.hasSwitched());
+});
+
 beside('V15: a node that waits takes no job and no lead until the switch', async (t) => {
   const { domain, last, library, old, order } = await counted(t, 'a');
   const ranAt: string[] = [];
