@@ -38,7 +38,8 @@ const worlds = [
 export const steps = {
   tests: {
     minutes: 45,
-    jobs: () => [{ title: 'npm test -- --all', command: ['npm', 'test', '--', '--all'], hangMinutes: 60 }],
+    // as in CI, a skipped test fails
+    jobs: () => [{ title: 'npm test -- --all', command: 'env CI=true npm test -- --all'.split(' '), hangMinutes: 60 }],
   },
   upgrade: {
     minutes: 4,
@@ -64,7 +65,11 @@ export const steps = {
   models: {
     minutes: 2,
     isDrawn: true,
-    jobs: () => shuffled([...jobsOf('explore', worlds), jobOf('splits'), jobOf('commits')]),
+    // a short job comes first, so that the step judges something before its end
+    jobs: () => [
+      jobOf('commits', 'without'),
+      ...shuffled([...jobsOf('explore', worlds), jobOf('splits'), jobOf('commits')]),
+    ],
   },
   mutants: {
     minutes: 4,

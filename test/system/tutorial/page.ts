@@ -33,7 +33,7 @@ export interface Command {
   readonly line: string;
   readonly output: string;
   /** Only readers with this setup type it; undefined: all do. */
-  readonly only: Setup | undefined;
+  readonly onlyWith: Setup | undefined;
 }
 
 /** What the page asks its reader to do. */
@@ -46,15 +46,15 @@ export function readSteps(): Step[] {
   return pieces.flatMap(([, prose = '', language, code = '']): Step[] => {
     if (prose.includes('```')) throw new Error(`a fence that is indented or not closed: ${prose}`);
     const copies = [...prose.replace(/\s+/g, ' ').matchAll(/Copy the folder `(\w+)` from a to b and c/g)];
-    const only = setups.find((setup) => prose.includes(`**With ${setup},**`));
+    const onlyWith = setups.find((setup) => prose.includes(`**With ${setup},**`));
     return [
       ...copies.map(([, folder = '']): Copy => ({ kind: 'copy', folder })),
-      ...(language === undefined ? [] : stepsOfBlock(language, code, only)),
+      ...(language === undefined ? [] : stepsOfBlock(language, code, onlyWith)),
     ];
   });
 }
 
-function stepsOfBlock(language: string, code: string, only: Setup | undefined): Step[] {
+function stepsOfBlock(language: string, code: string, onlyWith: Setup | undefined): Step[] {
   const name = /^(?:\/\/|#) (\w+\.(?:mjs|sh))\n/.exec(code)?.[1];
   if (language !== 'console' && name !== undefined) return [{ kind: 'save', name, code }];
   return code.split(/^(?=\w*\$ )/m).map((text): Command => {
@@ -62,7 +62,7 @@ function stepsOfBlock(language: string, code: string, only: Setup | undefined): 
     if (language !== 'console' || found === null) throw new Error(`neither a named file nor a command: ${text}`);
     const [, prompt, line = '', output = ''] = found;
     const at = machines.filter((machine) => prompt === 'all' || machine === (prompt || 'a'));
-    return { kind: 'command', at, line, output, only };
+    return { kind: 'command', at, line, output, onlyWith };
   });
 }
 

@@ -57,7 +57,7 @@ async function follow(t: ExecutionContext, setup: Setup): Promise<void> {
     } else if (step.line.startsWith('npm install')) {
       t.is(step.line, installing);
       install(projectOf('a'), packed, packages);
-    } else if ((step.only ?? setup) === setup) {
+    } else if ((step.onlyWith ?? setup) === setup) {
       for (const machine of step.at) await type(step, machine);
     }
   }
@@ -74,7 +74,7 @@ if (whyNot !== null) console.log(`the tutorial's commands are not tried: ${whyNo
 
 for (const setup of setups) {
   (whyNot === null ? test : test.skip)(`the tutorial works as shown, with ${setup}`, async (t) => {
-    t.true(steps.some((step) => step.kind === 'command' && step.only === setup));
+    t.true(steps.some((step) => step.kind === 'command' && step.onlyWith === setup));
     await follow(t, setup);
   });
 }
