@@ -7,6 +7,7 @@ import { connect as connectTls } from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
 import express from 'express';
 import fastify from 'fastify';
+import { whyNoOpenssl } from '../../harness/openssl.js';
 import { ask, outcomeOf, type Reading, userOf, watching } from './asking.js';
 import { listening, startSite } from './site.js';
 
@@ -105,7 +106,10 @@ test('Fastify closes although a connection has never been used', async (t) => {
   await t.notThrowsAsync(Promise.all([app.close(), once(socket, 'close')]));
 });
 
-test('Fastify closes although a connection with TLS has never been used', async (t) => {
+const lack = whyNoOpenssl();
+if (lack) console.log(`Fastify is not tried with TLS: ${lack}`);
+
+(lack ? test.skip : test)('Fastify closes although a connection with TLS has never been used', async (t) => {
   const [{ api }] = await startSite(t);
   const request = 'req -x509 -newkey ed25519 -nodes -subj /CN=localhost -keyout - -out -'.split(' ');
   const pem = execFileSync('openssl', request, { stdio: 'pipe' });

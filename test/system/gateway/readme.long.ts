@@ -1,9 +1,10 @@
 /** The README's server and page with twenty tabs and a hundred page visits, in each way. */
 import test from 'ava';
 import { whyNoWholeBrowser } from '../../actors/inspector/browser.js';
+import { whyNoOpenssl } from '../../harness/openssl.js';
 import { browse, browseAlone, type Way, ways } from './readme.js';
 
-const lack = whyNoWholeBrowser();
+const lack = whyNoWholeBrowser() ?? whyNoOpenssl();
 if (lack) console.log(`the README is not tried in a browser: ${lack}`);
 const inBrowser = lack ? test.serial.skip : test.serial;
 

@@ -1,9 +1,10 @@
 /** The README's server and page in a browser with its own defaults. readme.long.ts has all combinations. */
 import test from 'ava';
 import { whyNoWholeBrowser } from '../../actors/inspector/browser.js';
+import { whyNoOpenssl } from '../../harness/openssl.js';
 import { browse, browseAlone } from './readme.js';
 
-const lack = whyNoWholeBrowser();
+const lack = whyNoWholeBrowser() ?? whyNoOpenssl();
 if (lack) console.log(`the README is not tried in a browser: ${lack}`);
 const inBrowser = lack ? test.serial.skip : test.serial;
 

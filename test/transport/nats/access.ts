@@ -14,6 +14,7 @@ import test, { type ExecutionContext } from 'ava';
 import { nats, type NatsOptions } from '../../../actors/nats.js';
 import { TransportError } from '../../../transport/errors.js';
 import { ExposedError } from '../../../transport/encryption/exposure.js';
+import { whyNoOpenssl } from '../../harness/openssl.js';
 import { stageOf } from '../../harness/stage.js';
 import { listen } from '../listener.js';
 import { exchange, openPair } from './pair.js';
@@ -108,7 +109,11 @@ test.serial(
   },
 );
 
-test.serial('TLS works with certificates at both ends, and a node that demands it takes nothing less', async (t) => {
+const lack = whyNoOpenssl();
+if (lack) console.log(`NATS is not tried with TLS: ${lack}`);
+const withTls = lack ? test.serial.skip : test.serial;
+
+withTls('TLS works with certificates at both ends, and a node that demands it takes nothing less', async (t) => {
   const stage = stageOf(t);
   const [certFile, keyFile] = [path.join(stage.folder, 'cert.pem'), path.join(stage.folder, 'key.pem')];
   const request = 'req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1'.split(' ');
