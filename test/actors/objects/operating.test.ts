@@ -16,7 +16,6 @@ import { registerMetrics } from '../../../actors/telemetry/prometheus.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { runCli } from '../../harness/commands.js';
 import { patient, rememberingLogger, system as systemAt } from '../../harness/systems.js';
-import { secondTier } from '../../harness/tiers.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
 import { askingAt } from '../operating/asking.js';
 
@@ -52,7 +51,7 @@ async function started(t: ExecutionContext, props: ObjectProps = {}) {
   return { domain, bank, tills: domain.node('c').actors };
 }
 
-secondTier('the command line shows and calls objects, and retries what has failed', async (t) => {
+test('the command line shows and calls objects, and retries what has failed', async (t) => {
   t.timeout(300_000);
   const [domain, bank] = [freshDomain(), { isDown: true }];
   const system = start({ name: domain }, groups({ domain, logger: rememberingLogger().logger, ...patient }));

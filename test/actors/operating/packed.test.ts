@@ -14,7 +14,6 @@ import { type ShardedProps, spawnSharded } from '../../../actors/sharding/index.
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import { registerMetrics } from '../../../actors/telemetry/prometheus.js';
 import { testDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
-import { secondTier } from '../../harness/tiers.js';
 import { keysUpTo } from '../sharding/kit.js';
 import { askingAt } from './asking.js';
 
@@ -108,7 +107,7 @@ test('a repair compares all shards of a group', async (t) => {
   t.deepEqual(await askingAt(domain, 'b')('x+0of64', 'group.repair', { keep: undefined }), ['a']);
 });
 
-secondTier('a state from the middle of a split shows all its objects, on disk and when it is set aside', async (t) => {
+test('a state from the middle of a split shows all its objects, on disk and when it is set aside', async (t) => {
   const till = defineObject({ state: () => 0, methods: { add: (ctx) => (ctx.state += 1) } });
   const { domain, actors, system } = await started(t, { spawn: (each) => spawnObjects(each, till, 'x') });
   const keys = keysUpTo(20).sort();

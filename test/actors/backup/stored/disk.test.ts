@@ -102,7 +102,7 @@ function runAsUser(...args: string[]) {
   return run('setpriv', ['--bounding-set=-all', '--inh-caps=-all', process.execPath, cli, ...args]);
 }
 
-secondTier.serial('read-only files are read, and a restore need not list the parent of its target', async (t) => {
+test.serial('read-only files are read, and a restore need not list the parent of its target', async (t) => {
   const folder = await lastBackup(t, await chat(t));
   const parent = newFolder(t);
   const target = join(parent, 'shop');

@@ -5,11 +5,12 @@ import { run } from '../../harness/commands.js';
 import { isActive, startMember } from '../../harness/member-process.js';
 import { freePort } from '../../harness/ports.js';
 import { cli, stageOf } from '../../harness/stage.js';
+import { sweep } from '../../harness/tiers.js';
 import { freshDomain, eventually } from '../../harness/waiting.js';
 import { cliOf, lastRelease, needing } from './release.js';
 
-for (const isNodeOld of [true, false]) {
-  for (const place of ['wedged', 'outside']) {
+for (const isNodeOld of sweep([true, false])) {
+  for (const place of sweep(['wedged', 'outside'])) {
     const [ofCommand, ofNode] = isNodeOld ? ['this release', lastRelease] : [lastRelease, 'this release'];
     needing(test.serial, lastRelease)(`${ofCommand} forces on a node of ${ofNode} that is ${place}`, async (t) => {
       t.timeout(180_000);
