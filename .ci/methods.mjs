@@ -69,8 +69,9 @@ export function longVariants() {
   );
   const files = readdirSync('test', { recursive: true })
     .filter((file) => file.endsWith('.long.ts'))
-    .map((file) => `dist/test/${file.replace(/ts$/, 'js')}`);
-  return { courses, files: files.filter((file) => file !== bankFile && !(file in coursesByFile)) };
+    .map((file) => `dist/test/${file.replace(/ts$/, 'js')}`)
+    .filter((file) => file !== bankFile && !(file in coursesByFile));
+  return { courses, files: [...files, 'dist/test/system/chaos/objects.long.js --match=memos*'] };
 }
 
 /** The hunt gives the methods their first turns in this order. */

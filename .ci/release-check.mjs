@@ -21,16 +21,23 @@ function releasableTree() {
   return tree;
 }
 
-/** Returns whether each job has passed. A drawn job that its step's end has cut short does not count. */
+/**
+ * Returns whether each job has passed. A drawn job that its step's end has cut short does not count. The first job is
+ * never cut short, so that each step judges something.
+ */
 async function runJobs({ minutes, isDrawn }, jobs, tree) {
   const until = isDrawn ? inMinutes(minutes) : Infinity;
   const verdicts = [];
   for (const job of jobs) {
     if (performance.now() > until) break;
     if (isOver()) return [...verdicts, false];
-    const result = await run(job, { until, deadline });
+    const result = await run(
+      { ...job, mustNotSkip: true, ...(job === jobs[0] && { isOpenEnded: false }) },
+      { until, deadline },
+    );
     report(result);
     if (job.isShown) console.log(result.output);
+    else for (const [line] of result.output.matchAll(/^ *not checked: .*/gm)) console.log(line);
     if (result.verdict === 'failed' && job.variants) keepFailure(job, result, tree);
     if (result.verdict !== 'unfinished' || isOver()) verdicts.push(result.verdict === 'passed');
   }

@@ -65,7 +65,7 @@ export const steps = {
   models: {
     minutes: 2,
     isDrawn: true,
-    // a short job comes first, so that the step judges something before its end
+    // the first job runs to its end, so it is a short one
     jobs: () => [
       jobOf('commits', 'without'),
       ...shuffled([...jobsOf('explore', worlds), jobOf('splits'), jobOf('commits')]),

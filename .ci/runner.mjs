@@ -18,6 +18,8 @@ const logs = 'dist/logs';
 const graceMillis = 5000;
 /** With this mark a program tells of a failure, although it goes on. After a colon the next line has the cause. */
 const failureMark = /^ *✘(.*:\n)?.*/m;
+/** Ava's line for a skipped test. A job with one has not checked all that it stands for. */
+const skipMark = /^ *- \[skip\].*/m;
 
 export const inMinutes = (minutes) => performance.now() + 60_000 * minutes;
 export const clock = (millis) => new Date(millis).toISOString().slice(11, 19);
@@ -110,7 +112,8 @@ export async function run(job, { until = Infinity, deadline = Infinity } = {}) {
   else signal(-child.pid, 'SIGKILL');
   await closed;
   const isWhole = end.verdict === 'passed' && !end.isStopped;
-  const why = isWhole ? undefined : (failureMark.exec(output)?.[0].trim().replace(/\s+/g, ' ') ?? end.why);
+  const mark = (isWhole ? null : failureMark.exec(output)) ?? (job.mustNotSkip ? skipMark.exec(output) : null);
+  const why = mark?.[0].trim().replace(/\s+/g, ' ') ?? end.why;
   const seedsPassed = isWhole ? seeds.length : Math.max(0, seeds.length - 1);
   const verdict = why ? 'failed' : end.verdict;
   return { title, verdict, why, seedsPassed, seed: seeds.at(-1), millis: performance.now() - from, log, output };

@@ -15,11 +15,19 @@ test('the budgets of the real steps leave a margin within 90 minutes', (t) => {
 });
 
 test('a drawn step ends with its minutes, and its unfinished job does not count', async (t) => {
-  const drawn = `{ minutes: 0.01, isDrawn: true, jobs: () => [jobOf('long', 'hangs'), jobOf('bad', 'fails')] }`;
+  const jobs = `jobOf('calm', 'passes'), jobOf('long', 'hangs'), jobOf('bad', 'fails')`;
+  const drawn = `{ minutes: 0.1, isDrawn: true, jobs: () => [${jobs}] }`;
   const clone = cloneWith(t, methods, `drawn: ${drawn}, last: ${fixed('passes')}`);
   const { status, stdout } = await clone.run('release-check');
-  t.regex(stdout, /long hangs \(unfinished\)\n.*\n1 passed, 0 failed\n$/s);
+  t.regex(stdout, /long hangs \(unfinished\)\n.*\n2 passed, 0 failed\n$/s);
   t.is(status, 0);
+});
+
+test('a drawn step does not pass while its first job has no verdict', async (t) => {
+  const drawn = `{ minutes: 0.001, isDrawn: true, jobs: () => [jobOf('long', 'hangs')] }`;
+  const { status, stdout } = await cloneWith(t, methods, `drawn: ${drawn}`, 0.03).run('release-check');
+  t.regex(stdout, /\n0 passed, 1 failed\n$/);
+  t.is(status, 1);
 });
 
 test('a failing seed is kept, and blocks the next check at once', async (t) => {

@@ -13,7 +13,7 @@ const { values, positionals } = readCommandLine(usage, { traces: { type: 'boolea
 function passes({ title, flaw: expected, run }: Case): boolean {
   const { states, flaw, trace } = run();
   console.log(`${title}: ${flaw ?? 'no flaw'}, ${states} states`);
-  if (flaw !== expected) console.log(`  FAILED: expected ${expected ?? 'no flaw'}`);
+  if (flaw !== expected) console.log(`  ✘ ${title}: expected ${expected ?? 'no flaw'}`);
   if (flaw !== expected || values.traces) for (const step of trace) console.log(`    ${step}`);
   return flaw === expected;
 }
