@@ -34,7 +34,7 @@ const staticChecks = [
   { name: 'API as in its report', command: script('surface') },
   { name: 'nothing unused', command: script('unused') },
   { name: 'sizes', command: ['node', '.ci/sizes.mjs'], isShown: true },
-  { name: 'no install scripts, no known vulnerabilities', command: ['node', '.ci/dependencies.mjs'], isShown: true },
+  { name: 'dependencies', command: ['node', '.ci/dependencies.mjs'], isShown: true },
   { name: 'the package, installed into an empty project', command: ['node', '.ci/installed.mjs'], isShown: true },
   { name: 'site without warnings', command: [...script('docs'), '--', '--out', 'dist/site'], isSecondTier: true },
 ];

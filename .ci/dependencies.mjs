@@ -50,6 +50,7 @@ const scripts = installScripts();
 const { faults, unanswered } = audit();
 for (const fault of [...scripts, ...faults]) console.log(`  ${fault}`);
 if (scripts.length === 0) console.log('  no install script is needed');
-if (unanswered !== null) console.log(`  vulnerabilities: not looked up, the registry did not answer: ${unanswered}`);
+if (unanswered !== null)
+  console.log(`  not checked: vulnerabilities, since the registry did not answer: ${unanswered}`);
 else if (faults.length === 0) console.log('  no vulnerabilities are known');
 process.exitCode = scripts.length + faults.length === 0 ? 0 : 1;
