@@ -57,7 +57,7 @@ const failedOnce: Readonly<Record<string, Program>> = {
   'the only member and a newcomer leave, one after the other': program(1, [
     { when: 'started', do: 'start', count: 1 },
     { when: 30, who: 'newcomers', do: 'leave' },
-    { when: 'in view', do: 'start again' },
+    { when: 1000, do: 'start again' },
     { when: 'receiving', who: 'oldest', do: 'leave' },
   ]),
   'the only member stands still while others start': program(1, [
@@ -104,8 +104,10 @@ const failedOnce: Readonly<Record<string, Program>> = {
 
 for (const [what, once] of Object.entries(failedOnce)) {
   test(`once failed: ${what}`, async (t) => {
-    const failure = await tryProgram(once);
-    t.is(failure && describe(failure), undefined);
+    const { problems, missed } = await play(once);
+    t.deepEqual(problems, []);
+    // the program still comes to its moments
+    t.deepEqual(missed, []);
   });
 }
 

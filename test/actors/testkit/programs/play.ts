@@ -36,6 +36,7 @@ export interface Problem {
 export async function play(program: Program): Promise<{
   readonly problems: readonly Problem[];
   readonly excused: readonly Excused[];
+  readonly missed: Stage['missed'];
   readonly log: readonly string[];
 }> {
   const stage = await openStage(program);
@@ -56,7 +57,7 @@ export async function play(program: Program): Promise<{
   const problems = await conclude(stage, excused);
   // free the memory; the trace was checked before
   for (const node of domain.nodes) domain.crash(node);
-  return { problems, excused, log: domain.log };
+  return { problems, excused, missed: stage.missed, log: domain.log };
 }
 
 /** True if a majority of new processes may not reach the others, and so take itself for the deployment's first start. */

@@ -21,6 +21,8 @@ export interface Stage {
   /** The processes that started last. */
   newcomers: readonly Incarnation[];
   lastDeathAt: number;
+  /** The moments for which a step has waited in vain. */
+  readonly missed: Moment[];
   /** The directions that carry nothing. */
   cuts: readonly (readonly [from: string, to: string])[];
 }
@@ -48,6 +50,7 @@ export async function openStage(program: Program): Promise<Stage> {
     alarms: new Set(),
     newcomers: [],
     lastDeathAt: -Infinity,
+    missed: [],
     cuts: [],
   };
 }
@@ -130,5 +133,6 @@ export async function reachMoment(
       (incarnation) => incarnation.phase === 'up' && hasReached(moment, incarnation, othersOf(incarnation)),
     );
   await reach(stage, () => there().length > 0 || joiners.every(({ phase }) => phase !== 'up'), momentWithin);
+  if (there().length === 0) stage.missed.push(moment);
   return there();
 }
