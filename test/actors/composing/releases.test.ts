@@ -1,7 +1,4 @@
-/**
- * Effects that release 0.3.0 lacks throw again in the replay of a view that had that release.
- * test/system/processes/effects-upgrade.test.ts has the real release, which mutants cannot reach.
- */
+/** Effects that release 0.3.0 lacks throw again in the replay of a view that had that release. */
 import test from 'ava';
 import { dispatch, Nobody } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';

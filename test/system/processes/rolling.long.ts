@@ -32,8 +32,7 @@ testDeploy(
 );
 
 testDeploy(test.serial, 'a finished deploy goes back', advised, async (deployment, { last, next, check }) => {
-  // as the manual advises: with a sharded map, the domain would otherwise switch for good
-  await deployment.roll({ ...next, switchWhen: 'told' });
+  await deployment.roll(next);
   await check();
   await deployment.roll(last);
 });
