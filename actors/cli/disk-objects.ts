@@ -1,16 +1,16 @@
 /** Objects for `nact-groups disk`. Their logs hold results, so the library's own function applies them. */
 import { defaultCodec } from '../codec/codec.js';
 import { type Packed, unpack } from '../common/packing.js';
-import { decodeKeys } from '../objects/collections/keys.js';
-import { areas, homeIn, under } from '../objects/collections/layout.js';
+import { decodeKeys } from '../objects/model/row-keys.js';
+import { areas, homeIn, under } from '../objects/replica/rows/areas.js';
 import { Monitor } from '../objects/monitor.js';
 import { offlineLayer } from '../objects/replica/offline.js';
-import { emptyShared, type Shared } from '../objects/replica/records.js';
-import { MemoryRows } from '../objects/rows/memory.js';
-import { isStored, type StoredShared } from '../objects/rows/stored/data.js';
-import { prefixes } from '../objects/rows/stored/layout.js';
-import { type Content, contentsOfRow, residentContents } from '../objects/rows/stored/offline.js';
-import { TabletStore } from '../objects/rows/stored/store.js';
+import { emptyShared, type Shared } from '../objects/replica/records/shard.js';
+import { MemoryRows } from '../objects/replica/rows/memory.js';
+import { isStored, type StoredShared } from '../objects/replica/stored/data.js';
+import { prefixes } from '../objects/replica/stored/layout.js';
+import { type Content, contentsOfRow, residentContents } from '../objects/replica/stored/offline.js';
+import { TabletStore } from '../objects/replica/stored/store.js';
 import { pagesOf, type RowSource } from '../operating/backup/row-pages.js';
 import { shownRefs } from '../operating/offline.js';
 import { type Part, partsOf, type ShardState } from '../sharding/shard/state.js';

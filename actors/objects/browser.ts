@@ -2,12 +2,12 @@
 import type { Codec } from '../api/index.js';
 import type { BrowsedJournal, LayerBrowser } from '../common/browsing.js';
 import { unpack } from '../common/packing.js';
-import { dataIn, errorIn } from './answer.js';
-import { CallFailed } from './errors.js';
+import { dataIn, errorIn } from './model/answer.js';
+import { CallFailed } from './model/errors.js';
 import { indexKeyAt, indexOf } from './indexes/handle.js';
-import type { Groups } from './indexes/survey.js';
-import type { Entry } from './journal/records.js';
-import type { Rows, RowStore } from './rows/rows.js';
+import type { Groups } from './indexes/scatter-gather.js';
+import type { Entry } from './replica/records/journals.js';
+import type { Rows, RowStore } from './replica/rows/rows.js';
 
 /** It searches so many of a shard's open journals, and as many that wait for the retry of an idempotency key. */
 const searchedMax = 1000;

@@ -2,18 +2,18 @@
 import type { Codec } from '../api/index.js';
 import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
 import { type Packed, unpack } from '../common/packing.js';
-import { must } from './assert.js';
-import type { ShardClient } from './calls/shard-client.js';
-import { storedRowsIn } from './collections/views.js';
-import type { Coordinator, Site } from './coordinator.js';
+import { must } from './model/assert.js';
+import type { ShardClient } from './client/shard-client.js';
+import { storedRowsIn } from './replica/views.js';
+import type { Coordinator, Site } from './coordinator/coordinator.js';
 import { differencesIn } from './indexes/in-force.js';
-import type { Backpressure } from './mailboxes/backpressure.js';
-import { objectPage, type ShardData } from './porting/paging.js';
-import { dueAt, isPaused, sendsOf, timersOf } from './porting/pausing.js';
-import type { Control, Letter, Shared, Slot } from './replica/records.js';
-import { isBlank } from './rows/blank.js';
-import { MemoryRows } from './rows/memory.js';
-import type { Rows } from './rows/rows.js';
+import type { Backpressure } from './coordinator/backpressure.js';
+import { objectPage, type ShardData } from './replica/export-pages.js';
+import { dueAt, isPaused, sendsOf, timersOf } from './replica/paused-letters.js';
+import type { Control, Letter, Shared, Slot } from './replica/records/shard.js';
+import { isBlank } from './replica/rows/blank.js';
+import { MemoryRows } from './replica/rows/memory.js';
+import type { Rows } from './replica/rows/rows.js';
 import type { Run } from './run/run.js';
 
 /** The monitor of one process. It runs no user's code, so it also serves for logs on disk. */

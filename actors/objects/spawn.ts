@@ -6,22 +6,22 @@ import { tabletsOf } from '../api/tablets.js';
 import { spawnSharded } from '../sharding/index.js';
 import { onlyAfterSwitch } from '../common/after-switch.js';
 import { checkFunction, checkName, checkOptions, invalid } from '../common/checks.js';
-import type { ShardClient } from './calls/shard-client.js';
-import { removeAt } from './changes/removing.js';
-import { idleUpgradeOf } from './changes/stranded.js';
-import { type Page, queryOf } from './collections/queries.js';
-import { definitionOf, RowCodec } from './collections/row-codec.js';
-import type { RowOf, RowRange } from './collections/types.js';
-import { type Code, Kind, limitsIn } from './definition.js';
-import type { Listener, Listening } from './events/types.js';
+import type { ShardClient } from './client/shard-client.js';
+import { removeAt } from './run/removing.js';
+import { idleUpgradeOf } from './serving/stranded.js';
+import { type Page, queryOf } from './replica/rows/queries.js';
+import { definitionOf, RowCodec } from './replica/rows/row-codec.js';
+import type { RowOf, RowRange } from './model/collection-types.js';
+import { type Code, Kind, limitsIn } from './model/definition.js';
+import type { Listener, Listening } from './model/event-types.js';
 import { indexOf } from './indexes/handle.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
-import { directoryOf } from './naming/directory.js';
-import { awaitTypesOfRefs } from './naming/early-refs.js';
-import { offerImport } from './porting/actions.js';
-import { type RowStore, rowStore } from './rows/rows.js';
-import { TabletStore } from './rows/stored/store.js';
-import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, SpawnedObjects } from './types.js';
+import { directoryOf } from './model/directory.js';
+import { awaitTypesOfRefs } from './run/early-refs.js';
+import { offerImport } from './serving/import-actions.js';
+import { type RowStore, rowStore } from './replica/rows/rows.js';
+import { TabletStore } from './replica/stored/store.js';
+import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, SpawnedObjects } from './model/types.js';
 
 const shardProps =
   'shards replicas replica spreadBy durable snapshotEvery waitForHolders moves rebalanceAfter label switchWhen'.split(

@@ -1,9 +1,9 @@
 /** The inner calls and steps of an ordinary method in `testObject`. Nothing interrupts or retries it, so it has no journal. */
 import { pack } from '../common/packing.js';
-import { unwrap } from '../objects/answer.js';
-import type { Kind } from '../objects/definition.js';
-import { CallFailed } from '../objects/errors.js';
-import { seriesId } from '../objects/origin.js';
+import { unwrap } from '../objects/model/answer.js';
+import type { Kind } from '../objects/model/definition.js';
+import { CallFailed } from '../objects/model/errors.js';
+import { seriesId } from '../objects/model/origin.js';
 import type { InnerCall, InnerCalls, InnerStep, Run } from '../objects/run/run.js';
 
 /** The calls of one run. */

@@ -1,17 +1,17 @@
 /** The objects under test that share a definition: their keys, indexes and unique values. */
 import { invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
-import { errorAnswer } from '../objects/answer.js';
-import type { Code, Kind } from '../objects/definition.js';
-import { entryAt, positionsIn } from '../objects/indexes/entries.js';
+import { errorAnswer } from '../objects/model/answer.js';
+import type { Code, Kind } from '../objects/model/definition.js';
+import { entryAt, positionsIn } from '../objects/replica/index-entries.js';
 import { indexQueryOf, pageOf } from '../objects/indexes/handle.js';
-import type { Schema } from '../objects/indexes/schema.js';
-import type { IndexRange, ObjectIndex } from '../objects/indexes/types.js';
-import type { Hit, IndexQuery } from '../objects/indexes/wire.js';
-import type { Effect } from '../objects/replica/records.js';
+import type { Schema } from '../objects/model/index-functions.js';
+import type { IndexRange, ObjectIndex } from '../objects/model/index-types.js';
+import type { Hit, IndexQuery } from '../objects/client/query-wire.js';
+import type { Effect } from '../objects/replica/records/shard.js';
 import type { Outcome } from '../objects/run/run.js';
-import { NotUnique } from '../objects/unique/not-unique.js';
-import { shownAt } from '../objects/unique/values.js';
+import { NotUnique } from '../objects/model/not-unique.js';
+import { shownAt } from '../objects/indexes/unique-values.js';
 import { Misused } from './errors.js';
 import { effectsOn, type Intents, type Party } from './object-transaction.js';
 

@@ -1,11 +1,11 @@
 /** The option `taken` of `testObject`: the unique values that other objects are said to have. */
 import { checkOptions, invalid } from '../common/checks.js';
-import { errorAnswer } from '../objects/answer.js';
-import { encodeKey } from '../objects/collections/keys.js';
-import type { IndexCode } from '../objects/indexes/schema.js';
+import { errorAnswer } from '../objects/model/answer.js';
+import { encodeKey } from '../objects/model/row-keys.js';
+import type { IndexCode } from '../objects/model/index-functions.js';
 import type { Outcome, Run } from '../objects/run/run.js';
-import { NotUnique } from '../objects/unique/not-unique.js';
-import { gainedBy, shownAt } from '../objects/unique/values.js';
+import { NotUnique } from '../objects/model/not-unique.js';
+import { gainedBy, shownAt } from '../objects/indexes/unique-values.js';
 
 /** Those of one object under test. */
 export class TakenValues {

@@ -4,10 +4,10 @@
  * Invariant: an attempt never waits for a lock. It frees all of its own, and runs again when the holder's call has ended.
  */
 import { InvalidOption } from '../api/index.js';
-import { isError } from '../objects/answer.js';
-import { LooseEnds } from '../objects/atomic/loose-ends.js';
-import type { Kind } from '../objects/definition.js';
-import type { Effect } from '../objects/replica/records.js';
+import { isError } from '../objects/model/answer.js';
+import { LooseEnds } from '../objects/run/loose-ends.js';
+import type { Kind } from '../objects/model/definition.js';
+import type { Effect } from '../objects/replica/records/shard.js';
 import type { InnerCall, InnerCalls, InnerStep, Outcome, Run } from '../objects/run/run.js';
 import type { Turn, Turns } from './object-turns.js';
 

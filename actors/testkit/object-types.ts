@@ -1,8 +1,8 @@
 /** Objects under test as their users see them. */
-import type { RowOf } from '../objects/collections/types.js';
-import type { IndexKey } from '../objects/indexes/types.js';
-import type { Unfilled } from '../objects/inference.js';
-import type { ObjectDefinition, ObjectProps, ObjectRef, Service } from '../objects/types.js';
+import type { RowOf } from '../objects/model/collection-types.js';
+import type { IndexKey } from '../objects/model/index-types.js';
+import type { Unfilled } from '../objects/model/inference.js';
+import type { ObjectDefinition, ObjectProps, ObjectRef, Service } from '../objects/model/types.js';
 
 /**
  * How an object under test begins, and its limits.

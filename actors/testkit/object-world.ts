@@ -3,8 +3,8 @@ import { InvalidOption } from '../api/index.js';
 import { defaultCodec } from '../codec/codec.js';
 import { checkOptions, invalid } from '../common/checks.js';
 import { anyRefs } from '../messages/references.js';
-import type { Code } from '../objects/definition.js';
-import { checkDefinition, type Directory } from '../objects/naming/directory.js';
+import type { Code } from '../objects/model/definition.js';
+import { checkDefinition, type Directory } from '../objects/model/directory.js';
 import { Misused } from './errors.js';
 import { type Peer, Peers } from './object-peers.js';
 

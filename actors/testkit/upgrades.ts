@@ -1,11 +1,11 @@
 /** Objects are upgraded only as they are used. So a rehearsed deploy reads them all, and commits nothing. */
 import { firstValueFrom } from 'rxjs';
 import { read } from '../api/members.js';
-import { asLogged } from '../objects/changes/upgrading.js';
-import { type Page, queryOf } from '../objects/collections/queries.js';
-import { RowCodec } from '../objects/collections/row-codec.js';
-import type { CollectionDefinition, RowKey } from '../objects/collections/types.js';
-import type { Code } from '../objects/definition.js';
+import { asLogged } from '../objects/model/upgrading.js';
+import { type Page, queryOf } from '../objects/replica/rows/queries.js';
+import { RowCodec } from '../objects/replica/rows/row-codec.js';
+import type { CollectionDefinition, RowKey } from '../objects/model/collection-types.js';
+import type { Code } from '../objects/model/definition.js';
 import type { ObjectLayer } from '../objects/layer.js';
 import { layersOf } from '../objects/spawn.js';
 import type { TestNode } from './node.js';

@@ -5,12 +5,12 @@
  * Invariant: it waits for no method, since that may be waiting for the index.
  */
 import { isSame, type Packed, sizeOf } from '../../common/packing.js';
-import { must } from '../assert.js';
-import type { Activation, Coordinator, Indexing } from '../coordinator.js';
-import { type Catalog, listingIn, positionIn } from './entries.js';
+import { must } from '../model/assert.js';
+import type { Activation, Coordinator, Indexing } from '../coordinator/coordinator.js';
+import { type Catalog, listingIn, positionIn } from '../replica/index-entries.js';
 import { type Held, locksAmong, outlast } from './intents.js';
 import type { IndexSet } from './index-set.js';
-import type { Index } from './schema.js';
+import type { Index } from '../model/index-functions.js';
 
 /** A step takes so many objects at first and at most, and aims at so many bytes of states. */
 const step = { first: 8, most: 256, bytes: 1024 * 1024 };

@@ -1,7 +1,7 @@
 /** Which indexes are in force: what a process offers to the other holders, and what follows from their agreement (rule IX10). */
 import type { Agreement } from '../../sharding/index.js';
-import type { Stamps } from './entries.js';
-import { type Index, type Schema, uniqueTag } from './schema.js';
+import type { Stamps } from '../replica/index-entries.js';
+import { type Index, type Schema, uniqueTag } from '../model/index-functions.js';
 
 /** A unique index and a plain one of its name come and go by themselves, and so do those of each version. */
 function topicOf(version: number, name: string, stamp: string): string {

@@ -5,19 +5,19 @@
  */
 import type { Agreement } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
-import { must } from '../assert.js';
-import type { Activation, Coordinator } from '../coordinator.js';
-import { CallFailed } from '../errors.js';
-import type { Effect } from '../replica/records.js';
-import type { Audit } from '../unique/audit.js';
-import { isUnchecked } from '../unique/values.js';
+import { must } from '../model/assert.js';
+import type { Activation, Coordinator } from '../coordinator/coordinator.js';
+import { CallFailed } from '../model/errors.js';
+import type { Effect } from '../replica/records/shard.js';
+import type { Audit } from './unique-audit.js';
+import { isUnchecked } from './unique-values.js';
 import { Build, type Builds } from './build.js';
-import { type Catalog, catalogIn, failedTag, separator } from './entries.js';
+import { type Catalog, catalogIn, failedTag, separator } from '../replica/index-entries.js';
 import { lendersOf, stampsInForce } from './in-force.js';
 import { IndexSet } from './index-set.js';
 import { whyHeld } from './intents.js';
 import type { LiveRanges } from './live-ranges.js';
-import { type Index, uniqueTag } from './schema.js';
+import { type Index, uniqueTag } from '../model/index-functions.js';
 
 /** While a new version is to come, an idle shard looks for it after so many milliseconds. */
 const pollMillis = 1000;

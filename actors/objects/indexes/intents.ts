@@ -2,11 +2,11 @@
  * Lets a query see each transaction that was confirmed before it began (rule Y8). An attempt that still runs is none of
  * those. So a query never waits for a method, and closes no cycle if a transaction makes it.
  */
-import { Messenger } from '../atomic/messenger.js';
-import type { Attempt } from '../atomic/records.js';
-import { isDeparture } from '../calls/shard-client.js';
-import type { Coordinator } from '../coordinator.js';
-import { CallFailed } from '../errors.js';
+import { Messenger } from '../transactions/messenger.js';
+import type { Attempt } from '../replica/records/transactions.js';
+import { isDeparture } from '../client/shard-client.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
+import { CallFailed } from '../model/errors.js';
 
 /** The pause between two looks at the locks, in milliseconds. It doubles. Most are gone before their roots are asked. */
 const pause = { first: 1, asking: 8, most: 128 };

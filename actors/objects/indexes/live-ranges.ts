@@ -3,9 +3,9 @@
  *
  * Invariant: a range is here from before its page is read, so each write is in the page or makes it stale.
  */
-import { entryAt, positionsIn } from './entries.js';
+import { entryAt, positionsIn } from '../replica/index-entries.js';
 import { SpanTree } from './span-tree.js';
-import type { Question } from './wire.js';
+import type { Question } from '../client/query-wire.js';
 
 /** What one answer depends on. */
 export class LiveRange {

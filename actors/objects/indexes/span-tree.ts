@@ -1,5 +1,5 @@
 /** Finds the spans that hold a key, without a look at most others. It is a treap whose nodes know how far their subtrees reach. */
-import type { Span } from '../rows/rows.js';
+import type { Span } from '../replica/rows/rows.js';
 
 interface Node<Value> extends Span {
   readonly value: Value;

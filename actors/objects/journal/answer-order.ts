@@ -6,7 +6,7 @@
  * cache is warm by now, gets its answers after a while all the same.
  */
 import type { Cue } from './plan.js';
-import type { Entry } from './records.js';
+import type { Entry } from '../replica/records/journals.js';
 import type { Clock } from './replay-clock.js';
 
 /** Once a run has left its script, it is waited for only so many milliseconds at a time. */

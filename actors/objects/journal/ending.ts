@@ -1,17 +1,17 @@
 /** What becomes of a journal at the end of a run, and what the caller learns (rules I4, I5, I7 and I8). */
 import { InvalidOption } from '../../api/index.js';
-import { type Answer, dataIn, errorAnswer, errorIn, isError, isTransient } from '../answer.js';
-import { assert } from '../assert.js';
+import { type Answer, dataIn, errorAnswer, errorIn, isError, isTransient } from '../model/answer.js';
+import { assert } from '../model/assert.js';
 import { pack, unpack } from '../../common/packing.js';
 import type { Thrown } from '../../common/thrown.js';
 import { withoutWaiting, upgradeErrors } from '../../common/upgrade-errors.js';
-import { CallFailed, failedAfter, listed } from '../errors.js';
-import type { Origin } from '../origin.js';
-import { type Effect, ticksFor } from '../replica/records.js';
+import { CallFailed, failedAfter, listed } from '../model/errors.js';
+import type { Origin } from '../model/origin.js';
+import { type Effect, ticksFor } from '../replica/records/shard.js';
 import type { Outcome } from '../run/run.js';
 import type { JournaledCalls } from './journaled-calls.js';
 import { unseenAmong } from './plan.js';
-import { type Entry, type Failure, isEffective, type JournalRecord, type Verdict } from './records.js';
+import { type Entry, type Failure, isEffective, type JournalRecord, type Verdict } from '../replica/records/journals.js';
 
 /** An outcome, with what its inner calls add. Its effects include those on the journal. */
 export interface Ending extends Outcome {

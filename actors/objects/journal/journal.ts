@@ -5,10 +5,10 @@
  * replicas in their order, so a call is never there without the answers that came before it.
  */
 import { type Packed, pack, sizeOf } from '../../common/packing.js';
-import { assert } from '../assert.js';
-import type { Activation, Coordinator } from '../coordinator.js';
-import { isWithheld } from '../erasing/withheld.js';
-import { digestOf, type Origin, seriesId } from '../origin.js';
+import { assert } from '../model/assert.js';
+import type { Activation, Coordinator } from '../coordinator/coordinator.js';
+import { isWithheld } from '../replica/withheld.js';
+import { digestOf, type Origin, seriesId } from '../model/origin.js';
 import {
   bytesOf,
   type Entry,
@@ -18,7 +18,7 @@ import {
   type JournalRow,
   type Source,
   type Subject,
-} from './records.js';
+} from '../replica/records/journals.js';
 
 /** What a journal needs to know of its call. */
 export interface OuterCall {

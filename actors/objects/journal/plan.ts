@@ -5,8 +5,8 @@
  * of the present attempt. A binding entry with an effect is a *debt*. An answer that came before a debt was made may have
  * caused it, so it stands.
  */
-import { isError } from '../answer.js';
-import { type Entry, isEffective } from './records.js';
+import { isError } from '../model/answer.js';
+import { type Entry, isEffective } from '../replica/records/journals.js';
 
 /** Something that has happened in the earlier run: the method has made a call, or has got its answer. */
 export interface Cue {

@@ -5,14 +5,14 @@
  * `open` and so counts as an effect.
  */
 import { pack } from '../../common/packing.js';
-import type { ShardClient } from '../calls/shard-client.js';
-import type { Reply } from '../calls/wire.js';
-import { CallFailed, listed } from '../errors.js';
-import type { Origin } from '../origin.js';
+import type { ShardClient } from '../client/shard-client.js';
+import type { Reply } from '../client/wire.js';
+import { CallFailed, listed } from '../model/errors.js';
+import type { Origin } from '../model/origin.js';
 import type { Journal } from './journal.js';
 import { within } from './lanes.js';
 import { cancelledAmong, type Plan, planFor, retriedAmong, unseenAmong } from './plan.js';
-import { type Entry, type Failure, isEffective } from './records.js';
+import { type Entry, type Failure, isEffective } from '../replica/records/journals.js';
 
 /** What a journal adds to the origin of an entry's call. */
 export function originOf(journal: Journal, { id, ticket, place }: Entry): Pick<Origin, 'id'> & Partial<Origin> {

@@ -5,7 +5,7 @@
  * which may be the same call with other arguments.
  */
 import type { Plan } from './plan.js';
-import type { Entry } from './records.js';
+import type { Entry } from '../replica/records/journals.js';
 import type { Clock } from './replay-clock.js';
 
 /** The gate of one run. */

@@ -2,21 +2,21 @@
 import { type Codec, sendTo } from '../../api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
-import { assertNever } from '../assert.js';
-import { applyAtomic } from '../atomic/replica.js';
-import { moveLead } from '../erasing/leads.js';
-import { applyIndexing } from '../indexes/entries.js';
-import { partsOf } from '../origin.js';
-import { expireClients, noteSerial } from '../receipts/clients.js';
-import { addReceipt, expireReceipts, putReceipt } from '../receipts/table.js';
-import { MemoryRows } from '../rows/memory.js';
-import type { Rows } from '../rows/rows.js';
+import { assertNever } from '../model/assert.js';
+import { applyAtomic } from './locks.js';
+import { moveLead } from './rows/back-references.js';
+import { applyIndexing } from './index-entries.js';
+import { partsOf } from '../model/origin.js';
+import { expireClients, noteSerial } from './client-records.js';
+import { addReceipt, expireReceipts, putReceipt } from './receipts.js';
+import { MemoryRows } from './rows/memory.js';
+import type { Rows } from './rows/rows.js';
 import { keepEvent } from './events.js';
 import { applyErasing, endDraft, removeItems, writeItems } from './items.js';
 import { applyToJournals, dropFailedJournal, expireJournals, hasJournal } from './journals.js';
 import { discardFailed, endLetter, failLetter, hasLetter, removeTimers, retryFailed, setTimer } from './mailboxes.js';
 import { applyAll } from './outliving.js';
-import type { Control, Effect, EffectOf, Shared } from './records.js';
+import type { Control, Effect, EffectOf, Shared } from './records/shard.js';
 import { inCopy } from './copies.js';
 
 /** The rows for a caller without a running system. */

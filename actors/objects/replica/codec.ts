@@ -2,11 +2,11 @@
 import type { Codec } from '../../api/index.js';
 import type { FullTerm } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
-import type { Answer } from '../answer.js';
-import { assertNever } from '../assert.js';
-import type { Dependent, Origin } from '../origin.js';
-import type { Receipt } from '../receipts/records.js';
-import type { BoxName, Effect, EffectOf, Memo, Slot } from './records.js';
+import type { Answer } from '../model/answer.js';
+import { assertNever } from '../model/assert.js';
+import type { Dependent, Origin } from '../model/origin.js';
+import type { Receipt } from './records/receipts.js';
+import type { BoxName, Effect, EffectOf, Memo, Slot } from './records/shard.js';
 
 type Tuple =
   | ['state', data: Packed]

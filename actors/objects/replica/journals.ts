@@ -5,12 +5,12 @@
  */
 import type { Codec } from '../../api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
-import { assertNever, must } from '../assert.js';
-import { moveLead } from '../erasing/leads.js';
-import { isWithheld, withholdEntry } from '../erasing/withheld.js';
-import type { JournalEffect, JournalRecord, JournalRow } from '../journal/records.js';
-import type { Rows } from '../rows/rows.js';
-import type { EffectOf } from './records.js';
+import { assertNever, must } from '../model/assert.js';
+import { moveLead } from './rows/back-references.js';
+import { isWithheld, withholdEntry } from './withheld.js';
+import type { JournalEffect, JournalRecord, JournalRow } from './records/journals.js';
+import type { Rows } from './rows/rows.js';
+import type { EffectOf } from './records/shard.js';
 
 /** Applies one part of a commit. */
 export function applyToJournals(codec: Codec, rows: Rows, effect: JournalEffect, ctx: KeyedContext): void {

@@ -2,7 +2,7 @@
 import type { Codec } from '../../api/index.js';
 import type { Packed } from '../../common/packing.js';
 import type { KeyedContext, ShardLayer } from '../../sharding/index.js';
-import type { RowStore } from '../rows/rows.js';
+import type { RowStore } from './rows/rows.js';
 import { commit, receive } from './apply.js';
 import { type Commit, decodeEffect } from './codec.js';
 import { layerStoreOf } from './store.js';

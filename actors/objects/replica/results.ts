@@ -4,15 +4,15 @@
  * Invariant: whatever keeps a call from running twice stays.
  */
 import type { Codec } from '../../api/index.js';
-import { erasedAnswer, hasContents } from '../answer.js';
-import { areas } from '../collections/layout.js';
-import { asQuestion, moveLead, targetOf } from '../erasing/leads.js';
-import { isWithheld, withholdJournal, withholdReceipt } from '../erasing/withheld.js';
-import type { JournalRow } from '../journal/records.js';
-import { bytesOf } from '../receipts/table.js';
-import type { Rows } from '../rows/rows.js';
+import { erasedAnswer, hasContents } from '../model/answer.js';
+import { areas } from './rows/areas.js';
+import { asQuestion, moveLead, targetOf } from './rows/back-references.js';
+import { isWithheld, withholdJournal, withholdReceipt } from './withheld.js';
+import type { JournalRow } from './records/journals.js';
+import { bytesOf } from './receipts.js';
+import type { Rows } from './rows/rows.js';
 import { discardFailed } from './mailboxes.js';
-import { type EffectOf, type Slot, weightOf } from './records.js';
+import { type EffectOf, type Slot, weightOf } from './records/shard.js';
 
 /** Erases the row of a lead that has been deleted, and returns about its size. A trial goes on without the row. */
 export function followLead(codec: Codec, rows: Rows, lead: string, value: string): number {

@@ -2,11 +2,11 @@
 import type { Codec } from '../../api/index.js';
 import type { KeyedContext, LayerStore } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
-import type { Later, Rows, RowStore, States } from '../rows/rows.js';
-import { isStored } from '../rows/stored/data.js';
+import type { Later, Rows, RowStore, States } from './rows/rows.js';
+import { isStored } from './stored/data.js';
 import { commit, receive } from './apply.js';
 import { type Commit, decodeEffect } from './codec.js';
-import type { Effect } from './records.js';
+import type { Effect } from './records/shard.js';
 
 /** These effects read no stored row, and change none that another reads. Most commits have no others. */
 const blindKinds = new Set<unknown>([

@@ -3,12 +3,12 @@
  * changes those meanwhile, so reads need no journal.
  */
 import { InvalidOption } from '../../api/index.js';
-import type { ObjectItems } from '../collections/object-items.js';
-import { overlaid, pageOf, type Query, queryOf } from '../collections/queries.js';
-import { RowCodec } from '../collections/row-codec.js';
-import type { Collection, RowRange } from '../collections/types.js';
-import type { Write } from '../replica/records.js';
-import { SortedPages } from '../rows/sorted-pages.js';
+import type { ObjectItems } from '../replica/rows/object-items.js';
+import { overlaid, pageOf, type Query, queryOf } from '../replica/rows/queries.js';
+import { RowCodec } from '../replica/rows/row-codec.js';
+import type { Collection, RowRange } from '../model/collection-types.js';
+import type { Write } from '../replica/records/shard.js';
+import { SortedPages } from '../replica/rows/sorted-pages.js';
 import { type Run, scopes } from './run.js';
 
 /** A list may take so many bytes. */

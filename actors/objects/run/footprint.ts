@@ -5,8 +5,8 @@
  * An *input* is a top-level field of the state. The input `null` is the names of the fields, or a state that has none.
  */
 import { isSame, pack, type Packed, unpack } from '../../common/packing.js';
-import type { Footprint } from '../journal/records.js';
-import { digestOf } from '../origin.js';
+import type { Footprint } from '../replica/records/journals.js';
+import { digestOf } from '../model/origin.js';
 import type { Run } from './run.js';
 
 type Input = string | null;

@@ -7,7 +7,7 @@
  *
  * Invariant: an unhandled rejection of any other code has the consequences that it would have without this file.
  */
-import { BrokenInvariant } from '../assert.js';
+import { BrokenInvariant } from '../model/assert.js';
 
 /** A run, as far as the guard needs it. */
 export interface Guarded {

@@ -11,12 +11,12 @@
 import { InvalidOption } from '../../api/index.js';
 import { checkFunction, checkName } from '../../common/checks.js';
 import { summaryOf } from '../../common/thrown.js';
-import { type Answer, errorAnswer, resultAnswer } from '../answer.js';
-import { must } from '../assert.js';
-import type { Footprint } from '../journal/records.js';
-import { digestOf } from '../origin.js';
-import { isStream } from '../progress/pump.js';
-import { weightOf } from '../replica/records.js';
+import { type Answer, errorAnswer, resultAnswer } from '../model/answer.js';
+import { must } from '../model/assert.js';
+import type { Footprint } from '../replica/records/journals.js';
+import { digestOf } from '../model/origin.js';
+import { isStream } from './pump.js';
+import { weightOf } from '../replica/records/shard.js';
 import { hasSameInputs, StateWatch } from './footprint.js';
 import { type Run, type Scope, scopes, type Step, type StepOutcome, type Trail } from './run.js';
 

@@ -1,8 +1,8 @@
 /** `ctx.stream`: turns what the action of a step reports into a generator, which the method passes on with `yield*`. */
 import { checkFunction } from '../../common/checks.js';
 import { unpack } from '../../common/packing.js';
-import { Backlog } from '../progress/backlog.js';
-import type { ObjectContext } from '../types.js';
+import { Backlog } from '../client/backlog.js';
+import type { ObjectContext } from '../model/types.js';
 import type { Run } from './run.js';
 
 /** So much waits for a method that takes the values more slowly than they come. */

@@ -2,7 +2,7 @@
 import test from 'ava';
 import type { Ref } from 'nact';
 import { explain } from '../../../actors/index.js';
-import { Participant } from '../../../actors/objects/atomic/participant.js';
+import { Participant } from '../../../actors/objects/transactions/participant.js';
 import { phrases } from '../../harness/phrases.js';
 import { lastBackup, restoreAnew, startRestored } from './office.js';
 import { allOf, begin, doneIn, original, release, spawnMailers, stagedFrom } from './staging.js';

@@ -1,11 +1,11 @@
 /** One alarm for all timers of a shard. */
 import test from 'ava';
-import type { Coordinator } from '../../../actors/objects/coordinator.js';
-import { Alarm } from '../../../actors/objects/mailboxes/alarm.js';
-import type { Shared } from '../../../actors/objects/replica/records.js';
-import { MemoryIndex } from '../../../actors/objects/rows/memory-index.js';
-import { MemoryStore } from '../../../actors/objects/rows/memory.js';
-import { type Rows, rowStore } from '../../../actors/objects/rows/rows.js';
+import type { Coordinator } from '../../../actors/objects/coordinator/coordinator.js';
+import { Alarm } from '../../../actors/objects/serving/alarm.js';
+import type { Shared } from '../../../actors/objects/replica/records/shard.js';
+import { MemoryIndex } from '../../../actors/objects/replica/rows/memory-index.js';
+import { MemoryStore } from '../../../actors/objects/replica/rows/memory.js';
+import { type Rows, rowStore } from '../../../actors/objects/replica/rows/rows.js';
 import { secondTier } from '../../harness/tiers.js';
 import { nodes, started, upTo } from './scripted.js';
 

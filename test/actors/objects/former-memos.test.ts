@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
 import { callAs } from '../../../actors/objects/index.js';
-import type { Shared } from '../../../actors/objects/replica/records.js';
+import type { Shared } from '../../../actors/objects/replica/records/shard.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
 import { lastRelease, needing } from '../../system/processes/release.js';

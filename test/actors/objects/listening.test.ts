@@ -1,7 +1,7 @@
 /** `listen`: cursors that resume in any process, or give a gap. */
 import test from 'ava';
 import fc from 'fast-check';
-import { RecentEvents } from '../../../actors/objects/events/recent.js';
+import { RecentEvents } from '../../../actors/objects/serving/recent-events.js';
 import { listen } from '../../../actors/objects/index.js';
 import { secondTier, sweep } from '../../harness/tiers.js';
 import { hear } from './listening.js';

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { dispatch } from 'nact';
 import type { CallFailed } from '../../../actors/objects/index.js';
-import type { Shared } from '../../../actors/objects/replica/records.js';
+import type { Shared } from '../../../actors/objects/replica/records/shard.js';
 import { secondTier } from '../../harness/tiers.js';
 import { fail, type Lists, never, nodes, outcomes, script, spawnLists, started, upTo } from './scripted.js';
 

@@ -1,12 +1,12 @@
 /** What the reader of a stream can rely on, through retries and crashes (rule B8). */
 import test, { type ExecutionContext } from 'ava';
 import { pack } from '../../../actors/common/packing.js';
-import type { ShardClient } from '../../../actors/objects/calls/shard-client.js';
-import { decodeToClient } from '../../../actors/objects/calls/wire.js';
+import type { ShardClient } from '../../../actors/objects/client/shard-client.js';
+import { decodeToClient } from '../../../actors/objects/client/wire.js';
 import { callAs } from '../../../actors/objects/index.js';
 import { clientOf } from '../../../actors/objects/layer.js';
-import { ProgressSender } from '../../../actors/objects/progress/sender.js';
-import { RecentTranscripts, Transcript } from '../../../actors/objects/progress/transcript.js';
+import { ProgressSender } from '../../../actors/objects/serving/progress-sender.js';
+import { RecentTranscripts, Transcript } from '../../../actors/objects/run/transcript.js';
 import type { Cells } from '../../../actors/sharding/index.js';
 import { secondTier } from '../../harness/tiers.js';
 import { itemsOf, Page } from './reading.js';

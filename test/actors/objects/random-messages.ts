@@ -1,6 +1,6 @@
 /** Messages and commits for a replica of objects, of all kinds and with few names, so that they meet each other's rows. */
-import type { Entry, Head } from '../../../actors/objects/journal/records.js';
-import type { Effect, Shared } from '../../../actors/objects/replica/records.js';
+import type { Entry, Head } from '../../../actors/objects/replica/records/journals.js';
+import type { Effect, Shared } from '../../../actors/objects/replica/records/shard.js';
 import { chance, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
 
 const answer = ['result', 1] as const;

@@ -3,9 +3,9 @@ import test from 'ava';
 import { defaultCodec } from '../../../actors/codec/codec.js';
 import { noRefs } from '../../../actors/codec/wire-format.js';
 import { commit } from '../../../actors/objects/replica/apply.js';
-import { emptyShared } from '../../../actors/objects/replica/records.js';
-import { MemoryRows, MemoryStore } from '../../../actors/objects/rows/memory.js';
-import { MemoryIndex } from '../../../actors/objects/rows/memory-index.js';
+import { emptyShared } from '../../../actors/objects/replica/records/shard.js';
+import { MemoryRows, MemoryStore } from '../../../actors/objects/replica/rows/memory.js';
+import { MemoryIndex } from '../../../actors/objects/replica/rows/memory-index.js';
 import { createRandom, integer, pick } from '../../../transport/simulation/random.js';
 
 const codec = defaultCodec(noRefs);

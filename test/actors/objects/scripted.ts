@@ -12,7 +12,7 @@ import {
   type SpawnedObjects,
   spawnObjects,
 } from '../../../actors/objects/index.js';
-import type { Shared } from '../../../actors/objects/replica/records.js';
+import type { Shared } from '../../../actors/objects/replica/records/shard.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import { testDomain, type TestDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
 import { thawedShard } from './cold/thaw.js';

@@ -20,8 +20,8 @@ import { opened } from '../../../actors/gateway/queries/cursors.js';
 import { argumentsIn, pathIn } from '../../../actors/gateway/streams/paths.js';
 import { entryIn } from '../../../actors/gateway/streams/presence.js';
 import { wordIn } from '../../../actors/gateway/streams/streams.js';
-import { Cursors } from '../../../actors/objects/events/cursors.js';
-import { isClosed, merged, serialIn } from '../../../actors/objects/receipts/serial.js';
+import { Cursors } from '../../../actors/objects/client/event-cursors.js';
+import { isClosed, merged, serialIn } from '../../../actors/objects/model/serial.js';
 import type { Target } from './fuzz.js';
 
 const depthMax = 4;

@@ -1,6 +1,6 @@
 /** The plans of `npm run verify -- objects` ask only for what the workload can do. */
 import test from 'ava';
-import { rowStore } from '../../../actors/objects/rows/rows.js';
+import { rowStore } from '../../../actors/objects/replica/rows/rows.js';
 import { createRandom } from '../../../transport/simulation/random.js';
 import { planOf } from './plan.js';
 

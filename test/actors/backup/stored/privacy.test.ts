@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { hostOf } from '../../../../actors/host/registry.js';
-import { homeIn, under } from '../../../../actors/objects/collections/layout.js';
+import { homeIn, under } from '../../../../actors/objects/replica/rows/areas.js';
 import { operatorWithin } from '../../../../actors/operating/admin-endpoint.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { hostOf } from '../../../../actors/host/registry.js';
-import { Coordinator } from '../../../../actors/objects/coordinator.js';
+import { Coordinator } from '../../../../actors/objects/coordinator/coordinator.js';
 import { callAs, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { operatorWithin } from '../../../../actors/operating/admin-endpoint.js';
 import { readManifest } from '../../../../actors/operating/backup/manifest.js';

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { hostOf } from '../../../../actors/host/registry.js';
-import { areas, homeAt, isDeadItem } from '../../../../actors/objects/collections/layout.js';
+import { areas, homeAt, isDeadItem } from '../../../../actors/objects/replica/rows/areas.js';
 import { callAs } from '../../../../actors/objects/index.js';
-import { prefixes } from '../../../../actors/objects/rows/stored/layout.js';
+import { prefixes } from '../../../../actors/objects/replica/stored/layout.js';
 import { filesIn, readManifest } from '../../../../actors/operating/backup/manifest.js';
 import { decodeRows, encodeRows } from '../../../../actors/operating/backup/row-pages.js';
 import { countQuestions, livingKeys, nextErasing } from '../../../../actors/store/keeping/leftovers.js';

@@ -5,7 +5,7 @@ import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { snapshotSoon } from '../../../../actors/member/durable/snapshots.js';
-import { Participant } from '../../../../actors/objects/atomic/participant.js';
+import { Participant } from '../../../../actors/objects/transactions/participant.js';
 import { lastBackup, startRestored } from '../../backup/office.js';
 import { begin, original, spawnMailers, stagedFrom } from '../../backup/staging.js';
 import { partsIn, spawnPeople } from '../../objects/porting/people.js';

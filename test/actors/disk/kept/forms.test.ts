@@ -5,7 +5,7 @@ import { survey } from '../../../../actors/cli/disk-survey.js';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { explain, read } from '../../../../actors/index.js';
 import { callAs } from '../../../../actors/objects/index.js';
-import type { Shared } from '../../../../actors/objects/replica/records.js';
+import type { Shared } from '../../../../actors/objects/replica/records/shard.js';
 import type { ShardState } from '../../../../actors/sharding/shard/state.js';
 import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js';
 import { leftoversAt } from '../../../verification/objects/leftovers.js';

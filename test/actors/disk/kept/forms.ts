@@ -2,7 +2,7 @@
 import { dispatch, type Ref } from 'nact';
 import { explain } from '../../../../actors/index.js';
 import { callAs, defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
-import type { Control } from '../../../../actors/objects/replica/records.js';
+import type { Control } from '../../../../actors/objects/replica/records/shard.js';
 import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js';
 import { askingAt } from '../../operating/asking.js';
 import { copyDisks } from './voters.js';

@@ -2,9 +2,9 @@
 import { hostOf } from '../../../../actors/host/registry.js';
 import type { Environment } from '../../../../actors/index.js';
 import type { ObjectProps } from '../../../../actors/objects/index.js';
-import { type Rows, type RowStore, rowStore, type Table } from '../../../../actors/objects/rows/rows.js';
-import { emptyStored, type StoredShared } from '../../../../actors/objects/rows/stored/data.js';
-import { StoredRows } from '../../../../actors/objects/rows/stored/stored-rows.js';
+import { type Rows, type RowStore, rowStore, type Table } from '../../../../actors/objects/replica/rows/rows.js';
+import { emptyStored, type StoredShared } from '../../../../actors/objects/replica/stored/data.js';
+import { StoredRows } from '../../../../actors/objects/replica/stored/stored-rows.js';
 import { entryOf } from '../../../../lib/lists.js';
 import { createRandom, pick } from '../../../../transport/simulation/random.js';
 import { ColdTablet, type Manners } from './tablet.js';

@@ -3,7 +3,7 @@
  * outlasts them, and a read that was not loaded ends the process.
  */
 import type { Packed } from '../../../../actors/common/packing.js';
-import type { Later } from '../../../../actors/objects/rows/rows.js';
+import type { Later } from '../../../../actors/objects/replica/rows/rows.js';
 import type { TabletData, TabletRows } from '../../../../actors/store/tablet-types.js';
 import type { KeyRange, Page, Row } from '../../../../actors/store/volume.js';
 

@@ -1,12 +1,12 @@
 /** Shows stored rows in the form that rows in memory have, for checks that look inside a replica. */
 import { defaultCodec } from '../../../../actors/codec/codec.js';
 import { noRefs } from '../../../../actors/codec/wire-format.js';
-import { emptyShared, type Shared } from '../../../../actors/objects/replica/records.js';
-import { copyRows } from '../../../../actors/objects/rows/copying.js';
-import { MemoryRows } from '../../../../actors/objects/rows/memory.js';
-import { isStored } from '../../../../actors/objects/rows/stored/data.js';
-import { prefixes } from '../../../../actors/objects/rows/stored/layout.js';
-import { TabletStore } from '../../../../actors/objects/rows/stored/store.js';
+import { emptyShared, type Shared } from '../../../../actors/objects/replica/records/shard.js';
+import { copyRows } from '../../../../actors/objects/replica/rows/copying.js';
+import { MemoryRows } from '../../../../actors/objects/replica/rows/memory.js';
+import { isStored } from '../../../../actors/objects/replica/stored/data.js';
+import { prefixes } from '../../../../actors/objects/replica/stored/layout.js';
+import { TabletStore } from '../../../../actors/objects/replica/stored/store.js';
 import { Tablets } from '../../../../actors/store/tablets/tablets.js';
 import type { Cold } from './rows.js';
 

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { type Ref, start } from 'nact';
 import { groups, leaveDomain } from '../../../../actors/index.js';
-import { isDeadItem } from '../../../../actors/objects/collections/layout.js';
+import { isDeadItem } from '../../../../actors/objects/replica/rows/areas.js';
 import {
   collection,
   defineObject,

@@ -2,9 +2,9 @@
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { ask, type GroupRef } from '../../../../actors/index.js';
-import { areas } from '../../../../actors/objects/collections/layout.js';
+import { areas } from '../../../../actors/objects/replica/rows/areas.js';
 import { callAs, listen, type ObjectProps } from '../../../../actors/objects/index.js';
-import type { Control } from '../../../../actors/objects/replica/records.js';
+import type { Control } from '../../../../actors/objects/replica/records/shard.js';
 import { coldProps } from '../cold/rows.js';
 import { fail, upTo } from '../scripted.js';
 import { phrases } from '../../../harness/phrases.js';

@@ -1,8 +1,8 @@
 /** Keys, pages and whole collections against plain models. */
 import test from 'ava';
-import { decodeKeys, encodeKey } from '../../../../actors/objects/collections/keys.js';
+import { decodeKeys, encodeKey } from '../../../../actors/objects/model/row-keys.js';
 import { type ObjectProps, type RowKey, type RowRange, watchRange } from '../../../../actors/objects/index.js';
-import { SortedPages } from '../../../../actors/objects/rows/sorted-pages.js';
+import { SortedPages } from '../../../../actors/objects/replica/rows/sorted-pages.js';
 import { chance, createRandom, integer, pick, type SimulationRandom } from '../../../../transport/simulation/random.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';
 import { coldProps } from '../cold/rows.js';

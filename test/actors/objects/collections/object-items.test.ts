@@ -1,8 +1,8 @@
 /** The writes that a coordinator has staged, over a replica that has not applied them. */
 import test from 'ava';
-import { ObjectItems } from '../../../../actors/objects/collections/object-items.js';
-import { emptyShared } from '../../../../actors/objects/replica/records.js';
-import { MemoryRows } from '../../../../actors/objects/rows/memory.js';
+import { ObjectItems } from '../../../../actors/objects/replica/rows/object-items.js';
+import { emptyShared } from '../../../../actors/objects/replica/records/shard.js';
+import { MemoryRows } from '../../../../actors/objects/replica/rows/memory.js';
 
 test('a write stays until its own round is confirmed', (t) => {
   const items = new ObjectItems(new MemoryRows(emptyShared()), 'k');

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { callAs } from '../../../../actors/objects/index.js';
-import { isStored } from '../../../../actors/objects/rows/stored/data.js';
+import { isStored } from '../../../../actors/objects/replica/stored/data.js';
 import { partsOf, type ShardState } from '../../../../actors/sharding/shard/state.js';
 import type { TestDomain } from '../../../../actors/testkit/index.js';
 import { lastRelease, needing } from '../../../system/processes/release.js';

@@ -1,0 +1,77 @@
+/** A process's questions about indexes to one shard's coordinator. */
+import type { FullEnvironment } from '../../api/index.js';
+import type { Connection } from '../../sharding/index.js';
+import { unpack } from '../../common/packing.js';
+import { encode } from './wire.js';
+import type { Finding, IndexMessage, Question } from './query-wire.js';
+
+/** Who has a question. */
+export interface Asker {
+  readonly question: Question;
+  onFinding(finding: Finding): void;
+  /** The finding of a `watch` may no longer be true. */
+  onStale(): void;
+  /** No coordinator will come. Without a fault, this process has left. */
+  onEnd(error: Error, isFault: boolean): void;
+}
+
+/** It sends the unanswered ones to each new coordinator. */
+export class Questions {
+  readonly #unanswered = new Map<number, Asker>();
+  readonly #live = new Map<number, Asker>();
+  #last = 0;
+
+  constructor(
+    private readonly env: FullEnvironment,
+    private readonly dial: () => void,
+    private connection: Connection | undefined,
+  ) {}
+
+  get isWaiting(): boolean {
+    return this.#unanswered.size > 0;
+  }
+
+  /** Returns a function that withdraws it. The asker hears nothing before that. */
+  ask(asker: Asker): () => void {
+    const number = ++this.#last;
+    this.#unanswered.set(number, asker);
+    if (this.connection) this.#send(number, asker.question);
+    else void Promise.resolve().then(this.dial);
+    return () => {
+      if (this.#unanswered.delete(number) || this.#live.delete(number)) this.#send(number, undefined);
+    };
+  }
+
+  use(connection: Connection | undefined): void {
+    this.connection = connection;
+    if (connection) for (const [number, { question }] of this.#unanswered) this.#send(number, question);
+    else for (const number of this.#live.keys()) this.#stale(number);
+  }
+
+  take({ number, data }: IndexMessage): void {
+    if (data === undefined) this.#stale(number);
+    else this.#answer(number, unpack(this.env.codec, data) as Finding);
+  }
+
+  end(error: Error, isFault: boolean): void {
+    for (const [number, asker] of [...this.#unanswered])
+      if (this.#unanswered.delete(number)) asker.onEnd(error, isFault);
+  }
+
+  #send(number: number, question: Question | undefined): void {
+    this.connection?.send(encode({ kind: 'index', number, data: question && JSON.stringify(question) }));
+  }
+
+  #answer(number: number, finding: Finding): void {
+    const asker = this.#unanswered.get(number);
+    this.#unanswered.delete(number);
+    if (asker?.question.verb === 'watch' && finding.kind === 'found') this.#live.set(number, asker);
+    asker?.onFinding(finding);
+  }
+
+  #stale(number: number): void {
+    const asker = this.#live.get(number);
+    this.#live.delete(number);
+    asker?.onStale();
+  }
+}

@@ -1,0 +1,189 @@
+/** The messages between a process and a shard's coordinator, and their cells. A release ignores the cells that it lacks. */
+import type { Cells } from '../../sharding/index.js';
+import type { Packed } from '../../common/packing.js';
+import type { Answer } from '../model/answer.js';
+import { assertNever } from '../model/assert.js';
+import { type Change, isEffective, type Verdict } from '../replica/records/journals.js';
+import { decodeFromFeed, decodeToFeed, type FromFeed, type ToFeed } from './event-wire.js';
+import type { IndexMessage } from './query-wire.js';
+import type { Cursor } from './progress-cursor.js';
+
+/**
+ * As `lowest` of an answer in a commit, it tells the caller to wait for the reply, which comes behind the call's progress.
+ * Calls are numbered from 1, so the replicas of every release forget no answer for it.
+ */
+export const notToOverhear = 0;
+
+/** A call on its way. */
+export interface CallMessage {
+  readonly kind: 'call';
+  readonly number: number;
+  /** Its caller waits for no number below `lowest`, and has `had` so many answers over this connection. */
+  readonly lowest: number;
+  readonly had: number;
+  readonly key: string;
+  readonly call: Packed;
+  readonly timeout: number;
+  readonly timesSent: number;
+  /** True if its caller takes the answers from the commits that its own replica applies. */
+  readonly overhears: boolean;
+  /** Only a call of a method or of `callAs` has this. */
+  readonly origin: Packed | undefined;
+  readonly trace: Uint8Array | undefined;
+  /** The caller's cursor, or ''. Without it, as from a method, the caller gets no progress. */
+  readonly progressAfter: string | undefined;
+}
+
+/** The answer to a `roll-call`, which only comes after the switch: of the numbers below this one, just these have no answer. */
+export interface Awaiting {
+  readonly kind: 'awaiting';
+  readonly below: number;
+  readonly open: readonly number[];
+}
+
+/** A message of replica/records/transactions.ts for a key. It only comes after the switch, and `transacted` is its reply. */
+export interface TransactMessage {
+  readonly kind: 'transact';
+  readonly number: number;
+  readonly key: string;
+  readonly data: Packed;
+}
+
+/** What a process says. With `release`, nobody can repeat an inner call any more. With `rest`, it has paused. */
+export type ToCoordinator =
+  | CallMessage
+  | Awaiting
+  | IndexMessage
+  | TransactMessage
+  | { readonly kind: 'release'; readonly id: string; readonly ticket: number | undefined }
+  | { readonly kind: 'rest'; readonly lowest: number; readonly had: number };
+
+/** The outcome of a call. Only a method's call learns more than the answer. */
+export interface Reply {
+  readonly answer: Answer;
+  readonly verdict?: Verdict | undefined;
+  /** Set if the call has not run, and needs a ticket above this one. */
+  readonly fence?: number | undefined;
+  readonly change?: Change | undefined;
+  /** True if a retry would fail in the same way. */
+  readonly isFinal?: boolean | undefined;
+  /** The cursor of the end if the run has streamed. '' for the answer of an earlier run of which nothing else is left. */
+  readonly progressEnd?: string | undefined;
+}
+
+/** What a coordinator says. */
+export type ToClient =
+  | { readonly kind: 'reply'; readonly number: number; readonly reply: Reply }
+  | { readonly kind: 'progress'; readonly number: number; readonly cursor: Cursor; readonly value: Packed | undefined }
+  | { readonly kind: 'transacted'; readonly number: number; readonly data: Packed }
+  | IndexMessage
+  | { readonly kind: 'roll-call' }
+  | { readonly kind: 'full' | 'free'; readonly key: string };
+
+/** The cells of a message. */
+export function encode(message: ToCoordinator | ToClient): Cells {
+  switch (message.kind) {
+    case 'call': {
+      const { number, lowest, had, key, call, timeout, timesSent, overhears, origin, trace } = message;
+      return [
+        number,
+        lowest,
+        had,
+        key,
+        call,
+        timeout,
+        timesSent,
+        Number(overhears),
+        origin,
+        trace,
+        message.progressAfter,
+      ];
+    }
+    case 'reply': {
+      const { answer, verdict, fence, change, isFinal = false, progressEnd } = message.reply;
+      const cells = [answer[0], message.number, answer[1]];
+      if (!verdict && progressEnd === undefined) return cells;
+      const hasEffects = verdict === 'misnamed' || isEffective({ verdict: verdict ?? 'none' });
+      return [
+        ...cells,
+        Number(hasEffects),
+        verdict,
+        fence,
+        change?.before,
+        change?.after,
+        Number(isFinal),
+        progressEnd,
+      ];
+    }
+    case 'progress':
+      return [message.kind, message.number, message.cursor.run, message.cursor.count, message.value];
+    case 'transact':
+      return [message.kind, message.number, message.key, message.data];
+    case 'index':
+    case 'transacted':
+      return [message.kind, message.number, message.data];
+    case 'release':
+      return [message.kind, message.id, message.ticket];
+    case 'rest':
+      return [message.kind, message.lowest, message.had];
+    case 'roll-call':
+      return [message.kind];
+    case 'awaiting':
+      return [message.kind, message.below, ...message.open];
+    case 'full':
+    case 'free':
+      return [message.kind, message.key];
+    default:
+      return assertNever(message);
+  }
+}
+
+/** The message of a process. */
+export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
+  const kind = cells[0];
+  if (kind === 'index') return { kind, number: cells[1] as number, data: cells[2] };
+  if (kind === 'release') return { kind, id: cells[1] as string, ticket: cells[2] as number | undefined };
+  if (kind === 'rest') return { kind, lowest: cells[1] as number, had: cells[2] as number };
+  if (kind === 'awaiting') return { kind, below: cells[1] as number, open: cells.slice(2) as number[] };
+  if (kind === 'transact')
+    return { kind, number: cells[1] as number, key: cells[2] as string, data: cells[3] as Packed };
+  if (typeof kind !== 'number') return decodeToFeed(cells);
+  return {
+    kind: 'call',
+    number: kind,
+    lowest: cells[1] as number,
+    had: cells[2] as number,
+    key: cells[3] as string,
+    call: cells[4] as Packed,
+    timeout: cells[5] as number,
+    timesSent: cells[6] as number,
+    overhears: cells[7] === 1,
+    origin: cells[8],
+    trace: cells[9] as Uint8Array | undefined,
+    progressAfter: cells[10] as string | undefined,
+  };
+}
+
+/** The message of a coordinator. */
+export function decodeToClient(cells: Cells): ToClient | FromFeed {
+  const kind = cells[0];
+  if (kind === 'index') return { kind, number: cells[1] as number, data: cells[2] };
+  if (kind === 'full' || kind === 'free') return { kind, key: cells[1] as string };
+  if (kind === 'roll-call') return { kind };
+  if (kind === 'transacted') return { kind, number: cells[1] as number, data: cells[2] as Packed };
+  if (kind === 'progress') {
+    const cursor = { run: cells[2] as string, count: cells[3] as number };
+    return { kind, number: cells[1] as number, cursor, value: cells[4] };
+  }
+  if (kind !== 'result' && kind !== 'error') return decodeFromFeed(cells);
+  const withEffects = kind === 'result' ? 'done' : 'partial';
+  const reply: Reply = {
+    answer: [kind, cells[2] as Packed],
+    verdict: (cells[4] as Verdict | undefined) ?? (cells[3] ? withEffects : 'none'),
+    fence: cells[5] as number | undefined,
+    change: cells[6] === undefined ? undefined : { before: cells[6] as string, after: cells[7] as string },
+    isFinal: cells[8] === 1,
+    progressEnd: cells[9] as string | undefined,
+  };
+  return { kind: 'reply', number: cells[1] as number, reply };
+}

@@ -1,0 +1,135 @@
+/**
+ * Claims the values of a run in a transaction, when its method has returned (rule UQ4). The index shows none of the
+ * transaction's changes. So a value's lock keeps the earlier claimants as intents, and each rival is read through the transaction.
+ */
+import { type Packed, sizeOf } from '../../common/packing.js';
+import { must } from '../model/assert.js';
+import type { Seen, Touch } from '../replica/records/transactions.js';
+import { isDeparture, type ShardClient } from '../client/shard-client.js';
+import type { Coordinator, Site } from '../coordinator/coordinator.js';
+import { CallFailed } from '../model/errors.js';
+import { failedTag, positionsIn } from '../replica/index-entries.js';
+import type { IndexSet } from './index-set.js';
+import { addressOf } from '../model/origin.js';
+import type { Run } from '../run/run.js';
+import { holdersOf, patienceOf } from './unique-lookup.js';
+import { NotUnique } from '../model/not-unique.js';
+import type { ClaimEffect } from '../replica/records/claims.js';
+import { lockKeyOf, shownAt, storedBefore, unlessThrown, type Value, valuesIn } from './unique-values.js';
+
+/** What it needs of `AtomicCalls`. */
+interface Calls {
+  readonly touched: ReadonlyMap<string, Touch>;
+  canLock(kind: Site['kind'], key: string): boolean;
+  stateOf(client: ShardClient, key: string, how: 'read-rival'): Promise<Seen>;
+  claimantsBefore(client: ShardClient, key: string, claim: ClaimEffect): Promise<string[]>;
+}
+
+/** Those of one run. */
+export class AtomicClaims {
+  /** By position: the tip of the value's lock after this run's claim. */
+  readonly #tips = new Map<string, string | undefined>();
+  #had: readonly string[] | undefined;
+
+  constructor(
+    private readonly run: Run,
+    private readonly calls: Calls,
+    private readonly coordinator: Coordinator,
+    private readonly set: IndexSet,
+  ) {}
+
+  /** True if the run may have values to claim. */
+  get isDue(): boolean {
+    const data = this.#state();
+    return data !== undefined && (!this.#knows(data) || this.#dueIn(data).length > 0);
+  }
+
+  /** Comes a step nearer to the end of `isDue`. Rejects if the run must fail. */
+  async claim(): Promise<void> {
+    const { run, coordinator, set } = this;
+    const { kind, tally } = coordinator.site;
+    const data = this.#state();
+    if (data === undefined) return;
+    kind.checkSize(run.key, 'the state', sizeOf(data), kind.bytesMax, 'spread it over more keys');
+    if (!this.#knows(data)) await Promise.all([data, storedBefore(run)].map((each) => set.learn(run.key, each)));
+    const due = this.#matters && this.#knows(data) ? this.#dueIn(data) : [];
+    if (due.length === 0) return;
+    const count = tally.claim(run.method, run.origin.trace);
+    const isPatient = patienceOf(coordinator, kind.limits.timeLimit / 2);
+    try {
+      await Promise.all(due.map((value) => this.#claim(value, isPatient)));
+      count();
+    } catch (error) {
+      count(error);
+      // the term is about to end, and the next one begins afresh
+      if (error instanceof CallFailed && isDeparture(error)) await new Promise(() => undefined);
+      if (this.#matters) throw error;
+    }
+  }
+
+  /** The executor repeats a run that has begun with other indexes. */
+  get #matters(): boolean {
+    return this.run.isOpen && this.coordinator.indexer?.refresh() === this.set;
+  }
+
+  #knows(data: Packed): boolean {
+    return [data, storedBefore(this.run)].every((each) => this.set.lentFor(this.run.key, each) !== undefined);
+  }
+
+  /** The values of a state that are new, or that one of the run's calls has claimed meanwhile. */
+  #dueIn(data: Packed): Value[] {
+    const { run, set } = this;
+    const values = valuesIn(set, set.listingOf(run.key, data));
+    if (values.length > 0) this.#had ??= positionsIn(set.listingOf(run.key, storedBefore(run)));
+    return values.filter((value) => {
+      const touch = this.#touchOf(value);
+      if (this.#tips.has(value.position)) return touch?.tip !== this.#tips.get(value.position);
+      return !this.#had?.includes(value.position) || touch?.tip !== touch?.base;
+    });
+  }
+
+  /** What the object would have stored, if the run committed now. */
+  #state(): Packed | undefined {
+    const { run, coordinator } = this;
+    if (!this.#matters) return undefined;
+    return unlessThrown(() => (run.leavesObject ? coordinator.kind.stored(run.code, run.state) : undefined));
+  }
+
+  async #claim(value: Value, isPatient: () => boolean): Promise<void> {
+    const { run, calls, coordinator } = this;
+    const { index, position } = value;
+    const claim = { kind: 'claim', key: run.key, position } as const;
+    const lockKey = lockKeyOf(value);
+    const earlier = await calls.claimantsBefore(this.#clientOf(lockKey), lockKey, claim);
+    this.#tips.set(position, this.#touchOf(value)?.tip);
+    const { keys, hasMore, isComplete } = await holdersOf(coordinator.site, value, isPatient);
+    for (const rival of new Set([...keys, ...earlier]))
+      if (hasMore || (await this.#keeps(rival, value))) throw new NotUnique(index.name, shownAt(position));
+    if (run.isOpen) run.effects.push({ ...claim, stamp: isComplete ? index.stamp : undefined });
+  }
+
+  async #keeps(rival: string, { index, position }: Value): Promise<boolean> {
+    const { run, calls, set } = this;
+    const { site } = this.coordinator;
+    if (rival === run.key) return false;
+    // an ordinary caller commits later, if at all
+    if (!calls.canLock(site.kind, rival)) return true;
+    // a caller within the transaction may yet drop the value, and is checked when it returns
+    if (run.origin.chain?.some(([caller]) => caller === addressOf(site.kind.name, rival))) return false;
+    const [data] = await calls.stateOf(this.#clientOf(rival), rival, 'read-rival');
+    const listing = set.listingOf(rival, data, await set.insist(rival, data, () => this.#matters));
+    return positionsIn(listing).some((each) => each === position || each === failedTag + index.start);
+  }
+
+  #touchOf(value: Value): Touch | undefined {
+    const { touched } = this.calls;
+    return touched.size > 0 ? touched.get(addressOf(this.coordinator.kind.name, lockKeyOf(value))) : undefined;
+  }
+
+  #clientOf(key: string): ShardClient {
+    return must(
+      this.coordinator.site.clientAt({ kind: this.coordinator.kind.name, key }),
+      'a coordinator has spawned its own objects',
+    );
+  }
+}

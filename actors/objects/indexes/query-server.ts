@@ -1,0 +1,199 @@
+/**
+ * Answers the questions about indexes for the groups that this process coordinates.
+ *
+ * Invariant: rows are read between two confirmations. The first brings all that anybody has seen, and after the second no
+ * crash takes back what was read.
+ */
+import type { Connection } from '../../sharding/index.js';
+import { pack } from '../../common/packing.js';
+import { encode } from '../client/wire.js';
+import type { Coordinator, Site } from '../coordinator/coordinator.js';
+import { holdersAmong, whyLookupWaits } from './unique-answering.js';
+import { Audit } from './unique-audit.js';
+import { drain, isBound } from './unique-binding.js';
+import { Builds } from './build.js';
+import { Indexer } from './indexer.js';
+import { awaitDecided } from './intents.js';
+import { LiveRange, LiveRanges } from './live-ranges.js';
+import { countAmong, failureAmong, pageAmong } from './reading.js';
+import type { Finding, IndexMessage, Question } from '../client/query-wire.js';
+
+/** A finding, and the entry behind its page. */
+type Result = Finding & { readonly next?: string | undefined };
+
+/** So many reads begin in one turn of the event loop. After a takeover, all live pages ask at once. */
+const readsPerTurn = 16;
+
+const moving: Finding = { kind: 'later', why: 'has a shard without a coordinator: see explain' };
+const unbuilt = { kind: 'later', why: 'is still being built: try again later' } as const;
+const unbound: Finding = {
+  kind: 'later',
+  why: 'waits for claims that began before its build: see explain',
+};
+const lacking: Finding = {
+  kind: 'later',
+  why: 'is not in the code of all holders: add an index in one deploy, and begin to query it in the next',
+};
+const differing: Finding = {
+  kind: 'later',
+  why: 'has another function in force: finish the deploy; if only the builds of the program differ, write { by, revision }',
+};
+const plain: Finding = { kind: 'later', why: 'is not unique in the code of all holders: finish the deploy' };
+/** For a page that does not fit. */
+export const tooLarge = {
+  kind: 'too-large',
+  why: 'has more in this range than fits at a time: give a lower limit, and read on with the cursor',
+} as const;
+
+/** That of one kind of objects. */
+export class Desk {
+  readonly live = new LiveRanges();
+  readonly #builds = new Builds();
+  readonly #audit: Audit;
+  /** By shard. */
+  readonly #indexers = new Map<number, Indexer>();
+  /** By their numbers: the questions that are being answered, or whose answers are live. */
+  readonly #open = new Map<Connection, Map<number, LiveRange | undefined>>();
+  /** The turn in which the next read may begin, and the number of those that have it. */
+  #turn = Promise.resolve();
+  #reads = 0;
+
+  constructor(private readonly site: Site) {
+    this.#audit = new Audit(site);
+  }
+
+  /** Makes the indexer of a term. */
+  indexerFor(coordinator: Coordinator): Indexer {
+    const { shard } = coordinator.term;
+    const indexer = new Indexer(coordinator, this.live, this.#builds, this.#audit, this.#indexers);
+    this.#indexers.set(shard, indexer);
+    return indexer;
+  }
+
+  /** Call it when the holders' agreement has changed. */
+  refresh(): void {
+    for (const indexer of this.#indexers.values()) indexer.refresh();
+  }
+
+  async take(head: Coordinator, connection: Connection, { number, data }: IndexMessage): Promise<void> {
+    const open = this.#open.get(connection) ?? new Map<number, LiveRange | undefined>();
+    this.#open.set(connection, open);
+    const close = (): void => {
+      open.get(number)?.close();
+      open.delete(number);
+    };
+    if (data === undefined) return close();
+    const question = JSON.parse(data as string) as Question;
+    const range = question.verb === 'watch' ? new LiveRange(this.live, question) : undefined;
+    open.set(number, range);
+    const { next, ...finding } = await this.#answer(head, question, () => open.has(number));
+    if (!open.has(number)) return;
+    connection.send(encode({ kind: 'index', number, data: pack(head.env.codec, finding) }));
+    if (!range || finding.kind !== 'found') return close();
+    range.narrow(next, () => {
+      close();
+      connection.send(encode({ kind: 'index', number, data: undefined }));
+    });
+  }
+
+  /** Call it when a connection has closed. */
+  drop(connection: Connection): void {
+    const open = this.#open.get(connection);
+    open?.forEach((range) => range?.close());
+    open?.clear();
+    this.#open.delete(connection);
+  }
+
+  async #answer({ term }: Coordinator, question: Question, isWanted: () => boolean): Promise<Result> {
+    const { first, end, name } = question;
+    if (term.groupEnd < end) return term.groupEnd > first ? { kind: 'split', at: term.groupEnd } : moving;
+    const indexers = this.#indexersOf(question);
+    const sets = indexers.map(({ set }) => set);
+    const [set] = sets;
+    if (indexers.length < end - first || !set) return moving;
+    const holds = (): boolean =>
+      term.groupEnd >= end && indexers.every((each, at) => each.set === sets[at] && !each.coordinator.isOver);
+    if (question.verb === 'holders') return this.#lookUp(term, indexers, question, () => isWanted() && holds());
+    if (question.verb === 'drain') return this.#drain(term, indexers, () => isWanted() && holds());
+    const index = set.find(name);
+    if (!index || sets.some((each) => each?.find(name)?.stamp !== index.stamp)) return lacking;
+    if (index.digest !== question.digest) return differing;
+    if (question.isUnique && !set.unique.includes(index)) return plain;
+    if (!indexers.every((indexer) => indexer.isBuilt(name)))
+      return { ...unbuilt, why: indexers.find(({ obstacle }) => obstacle)?.obstacle ?? unbuilt.why };
+    if (set.unique.includes(index) && !isBound(this.site, indexers, index)) return unbound;
+    if (!(await term.confirmed())) return moving;
+    const obstacles: string[] = [];
+    await awaitDecided(indexers, () => obstacles.length === 0 && isWanted() && holds(), {
+      onBlocked: (why) => obstacles.push(why),
+    });
+    await this.#nextTurn();
+    if (!isWanted() || !holds()) return moving;
+    if (obstacles[0]) return { kind: 'unavailable', why: obstacles[0] };
+    const result = await this.#read(indexers, question, index.stamp, isWanted);
+    const failure = await failureAmong(indexers, set, index);
+    if (!(await term.confirmed()) || !holds()) return moving;
+    return failure === undefined
+      ? result
+      : { kind: 'unknown', why: `lacks an object until that or the function is mended: ${failure}` };
+  }
+
+  async #lookUp(
+    term: Coordinator['term'],
+    indexers: readonly Indexer[],
+    question: Question,
+    holds: () => boolean,
+  ): Promise<Result> {
+    const why = whyLookupWaits(indexers, question);
+    if (why !== undefined) return { kind: 'later', why };
+    const hasAll = await term.confirmed();
+    await this.#nextTurn();
+    if (!hasAll || !holds()) return moving;
+    const found = await holdersAmong(indexers, question, this.site.kind.bytesMax, holds);
+    const isSafe = await term.confirmed();
+    if (!isSafe || !holds()) return moving;
+    if (whyLookupWaits(indexers, question) !== undefined) return unbuilt;
+    return found ? { kind: 'found', stamp: '', ...found } : tooLarge;
+  }
+
+  async #drain(term: Coordinator['term'], indexers: readonly Indexer[], holds: () => boolean): Promise<Result> {
+    const isDrained = (await term.confirmed()) && (await drain(this.site, indexers, holds));
+    return holds() ? { kind: 'found', stamp: '', hits: [], hasMore: false, count: isDrained ? 0 : 1 } : moving;
+  }
+
+  #nextTurn(): Promise<void> {
+    this.#reads = (this.#reads + 1) % readsPerTurn;
+    if (this.#reads === 0) this.#turn = this.#turn.then(() => new Promise((resolve) => this.site.env.soon(resolve)));
+    return this.#turn;
+  }
+
+  /** Those whose terms have begun, and who know the indexes in force. */
+  #indexersOf({ first, end }: Question): Indexer[] {
+    const found: Indexer[] = [];
+    for (let shard = first; shard < end; shard++) {
+      if (!this.#indexers.has(shard)) this.site.port.wake(shard);
+      const indexer = this.#indexers.get(shard);
+      indexer?.refresh();
+      if (indexer?.isCurrent) found.push(indexer);
+    }
+    return found;
+  }
+
+  async #read(
+    indexers: readonly Indexer[],
+    question: Question,
+    stamp: string,
+    isWanted: () => boolean,
+  ): Promise<Result> {
+    if (question.verb === 'count')
+      return {
+        kind: 'found',
+        stamp,
+        hits: [],
+        hasMore: false,
+        count: await countAmong(indexers, question, isWanted),
+      };
+    const page = await pageAmong(indexers, question, this.site.kind.bytesMax);
+    return page ? { kind: 'found', stamp, ...page, hasMore: page.next !== undefined, count: 0 } : tooLarge;
+  }
+}

@@ -1,0 +1,65 @@
+/** A group's answer to a lookup. It says if it may lack entries (rules UQ2 and UQ5). */
+import type { Indexer } from './indexer.js';
+import { entryAt } from '../replica/index-entries.js';
+import { awaitDecided } from './intents.js';
+import { pageAmong } from './reading.js';
+import type { Found, Question } from '../client/query-wire.js';
+import type { Span } from '../replica/rows/rows.js';
+
+/** A lookup waits for any build until that is so many milliseconds old. Most take less. */
+const graceMillis = 1000;
+
+/** Why a lookup has to come again, if it has to. That follows the index's title. */
+export function whyLookupWaits(indexers: readonly Indexer[], { name, digest }: Question): string | undefined {
+  for (const each of indexers) {
+    const { env } = each.coordinator;
+    const index = each.set?.unique.find((own) => own.name === name);
+    if (!index) return 'is not in force in all groups: try again later';
+    if (index.stamp !== digest) return 'has a group that has yet to change its function: try again later';
+    if (each.isBuilt(name)) continue;
+    const { obstacle } = each;
+    if (obstacle !== undefined) return obstacle;
+    if (each.catalog?.shifted?.includes(name)) return 'is being built for a changed function or name: try again later';
+    if (!each.hasSampled || env.elapsed() < each.since + graceMillis) return 'is still being built: try again later';
+  }
+  return undefined;
+}
+
+/** Call it between two confirmations. Undefined if the entries are too large. */
+export async function holdersAmong(
+  indexers: readonly Indexer[],
+  question: Question,
+  bytesMax: number,
+  isWanted: () => boolean,
+): Promise<Found | undefined> {
+  const { name, digest } = question;
+  // the entries of a plain index of this name are no values
+  const keepers = indexers.filter(({ set }) => set?.find(name)?.stamp === digest);
+  const isComplete = (): boolean => keepers.length === indexers.length && keepers.every((each) => each.isBuilt(name));
+  const wasComplete = isComplete();
+  const { changing, keys } = intentsAmong(keepers, question);
+  let page = await pageAmong(keepers, question, bytesMax, false);
+  for (const [, key] of page?.hits ?? []) if (changing.has(key)) keys.add(key);
+  if (keys.size > 0) {
+    // other transactions cannot change the answer, and need not delay it
+    await awaitDecided(keepers, isWanted, { keys });
+    page = await pageAmong(keepers, question, bytesMax, false);
+  }
+  return page && { hits: page.hits, hasMore: page.next !== undefined, count: wasComplete && isComplete() ? 0 : 1 };
+}
+
+/** The objects with intents, and the `keys` of those that gain an entry in a span. */
+function intentsAmong(indexers: readonly Indexer[], { from, to }: Span) {
+  const changing = new Set<string>();
+  const keys = new Set<string>();
+  for (const { coordinator } of indexers) {
+    for (const [key, { intents }] of coordinator.rows.locks.range()) {
+      if (intents.length > 0) changing.add(key);
+      const entries = intents
+        .flatMap(({ effects }) => effects)
+        .flatMap((effect) => (effect.kind === 'claim' && effect.key === key ? entryAt(effect.position, key) : []));
+      if (entries.some((entry) => entry >= from && entry < to)) keys.add(key);
+    }
+  }
+  return { changing, keys };
+}

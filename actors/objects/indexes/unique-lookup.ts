@@ -1,0 +1,42 @@
+/** Asks all groups which objects have a value (rule UQ2). */
+import type { Coordinator, Site } from '../coordinator/coordinator.js';
+import { behindObjects, entryAt } from '../replica/index-entries.js';
+import type { Index } from '../model/index-functions.js';
+import type { Found } from '../client/query-wire.js';
+import type { Span } from '../replica/rows/rows.js';
+import type { Value } from './unique-values.js';
+
+/** A lookup names so many objects. Only a deploy can give one value to several. */
+const holdersMax = 16;
+
+/** The objects that have a value. Unless it `isComplete`, some shard has not built the index, and may have more. */
+export interface Holders {
+  readonly keys: readonly string[];
+  readonly hasMore: boolean;
+  readonly isComplete: boolean;
+}
+
+/** The first entries in a span, without states. `count` is the number of groups that may lack some. */
+export function entriesIn(
+  site: Site,
+  index: Index,
+  span: Span,
+  limit: number,
+  isPatient?: () => boolean,
+): Promise<Found> {
+  return site.survey({ ...span, limit, isPatient, verb: 'holders', name: index.name, digest: index.stamp });
+}
+
+/** Rejects with `CallFailed` if a group does not answer, or puts it off after the end of its patience. */
+export async function holdersOf(site: Site, { index, position }: Value, isPatient?: () => boolean): Promise<Holders> {
+  const span = { from: entryAt(position, ''), to: position + behindObjects };
+  const { hits, hasMore, count } = await entriesIn(site, index, span, holdersMax, isPatient);
+  return { keys: hits.map(([, key]) => key), hasMore, isComplete: count === 0 };
+}
+
+/** The patience of a claim that begins now. It ends early when other indexes come into force. */
+export function patienceOf({ env, indexer }: Coordinator, millis: number): () => boolean {
+  const until = env.elapsed() + millis;
+  const set = indexer?.refresh();
+  return () => env.elapsed() <= until && indexer?.refresh() === set;
+}

@@ -1,0 +1,74 @@
+/** The values of unique indexes, and which of them a run gains: see docs/internals/unique.md. */
+import type { Packed } from '../../common/packing.js';
+import { decodeKeys } from '../model/row-keys.js';
+import type { RowKey } from '../model/collection-types.js';
+import { positionsIn } from '../replica/index-entries.js';
+import type { Index } from '../model/index-functions.js';
+import { digestOf } from '../model/origin.js';
+import type { Effect } from '../replica/records/shard.js';
+import type { Run } from '../run/run.js';
+
+/** A key in a unique index. */
+export interface Value {
+  readonly index: Index;
+  readonly position: string;
+}
+
+/** A schema, or the indexes in force. */
+interface Lister {
+  readonly unique: readonly Index[];
+  listingOf(key: string, data: Packed | undefined): string;
+}
+
+/** What the keys of values begin with. */
+export const lockTag = '\0unique ';
+
+/** The key whose lock stands for a value. No state is stored under it. */
+export function lockKeyOf({ position }: Pick<Value, 'position'>): string {
+  return lockTag + digestOf(position);
+}
+
+/** The value at a position, as errors and logs show it. */
+export function shownAt(position: string): string | number {
+  const key = decodeKeys(position)[1] as RowKey;
+  if (typeof key === 'number') return key;
+  return Buffer.from((typeof key === 'string' ? key : JSON.stringify(key)).slice(0, 200)).toString();
+}
+
+/** The values that a listing has, and an earlier one has not. */
+export function valuesIn({ unique }: Lister, listing: string, earlier = ''): Value[] {
+  if (unique.length === 0 || listing === earlier) return [];
+  const had = positionsIn(earlier);
+  return positionsIn(listing).flatMap((position) => {
+    const index = unique.find(({ start }) => position.startsWith(start));
+    return index && !had.includes(position) ? { index, position } : [];
+  });
+}
+
+/** The state with which a run has begun. An object that is not stored has no values. */
+export function storedBefore(run: Run): Packed | undefined {
+  return run.ground.isStored(run.key) ? run.before : undefined;
+}
+
+/** The values that a run gains by storing `data`. The stored listing cannot tell, since other code may have made it. */
+export function gainedBy(set: Lister, run: Run, data: Packed): Value[] {
+  const after = set.listingOf(run.key, data);
+  return after === '' ? [] : valuesIn(set, after, set.listingOf(run.key, storedBefore(run)));
+}
+
+/** True if a listing gains a value that these effects have not claimed in a complete index. */
+export function isUnchecked(set: Lister, before: string, after: string, effects: readonly Effect[]): boolean {
+  return valuesIn(set, after, before).some(
+    ({ index, position }) =>
+      !effects.some((each) => each.kind === 'claim' && each.position === position && each.stamp === index.stamp),
+  );
+}
+
+/** A state for which the code fails has no value. */
+export function unlessThrown<Result>(f: () => Result): Result | undefined {
+  try {
+    return f();
+  } catch {
+    return undefined;
+  }
+}

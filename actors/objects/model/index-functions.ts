@@ -1,0 +1,161 @@
+/** Checks the indexes of a definition, and runs their functions. */
+import { types } from 'node:util';
+import { InvalidOption } from '../../api/index.js';
+import { checkCount, checkOptions, invalid } from '../../common/checks.js';
+import type { Packed } from '../../common/packing.js';
+import { summaryOf } from '../../common/thrown.js';
+import { defaultsNamedIn } from './defaults.js';
+import { isFailedUpgrade } from './upgrading.js';
+import { encodeKey } from './row-keys.js';
+import { digestOf } from './origin.js';
+import type { ObjectDefinition } from './types.js';
+import { failedTag, positionsIn, separator } from '../replica/index-entries.js';
+import type { IndexDefinition, IndexFunction } from './index-types.js';
+
+const indexesMax = 32;
+/** Ends the stamp of a unique index. */
+export const uniqueTag = ' unique';
+
+type Code = ObjectDefinition<unknown, object, unknown>;
+
+/** What a schema needs of its `Kind`. */
+interface Owner {
+  title(key: string): string;
+  stateIn(stored: Packed | undefined, key: string, code: Code): unknown;
+}
+
+/** One index in one version of the code. */
+export interface Index {
+  readonly name: string;
+  /** What its positions begin with. */
+  readonly start: string;
+  /** Stands for the meaning of its keys. A query and its coordinator must agree on it. */
+  readonly digest: string;
+  /** Stands for the text of all that decides its entries. It begins with the digest. */
+  readonly stamp: string;
+}
+
+/** One whose function this process has. */
+export interface IndexCode extends Index {
+  readonly by: IndexFunction<unknown>;
+}
+
+/** Throws `InvalidOption`. */
+export function checkIndexes({ indexes = {}, unique = {} }: Code): void {
+  checkFunctions('indexes', indexes);
+  checkFunctions('unique', unique);
+  for (const name of Object.keys(unique))
+    if (Object.hasOwn(indexes, name))
+      throw new InvalidOption(
+        `'${name}' is in both indexes and unique: keep it in unique alone, which answers queries too`,
+      );
+}
+
+function checkFunctions(option: string, indexes: unknown): asserts indexes is object {
+  if (typeof indexes !== 'object' || indexes === null || Symbol.iterator in indexes)
+    throw invalid(option, 'an object such as { byName: (state) => state.name }', indexes);
+  const all = Object.entries(indexes as Record<string, unknown>);
+  if (all.length > indexesMax) throw invalid('the number of indexes', `at most ${indexesMax}`, all.length);
+  for (const [name, each] of all) {
+    if (!/^[\p{L}\p{N}_$-]{1,64}$/u.test(name)) throw invalid("an index's name", 'up to 64 letters and digits', name);
+    const isObject = typeof each === 'object' && each !== null;
+    if (isObject) checkOptions(`the index '${name}'`, each, ['by', 'revision']);
+    const { by, revision } = (isObject ? each : { by: each, revision: 0 }) as Record<string, unknown>;
+    if (typeof by !== 'function' || types.isAsyncFunction(by))
+      throw invalid(`the index '${name}'`, 'a function that is not async, or { by, revision } with one', by);
+    checkCount(`the revision of the index '${name}'`, revision, 0);
+  }
+}
+
+function indexCodeOf(
+  name: string,
+  definition: IndexDefinition<unknown>,
+  { version = 0, upgrade, defaults }: Code,
+): IndexCode {
+  const isPlain = typeof definition === 'function';
+  const digest = digestOf(`${name} ${String(isPlain ? definition : definition.revision)}`, 12);
+  const by = isPlain ? definition : definition.by;
+  const stamp = `${digest} ${digestOf([by, version, upgrade].join() + defaultsNamedIn(String(by), defaults), 12)}`;
+  return { name, start: encodeKey(name), by, digest, stamp };
+}
+
+/** The indexes of one version of the code. */
+export class Schema {
+  /** In the order of their names. */
+  readonly indexes: readonly IndexCode[];
+  /** Some of those. */
+  readonly unique: readonly IndexCode[];
+  /** Most states are staged right after their check, which then saves decoding them. */
+  #checked: { readonly key: string; readonly data: Packed; readonly listing: string } | undefined;
+
+  constructor(
+    private readonly kind: Owner,
+    readonly code: Code,
+  ) {
+    const codesOf = (definitions: unknown = {}): IndexCode[] =>
+      Object.entries(definitions as Record<string, IndexDefinition<unknown>>).map(([name, definition]) =>
+        indexCodeOf(name, definition, code),
+      );
+    // an index that becomes unique has to be searched for duplicates
+    this.unique = codesOf(code.unique).map((index) => ({
+      ...index,
+      stamp: index.stamp + uniqueTag,
+    }));
+    this.indexes = [...codesOf(code.indexes), ...this.unique].sort((one, other) => (one.name < other.name ? -1 : 1));
+  }
+
+  find(name: string): IndexCode | undefined {
+    return this.indexes.find((index) => index.name === name);
+  }
+
+  /** Throws `InvalidOption` unless all indexes can take a run's state, which is stored as `data`. */
+  check(key: string, state: unknown, data: Packed): void {
+    if (this.indexes.length === 0) return;
+    this.#checked = { key, data, listing: this.#listing((index) => this.positionOf(index, key, state)) };
+  }
+
+  /**
+   * The listing for a stored state. It marks the indexes that cannot take it, since nobody is there to refuse. A state whose
+   * upgrade fails gets no marks if its `present` listing is given: it keeps only the unique values of that.
+   */
+  listingOf(key: string, data: Packed | undefined, present?: string): string {
+    if (data === undefined) return '';
+    if (this.#checked?.key === key && this.#checked.data === data) return this.#checked.listing;
+    let state: unknown;
+    return this.#listing((index) => {
+      try {
+        state ??= this.kind.stateIn(data, key, this.code);
+        return this.positionOf(index, key, state);
+      } catch (error) {
+        if (present === undefined || !isFailedUpgrade(error)) return failedTag + index.start;
+        return positionsIn(present).find((each) => this.unique.includes(index) && each.startsWith(index.start));
+      }
+    });
+  }
+
+  /** Why a listing has such a mark. */
+  whyFailed(index: IndexCode, key: string, data: Packed | undefined): string {
+    try {
+      this.positionOf(index, key, this.kind.stateIn(data, key, this.code));
+      return `an earlier function has failed for ${this.kind.title(key)}, so raise the index's revision`;
+    } catch (error) {
+      return summaryOf(error);
+    }
+  }
+
+  /** Undefined if the index leaves the object out. Throws `InvalidOption`. */
+  positionOf({ name, start, by }: IndexCode, key: string, state: unknown): string | undefined {
+    try {
+      const found = by(state, { key });
+      return found === undefined ? undefined : start + encodeKey(found, 'its key');
+    } catch (cause) {
+      const what = `the index '${name}' cannot take the state of ${this.kind.title(key)}`;
+      const remedy = 'let its function return a whole key, or only undefined to leave the object out';
+      throw Object.assign(new InvalidOption(`${what} (${summaryOf(cause)}): ${remedy}`), { cause });
+    }
+  }
+
+  #listing(positionOf: (index: IndexCode) => string | undefined): string {
+    return this.indexes.map(positionOf).filter(Boolean).join(separator);
+  }
+}

@@ -1,0 +1,92 @@
+/** Indexes as their users see them. */
+import type { Observable } from 'rxjs';
+import type { RowKey, RowRange } from './collection-types.js';
+
+/**
+ * Gives an object's key in an index, or undefined to leave it out. It must depend on its arguments alone, and change neither.
+ *
+ * @example
+ * ```ts
+ * const byBuyer: IndexFunction<{ buyer: string; at: Date }> = (order) => [order.buyer, order.at];
+ * ```
+ */
+export type IndexFunction<State> = (
+  state: State,
+  object: { readonly key: string },
+) => RowKey | readonly [RowKey, ...RowKey[]] | undefined;
+
+/**
+ * An index is built again when its `revision`, the text of its function, or the objects' `version` or `upgrade` changes.
+ * Raise the revision whenever any object gets another key. Use one if the function calls your code, or is bundled.
+ *
+ * @example
+ * ```ts
+ * const byName: IndexDefinition<{ name: string }> = { by: (user) => user.name.toLowerCase(), revision: 2 };
+ * ```
+ */
+export type IndexDefinition<State> =
+  | IndexFunction<State>
+  | { readonly by: IndexFunction<State>; readonly revision: number };
+
+/**
+ * The keys of an index.
+ *
+ * @example
+ * ```ts
+ * const price: IndexKey<(state: { price?: number }) => number | undefined> = 5;
+ * ```
+ */
+export type IndexKey<Definition> = Definition extends (...args: never) => infer Key
+  ? Exclude<Key, undefined>
+  : Definition extends { readonly by: infer By }
+    ? IndexKey<By>
+    : never;
+
+/**
+ * Some neighbours in an index. Objects with equal keys have the order of their own keys.
+ *
+ * @example
+ * ```ts
+ * const newest = (cursor?: string): IndexRange<[string, Date]> => ({ prefix: ['ann'], reverse: true, limit: 20, cursor });
+ * ```
+ */
+export interface IndexRange<Key = RowKey> extends RowRange<Key> {
+  /** Only what follows the page that has given it. It never widens the range, so pass the other options again. */
+  readonly cursor?: string | undefined;
+  /** Gives each item a `cursor` for what follows it. */
+  readonly cursors?: boolean | undefined;
+}
+
+/**
+ * The first objects of a range.
+ *
+ * @example
+ * ```ts
+ * const keysOf = ({ items }: IndexPage<unknown>) => items.map(({ key }) => key);
+ * ```
+ */
+export interface IndexPage<State> {
+  readonly items: { readonly key: string; readonly state: State; readonly cursor?: string }[];
+  /** Undefined on the last page. It holds both keys of the last item, and is not encrypted. */
+  readonly cursor: string | undefined;
+}
+
+/**
+ * The stored objects of one name, in the order of an index. A query sees each call that was confirmed before it began. It
+ * takes no locks, and is no snapshot. While the index is being built it waits, and fails with `unavailable` at `timeout`.
+ *
+ * @example
+ * ```ts
+ * const cheapest = (byPrice: ObjectIndex<number, { title: string }>) => byPrice.list({ from: 1, limit: 10 });
+ * ```
+ */
+export interface ObjectIndex<Key, State> {
+  /** The first object with exactly this key: in a unique index, the holder of that value. */
+  get(this: void, key: Key): Promise<{ readonly key: string; readonly state: State } | undefined>;
+  /** It fails with `too-large` rather than leave any object out. */
+  list(this: void, range?: IndexRange<Key>): Promise<IndexPage<State>>;
+  /** Its time grows with its result. */
+  count(this: void, range?: Omit<RowRange<Key>, 'limit' | 'reverse'>): Promise<number>;
+  /** The present page, and then later ones. It may skip some, and never goes back. Throws `InvalidOption`. */
+  watch(this: void, range?: IndexRange<Key>): Observable<IndexPage<State>>;
+}

@@ -1,0 +1,91 @@
+/**
+ * Turns typed keys into strings whose order by `<` is the keys' natural order, and back. Files hold these strings.
+ *
+ * Invariant: no encoded key begins with another, so keys may follow each other.
+ */
+import { types } from 'node:util';
+import { invalid, isWellFormed } from '../../common/checks.js';
+import type { RowKey } from './collection-types.js';
+
+/** The first character of each type. `end` closes a string or an array. */
+const tags = { end: '\0', number: '1', date: '2', string: '3', array: '4' };
+/** Of an encoded key. It also bounds the nesting. */
+const lengthMax = 2048;
+const digits = 16;
+const scratch = Buffer.alloc(8);
+
+/** The bits of a negative double fall as it rises, and its sign would put it last. */
+function flip(isNegative: boolean): void {
+  if (!isNegative) scratch[0] = (scratch[0] as number) ^ 0x80;
+  else for (let at = 0; at < scratch.length; at++) scratch[at] = ~(scratch[at] as number);
+}
+
+function encodeNumber(number: number): string {
+  scratch.writeDoubleBE(number === 0 ? 0 : number);
+  flip(number < 0);
+  return scratch.toString('hex');
+}
+
+function decodeNumber(text: string): number {
+  scratch.write(text, 'hex');
+  flip(text < '8');
+  return scratch.readDoubleBE();
+}
+
+function append(text: string, key: unknown, what: string): string {
+  if (text.length > lengthMax) return text;
+  if (typeof key === 'number' && !Number.isNaN(key)) return text + tags.number + encodeNumber(key);
+  if (typeof key === 'string' && isWellFormed(key))
+    return text + tags.string + key.replaceAll('\x01', '\x01\x02').replaceAll('\0', '\x01\x01') + tags.end;
+  if (types.isDate(key) && !Number.isNaN(key.getTime())) return text + tags.date + encodeNumber(key.getTime());
+  if (!Array.isArray(key))
+    throw invalid(what, 'a well-formed string, a number, a valid date or an array of those', key);
+  text += tags.array;
+  for (const item of key) text = append(text, item, what);
+  return text + tags.end;
+}
+
+/** Throws `InvalidOption`, in which `what` names the key. */
+export function encodeKey(key: unknown, what = 'a key'): string {
+  const text = append('', key, what);
+  if (text.length <= lengthMax) return text;
+  throw invalid(what, `shorter than about ${lengthMax} characters, of which a number or a date takes 17`, key);
+}
+
+/** What the encodings of all keys with this prefix begin with. Throws `InvalidOption`. */
+export function encodePrefix(prefix: unknown, what: string): string {
+  if (typeof prefix !== 'string' && !Array.isArray(prefix)) throw invalid(what, 'a string or an array', prefix);
+  return encodeKey(prefix, what).slice(0, -1);
+}
+
+/** The keys whose encodings follow each other in a text. */
+export function decodeKeys(text: string): RowKey[] {
+  let at = 0;
+  const next = (): RowKey => {
+    const tag = text[at++];
+    if (tag === tags.array) return items();
+    const from = at;
+    at = tag === tags.string ? text.indexOf(tags.end, from) + 1 : from + digits;
+    if (tag === tags.string)
+      return text
+        .slice(from, at - 1)
+        .replaceAll('\x01\x01', '\0')
+        .replaceAll('\x01\x02', '\x01');
+    const number = decodeNumber(text.slice(from, at));
+    return tag === tags.date ? new Date(number) : number;
+  };
+  const items = (): RowKey[] => {
+    const found: RowKey[] = [];
+    while (at < text.length && text[at] !== tags.end) found.push(next());
+    at += 1;
+    return found;
+  };
+  return items();
+}
+
+/** The first text above all that begin with this one. */
+export function endOfPrefix(prefix: string): string {
+  let last = prefix.length - 1;
+  while (prefix[last] === '\uffff') last -= 1;
+  return prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1);
+}

@@ -1,0 +1,71 @@
+/**
+ * The rows of indexes, and what a replica does with them. Files hold these forms: see docs/internals/indexes.md.
+ *
+ * Invariant: an object's *listing* names exactly its entries. So they go without the code that has made them.
+ */
+import { areas } from './rows/areas.js';
+import type { EffectOf } from './records/shard.js';
+import type { Rows } from './rows/rows.js';
+
+/** Parts the *positions* in a listing. Each is an index's encoded name and an encoded key, which never hold this. */
+export const separator = '\0;';
+/** Stands before the name in a position if the function has failed. No key follows. */
+export const failedTag = '!';
+/** After a position, it comes behind the entries of all objects there. */
+export const behindObjects = ';';
+
+/** By name: the stamp of the code that writes an index. */
+export type Stamps = readonly (readonly [name: string, stamp: string])[];
+
+/** What a shard's entries were made by. */
+export interface Catalog {
+  readonly stamps: Stamps;
+  /** The indexes whose entries may be missing or wrong. */
+  readonly unbuilt: readonly string[];
+  /** The unique ones among those whose values may have changed. Their lookups wait. */
+  readonly shifted?: readonly string[] | undefined;
+  /** The key from which on objects have yet to be looked at, if any have. */
+  readonly from?: string | undefined;
+  /** The unique indexes for which no lock is left from before their builds (rule UQ7). */
+  readonly bound?: readonly string[] | undefined;
+  /** True while a unique index may have duplicates. */
+  readonly isInDoubt?: boolean | undefined;
+}
+
+/** The positions in a listing. */
+export function positionsIn(listing: string): string[] {
+  return listing === '' ? [] : listing.split(separator);
+}
+
+/** The position or the mark that a listing has for an index. */
+export function positionIn({ start }: { readonly start: string }, listing: string): string | undefined {
+  return positionsIn(listing).find((position) => position.startsWith(start) || position === failedTag + start);
+}
+
+/** An object's entry at a position. Its row holds the length of the object's key. */
+export function entryAt(position: string, key: string): string {
+  return `${position}:${key}`;
+}
+
+/** The listing of an object, as the replica has it. */
+export function listingIn({ items }: Rows, key: string): string {
+  return (items.get(areas.listing + key) as string | undefined) ?? '';
+}
+
+/** Undefined if the shard has no entries, and writes none. */
+export function catalogIn({ items }: Rows): Catalog | undefined {
+  const text = items.get(areas.catalog) as string | undefined;
+  return text === undefined ? undefined : (JSON.parse(text) as Catalog);
+}
+
+/** Applies one part of a commit. It reads no row. */
+export function applyIndexing({ items }: Rows, effect: EffectOf<'listing' | 'catalog'>, key: string): void {
+  if (effect.kind === 'catalog')
+    return effect.text === undefined ? items.delete(areas.catalog) : items.put(areas.catalog, effect.text);
+  const before = positionsIn(effect.before);
+  const after = positionsIn(effect.after);
+  for (const each of before) if (!after.includes(each)) items.delete(areas.entry + entryAt(each, key));
+  for (const each of after) if (!before.includes(each)) items.put(areas.entry + entryAt(each, key), key.length);
+  if (after.length === 0) items.delete(areas.listing + key);
+  else items.put(areas.listing + key, effect.after);
+}

@@ -1,0 +1,78 @@
+/**
+ * The rules for memos without a ticket, which releases up to 0.5.0 have written before the switch. The first run with
+ * a journal gives its calls the same ids, so these memos answer it too.
+ *
+ * A call that has returned with effects never runs again. Nor does one whose retry may have had effects. Any other call
+ * runs anew in the next attempt. After a conflict the numbers of a series mean nothing, so no more of it runs in that
+ * attempt.
+ */
+import { dataIn, isError } from '../../model/answer.js';
+import { type Origin, partsOf } from '../../model/origin.js';
+import type { Memo } from './shard.js';
+
+/** What becomes of a call. One that is `overtaken` was never made, and its retry has committed. */
+export type Ruling = 'run' | 'repeat' | 'overtaken' | 'conflict';
+
+type Lookup = (id: string) => Memo | undefined;
+
+/** A series has a memo of its own. No call up to `retried` runs again, and `brokenIn` is the attempt of its last conflict. */
+interface Series {
+  readonly retried: number;
+  readonly brokenIn: number;
+}
+
+/** A shard has a memo of this id while a run without a journal may still be calling others. */
+export const numberedCallsMark = '\0numbered';
+
+/** A series lacks a number only where a call has timed out. A search ends after so many in a row. */
+const gapMax = 4;
+
+function seriesIn(memo: Memo | undefined): Series {
+  return { retried: memo ? Number(dataIn(memo.answer)) : 0, brokenIn: memo?.attempt ?? -1 };
+}
+
+/** True if a call, or one that it has made, has had effects. The first memos on disk did not say so. */
+export function hadEffects(memo: Memo | undefined): boolean {
+  return memo !== undefined && (memo.hasEffects ?? memo.attempt === undefined);
+}
+
+/** Decides about a call that has no ticket, or whose memo has none. */
+export function ruleOn(origin: Origin, memoOf: Lookup): Ruling {
+  const { id, digest = '', attempt = 0, isRepetition, ticket } = origin;
+  const { series, number } = partsOf(id);
+  const { retried, brokenIn } = seriesIn(memoOf(series));
+  const known = memoOf(id);
+  const ownLimit = known ? (known.attempt ?? Infinity) : -1;
+  const holdsUntil = number <= retried ? Infinity : ownLimit;
+  if (known?.digest === digest) {
+    // a repetition that read anew would see its own writes
+    if (attempt <= holdsUntil || (isRepetition && !isError(known.answer))) return 'repeat';
+  } else if (hasCommittedAsLater(origin, memoOf)) return 'conflict';
+  if (attempt <= brokenIn) return 'conflict';
+  if (attempt < holdsUntil) return known ? 'conflict' : 'overtaken';
+  const isReplaced = ticket === undefined && memoOf(`${series}.1`)?.ticket !== undefined;
+  return isReplaced ? 'conflict' : 'run';
+}
+
+/** True if an earlier run has made this call under a higher number, in place of another, and with effects. */
+function hasCommittedAsLater({ id, digest }: Origin, memoOf: Lookup): boolean {
+  const { series, number } = partsOf(id);
+  if (!memoOf(id)) return false;
+  for (let later = number + 1, gap = 0; gap < gapMax; later++) {
+    const memo = memoOf(`${series}.${later}`);
+    if (memo && memo.ticket === undefined && memo.digest === digest && hadEffects(memo)) return true;
+    gap = memo ? 0 : gap + 1;
+  }
+  return false;
+}
+
+/** The new fields of the series' memo after a conflict, or after a call with effects. Undefined if they stay. */
+export function seriesAfter(
+  event: 'conflict' | 'effects',
+  { id, attempt = 0, follows = 0 }: Origin,
+  memoOf: Lookup,
+): Pick<Memo, 'answer' | 'attempt'> | undefined {
+  const { retried, brokenIn } = seriesIn(memoOf(partsOf(id).series));
+  if (event === 'conflict') return attempt > brokenIn ? { answer: ['result', retried], attempt } : undefined;
+  return follows > retried ? { answer: ['result', follows], attempt: brokenIn } : undefined;
+}

@@ -1,0 +1,45 @@
+/** Receipts and the records of clients, as logs and snapshots hold them. */
+import type { Answer } from '../../model/answer.js';
+import type { Progress, Serial } from '../../model/serial.js';
+
+/** A call with an idempotency key that has committed or was repeated. It is kept `until` a tick; a commit counts that from its own. */
+export interface Receipt {
+  readonly digest: string;
+  readonly answer: Answer;
+  readonly until: number;
+  /** See replica/rows/back-references.ts. */
+  readonly lead?: string;
+  /** Describes the answer in the row `lead`: see replica/withheld.ts. */
+  readonly withheld?: { readonly isError: boolean; readonly bytes: number };
+}
+
+/** One user at one client. */
+export interface ClientRecord {
+  readonly client: string;
+  readonly user: string;
+  readonly progress: Progress;
+  /** It is kept until this tick. */
+  readonly until: number;
+}
+
+/** Notes a client's progress. With `kept`, the same commit has this call's receipt. */
+export interface SerialEffect {
+  readonly kind: 'serial';
+  readonly user: string;
+  readonly serial: Serial;
+  readonly kept?: { readonly id: string | null; readonly ticks: number };
+}
+
+/** The tables `clients`, `held` and `authors` in a snapshot. */
+export interface Clients {
+  readonly records: Map<string, ClientRecord & { readonly held: Map<number, string | null> }>;
+  readonly authors: Map<string, string>;
+}
+
+/** The tables `accounts` and `receipts` in a snapshot, and the sum of their bytes. */
+export interface ReceiptTable {
+  bytes: number;
+  readonly byUser: Map<string, { readonly bytes: number; readonly calls: Map<string, Receipt> }>;
+  /** Absent until a call has had a serial. */
+  clients?: Clients;
+}

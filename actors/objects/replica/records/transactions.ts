@@ -1,0 +1,127 @@
+/** What replicas keep of transactions, and what coordinators say of them: see docs/internals/transactions.md. */
+import type { Packed } from '../../../common/packing.js';
+import type { Answer } from '../../model/answer.js';
+import type { Origin } from '../../model/origin.js';
+import type { ClaimEffect } from './claims.js';
+
+/** An object of this domain. */
+export interface Place {
+  readonly kind: string;
+  readonly key: string;
+}
+
+/** One run of an atomic method, as all its objects know it. */
+export interface Attempt {
+  /** No other attempt has it. */
+  readonly id: string;
+  /** Its age: when the first attempt began, in milliseconds since 1970, and for a tie the id of the call. */
+  readonly since: number;
+  readonly call: string;
+  /** The object that decides, and its method. */
+  readonly root: Place;
+  readonly method: string;
+  /** `Term.firstEpoch` of the root. */
+  readonly epoch: string;
+  /** See replica/copies.ts. */
+  readonly copyMark?: string;
+}
+
+/** As a base or a tip, it stands for an object as it is committed. */
+export const noIntent = '';
+
+/** The tip from a root that has lost its memory of the attempt. No intent has this id, so it aborts too. */
+export const inDoubt = '?';
+
+/** An object, and the last of its intents that counts. */
+export interface Tip {
+  readonly place: Place;
+  readonly tip: string;
+}
+
+/** An attempt that has committed, until the objects that it changes have heard so. */
+export interface Decision {
+  readonly tips: readonly Tip[];
+}
+
+/** What all inner calls of an attempt share. */
+export interface Terms {
+  readonly attempt: Attempt;
+  /** For so many milliseconds a lock is awaited behind an ordinary method. */
+  readonly patience: number;
+  /** True if each run makes its calls one at a time. */
+  readonly isSerial: boolean;
+  /** True if it gives way rather than send to a full inbox. */
+  readonly heedsInboxes?: boolean;
+}
+
+/** Locks an object, and then calls it, reads it, or does no more. `tips` are by the addresses of objects. */
+export interface Visit extends Terms {
+  readonly kind: 'visit';
+  readonly tips: ReadonlyMap<string, string>;
+  /** `read-back` reads an object whose own run waits for this visit. `read-rival` is a claim's read, for which a pin will do. */
+  readonly work:
+    | { readonly call: Packed; readonly origin: Origin }
+    | 'read'
+    | 'read-back'
+    | 'read-rival'
+    | 'lock'
+    | ClaimEffect;
+}
+
+/** An object that a visit has locked: the intent that it has found there, and the size of all its intents. */
+export interface Touch extends Tip {
+  readonly base: string;
+  readonly bytes: number;
+}
+
+/** Why an attempt gives way to the next. One that is `held` has been a probe, and has no next. */
+export type Retreat =
+  | { readonly why: 'wounded' | 'overlap' | 'unlocked' | 'full' | 'held' }
+  /** The next attempt locks `at` first. A claim's rival is not named. */
+  | { readonly why: 'blocked'; readonly at?: Place };
+
+/** The reply to a visit. */
+export type Visited = { readonly touched: readonly Touch[] } & (
+  | { readonly answer: Answer }
+  | { readonly retreat: Retreat }
+);
+
+/** The root's word on one object. The reply says that it is applied. */
+export interface Settle {
+  readonly kind: 'settle';
+  readonly id: string;
+  readonly tip: string;
+}
+
+/** Asks the root for that word. The reply is the tip, and comes when the attempt has ended. */
+export interface Inquiry {
+  readonly kind: 'inquiry';
+  readonly id: string;
+  readonly epoch: string;
+  readonly about: Place;
+  /** True if an older attempt waits for the lock. */
+  readonly wounds: boolean;
+}
+
+/** Asks the root whether an attempt still runs. The reply does not wait for its end. */
+interface Peek {
+  readonly kind: 'peek';
+  readonly id: string;
+}
+
+/** Comes from a reader that has found an intent, at the key or anywhere in the shard: see transactions/catching-up.ts. */
+interface CatchUp {
+  readonly kind: 'catch-up';
+  readonly isForShard: boolean;
+}
+
+/** What one coordinator asks of another. */
+export type Message = Visit | Settle | Inquiry | Peek | CatchUp;
+
+/** True if both name one object. */
+export function isSamePlace(one: Place, other: Place): boolean {
+  return one.key === other.key && one.kind === other.kind;
+}
+
+/** The answer to a read. An object whose method waits has a state before it exists. */
+export type Seen = readonly [state: Packed | undefined, exists: boolean];

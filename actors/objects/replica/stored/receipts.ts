@@ -1,0 +1,105 @@
+/**
+ * Stored receipts. A mark for each would double the writes of a call with an idempotency key. So those in the tablet are
+ * listed in *pages*, each for one tick. A page may still name a receipt that has gone or was replaced.
+ */
+import { pack, unpack } from '../../../common/packing.js';
+import type { Receipt } from '../records/receipts.js';
+import type { Expiry, OwnedTable } from '../rows/rows.js';
+import type { ExpiryData } from './data.js';
+import { indexPrefixes, nameAt, nameKey, numberKey, spanOf } from './layout.js';
+import type { Section } from './section.js';
+import { type Ground, Shielded } from './prefetch.js';
+
+const pageKeysMax = 32;
+/** One message ends about so many bytes of receipts, or else one page. */
+const sweepBytes = 1024 * 1024;
+
+/** The receipts of one replica. */
+export class StoredReceipts implements OwnedTable<string, Receipt>, Expiry {
+  readonly #expiry: Shielded<ExpiryData>;
+
+  constructor(
+    private readonly ground: Ground,
+    private readonly section: Section<Receipt>,
+    expiry: ExpiryData,
+  ) {
+    this.#expiry = new Shielded(ground, expiry, (real) => ({ ...real }));
+  }
+
+  get isEmpty(): boolean {
+    const { keys, pages } = this.#expiry.value;
+    return keys.length + pages === 0;
+  }
+
+  sizeOf(holder: string): number {
+    return [...this.range(holder)].length;
+  }
+
+  get(holder: string, id: string): Receipt | undefined {
+    return this.section.get(nameKey(holder) + id);
+  }
+
+  put(holder: string, id: string, receipt: Receipt): void {
+    this.#write(nameKey(holder) + id, this.get(holder, id) !== undefined, receipt);
+  }
+
+  add(holder: string, id: string, receipt: Receipt): void {
+    this.#write(nameKey(holder) + id, false, receipt);
+  }
+
+  delete(holder: string, id: string): void {
+    if (this.get(holder, id)) this.section.write(nameKey(holder) + id, true, undefined);
+  }
+
+  *range(holder: string): Iterable<readonly [string, Receipt]> {
+    const start = nameKey(holder);
+    for (const [key, receipt] of this.section.range(start)) yield [key.slice(start.length), receipt];
+  }
+
+  owners(): Iterable<string> {
+    return new Set(Array.from(this.section.range(), ([key]) => nameAt(key, 0)));
+  }
+
+  isBehind(tick: number): boolean {
+    const [first] = this.#pagesUpTo(tick);
+    return first !== undefined;
+  }
+
+  take(tick: number, most: number, bytesOfAll: number): (readonly [string, string])[] {
+    const { tablet, codec } = this.ground;
+    const expiry = this.#expiry.value;
+    const fitting = (sweepBytes * pageKeysMax * expiry.pages) / (bytesOfAll + 1);
+    const keys = [...this.section.front()].flatMap(([key, { until }]) => (until <= tick ? key : []));
+    if (expiry.until <= tick) {
+      keys.push(...expiry.keys);
+      expiry.keys = [];
+    }
+    for (const [page, value] of this.#pagesUpTo(tick)) {
+      tablet.delete(page);
+      expiry.pages -= 1;
+      if (keys.push(...(unpack(codec, value) as string[])) >= Math.min(most, fitting)) break;
+    }
+    return keys.map((key) => [nameAt(key, 0), key.slice(key.indexOf('\0') + 1)]);
+  }
+
+  #pagesUpTo(tick: number): ReturnType<Ground['tablet']['range']> {
+    const from = indexPrefixes.receipts;
+    return this.#expiry.value.pages > 0 ? this.ground.tablet.range({ ...spanOf(from + numberKey(tick)), from }) : [];
+  }
+
+  #write(key: string, exists: boolean, receipt: Receipt): void {
+    if (!this.section.write(key, exists, receipt)) return;
+    const expiry = this.#expiry.value;
+    if (expiry.keys.length >= (expiry.until === receipt.until ? pageKeysMax : 1)) this.#closePage(expiry);
+    expiry.until = receipt.until;
+    expiry.keys = expiry.keys.concat(key);
+  }
+
+  #closePage(expiry: ExpiryData): void {
+    const { tablet, codec } = this.ground;
+    expiry.pages += 1;
+    expiry.lastPage += 1;
+    tablet.put(indexPrefixes.receipts + numberKey(expiry.until) + numberKey(expiry.lastPage), pack(codec, expiry.keys));
+    expiry.keys = [];
+  }
+}

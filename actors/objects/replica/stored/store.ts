@@ -1,0 +1,52 @@
+/** The rows of shards in either form, and the way from that in memory to the stored one. */
+import type { Codec } from '../../../api/index.js';
+import type { Packed } from '../../../common/packing.js';
+import type { TabletData, TabletRows } from '../../../store/tablet-types.js';
+import { leadOldLetters } from '../rows/back-references.js';
+import { emptyShared, type Shared } from '../records/shard.js';
+import { isBlank } from '../rows/blank.js';
+import { copyRows } from '../rows/copying.js';
+import { MemoryRows, MemoryStore } from '../rows/memory.js';
+import type { Rows, RowStore } from '../rows/rows.js';
+import { emptyStored, isStored, type StoredShared } from './data.js';
+import { StoredRows } from './stored-rows.js';
+
+/** It needs no running system. */
+export class TabletStore implements RowStore {
+  readonly #memory = new MemoryStore();
+  /** A replica's data is replaced or dropped without notice. */
+  readonly #opened = new WeakMap<object, StoredRows>();
+  /** Every shard begins in memory, since old logs must replay as they were written. */
+  readonly empty: RowStore['empty'] = emptyShared;
+  /** Only shards that are not durable need it, and those stay in memory. */
+  readonly snapshot: RowStore['snapshot'] = this.#memory.snapshot;
+
+  constructor(
+    private readonly codec: Codec,
+    private readonly tablets: { open(data: TabletData): TabletRows },
+  ) {}
+
+  rowsOf(shared: object): Rows {
+    return isStored(shared) ? this.#open(shared) : this.#memory.rowsOf(shared);
+  }
+
+  *convert(shared: object, states: ReadonlyMap<string, Packed | undefined>): Generator<void, StoredShared> {
+    const stored = emptyStored();
+    if (states.size === 0 && isBlank(shared)) return stored;
+    const rows = this.#open(stored);
+    const before = new MemoryRows(shared as Shared);
+    yield* copyRows(before, rows);
+    yield* leadOldLetters(before, rows);
+    for (const [key, state] of states) yield rows.states.put(key, state as Packed);
+    rows.states.count(states.size);
+    return stored;
+  }
+
+  #open(shared: StoredShared): StoredRows {
+    const known = this.#opened.get(shared);
+    if (known) return known;
+    const rows = new StoredRows(shared, this.tablets.open(shared.$tablet), this.codec);
+    this.#opened.set(shared, rows);
+    return rows;
+  }
+}

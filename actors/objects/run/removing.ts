@@ -1,0 +1,18 @@
+/** Removes an object without running any of its code. A flag of the origin asks for that, so no message can. */
+import { InvalidOption } from '../../api/index.js';
+import { pack } from '../../common/packing.js';
+import { unwrap } from '../model/answer.js';
+import type { ShardClient } from '../client/shard-client.js';
+import { scopeOfCalls } from './stub.js';
+import { CallFailed } from '../model/errors.js';
+
+/** Resolves with whether the object was stored. */
+export async function removeAt(client: ShardClient, key: string): Promise<boolean> {
+  const { env, kind } = client;
+  if (scopeOfCalls() || env.isApplying())
+    throw new InvalidOption(`this code may run twice: remove ${kind.title(key)} by a method that calls ctx.remove()`);
+  const call = pack(env.codec, ['(removeObject)']);
+  const reply = await client.request({ key, call, origin: pack(env.codec, { isRemoval: true }) });
+  if (reply instanceof CallFailed) throw reply;
+  return unwrap(env.codec, reply.answer) as boolean;
+}

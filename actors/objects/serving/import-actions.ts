@@ -1,0 +1,92 @@
+/** What `nact-groups import` asks of a node. Only these calls have `isImport`, so no message and no page can make one. */
+import { serveOperators } from '../../api/index.js';
+import type { ImportBatch, ImportCheck, ImportPart, PartOutcome } from '../../common/object-records.js';
+import { pack, sizeOf } from '../../common/packing.js';
+import { summaryOf } from '../../common/thrown.js';
+import { isTransient, unwrap } from '../model/answer.js';
+import { must } from '../model/assert.js';
+import type { Site } from '../coordinator/coordinator.js';
+import type { Code } from '../model/definition.js';
+import { CallFailed } from '../model/errors.js';
+import type { Origin } from '../model/origin.js';
+import { contentsOf } from '../executor/import-contents.js';
+import { checkFit } from './import-fitting.js';
+import type { ImportCall } from '../executor/importing.js';
+
+/** So many parts are under way at a time. One that claims a unique value may read from the disk in every shard. */
+const writesMax = 64;
+/** A request begins no part after so many milliseconds, so that its answer comes in time whatever the parts cost. */
+const requestMillis = 1000;
+
+/** Offers the actions until the result is called. */
+export function offerImport(site: Site): () => void {
+  const { env, kind } = site;
+  return serveOperators(env.system, kind.name, {
+    'objects.check': { run: ({ parts }: ImportBatch) => check(site, parts) },
+    'objects.import': {
+      changes: ({ parts, overwrites, starts }: ImportBatch) =>
+        starts
+          ? `starts the imported timers and sends of up to ${parts.length} objects of '${kind.name}'`
+          : `imports up to ${parts.length} objects or parts into '${kind.name}'${overwrites ? ', and overwrites' : ''}`,
+      run({ parts, id, overwrites, starts = false }: ImportBatch) {
+        return writeFirst(site, parts, { id, overwrites, starts });
+      },
+    },
+  });
+}
+
+function check({ kind }: Site, parts: readonly ImportPart[]): ImportCheck {
+  const { bytesMax, versions } = kind;
+  for (const [at, part] of parts.entries()) {
+    try {
+      checkFit(kind, versions[0] as Code, part);
+      contentsOf(kind, versions[0] as Code, part);
+    } catch (error) {
+      return { fault: { at, why: summaryOf(error) }, bytesMax };
+    }
+  }
+  return { fault: null, bytesMax };
+}
+
+/** Writes the first parts, and gives their outcomes. */
+async function writeFirst(
+  site: Site,
+  parts: readonly ImportPart[],
+  terms: Omit<Required<ImportCall>, 'part'>,
+): Promise<PartOutcome[]> {
+  const until = site.env.elapsed() + requestMillis;
+  const outcomes: Promise<PartOutcome>[] = [];
+  async function work(): Promise<void> {
+    for (let part = parts[outcomes.length]; part; part = parts[outcomes.length]) {
+      outcomes.push(write(site, { ...terms, part }));
+      await outcomes.at(-1);
+      if (site.env.elapsed() >= until) return;
+    }
+  }
+  await Promise.all(Array.from({ length: writesMax }, work));
+  return Promise.all(outcomes);
+}
+
+async function write(site: Site, call: Required<ImportCall>): Promise<PartOutcome> {
+  const { part, ...withoutPart } = call;
+  const outcome = await request(site, part.key, call);
+  if (typeof outcome === 'object' && !outcome.isPassing && part.number > 0) await request(site, part.key, withoutPart);
+  return outcome;
+}
+
+async function request(site: Site, key: string, given: ImportCall): Promise<PartOutcome> {
+  const { env, kind } = site;
+  let isPassing = false;
+  try {
+    const client = must(site.clientAt({ kind: kind.name, key }), 'a type that serves operators is spawned');
+    const call = pack(env.codec, ['import', given]);
+    kind.checkSize(key, 'one part', sizeOf(call));
+    const origin = pack(env.codec, { isImport: true } satisfies Partial<Origin>);
+    const reply = await client.request({ key, call, origin, trace: undefined });
+    isPassing = reply instanceof CallFailed || isTransient(env.codec, reply.answer);
+    if (reply instanceof CallFailed) throw reply;
+    return unwrap(env.codec, reply.answer) as PartOutcome;
+  } catch (error) {
+    return { why: summaryOf(error), isPassing };
+  }
+}

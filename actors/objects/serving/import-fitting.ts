@@ -1,0 +1,28 @@
+/** Checks that a type has the collections and the methods that a part of an import names. */
+import { InvalidOption } from '../../api/index.js';
+import { invalid } from '../../common/checks.js';
+import type { ImportPart } from '../../common/object-records.js';
+import type { Code, Kind } from '../model/definition.js';
+
+/** Throws `InvalidOption`. */
+export function checkFit(kind: Kind, code: Code, { rows, timers, sends }: ImportPart): void {
+  const collections = Object.keys(code.collections ?? {});
+  for (const [name] of rows)
+    if (!collections.includes(name))
+      throw lacking(kind, 'a collection', collections, name, 'declare it, or rename or delete it in the file');
+  for (const { call } of timers) checkMethod(kind, code, call, 'timer', '--no-timers');
+  for (const call of sends) checkMethod(kind, code, call, 'send', '--sends drop');
+}
+
+function checkMethod(kind: Kind, code: Code, encoded: Uint8Array, what: string, flag: string): void {
+  const call = kind.env.codec.decode(encoded);
+  const name: unknown = Array.isArray(call) ? call[0] : undefined;
+  if (typeof name === 'string' && Object.hasOwn(code.methods, kind.names.present(name, code))) return;
+  const remedy = `list a renamed one in formerly, mend the file, or give ${flag}`;
+  throw lacking(kind, `the method of a ${what}`, Object.keys(code.methods), name, remedy);
+}
+
+function lacking(kind: Kind, what: string, known: readonly string[], name: unknown, remedy: string): Error {
+  const { message } = invalid(what, `one that '${kind.name}' has (${known.join(', ') || 'none'})`, name);
+  return new InvalidOption(`${message}: ${remedy}`);
+}

@@ -1,0 +1,99 @@
+/**
+ * The room for receipts in one process. The shards of a kind share `rememberBytesMax`, and all kinds share a part of the
+ * heap for those that are not stored. Each replica here counts, whoever coordinates it.
+ * A user gets no more than is still free, so none can take it all.
+ */
+import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+import type { Environment } from '../../api/index.js';
+import type { FullPort } from '../../sharding/index.js';
+import { assert } from '../model/assert.js';
+import type { Kind } from '../model/definition.js';
+import { tooManyRemembered } from '../coordinator/quota.js';
+import { isBlank } from '../replica/rows/blank.js';
+import type { Rows, RowStore } from '../replica/rows/rows.js';
+import { heapBytesOf, heapPerByte } from '../replica/receipts.js';
+
+/** The rest is for states, for snapshots, and for what other coordinators let in. */
+const shareOfHeap = 1 / 4;
+/** Node.js counts so much for young objects into the heap's limit. Receipts cannot stay there. */
+const youngBytes = 48 * 1024 * 1024;
+/** While the room is nearly empty, a count holds for so long, and for so many new bytes. */
+const recount = { millis: 50, bytes: 128 * 1024 };
+
+function heapLimit(): number {
+  // Bun's heap has no limit of its own
+  if (process.versions['bun']) return Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2;
+  const limit = getHeapStatistics().heap_size_limit;
+  return Math.max(limit / 4, limit - youngBytes);
+}
+
+/** What receipts count, and the most that they take of the heap. */
+interface Usage {
+  bytes: number;
+  heap: number;
+}
+
+/** The room as one kind sees it. */
+export class Room {
+  /** Those of receipts whose commits are not confirmed yet. */
+  #draftedBytes = 0;
+  #credit = { bytes: 0, until: 0 };
+  readonly #heapBytesMax = shareOfHeap * heapLimit();
+
+  /** `sites` has all kinds of the system, this one too. */
+  constructor(
+    private readonly site: {
+      readonly env: Environment;
+      readonly kind: Kind;
+      readonly port: FullPort;
+      readonly store: RowStore;
+    },
+    private readonly sites: ReadonlyMap<string, { readonly room: Room }>,
+  ) {}
+
+  /** What the receipts of this kind may count if it is the only one. */
+  bytesMaxFor({ expiry }: Rows): number {
+    return Math.min(this.site.kind.limits.rememberBytesMax, expiry ? Infinity : this.#heapBytesMax / heapPerByte);
+  }
+
+  /** Counts a receipt that no replica has yet. A negative number takes that back. */
+  draft(bytes: number): void {
+    this.#draftedBytes += bytes;
+    this.#credit.bytes -= Math.max(0, bytes);
+    assert(this.#draftedBytes >= 0, 'a draft is taken back once');
+  }
+
+  /** Why this user gets no further receipt. Undefined if there is room. */
+  whyFull(user: string): string | undefined {
+    const { env, kind } = this.site;
+    if (this.#credit.bytes > 0 && env.elapsed() < this.#credit.until) return undefined;
+    const { bytes } = this.usageFor(user);
+    if (bytes >= kind.limits.rememberBytesMax) return tooManyRemembered;
+    let heap = 0;
+    for (const { room } of this.sites.values()) heap += room.usageFor(user).heap;
+    if (heap >= this.#heapBytesMax) {
+      const remedy = 'try again later, lower rememberFor, or raise --max-old-space-size, which bounds rememberBytesMax';
+      return `its process remembers too many calls for its heap; ${remedy}`;
+    }
+    // below half of the room no user can be at the limit
+    const spare = Math.min(kind.limits.rememberBytesMax / 2 - bytes, (this.#heapBytesMax / 2 - heap) / heapPerByte);
+    if (spare > 8 * recount.bytes) this.#credit = { bytes: recount.bytes, until: env.elapsed() + recount.millis };
+    return undefined;
+  }
+
+  /** The usage of this kind, in which that of one user counts twice. */
+  usageFor(user: string): Usage {
+    const { kind, port, store } = this.site;
+    const usage = { bytes: this.#draftedBytes, heap: heapPerByte * this.#draftedBytes };
+    for (let shard = 0; shard < kind.shards; shard++) {
+      const shared = port.sharedOf(shard);
+      if (!shared || isBlank(shared)) continue;
+      const rows = store.rowsOf(shared);
+      const own = rows.accounts.get(user)?.bytes ?? 0;
+      usage.bytes += rows.counters.receiptBytes + own;
+      usage.heap += heapBytesOf(rows) + (rows.expiry ? 0 : heapPerByte * own);
+    }
+    return usage;
+  }
+}

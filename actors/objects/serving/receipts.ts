@@ -1,0 +1,131 @@
+/**
+ * What a coordinator remembers of calls with an idempotency key (rule B7). The commit of such a call holds a *receipt*,
+ * which answers each repetition from any process. A receipt stays until its client has closed the call, or else for its
+ * whole time. So where there is no room, calls are refused.
+ */
+import type { Packed } from '../../common/packing.js';
+import { isError } from '../model/answer.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
+import { Drafts } from '../coordinator/staged-rows.js';
+import { CallFailed } from '../model/errors.js';
+import { digestOf, type Origin } from '../model/origin.js';
+import { type Effect, tickMillis } from '../replica/records/shard.js';
+import { failure, type Outcome } from '../run/run.js';
+import { callName, closedBy, recordId } from '../replica/client-records.js';
+import type { Receipt } from '../replica/records/receipts.js';
+import { isClosed } from '../model/serial.js';
+import { bytesOf, receiptIn, uncommittedPrefix } from '../replica/receipts.js';
+
+/** The receipts of calls that have not committed get only so much of the room. */
+const uncommittedShare = 1 / 8;
+
+/** The failure of a repetition that must not run as its user. A gateway knows it by its cause. */
+function ofOtherUser(title: string): CallFailed {
+  const why = `another user may have made this call of ${title}, so it is not repeated: make a new one`;
+  return new CallFailed('conflict', why, false, { cause: 'other-user' });
+}
+
+/** What a repetition must have in common with the first call. */
+export function fingerprintOf(call: Packed, origin: Origin): string {
+  return origin.digest ?? digestOf(call, 12);
+}
+
+/** The receipts of one shard. `origin.id` stands for a call's user, its object and its idempotency key. */
+export class Receipts {
+  /** Those whose commits are not confirmed yet. */
+  readonly #drafted = new Map<string, Receipt>();
+  #draftedBytes = 0;
+  /** See `Tables.authors`. */
+  readonly #authors: Drafts<string>;
+
+  constructor(private readonly coordinator: Coordinator) {
+    const { term, rows } = coordinator;
+    this.#authors = new Drafts(coordinator, (name) => rows.authors.get(name));
+    term.signal.addEventListener('abort', () => this.#draft(-this.#draftedBytes));
+  }
+
+  /** Reads all rows that the other methods may need for a call: see `Rows.load`. */
+  readFor({ id, owner = '', serial }: Origin): void {
+    const { rows } = this.coordinator;
+    receiptIn(rows, owner, id);
+    if (!serial) return;
+    rows.authors.get(callName(serial, serial.number));
+    rows.clients.get(recordId(owner, serial));
+    closedBy(rows, recordId(owner, serial), serial);
+  }
+
+  /** The receipt of an earlier try. */
+  find({ id, owner = '' }: Origin): Receipt | undefined {
+    return this.#drafted.get(id) ?? receiptIn(this.coordinator.rows, owner, id);
+  }
+
+  /** The outcome of a try without a receipt that must never run: a late duplicate, or the call of another user. */
+  barred(key: string, { owner = '', serial, onlyRecalls }: Origin): Outcome | undefined {
+    const { kind, rows } = this.coordinator;
+    const author = serial && this.#authors.get(callName(serial, serial.number));
+    if (onlyRecalls || (author ?? owner) !== owner) return failure(kind, ofOtherUser(kind.title(key)));
+    const record = serial && rows.clients.get(recordId(owner, serial));
+    if (!record || !isClosed(record.progress, serial.number)) return undefined;
+    const why = `this call of ${kind.title(key)} is a late duplicate: its client has closed it`;
+    return failure(kind, new CallFailed('conflict', why, false, { cause: 'closed' }));
+  }
+
+  /** The outcome of a call without room. It still drops what its client has closed, so the next try may find some. */
+  refusal(key: string, { owner = '', serial }: Origin, why: string): Outcome {
+    const { coordinator } = this;
+    const { kind, site, rows } = coordinator;
+    site.notices.warn('receipts', `${kind.title(key)} has refused a call: ${why}`);
+    const closesAny = (): boolean => !!serial && closedBy(rows, recordId(owner, serial), serial).length > 0;
+    // at the end of a run those rows may not be at hand
+    const frees = serial && rows.load(closesAny, closesAny) !== false;
+    return { ...coordinator.busy(key, why), effects: frees ? [{ kind: 'serial', user: owner, serial }] : [] };
+  }
+
+  /**
+   * True if a call that has not committed may have a receipt. Once the room fills, each shard has only its part of the
+   * share. One large answer counts for half of that at most.
+   */
+  hasRoomForUncommitted({ owner = '' }: Origin): boolean {
+    const { kind, rows, site } = this.coordinator;
+    const holder = uncommittedPrefix + owner;
+    const share = uncommittedShare * site.room.bytesMaxFor(rows);
+    if (site.room.usageFor(holder).bytes < share) return true;
+    const most = share / kind.shards;
+    let taken = 0;
+    for (const [each, { bytes }] of rows.accounts.range())
+      if (each.startsWith(uncommittedPrefix)) taken += Math.min(bytes, most / 2) * (each === holder ? 2 : 1);
+    return taken < most;
+  }
+
+  /** Gives `stage` the effects of an outcome together with its receipt. `isNew`: this task has found none. */
+  stageWithReceipt(
+    call: Packed,
+    origin: Origin,
+    { answer, effects }: Outcome,
+    stage: (effects: readonly Effect[]) => void,
+    { hasCommitted = true, isNew = false } = {},
+  ): void {
+    const { coordinator } = this;
+    const { id, owner = '', serial, isKeyChosen } = origin;
+    const until = Math.ceil(coordinator.kind.limits.rememberFor / tickMillis);
+    const receipt = { digest: fingerprintOf(call, origin), answer, until };
+    // for an error the replicas look at the call's journal, which needs a load
+    const kind = isNew && !isError(answer) && coordinator.rows.expiry ? 'new-receipt' : 'receipt';
+    const all: Effect[] = [...effects, { kind, user: hasCommitted ? owner : uncommittedPrefix + owner, id, receipt }];
+    if (serial) all.push({ kind: 'serial', user: owner, serial, kept: { id: isKeyChosen ? null : id, ticks: until } });
+    stage(all);
+    if (coordinator.isOver) return;
+    if (serial) this.#authors.set(callName(serial, serial.number), owner);
+    this.#drafted.set(id, receipt);
+    this.#draft(bytesOf(receipt));
+    coordinator.whenConfirmed(() => {
+      this.#drafted.delete(id);
+      if (!coordinator.isOver) this.#draft(-bytesOf(receipt));
+    });
+  }
+
+  #draft(bytes: number): void {
+    this.#draftedBytes += bytes;
+    this.coordinator.site.room.draft(bytes);
+  }
+}

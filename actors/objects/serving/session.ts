@@ -1,0 +1,296 @@
+/**
+ * A coordinator's part in the calls of one process (rule B2). A caller sends its open calls again to each new
+ * coordinator, so a commit holds its answer until the caller has it. A call that a method has made has a memo instead.
+ */
+import type { Cells, Connection } from '../../sharding/index.js';
+import { unpack } from '../../common/packing.js';
+import type { Answer } from '../model/answer.js';
+import type { Activation, Coordinator, Task } from '../coordinator/coordinator.js';
+import type { Executor } from '../executor/executor.js';
+import { adoptionOf, type Ending } from '../journal/ending.js';
+import type { Backpressure } from '../coordinator/backpressure.js';
+import type { Origin } from '../model/origin.js';
+import { ProgressSender } from './progress-sender.js';
+import type { Transcript } from '../run/transcript.js';
+import type { Effect } from '../replica/records/shard.js';
+import type { Outcome } from '../run/run.js';
+import type { KeyedCalls, Try } from './keyed-calls.js';
+import type { Memos } from './memos.js';
+import { type CallMessage, encode, notToOverhear, type Reply } from '../client/wire.js';
+
+/** A call that goes on from its journal, until its end is confirmed. */
+export interface Resumption {
+  /** Its caller, once that has asked again. */
+  waiter: Pick<Try, 'isWaiting' | 'follow' | 'end'> | undefined;
+  answer: Answer | undefined;
+  transcript: Transcript | undefined;
+}
+
+/** What the sessions of one term share. */
+export interface Services {
+  readonly coordinator: Coordinator;
+  readonly executor: Executor;
+  readonly memos: Memos;
+  readonly keyedCalls: KeyedCalls;
+  readonly backpressure: Backpressure;
+  /** By node and number: the calls that go on from their journals. */
+  readonly resumed: Map<string, Resumption>;
+}
+
+/** The answer of a call without a commit, and its place among the replies. */
+interface Unwritten {
+  readonly number: number;
+  readonly answer: Answer;
+  readonly reply: number;
+  readonly hasProgress: boolean;
+}
+
+/** Replies that only make sure leave together, at multiples of so many milliseconds. */
+const spareMillis = 20;
+
+/** The calls of one connection. */
+export class Session {
+  isClosed = false;
+  readonly #coordinator: Coordinator;
+  #lowest = 0;
+  /** True if a commit has held an answer since the caller last paused. */
+  #hasWritten = false;
+  /** The answers that are sent or wait for their round, and those of them that the caller has. */
+  #replies = 0;
+  #had = 0;
+  /** By key. A later commit holds these answers too, or their calls could run again behind it. */
+  readonly #unwritten = new Map<string, Unwritten[]>();
+  /** Confirmed replies that the caller should have overheard. */
+  readonly #spare: Cells[] = [];
+  /** By the number of a reply: what to do when the caller has it. */
+  readonly #whenHad = new Map<number, () => void>();
+  /** By number: the open calls whose replies must tell of progress. One whose progress is lost has no sender. */
+  readonly #progress = new Map<number, ProgressSender | undefined>();
+
+  constructor(
+    private readonly services: Services,
+    private readonly connection: Connection,
+  ) {
+    this.#coordinator = services.coordinator;
+  }
+
+  /** Answers a call, now or after its run. */
+  take(message: CallMessage): void {
+    const { number, key, call, timesSent, trace } = message;
+    const { rows, env } = this.#coordinator;
+    const { client } = this.connection;
+    this.#lowest = message.lowest;
+    if (message.had > this.#had) this.#forget(message.had);
+    const until = env.elapsed() + message.timeout;
+    const given = message.origin === undefined ? undefined : (unpack(env.codec, message.origin) as Origin);
+    const resumption = timesSent > 1 ? this.services.resumed.get(`${client}:${number}`) : undefined;
+    const known = rows.answers.get(client, number) ?? resumption?.answer;
+    if (known) return this.#repeat(message, known, until, given);
+    if (resumption) {
+      resumption.waiter = this.#waiterFor(message, until);
+      if (resumption.transcript) resumption.waiter.follow(resumption.transcript);
+      return;
+    }
+    // a method's call is never refused, since that of an earlier run may commit
+    if (given?.chain)
+      return this.#takeInner(message, { ...given, isFirst: given.isFirst && timesSent === 1, trace }, until);
+    const keyed = given?.id === undefined ? undefined : this.#tryOf(message, Object.assign(given, { trace }), until);
+    if (keyed && this.services.keyedCalls.join(keyed)) return;
+    const excess = this.#whyCrowded(key) ?? this.services.backpressure.whyRefused(key, call);
+    const task: Task = (activation) => this.#run(activation, message, given, until);
+    if (excess !== undefined) this.#endUnwritten(key, number, this.#coordinator.busy(key, excess).answer);
+    else if (keyed) this.services.keyedCalls.enqueue(key, keyed);
+    else if (given?.mode === 'stray') this.services.executor.enqueueFor('', key, task);
+    else this.#coordinator.enqueue(key, task);
+  }
+
+  /** The caller has `had` so many answers, waits for no number below `lowest`, and has paused. */
+  rest(lowest: number, had: number): void {
+    const { client } = this.connection;
+    this.#forget(had);
+    this.#unwritten.clear();
+    if (this.#hasWritten || this.#coordinator.rows.sessions.get(client))
+      this.#coordinator.stageForShard({ kind: 'forget', client, lowest });
+    this.#lowest = lowest;
+    this.#hasWritten = false;
+  }
+
+  #run(activation: Activation, message: CallMessage, given: Origin | undefined, until: number): Promise<void> | void {
+    const coordinator = this.#coordinator;
+    // its caller has timed out
+    if (coordinator.env.elapsed() > until) return;
+    const { number, call, timeout, timesSent, trace } = message;
+    const { client } = this.connection;
+    const id = `${client}:${number}`;
+    return this.services.executor.run(activation, {
+      call,
+      origin: {
+        id,
+        keep: 2 * timeout,
+        isFirst: timesSent === 1,
+        trace,
+        user: given?.user,
+        mode: given?.mode,
+        isImport: given?.isImport,
+        isRemoval: given?.isRemoval,
+      },
+      source: { kind: 'session', client, number },
+      beforeJournal: this.#stageUnwritten,
+      hasCaller: () => this.#isWaiting(number, until),
+      onStream: (transcript) => this.#follow(message, until, transcript),
+      end: (ending) => this.#ended(activation, message, ending),
+    });
+  }
+
+  #ended(activation: Activation, message: CallMessage, ending: Ending): void {
+    if (ending.verdict === 'held') return this.#reply(message.number, ending);
+    if (ending.release) this.#whenHad.set(this.#replies, ending.release);
+    this.#end(activation, message, ending);
+  }
+
+  #repeat(message: CallMessage, answer: Answer, until: number, given: Partial<Origin> = {}): void {
+    const { key, number } = message;
+    const { coordinator, executor } = this.services;
+    const { id = `${this.connection.client}:${number}`, keep = 0 } = given;
+    const adoption = (): Effect[] => adoptionOf(executor.journals.get(id), { id, keep });
+    // if the journal has to be fetched, the task takes its place among the key's calls now
+    if (coordinator.load(adoption, () => adoption().length > 0) !== false)
+      coordinator.enqueue(key, (activation) =>
+        coordinator.load(adoption, () => coordinator.stage(activation, adoption())),
+      );
+    // another try with the same key may have run since, so only this call's own run is sure to fit the answer
+    const resumed = this.services.resumed.get(`${this.connection.client}:${number}`);
+    this.#follow(message, until, given.id === undefined ? executor.transcripts.get(id) : resumed?.transcript);
+    this.#reply(number, { answer });
+  }
+
+  #follow(message: CallMessage, until: number, transcript: Transcript | undefined): void {
+    if (message.progressAfter === undefined) return;
+    // an atomic method may run again
+    this.#progress.get(message.number)?.stop();
+    const isWaiting = (): boolean => this.#isWaiting(message.number, until);
+    const sender =
+      transcript && new ProgressSender(this.#coordinator.env, this.connection, message, transcript, isWaiting);
+    this.#progress.set(message.number, sender);
+  }
+
+  #isWaiting(number: number, until: number): boolean {
+    return !this.isClosed && number >= this.#lowest && this.#coordinator.env.elapsed() <= until;
+  }
+
+  #waiterFor(message: CallMessage, until: number): Pick<Try, 'isWaiting' | 'follow' | 'end'> {
+    return {
+      isWaiting: () => this.#isWaiting(message.number, until),
+      follow: (transcript) => this.#follow(message, until, transcript),
+      end: (activation, outcome) => this.#end(activation, message, outcome),
+    };
+  }
+
+  #tryOf(message: CallMessage, origin: Origin, until: number): Try {
+    const { call, number } = message;
+    const { isWaiting, follow, end } = this.#waiterFor(message, until);
+    return {
+      call,
+      origin,
+      client: this.connection.client,
+      number,
+      isWaiting,
+      follow,
+      beforeJournal: this.#stageUnwritten,
+      end,
+    };
+  }
+
+  #takeInner({ number, key, call }: CallMessage, origin: Origin, until: number): void {
+    const coordinator = this.#coordinator;
+    const queued = this.services.executor.enqueueFor(origin.chain?.at(-1)?.[0] ?? '', key, (activation) => {
+      const end = (reply: Reply, effects: readonly Effect[]): void => {
+        activation.awaited -= 1;
+        if (effects.length > 0) this.#stageUnwritten(activation);
+        coordinator.stage(activation, effects);
+        this.#reply(number, reply);
+      };
+      if (coordinator.env.elapsed() <= until)
+        return this.services.memos.take(activation, { call, origin, beforeJournal: this.#stageUnwritten, end });
+      activation.awaited -= 1;
+    });
+    queued.awaited += 1;
+  }
+
+  #whyCrowded(key: string): string | undefined {
+    const { activations, kind } = this.#coordinator;
+    const { callsMax } = kind.limits;
+    const waiting = activations.get(key)?.tasks.length ?? 0;
+    return waiting >= callsMax ? `${callsMax} calls wait; try again later, or raise callsMax` : undefined;
+  }
+
+  #end(activation: Activation, { key, number, overhears }: CallMessage, { answer, effects }: Outcome): void {
+    if (effects.length === 0) return this.#endUnwritten(key, number, answer);
+    this.#stageUnwritten(activation);
+    const hasProgress = this.#progress.has(number);
+    this.#coordinator.stage(activation, [...effects, ...this.#keeping(number, answer, hasProgress)]);
+    this.#reply(number, { answer }, overhears && !hasProgress);
+  }
+
+  #endUnwritten(key: string, number: number, answer: Answer): void {
+    const unwritten = this.#takeUnwritten(key);
+    unwritten.push({ number, answer, reply: this.#replies, hasProgress: this.#progress.has(number) });
+    this.#unwritten.set(key, unwritten);
+    this.#reply(number, { answer });
+  }
+
+  /** The effects that keep an answer, unless its caller has timed out. */
+  #keeping(number: number, answer: Answer, hasProgress: boolean): Effect[] {
+    if (number < this.#lowest) return [];
+    this.#hasWritten = true;
+    const { client } = this.connection;
+    if (!hasProgress) return [{ kind: 'answer', client, number, lowest: this.#lowest, answer }];
+    return [
+      { kind: 'forget', client, lowest: this.#lowest },
+      { kind: 'answer', client, number, lowest: notToOverhear, answer },
+    ];
+  }
+
+  readonly #stageUnwritten = (activation: Activation): void => {
+    if (this.#unwritten.size === 0) return;
+    for (const { number, answer, hasProgress } of this.#takeUnwritten(activation.key))
+      this.#coordinator.stage(activation, this.#keeping(number, answer, hasProgress));
+  };
+
+  #takeUnwritten(key: string): Unwritten[] {
+    const unwritten = this.#unwritten.get(key) ?? [];
+    while ((unwritten[0]?.reply ?? Infinity) < this.#had) unwritten.shift();
+    this.#unwritten.delete(key);
+    return unwritten;
+  }
+
+  #reply(number: number, reply: Reply, isSpare = false): void {
+    const coordinator = this.#coordinator;
+    const sender = this.#progress.get(number);
+    if (this.#progress.delete(number)) reply = { ...reply, progressEnd: sender?.finish() ?? '' };
+    this.#replies += 1;
+    coordinator.whenConfirmed(() => {
+      const waiting = this.#spare.push(encode({ kind: 'reply', number, reply }));
+      if (!isSpare) this.#flush();
+      else if (waiting === 1)
+        coordinator.env.after(spareMillis - (coordinator.env.elapsed() % spareMillis), this.#flush);
+    });
+  }
+
+  readonly #flush = (): void => {
+    for (const reply of this.#spare.splice(0)) this.connection.send(reply);
+  };
+
+  #forget(had: number): void {
+    this.#had = had;
+    for (const [key, answers] of this.#unwritten) {
+      if ((answers.at(-1)?.reply ?? 0) >= had) break;
+      this.#unwritten.delete(key);
+    }
+    for (const [reply, then] of this.#whenHad) {
+      if (reply >= had) break;
+      this.#whenHad.delete(reply);
+      then();
+    }
+  }
+}

@@ -1,0 +1,101 @@
+/** Removes the answers that nobody can ask for any more (rule B5). A shard without such answers runs no timer. */
+import { ask, type GroupRef } from '../../api/index.js';
+import type { Packed } from '../../common/packing.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
+import { dependentsIn } from '../replica/codec.js';
+import { type Control, type KeptMemo, tickMillis } from '../replica/records/shard.js';
+import { type Mark, markAfter } from '../replica/rows/rows.js';
+
+/** So many questions about dependents are under way at a time. */
+const questionsMax = 64;
+
+/** The sweeps of one term. */
+export class Sweeper {
+  #cancel: (() => void) | undefined;
+  #nodes: readonly string[] = [];
+
+  constructor(private readonly coordinator: Coordinator) {
+    const following = coordinator.site.nodes.subscribe((nodes) => {
+      this.#nodes = nodes;
+      this.wake();
+    });
+    coordinator.term.signal.addEventListener('abort', () => {
+      following.unsubscribe();
+      this.#cancel?.();
+    });
+  }
+
+  /** Asks for a sweep, if there is anything to sweep. */
+  wake(): void {
+    const { env, rows, isOver } = this.coordinator;
+    if (this.#cancel || isOver) return;
+    const { memos, accounts, journals, expiry } = rows;
+    if (memos.size + accounts.size + journals.size + this.absent.length === 0 && (expiry?.isEmpty ?? true)) return;
+    this.#cancel = env.after(tickMillis, () => void this.#sweep());
+  }
+
+  /** The nodes that have a session and have left. */
+  get absent(): string[] {
+    const absent: string[] = [];
+    for (const [client] of this.coordinator.rows.sessions.range())
+      if (!this.#nodes.includes(client)) absent.push(client);
+    return absent;
+  }
+
+  async #sweep(): Promise<void> {
+    const { coordinator } = this;
+    const { tick } = coordinator.rows.counters;
+    coordinator.stageForShard({ kind: 'tick', absent: this.absent });
+    await Promise.all([this.#releaseUpTo(tick), this.#expireRest(tick)]);
+    this.#cancel = undefined;
+    this.wake();
+  }
+
+  /** Where rows are stored, a tick ends only some of them, so that no replica has to fetch all at once. */
+  async #expireRest(tick: number): Promise<void> {
+    const { coordinator } = this;
+    const { expiry, derived } = coordinator.rows;
+    if (!expiry) return;
+    const { memos, clients, journals } = derived.indexes;
+    const isBehind = (): boolean =>
+      expiry.isBehind(tick) || [memos, clients, journals].some((index) => index.upTo(tick, undefined, 1).length > 0);
+    while ((await coordinator.confirmed()) && (await coordinator.load(isBehind, isBehind)))
+      coordinator.stageForShard({ kind: 'expire' });
+  }
+
+  async #releaseUpTo(tick: number): Promise<void> {
+    const { coordinator } = this;
+    const { derived, sweepMax } = coordinator.rows;
+    let from: Mark | undefined;
+    const read = (): readonly Mark[] => derived.indexes.neededMemos.upTo(tick, from, sweepMax);
+    do {
+      const page = (await coordinator.load(read, read)) ?? [];
+      const due = page.values();
+      const release = async (): Promise<void> => {
+        for (const mark of due) await this.#releaseIfUnneeded(mark);
+      };
+      await Promise.allSettled(Array.from({ length: questionsMax }, release));
+      from = page.length === sweepMax ? markAfter(page) : undefined;
+    } while (from);
+  }
+
+  #releaseIfUnneeded({ name: id, at }: Mark): Promise<void> | void {
+    const { coordinator } = this;
+    const read = (): KeptMemo | undefined => coordinator.rows.memos.get(id);
+    return coordinator.load(read, async () => {
+      const root = read()?.root;
+      if (root === undefined || (await this.hasDependent(root)) || coordinator.isOver) return;
+      // one that was written again meanwhile has a later tick
+      if (read()?.until === at) coordinator.stageForShard({ kind: 'release', id });
+    });
+  }
+
+  /** A dependent that does not answer may come back. */
+  async hasDependent(root: Packed): Promise<boolean> {
+    for (const { ref, id } of dependentsIn(this.coordinator.env.codec, root)) {
+      const [reply] = await ask(ref as GroupRef<Control>, { $object: 'has', id }, { replies: 'one' }).catch(() => []);
+      if (reply?.value !== false) return true;
+    }
+    return false;
+  }
+}

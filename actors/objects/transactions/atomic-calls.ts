@@ -1,0 +1,199 @@
+/**
+ * The inner calls and reads of one run in a transaction (rule Y3). Each is a visit that runs on the run's present tips.
+ * The run adopts the new tips of a call that has returned. So a call that has thrown leaves only its locks.
+ */
+import { InvalidOption } from '../../api/index.js';
+import { type Answer, errorAnswer, isError, resultAnswer, unwrap } from '../model/answer.js';
+import { isDeparture, type ShardClient } from '../client/shard-client.js';
+import type { Kind } from '../model/definition.js';
+import { CallFailed } from '../model/errors.js';
+import { addressOf, seriesId } from '../model/origin.js';
+import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
+import type { IndexSet } from '../indexes/index-set.js';
+import { AtomicClaims } from '../indexes/atomic-claims.js';
+import type { ClaimEffect } from '../replica/records/claims.js';
+import { LooseEnds } from '../run/loose-ends.js';
+import type { Messenger } from './messenger.js';
+import {
+  noIntent,
+  type Place,
+  type Retreat,
+  type Seen,
+  type Terms,
+  type Touch,
+  type Visit,
+  type Visited,
+} from '../replica/records/transactions.js';
+
+/** A transaction may lock so many objects, and its intents may have so many bytes. */
+const most = { objects: 500, bytes: 16 * 1024 * 1024 };
+
+/** What the calls need of the root or the participant whose run makes them. */
+export interface Branch {
+  readonly terms: Terms;
+  readonly messenger: Messenger;
+  /** The tips with which the run begins. */
+  readonly tips: ReadonlyMap<string, string>;
+  /** The attempt cannot go on. */
+  onRetreat(retreat: Retreat): void;
+  /** Gets each object that may be locked, also after the run's end. */
+  onLocked?(address: string, place: Place): void;
+  /** The method has returned, and all its calls have ended. */
+  onComplete?(touched: Iterable<Touch>): void;
+}
+
+/** The calls of one run. */
+export class AtomicCalls implements InnerCalls {
+  readonly looseEnds: LooseEnds;
+  /** Those in force at the run's start, by which it claims. */
+  readonly indexes: IndexSet | undefined;
+  /** By address. Each base is the tip with which the run began. */
+  readonly touched = new Map<string, Touch>();
+  readonly #tips: Map<string, string>;
+  /** The end of the last call in each lane, and the number of calls in each series. */
+  readonly #lanes = new Map<string, Promise<unknown>>();
+  readonly #series = new Map<string, number>();
+  #bytes = 0;
+
+  constructor(
+    private readonly run: Run,
+    readonly branch: Branch,
+  ) {
+    this.#tips = new Map(branch.tips);
+    const { coordinator } = branch.messenger;
+    this.indexes = coordinator.indexer?.refresh();
+    const claims = this.indexes?.unique.length ? new AtomicClaims(run, this, coordinator, this.indexes) : undefined;
+    this.looseEnds = new LooseEnds(run.runner.kind.env, claims);
+  }
+
+  call({ client, key, address, method, call, origin, trace }: InnerCall): Promise<unknown> {
+    const series = seriesId(origin.id, address, method);
+    const number = (this.#series.get(series) ?? 0) + 1;
+    this.#series.set(series, number);
+    const { user, chain = [] } = origin;
+    const { mode } = this.run.origin;
+    return this.#inTurn(client, key, {
+      call,
+      origin: { id: `${series}.${number}`, keep: 0, user, chain, trace, mode },
+    });
+  }
+
+  /** False for an object whose ordinary method waits for the transaction. */
+  canLock(kind: Kind, key: string): boolean {
+    const { root } = this.branch.terms.attempt;
+    const callers = (this.run.origin.chain ?? []).map(([address]) => address);
+    const place = callers.indexOf(addressOf(kind.name, key));
+    return place < 0 || callers.slice(0, place + 1).includes(addressOf(root.kind, root.key));
+  }
+
+  /** Locks an object, and gives its stored state with the transaction's changes. */
+  stateOf(client: ShardClient, key: string, how: 'read' | 'read-rival' = 'read'): Promise<Seen> {
+    const { runner, key: own, origin } = this.run;
+    const waiting = [addressOf(runner.kind.name, own), ...(origin.chain ?? []).map(([address]) => address)];
+    const work = waiting.includes(addressOf(client.kind.name, key)) ? 'read-back' : how;
+    if (this.canLock(client.kind, key)) return this.#inTurn(client, key, work) as Promise<Seen>;
+    const why = `${this.run.title} cannot lock ${client.kind.title(key)}, whose method waits for it`;
+    return Promise.reject(new CallFailed('cycle', `${why}: pass the values as arguments, or make that method atomic`));
+  }
+
+  /** Locks a unique value, and gives the keys that have claimed it earlier in the transaction. */
+  claimantsBefore(client: ShardClient, key: string, claim: ClaimEffect): Promise<string[]> {
+    return this.#inTurn(client, key, claim) as Promise<string[]>;
+  }
+
+  /** Any other read takes no lock, and no later run has to repeat it. */
+  read(_kind: Kind, _key: string, read: () => Promise<unknown>): Promise<unknown> {
+    return read();
+  }
+
+  step({ name }: InnerStep): Promise<unknown> {
+    const why = `${this.run.title} is part of an atomic method, which may run again or roll back`;
+    throw new InvalidOption(`${why}: move the step '${name}' into a method of its own, and call that by ctx.send`);
+  }
+
+  checkComplete(): void {
+    this.branch.onComplete?.(this.touched.values());
+  }
+
+  async #inTurn(client: ShardClient, key: string, work: Visit['work']): Promise<unknown> {
+    const place = { kind: client.kind.name, key };
+    const lane = this.branch.terms.isSerial ? '' : addressOf(place.kind, key);
+    const visit = (): Promise<Answer> => this.#visit(client.kind, place, work);
+    const answer = this.#lanes.get(lane)?.then(visit) ?? visit();
+    this.#lanes.set(lane, answer.catch(ignore));
+    return unwrap(client.env.codec, await answer, client.kind.errors);
+  }
+
+  async #visit(kind: Kind, place: Place, work: Visit['work']): Promise<Answer> {
+    const { run, branch } = this;
+    this.#checkTarget(kind, place.key);
+    if (run.isOpen) this.#note(place);
+    if (!run.isOpen) throw run.refusal();
+    const visit: Visit = { kind: 'visit', ...branch.terms, tips: this.#tips, work };
+    const reply = await branch.messenger.request<Visited>(place, visit);
+    // the term is about to end, and the next one begins afresh
+    if (reply instanceof CallFailed && isDeparture(reply)) return new Promise(ignore);
+    if (reply instanceof CallFailed) {
+      const why = reply.message.replace('has an unknown outcome', 'has no effect');
+      throw new CallFailed(reply.code, why, false, { cause: reply.cause });
+    }
+    for (const touch of reply.touched) this.#note(touch.place, touch.bytes);
+    const retreat = 'retreat' in reply ? reply.retreat : this.#adopt(reply.touched, reply.answer);
+    if (retreat?.why === 'held' && run.isOpen) run.hold();
+    if (retreat && run.isOpen) branch.onRetreat(retreat);
+    if (!run.isOpen || 'retreat' in reply) throw run.refusal();
+    return reply.answer;
+  }
+
+  #checkTarget(target: Kind, key: string): void {
+    const { kind } = this.run.runner;
+    if (target.env === kind.env && target.isDurable === kind.isDurable) return;
+    const why =
+      target.env === kind.env
+        ? 'only one of them is durable; give both the same option durable, or use ctx.send'
+        : 'another system has spawned it; call it from a method that follows by ctx.send';
+    throw new InvalidOption(`${this.run.title} cannot commit together with ${target.title(key)}: ${why}`);
+  }
+
+  /** Notes an object that may be locked, and ends a run that has passed a limit. */
+  #note(place: Place, bytes = 0): void {
+    const { run, touched } = this;
+    const address = addressOf(place.kind, place.key);
+    const base = this.#tips.get(address) ?? noIntent;
+    const known = touched.get(address) ?? { place, base, tip: base, bytes: 0 };
+    touched.set(address, bytes > known.bytes ? { ...known, bytes } : known);
+    this.#bytes += Math.max(0, bytes - known.bytes);
+    this.branch.onLocked?.(address, place);
+    if (!run.isOpen || (touched.size <= most.objects && this.#bytes <= most.bytes)) return;
+    const excess =
+      touched.size > most.objects ? `uses more than ${most.objects} objects` : `writes more than ${most.bytes} bytes`;
+    run.abort(new CallFailed('too-large', `${run.title} ${excess} in one transaction: split the work by ctx.send`));
+  }
+
+  /** A call counts only if no other has changed its objects since it left. */
+  #adopt(touched: readonly Touch[], answer: Answer): Retreat | undefined {
+    for (const { place, base, tip } of touched) {
+      const address = addressOf(place.kind, place.key);
+      const own = this.touched.get(address) as Touch;
+      if (own.tip !== base) return { why: 'overlap' };
+      if (tip === base || isError(answer)) continue;
+      this.touched.set(address, { ...own, tip });
+      this.#tips.set(address, tip);
+    }
+    return undefined;
+  }
+}
+
+/** What a read of a run's object gives while that run waits for it: the state with its changes so far. */
+export function readBack(run: Run): Visited {
+  const { kind } = run.runner;
+  const { codec } = kind.env;
+  try {
+    const seen: Seen = [run.isRemoved ? undefined : kind.stored(run.code, run.state), run.leavesObject];
+    return { answer: resultAnswer(codec, seen), touched: [] };
+  } catch (error) {
+    return { answer: errorAnswer(codec, error), touched: [] };
+  }
+}
+
+function ignore(): void {}

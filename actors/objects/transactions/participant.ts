@@ -1,0 +1,217 @@
+/**
+ * One attempt at one object other than its root: its claim, its visits and its intents (rules Y2 to Y5).
+ *
+ * Invariant: once the lock is in a commit, only the root's word frees it, or a restore without the root's type.
+ */
+import type { Packed } from '../../common/packing.js';
+import { errorAnswer, resultAnswer } from '../model/answer.js';
+import type { Activation } from '../coordinator/coordinator.js';
+import { CallFailed } from '../model/errors.js';
+import { addressOf } from '../model/origin.js';
+import { type Effect, weightOf, type Intent } from '../replica/records/shard.js';
+import { type Ground, type Outcome, Run } from '../run/run.js';
+import type { ClaimEffect } from '../replica/records/claims.js';
+import { AtomicCalls, readBack } from './atomic-calls.js';
+import type { Claim, Lock } from './lock.js';
+import { inDoubt, isSamePlace, noIntent } from '../replica/records/transactions.js';
+import type { Attempt, Place, Retreat, Seen, Visit, Visited } from '../replica/records/transactions.js';
+import type { Workplace } from './context.js';
+import { effectsUpTo } from '../replica/locks.js';
+
+/** After so many milliseconds without a word, it asks the root. */
+const inquiryMillis = 100;
+
+/** How it gets its lock. It has `intents` if an earlier term has granted that. */
+export interface Start {
+  readonly patience: number;
+  readonly intents?: readonly Intent[];
+  readonly mayPin?: boolean;
+}
+
+/** It lasts from its first visit, or from the start of a term, until the root's word. */
+export class Participant implements Claim {
+  readonly isInherited: boolean;
+  readonly mayPin: boolean;
+  readonly #place: Place;
+  readonly #lock: Lock;
+  readonly #intents = new Map<string, Intent>();
+  #bytes = 0;
+  /** True if a commit has the lock. */
+  #isStored: boolean;
+  #isWounded = false;
+  /** Why later visits are turned back. */
+  #end: Retreat | undefined;
+  readonly #runs = new Set<Run>();
+  readonly #cancelInquiry: () => void;
+  /** Undefined if it has ended without the lock. */
+  onGrant!: (activation: Activation | undefined) => void;
+  readonly #granted = new Promise<Activation | undefined>((resolve) => {
+    this.onGrant = resolve;
+  });
+
+  constructor(
+    private readonly workplace: Workplace,
+    key: string,
+    readonly attempt: Attempt,
+    start: Start,
+    private readonly onEnd: () => void,
+  ) {
+    const { env, kind, activations } = workplace.coordinator;
+    this.#place = { kind: kind.name, key };
+    this.isInherited = start.intents !== undefined;
+    this.#isStored = this.isInherited;
+    for (const intent of start.intents ?? []) this.#keep(intent);
+    this.#cancelInquiry = env.after(this.isInherited ? 0 : inquiryMillis, () => void this.#inquire(false));
+    this.mayPin = start.mayPin === true;
+    this.#lock = workplace.lockOf(key);
+    // at the start of a term, only a key with an open journal has a task
+    const resumed = start.intents?.length === 0 && activations.get(key);
+    if (resumed) this.#lock.inheritPin(this, resumed);
+    else this.#lock.claim(this, start.patience);
+  }
+
+  onWound(): void {
+    if (!this.#isWounded) void this.#inquire(true);
+    this.#isWounded = true;
+  }
+
+  onBlocked(): void {
+    this.leave(this.mayPin ? { why: 'blocked' } : { why: 'blocked', at: this.#place });
+  }
+
+  /** Resolves when the lock and the intent are staged. */
+  async visit(visit: Visit): Promise<Visited> {
+    const { work, tips } = visit;
+    const activation = await this.#granted;
+    const base = tips.get(addressOf(this.#place.kind, this.#place.key)) ?? noIntent;
+    const isLost = base !== noIntent && !this.#intents.has(base);
+    if (!activation || this.#end || isLost) return { retreat: this.#end ?? { why: 'unlocked' }, touched: [] };
+    if (this.#lock.isPinnedBy(this) && work !== 'read-rival')
+      return { retreat: { why: 'blocked', at: this.#place }, touched: [] };
+    if (typeof work === 'object')
+      return 'call' in work ? this.#call(activation, visit, work, base) : this.#claim(activation, work, base);
+    if (work === 'read-back') return this.#readBack();
+    const state = work !== 'lock' ? stateAfter(activation.stored, this.#effectsUpTo(base)) : undefined;
+    const answer = resultAnswer(this.workplace.coordinator.env.codec, [state, state !== undefined] satisfies Seen);
+    return this.#stage(activation, base, { answer, effects: [] });
+  }
+
+  /** Takes the root's word. Resolves when the effects up to that tip are staged. */
+  async settle(tip: string): Promise<void> {
+    const activation = this.#isStored ? await this.#granted : undefined;
+    const { coordinator } = this.workplace;
+    const { key } = this.#place;
+    const effects = this.#effectsUpTo(tip);
+    const state = stateAfter(undefined, effects);
+    while (state !== undefined && !this.#end && coordinator.indexer?.canList(key, [state]) === false)
+      await coordinator.indexer.prepare(key, [state]);
+    if (this.#end) return;
+    if (activation) coordinator.stage(activation, [...effects, { kind: 'unlock' }]);
+    this.leave({ why: 'unlocked' });
+  }
+
+  /** Ends it in this term. */
+  leave(why: Retreat): void {
+    this.#end = why;
+    this.#cancelInquiry();
+    this.onGrant(undefined);
+    for (const run of this.#runs) run.rollBack();
+    this.onEnd();
+    this.#lock.release(this);
+  }
+
+  async #inquire(wounds: boolean): Promise<void> {
+    const { id, root, epoch } = this.attempt;
+    const inquiry = { kind: 'inquiry', id, epoch, about: this.#place, wounds } as const;
+    const { coordinator, messenger } = this.workplace;
+    const isOrphan =
+      this.isInherited && coordinator.kind.isDurable && coordinator.site.port.isLeftBehind(root.kind, epoch);
+    const tip = await (isOrphan ? Promise.resolve(inDoubt) : messenger.insist<string>(root, inquiry, () => !this.#end));
+    if (tip === inDoubt && !this.#end && this.#intents.size > 0)
+      coordinator.site.report.noteDoubt(this.#place.key, this.attempt);
+    if (tip !== undefined) await this.settle(tip);
+  }
+
+  #call(
+    activation: Activation,
+    visit: Visit,
+    work: Extract<Visit['work'], { call: Packed }>,
+    base: string,
+  ): Promise<Visited> {
+    const { coordinator, executor, messenger } = this.workplace;
+    const { attempt, patience, isSerial, heedsInboxes = false, tips } = visit;
+    const earlier = this.#effectsUpTo(base);
+    const stored = stateAfter(activation.stored, earlier);
+    let retreat: Retreat | undefined;
+    const onRetreat = (why: Retreat): void => {
+      retreat = why;
+      run.rollBack();
+    };
+    const branch = { terms: { attempt, patience, isSerial, heedsInboxes }, messenger, tips, onRetreat };
+    const run = new Run(coordinator, activation.key, work.origin, (own) => new AtomicCalls(own, branch));
+    const { touched } = run.innerCalls() as AtomicCalls;
+    if (earlier.length > 0) run.ground = this.#groundOn(stored, earlier);
+    this.#runs.add(run);
+    return new Promise((resolve) => {
+      const end = (outcome: Outcome): void => {
+        this.#runs.delete(run);
+        retreat ??= run.phase === 'held' ? { why: 'held' } : this.#end;
+        const own = retreat ? { retreat, touched: [] } : this.#stage(activation, base, outcome);
+        // if the run has read its own object, that entry must come first
+        resolve({ ...own, touched: [...touched.values(), ...own.touched] });
+      };
+      void executor.execute(activation, { ...work, source: { kind: 'method' }, end }, run, stored);
+    });
+  }
+
+  /** Of several runs, nothing tells which one waits. A reader whose caller has ended is on a dead branch. */
+  #readBack(): Visited {
+    const [run, other] = this.#runs;
+    return run && !other ? readBack(run) : { retreat: { why: 'overlap' }, touched: [] };
+  }
+
+  /** This key stands for a unique value. The root claims last, so nobody needs its intent. */
+  #claim(activation: Activation, claim: ClaimEffect, base: string): Visited {
+    const keys = this.#effectsUpTo(base).flatMap((effect) => (effect.kind === 'claim' ? effect.key : []));
+    const effects = isSamePlace(this.attempt.root, { ...this.#place, key: claim.key }) ? [] : [claim];
+    return this.#stage(activation, base, { answer: resultAnswer(this.workplace.coordinator.env.codec, keys), effects });
+  }
+
+  /** The object with the rows that these effects leave. */
+  #groundOn(stored: Packed | undefined, effects: readonly Effect[]): Ground {
+    const items = this.workplace.coordinator.itemsOf(this.#place.key).fork();
+    for (const effect of effects) if (effect.kind === 'items' || effect.kind === 'remove') items.stage(effect);
+    return { isStored: () => stored !== undefined, itemsOf: () => items };
+  }
+
+  #stage(activation: Activation, base: string, { answer, effects }: Outcome): Visited {
+    const { coordinator } = this.workplace;
+    const { kind, env } = coordinator;
+    if (effects.length > 0 && this.#bytes + weightOf(effects) > kind.bytesMax) {
+      const what = `one transaction writes more than ${kind.bytesMax} bytes to ${kind.title(activation.key)}`;
+      const error = new CallFailed('too-large', `${what}: each call counts its whole state, so make fewer calls`);
+      return this.#stage(activation, base, { answer: errorAnswer(env.codec, error), effects: [] });
+    }
+    const intent = effects.length > 0 ? { id: this.workplace.freshId(), base, effects } : undefined;
+    if (intent) this.#keep(intent);
+    if (intent || !this.#isStored) coordinator.stage(activation, [{ kind: 'lock', attempt: this.attempt, intent }]);
+    this.#isStored = true;
+    return { answer, touched: [{ place: this.#place, base, tip: intent?.id ?? base, bytes: this.#bytes }] };
+  }
+
+  #keep(intent: Intent): void {
+    this.#intents.set(intent.id, intent);
+    this.#bytes += weightOf(intent.effects);
+  }
+
+  /** A tip that is unknown here was settled before a late visit came. */
+  #effectsUpTo(tip: string): Effect[] {
+    return effectsUpTo(this.#intents, tip);
+  }
+}
+
+function stateAfter(stored: Packed | undefined, effects: readonly Effect[]): Packed | undefined {
+  const last = effects.findLast(({ kind }) => kind === 'state' || kind === 'remove');
+  if (!last) return stored;
+  return last.kind === 'state' ? last.data : undefined;
+}
