@@ -17,7 +17,7 @@ export class ObjectBrowser implements LayerBrowser {
   constructor(private readonly layer: Groups & { readonly store: RowStore }) {}
 
   names(): ReturnType<LayerBrowser['names']> {
-    const { versions } = this.layer.kind;
+    const { versions } = this.layer.type;
     const namesIn = (tables: readonly unknown[]) => [...new Set(tables.flatMap((table) => Object.keys(table ?? {})))];
     return {
       indexes: namesIn(versions.flatMap(({ indexes, unique }) => [indexes, unique])),

@@ -8,13 +8,13 @@ import { invalid } from '../common/checks.js';
 import { errorClassesOf } from '../common/error-classes.js';
 import type { Packed } from '../common/packing.js';
 import { AtomicCalls } from './transactions/atomic-calls.js';
-import { runErrand } from './transactions/messenger.js';
+import { forward } from './transactions/messenger.js';
 import { catchUp, mayLag } from './transactions/catching-up.js';
-import { Report } from './transactions/report.js';
+import { TransactionReport } from './transactions/report.js';
 import { ObjectBrowser } from './browser.js';
 import { callFor } from './model/call-as.js';
 import { KeyedCalls } from './serving/keyed-calls.js';
-import { Lobby } from './serving/early-connections.js';
+import { EarlyConnections } from './serving/early-connections.js';
 import { Memos } from './serving/memos.js';
 import { type Services, Session } from './serving/session.js';
 import { type CallCounter, ShardClient } from './client/shard-client.js';
@@ -26,20 +26,20 @@ import { sampleCollections } from './serving/stranded.js';
 import { asThrown } from './model/upgrading.js';
 import type { Query } from './replica/rows/queries.js';
 import { pageIn, viewsChangedBy } from './replica/views.js';
-import { Coordinator, type Site } from './coordinator/coordinator.js';
-import type { Kind } from './model/definition.js';
+import { Coordinator, type TypeRuntime } from './coordinator/coordinator.js';
+import type { ObjectType } from './model/definition.js';
 import { Eraser } from './serving/eraser.js';
 import { Feed } from './serving/feed.js';
 import { Executor } from './executor/executor.js';
 import { existence } from './model/exists.js';
-import { Desk } from './indexes/query-server.js';
+import { QueryServer } from './indexes/query-server.js';
 import { catalogIn } from './replica/index-entries.js';
 import { isLoanRequest, lend } from './indexes/index-set.js';
-import type { Questions } from './client/query-client.js';
-import { type Groups, Survey } from './indexes/scatter-gather.js';
-import { Tally } from './indexes/metrics.js';
+import type { QueryClient } from './client/query-client.js';
+import { type Groups, ScatterGather } from './indexes/scatter-gather.js';
+import { IndexMetrics } from './indexes/metrics.js';
 import type { Found, IndexQuery } from './client/query-wire.js';
-import type { Place } from './replica/records/journals.js';
+import type { CallTarget } from './replica/records/journals.js';
 import { Backpressure, inboxReserve, isFull } from './coordinator/backpressure.js';
 import { Delivery } from './serving/delivery.js';
 import { Scheduler } from './serving/scheduler.js';
@@ -49,10 +49,10 @@ import { type Directory, directoryOf } from './model/directory.js';
 import { Notices } from './model/notices.js';
 import { Quota } from './coordinator/quota.js';
 import { Receipts } from './serving/receipts.js';
-import { Room } from './serving/receipt-budget.js';
+import { ReceiptBudget } from './serving/receipt-budget.js';
 import { commit, receive } from './replica/apply.js';
 import { type Commit, decodeEffect, type ObjectTerm } from './replica/codec.js';
-import { trialOfEvents } from './replica/events.js';
+import { prefetchOfEvents } from './replica/events.js';
 import type { Control } from './replica/records/shard.js';
 import { layerStoreOf } from './replica/store.js';
 import { isBlank } from './replica/rows/blank.js';
@@ -78,20 +78,20 @@ export interface Registry {
 export const clientOf = Symbol('clientOf');
 
 /** One layer. */
-export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Groups {
+export class ObjectLayer implements ShardLayer<Stored, object, Commit>, TypeRuntime, Groups {
   readonly monitor: Monitor;
   readonly slots: Slots;
   readonly admitted = new Map<string, number>();
   readonly quota: Quota;
-  readonly room: Room;
+  readonly receiptBudget: ReceiptBudget;
   readonly notices: Notices;
-  readonly pauses: Site['pauses'];
-  readonly report: Report;
+  readonly pauses: TypeRuntime['pauses'];
+  readonly report: TransactionReport;
   readonly turns: Turns;
   readonly directory: Directory;
-  readonly nodes: Site['nodes'];
-  readonly desk: Desk = new Desk(this);
-  readonly tally: Tally = new Tally(this);
+  readonly nodes: TypeRuntime['nodes'];
+  readonly queryServer: QueryServer = new QueryServer(this);
+  readonly metrics: IndexMetrics = new IndexMetrics(this);
   readonly firsts = new Set([0]);
   readonly isBlank = isBlank;
   readonly mayLag = mayLag;
@@ -103,7 +103,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
 
   constructor(
     readonly env: FullEnvironment,
-    readonly kind: Kind,
+    readonly type: ObjectType,
     private readonly registry: Registry,
     readonly store: RowStore,
   ) {
@@ -113,20 +113,20 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
       map(({ nodes }) => nodes.map(({ id }) => id)),
       shareReplay({ bufferSize: 1, refCount: true }),
     );
-    this.slots = new Slots(kind);
-    this.quota = new Quota(kind);
-    this.room = new Room(this, registry.layers);
-    this.notices = new Notices(kind);
+    this.slots = new Slots(type);
+    this.quota = new Quota(type);
+    this.receiptBudget = new ReceiptBudget(this, registry.layers);
+    this.notices = new Notices(type);
     this.pauses = checkpointPausesOf(env.system);
-    kind.onFailedUpgrade = (key, why) => this.notices.warnOfObject('upgrade', key, why);
-    this.report = new Report(kind, this.notices, (place) => this.clientAt(place));
+    type.onFailedUpgrade = (key, why) => this.notices.warnOfObject('upgrade', key, why);
+    this.report = new TransactionReport(type, this.notices, (place) => this.clientAt(place));
     this.monitor = new Monitor(env.codec, this.#clients, this);
   }
 
   get methods(): NonNullable<ShardLayer<Stored>['methods']> {
     const clientFor = (key: string): ShardClient => this.#clientFor(key);
-    const { kind } = this;
-    const names = kind.versions.flatMap(({ methods }) => Object.keys(methods));
+    const { type } = this;
+    const names = type.versions.flatMap(({ methods }) => Object.keys(methods));
     const stub = (name: string) =>
       function (this: { key: string } | undefined, ...args: unknown[]): Promise<unknown> {
         if (this?.key === undefined)
@@ -136,11 +136,11 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     return {
       ...Object.fromEntries(names.map((name) => [name, stub(name)])),
       [clientOf]: clientFor,
-      [namesOf]: () => kind.names,
+      [namesOf]: () => type.names,
       [callFor](this: { key: string }, method: string, args: unknown[], caller: Caller) {
         return callMethod(clientFor(this.key), this.key, method, args, caller);
       },
-      [errorClassesOf]: () => kind.errors.classes,
+      [errorClassesOf]: () => type.errors.classes,
       [existence](this: { key: string }) {
         const client = clientFor(this.key);
         // a method may itself be what those calls wait for
@@ -148,21 +148,21 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
         return earlier?.then(() => client.port.has(this.key)) ?? client.port.has(this.key);
       },
       [whyFull](this: { key: string }) {
-        return clientFor(this.key).isFull(this.key) ? `the inbox of ${kind.title(this.key)} is full` : undefined;
+        return clientFor(this.key).isFull(this.key) ? `the inbox of ${type.title(this.key)} is full` : undefined;
       },
     };
   }
 
   /** Replicas run none of the user's code. Without `upgrade`, a switch would only bar the way back. */
   get earlierVersions(): NonNullable<ShardLayer<Stored>['earlierVersions']> {
-    const areHeld = this.kind.versions[0]?.upgrade !== undefined;
+    const areHeld = this.type.versions[0]?.upgrade !== undefined;
     const rolling = 'give defineObject the definition of that version as previous, or stop all old processes first';
     return { areHeld, remedy: areHeld ? rolling : 'give defineObject an upgrade, and for a rolling deploy previous' };
   }
 
   knows(message: unknown): boolean {
     if (!Array.isArray(message)) return (message as Control | undefined)?.$object !== undefined;
-    const { versions, names } = this.kind;
+    const { versions, names } = this.type;
     const [name] = message as unknown[];
     return typeof name === 'string' && versions.some((code) => Object.hasOwn(code.methods, names.present(name, code)));
   }
@@ -179,17 +179,17 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     return this.actors.of(key);
   }
 
-  clientAt({ kind, key }: Place): ShardClient | undefined {
+  clientAt({ kind, key }: CallTarget): ShardClient | undefined {
     const layer = kind === undefined ? undefined : this.registry.layers.get(kind);
     return layer && layer.#clientFor(key);
   }
 
-  questionsTo(shard: number): Questions {
-    return this.#clientOf(shard).questions;
+  queryClientOf(shard: number): QueryClient {
+    return this.#clientOf(shard).queries;
   }
 
   survey(query: IndexQuery): Promise<Found> {
-    return firstValueFrom(new Observable<Found>((each) => void new Survey(this, query, each)));
+    return firstValueFrom(new Observable<Found>((each) => void new ScatterGather(this, query, each)));
   }
 
   shared(): object {
@@ -217,7 +217,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   isFull(shared: object, key: string, message: unknown): boolean {
     const control = (message as Control | undefined)?.$object;
     return (
-      (control ?? 'send') === 'send' && isFull(this.kind, this.store.rowsOf(shared), key, control ? inboxReserve : 0)
+      (control ?? 'send') === 'send' && isFull(this.type, this.store.rowsOf(shared), key, control ? inboxReserve : 0)
     );
   }
 
@@ -230,7 +230,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   }
 
   viewOf(shared: object, key: string, view: string): unknown {
-    return pageIn(this.kind, this.store.rowsOf(shared), key, JSON.parse(view) as Query);
+    return pageIn(this.type, this.store.rowsOf(shared), key, JSON.parse(view) as Query);
   }
 
   changedViews(encoded: Commit = []): Iterable<string> {
@@ -241,23 +241,23 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     return catchUp(this.#clientOf(shard), key);
   }
 
-  offer(): Kind['offer'] {
-    return this.kind.offer;
+  offer(): ObjectType['offer'] {
+    return this.type.offer;
   }
 
   onAgreement(): void {
-    this.desk.refresh();
+    this.queryServer.refresh();
   }
 
-  runErrand(cells: Cells): ReturnType<typeof runErrand> {
-    if (isLoanRequest(cells)) return Promise.resolve(lend(this.kind, cells));
+  runErrand(cells: Cells): ReturnType<typeof forward> {
+    if (isLoanRequest(cells)) return Promise.resolve(lend(this.type, cells));
     const [key, message] = cells;
-    return runErrand(this.#clientFor(String(key)), String(key), message as Packed);
+    return forward(this.#clientFor(String(key)), String(key), message as Packed);
   }
 
   present(state: Stored, key: string): unknown {
     try {
-      return this.kind.stateIn(state, key);
+      return this.type.stateIn(state, key);
     } catch (error) {
       throw asThrown(error);
     }
@@ -277,25 +277,25 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     const reading =
       inner instanceof AtomicCalls
         ? inner.stateOf(this.#clientFor(key), key).then((seen) => readingOf(...seen))
-        : inner.read(this.kind, key, read);
+        : inner.read(this.type, key, read);
     return promiseFor(scope.run, reading);
   }
 
   coordinate(term: ObjectTerm): void {
     const coordinator = new Coordinator(this, term);
-    const lobby = new Lobby();
-    term.onConnection = (connection) => lobby.add(connection);
-    const readEvents = trialOfEvents(coordinator.rows);
+    const early = new EarlyConnections();
+    term.onConnection = (connection) => early.add(connection);
+    const readEvents = prefetchOfEvents(coordinator.rows);
     void coordinator.load(
       () => [catalogIn(coordinator.rows), readEvents(), readForTakeover(coordinator)],
-      () => this.#begin(coordinator, lobby),
+      () => this.#begin(coordinator, early),
     );
   }
 
-  #begin(coordinator: Coordinator, lobby: Lobby): void {
+  #begin(coordinator: Coordinator, early: EarlyConnections): void {
     const { term, rows } = coordinator;
-    coordinator.indexer = this.desk.indexerFor(coordinator);
-    const backpressure = new Backpressure(this.kind, term, rows);
+    coordinator.indexer = this.queryServer.indexerFor(coordinator);
+    const backpressure = new Backpressure(this.type, term, rows);
     const executor = new Executor(coordinator, backpressure);
     const receipts = new Receipts(coordinator);
     const delivery = new Delivery(executor, receipts);
@@ -308,15 +308,15 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
     this.monitor.add(coordinator, backpressure);
     takeOver(services, delivery);
     new Scheduler(coordinator, delivery, backpressure, () => sweeper.wake());
-    term.onConnection = (connection) => serve(services, feed, eraser, this.desk, connection);
-    lobby.admit(term.onConnection);
+    term.onConnection = (connection) => serve(services, feed, eraser, this.queryServer, connection);
+    early.admit(term.onConnection);
     if (!term.wasBlank) void sampleCollections(coordinator);
   }
 
   /** Resolves when this process's calls and queries so far have ended. Undefined if they have. */
   finished(): Promise<unknown> | undefined {
     if (this.env.isCutOff()) return undefined;
-    const open = [...this.#clients.flatMap((client) => client.finished() ?? []), ...this.tally.open];
+    const open = [...this.#clients.flatMap((client) => client.finished() ?? []), ...this.metrics.open];
     return open.length > 0 ? Promise.allSettled(open) : undefined;
   }
 
@@ -325,12 +325,12 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site, Gr
   }
 
   #clientOf(shard: number): ShardClient {
-    this.#clients[shard] ??= new ShardClient(this.env, this.kind, this.port, shard, this.registry.calls);
+    this.#clients[shard] ??= new ShardClient(this.env, this.type, this.port, shard, this.registry.calls);
     return this.#clients[shard];
   }
 }
 
-function serve(services: Services, feed: Feed, eraser: Eraser, desk: Desk, connection: Connection): void {
+function serve(services: Services, feed: Feed, eraser: Eraser, queryServer: QueryServer, connection: Connection): void {
   const session = new Session(services, connection);
   const stopInforming = services.backpressure.inform(connection);
   eraser.connections.add(connection);
@@ -339,13 +339,13 @@ function serve(services: Services, feed: Feed, eraser: Eraser, desk: Desk, conne
     session.isClosed = true;
     stopInforming();
     feed.drop(connection);
-    desk.drop(connection);
+    queryServer.drop(connection);
   };
   connection.onMessage = (cells) => {
     const message = decodeToCoordinator(cells);
     if (message.kind === 'call') session.take(message);
     else if (message.kind === 'transact') void services.executor.transactions.take(connection, message);
-    else if (message.kind === 'index') void desk.take(services.coordinator, connection, message);
+    else if (message.kind === 'index') void queryServer.take(services.coordinator, connection, message);
     else if (message.kind === 'release') services.memos.release(message.id, message.ticket);
     else if (message.kind === 'rest') session.rest(message.lowest, message.had);
     else if (message.kind === 'awaiting') eraser.forgetOthers(connection.client, message);

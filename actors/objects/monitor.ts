@@ -5,7 +5,7 @@ import { type Packed, unpack } from '../common/packing.js';
 import { must } from './model/assert.js';
 import type { ShardClient } from './client/shard-client.js';
 import { storedRowsIn } from './replica/views.js';
-import type { Coordinator, Site } from './coordinator/coordinator.js';
+import type { Coordinator, TypeRuntime } from './coordinator/coordinator.js';
 import { differencesIn } from './indexes/in-force.js';
 import type { Backpressure } from './coordinator/backpressure.js';
 import { objectPage, type ShardData } from './replica/export-pages.js';
@@ -23,7 +23,7 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   constructor(
     private readonly codec: Codec,
     private readonly clients: readonly ShardClient[] = [],
-    private readonly site?: Site,
+    private readonly runtime?: TypeRuntime,
   ) {}
 
   /** Covers a coordinator until its term ends. */
@@ -34,7 +34,7 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   }
 
   #rowsOf(shared: object): Rows {
-    return this.site?.store.rowsOf(shared) ?? new MemoryRows(shared as Shared);
+    return this.runtime?.store.rowsOf(shared) ?? new MemoryRows(shared as Shared);
   }
 
   totals(shared: object): ReturnType<LayerMonitor['totals']> {
@@ -42,7 +42,7 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
     if (isBlank(shared)) return { timers: none, nextAt: Infinity, inbox: none, failed: none };
     const { totals, indexes } = this.#rowsOf(shared).derived;
     const { timers, inboxes, failed } = totals;
-    const nextAt = indexes.timers.firstAt ?? this.site?.env.now() ?? 0;
+    const nextAt = indexes.timers.firstAt ?? this.runtime?.env.now() ?? 0;
     return { timers: { ...timers }, nextAt, inbox: { ...inboxes }, failed: { ...failed } };
   }
 
@@ -65,7 +65,13 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   }
 
   rows(shared: object, key: string, name: string, range: object): Promise<readonly object[]> {
-    return storedRowsIn(must(this.site, 'only a running node lists rows').kind, this.#rowsOf(shared), key, name, range);
+    return storedRowsIn(
+      must(this.runtime, 'only a running node lists rows').type,
+      this.#rowsOf(shared),
+      key,
+      name,
+      range,
+    );
   }
 
   page(shared: object, states: ShardData['states'], query: object): Promise<object> {
@@ -81,26 +87,26 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   }
 
   warnings(): readonly string[] {
-    const { site } = this;
-    if (!site) return [];
-    const agreement = site.port.agreement();
-    return [...site.notices.list(), ...(agreement ? differencesIn(agreement, site.kind.name) : [])];
+    const { runtime } = this;
+    if (!runtime) return [];
+    const agreement = runtime.port.agreement();
+    return [...runtime.notices.list(), ...(agreement ? differencesIn(agreement, runtime.type.name) : [])];
   }
 
   waiting(shared: object): readonly string[] {
-    return this.site?.report.waiting(shared) ?? [];
+    return this.runtime?.report.waiting(shared) ?? [];
   }
 
   transactions(): ReturnType<NonNullable<LayerMonitor['transactions']>> {
-    if (!this.site?.report.isUsed) return undefined;
-    const { ends, reruns } = this.site.report;
+    if (!this.runtime?.report.isUsed) return undefined;
+    const { ends, reruns } = this.runtime.report;
     const locks = [...this.#terms.values()].reduce((sum, { coordinator }) => sum + coordinator.rows.locks.size, 0);
     return { ends, reruns, locks };
   }
 
   indexes(): ReturnType<NonNullable<LayerMonitor['indexes']>> {
-    if (!this.site?.kind.versions.some(({ indexes, unique }) => indexes ?? unique)) return undefined;
-    const { queries, claims } = this.site.tally;
+    if (!this.runtime?.type.versions.some(({ indexes, unique }) => indexes ?? unique)) return undefined;
+    const { queries, claims } = this.runtime.metrics;
     const building = [...this.#terms.values()].filter((each) => each.coordinator.indexer?.catalog?.from !== undefined);
     return { queries, claims, builds: building.length };
   }
@@ -127,7 +133,7 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
     if (coordinator?.activations.size) return 'has calls, sends or timers to commit';
     if (coordinator?.loads) return 'waits for rows';
     if (coordinator?.indexer?.catalog?.from !== undefined) return 'builds its indexes';
-    if (this.clients[shard]?.questions.isWaiting) return 'has not answered a query of an index';
+    if (this.clients[shard]?.queries.isWaiting) return 'has not answered a query of an index';
     const key = this.clients[shard]?.oldestKey;
     return key === undefined ? undefined : `has not answered a call of '${key}'`;
   }

@@ -12,7 +12,7 @@ import { idleUpgradeOf } from './serving/stranded.js';
 import { type Page, queryOf } from './replica/rows/queries.js';
 import { definitionOf, RowCodec } from './replica/rows/row-codec.js';
 import type { RowOf, RowRange } from './model/collection-types.js';
-import { type Code, Kind, limitsIn } from './model/definition.js';
+import { type Code, ObjectType, limitsIn } from './model/definition.js';
 import type { Listener, Listening } from './model/event-types.js';
 import { indexOf } from './indexes/handle.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
@@ -64,9 +64,9 @@ export function spawnObjects<
   const known = registry.layers;
   const layer =
     (env.reload && known.get(storedAs)) ||
-    new ObjectLayer(env, new Kind(env, storedAs, name), registry, storeFor(env, props));
-  const earlier = { ...layer.kind };
-  layer.kind.load(definition, props);
+    new ObjectLayer(env, new ObjectType(env, storedAs, name), registry, storeFor(env, props));
+  const earlier = { ...layer.type };
+  layer.type.load(definition, props);
   const f = layer.receive.bind(layer);
   const versionOf = ({
     version = 0,
@@ -90,7 +90,7 @@ export function spawnObjects<
     });
   } catch (error) {
     // a reload that is refused changes nothing
-    Object.assign(layer.kind, earlier);
+    Object.assign(layer.type, earlier);
     throw error;
   }
   if (known.get(storedAs) !== layer) {
@@ -100,9 +100,9 @@ export function spawnObjects<
     layer.port.whenEnded(env.onLeave(() => layer.finished()));
     layer.port.whenEnded(() => known.get(storedAs) === layer && known.delete(storedAs));
   }
-  const mistake = idleUpgradeOf(layer.kind);
+  const mistake = idleUpgradeOf(layer.type);
   if (mistake) env.error(`idle upgrade ${storedAs}`, mistake);
-  directoryOf(env).add(storedAs, layer.kind.versions, layer.actors, () => known.get(storedAs) === layer);
+  directoryOf(env).add(storedAs, layer.type.versions, layer.actors, () => known.get(storedAs) === layer);
   return layer.actors as unknown as SpawnedObjects<State, Methods, Event, Collections, Indexes & Unique>;
 }
 
@@ -167,11 +167,11 @@ export function watchRange<Collections, Name extends keyof Collections & string>
   name: Name,
   range?: RowRange<RowOf<Collections[Name]>[0]>,
 ): Observable<RowOf<Collections[Name]>[]> {
-  const { kind, port } = clientFor(ref, 'the first argument of watchRange');
-  definitionOf(kind, name);
+  const { type, port } = clientFor(ref, 'the first argument of watchRange');
+  definitionOf(type, name);
   const pages = port.watch(ref.key, JSON.stringify(queryOf(name, range)));
   return pages.pipe(
-    map((page) => (page ? new RowCodec(kind, ref.key, name).rowsIn(page as Page) : []) as RowOf<Collections[Name]>[]),
+    map((page) => (page ? new RowCodec(type, ref.key, name).rowsIn(page as Page) : []) as RowOf<Collections[Name]>[]),
   );
 }
 

@@ -5,7 +5,13 @@ import { defaultCodec } from '../codec/codec.js';
 import type { ObjectPage, PageQuery } from '../common/object-records.js';
 import type { Packed } from '../common/packing.js';
 import { heldSendsIn } from '../member/composing/hold.js';
-import { type Attempt, type Decision, isSamePlace, noIntent, type Place } from '../objects/replica/records/transactions.js';
+import {
+  type Attempt,
+  type Decision,
+  isSameObject,
+  noIntent,
+  type ObjectId,
+} from '../objects/replica/records/transactions.js';
 import { effectsUpTo } from '../objects/replica/locks.js';
 import { objectPage, type ShardData } from '../objects/replica/export-pages.js';
 import { commit } from '../objects/replica/apply.js';
@@ -64,12 +70,12 @@ export class BackupObjects {
   /** The shards that a group has split off count as its own unless their new group has a log. */
   async #replay({ name, group, shard, last }: ShardRange) {
     const logs = new BackupLogs(this.directory, this.#manifest, undefined);
-    const kind = kindFor(name, logs.tablets);
+    const type = kindFor(name, logs.tablets);
     const foreign = new Error(`'${name}' are no objects: use nact-groups disk --group`);
-    const { state, systemState } = await replay(group, kind, logs.read(group)).catch((error: unknown) => {
+    const { state, systemState } = await replay(group, type, logs.read(group)).catch((error: unknown) => {
       throw error instanceof Unpackable ? foreign : error;
     });
-    if (!kind.layer || (state.isWritten && !state.term && !kind.isProven)) throw foreign;
+    if (!type.layer || (state.isWritten && !state.term && !type.isProven)) throw foreign;
     const parts = [...partsOf(state), ...(state.parting?.parts ?? [])].slice(0, last - shard + 1);
     const unconfirmed = systemState.unconfirmed + heldSendsIn(systemState);
     return { parts, store: new TabletStore(codec, logs.tablets), unconfirmed };
@@ -87,13 +93,13 @@ export class BackupObjects {
     }
   }
 
-  async #tipOf({ id, root }: Attempt, place: Place): Promise<string> {
+  async #tipOf({ id, root }: Attempt, place: ObjectId): Promise<string> {
     const range = this.#ranges.findLast(
       (each) => each.name === root.kind && each.shard <= shardOf(root.key, each.shards),
     );
     if (!range) this.open.inDoubt += 1;
     const decisions = range && (await entryOf(this.#decisions, range, () => this.#replay(range).then(decisionsIn)));
-    return decisions?.get(id)?.tips.find((each) => isSamePlace(each.place, place))?.tip ?? noIntent;
+    return decisions?.get(id)?.tips.find((each) => isSameObject(each.place, place))?.tip ?? noIntent;
   }
 
   async #apply({ rows, states }: Shard, key: string, effects: readonly Effect[]): Promise<void> {

@@ -2,7 +2,7 @@
 import { checkCount, checkOptions } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
 import { RowCodec } from '../objects/replica/rows/row-codec.js';
-import type { Code, Kind } from '../objects/model/definition.js';
+import type { Code, ObjectType } from '../objects/model/definition.js';
 import type { Write } from '../objects/replica/records/shard.js';
 import { InvalidOption } from '../types/errors.js';
 import type { TestObjectOptions } from './object-types.js';
@@ -14,25 +14,25 @@ interface Beginning {
 }
 
 /** Throws `InvalidOption` and `NotEncodable`. */
-export function beginningOf(kind: Kind, key: string, options: TestObjectOptions<unknown>): Beginning {
-  const code = kind.versions[0] as Code;
+export function beginningOf(type: ObjectType, key: string, options: TestObjectOptions<unknown>): Beginning {
+  const code = type.versions[0] as Code;
   const { stored, initialRows } = options;
   if (stored === undefined) {
-    const rows = writesOf(kind, key, code, initialRows);
-    if ('initialState' in options) return { stored: kind.stored(code, options.initialState), rows };
-    return { stored: rows.length > 0 ? kind.stored(code, code.state({ key })) : undefined, rows };
+    const rows = writesOf(type, key, code, initialRows);
+    if ('initialState' in options) return { stored: type.stored(code, options.initialState), rows };
+    return { stored: rows.length > 0 ? type.stored(code, code.state({ key })) : undefined, rows };
   }
   if ('initialState' in options || initialRows)
     throw new InvalidOption('stored has the state and the rows: leave out initialState and initialRows');
   checkOptions('stored', stored, ['version', 'state', 'rows']);
   checkCount('the version in stored', stored.version, 0);
   const writer = { ...code, version: stored.version };
-  return { stored: kind.stored(writer, stored.state), rows: writesOf(kind, key, writer, stored.rows) };
+  return { stored: type.stored(writer, stored.state), rows: writesOf(type, key, writer, stored.rows) };
 }
 
-function writesOf(kind: Kind, key: string, writer: Code, collections = {}): Write[][] {
+function writesOf(type: ObjectType, key: string, writer: Code, collections = {}): Write[][] {
   return Object.entries<Iterable<readonly unknown[]> | undefined>(collections).map(([name, rows = []]) => {
-    const codec = new RowCodec(kind, key, name, writer);
+    const codec = new RowCodec(type, key, name, writer);
     return Array.from(rows, ([each, value]) => [codec.storedKey(each), codec.storedValue(value)] as const);
   });
 }

@@ -1,7 +1,7 @@
 /** The inner calls and steps of an ordinary method in `testObject`. Nothing interrupts or retries it, so it has no journal. */
 import { pack } from '../common/packing.js';
 import { unwrap } from '../objects/model/answer.js';
-import type { Kind } from '../objects/model/definition.js';
+import type { ObjectType } from '../objects/model/definition.js';
 import { CallFailed } from '../objects/model/errors.js';
 import { seriesId } from '../objects/model/origin.js';
 import type { InnerCall, InnerCalls, InnerStep, Run } from '../objects/run/run.js';
@@ -19,16 +19,16 @@ export class DirectCalls implements InnerCalls {
     const packed = pack(codec, { ...origin, id: this.#nextId(address, method) });
     const reply = await client.request({ key, call, origin: packed, trace });
     if (reply instanceof CallFailed) throw reply;
-    return unwrap(codec, reply.answer, client.kind.errors);
+    return unwrap(codec, reply.answer, client.type.errors);
   }
 
-  read(_kind: Kind, _key: string, read: () => Promise<unknown>): Promise<unknown> {
+  read(_kind: ObjectType, _key: string, read: () => Promise<unknown>): Promise<unknown> {
     return read();
   }
 
   async step({ name, act }: InnerStep): Promise<unknown> {
     const id = this.#nextId('', name);
-    const { env, errors } = this.run.runner.kind;
+    const { env, errors } = this.run.runner.type;
     // as in a domain, the action begins after the method's present turn
     await this.run.confirmed();
     return unwrap(env.codec, (await act(id)).answer, errors);

@@ -2,10 +2,10 @@
 import { invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
 import { errorAnswer } from '../objects/model/answer.js';
-import type { Code, Kind } from '../objects/model/definition.js';
+import type { Code, ObjectType } from '../objects/model/definition.js';
 import { entryAt, positionsIn } from '../objects/replica/index-entries.js';
 import { indexQueryOf, pageOf } from '../objects/indexes/handle.js';
-import type { Schema } from '../objects/model/index-functions.js';
+import type { IndexFunctions } from '../objects/model/index-functions.js';
 import type { IndexRange, ObjectIndex } from '../objects/model/index-types.js';
 import type { Hit, IndexQuery } from '../objects/client/query-wire.js';
 import type { Effect } from '../objects/replica/records/shard.js';
@@ -18,7 +18,7 @@ import { effectsOn, type Intents, type Party } from './object-transaction.js';
 /** One of them. */
 export interface Peer {
   readonly key: string;
-  readonly kind: Kind;
+  readonly type: ObjectType;
   readonly party: Party;
   /** What the test gets. */
   readonly shown: { readonly ref: unknown };
@@ -44,12 +44,12 @@ export class Peers {
   }
 
   /** As in a domain, it shows only what has committed. */
-  index(kind: Kind, name: string): ObjectIndex<unknown, unknown> {
+  index(type: ObjectType, name: string): ObjectIndex<unknown, unknown> {
     const list = async (range?: IndexRange<unknown>) => {
-      const query = indexQueryOf(kind, name, 'list', range);
+      const query = indexQueryOf(type, name, 'list', range);
       const hits = this.#hits(query);
       const found = { hits: hits.slice(0, query.limit), hasMore: hits.length > query.limit, count: hits.length };
-      return pageOf(kind, found, query, range?.cursors);
+      return pageOf(type, found, query, range?.cursors);
     };
     return {
       list,
@@ -57,7 +57,7 @@ export class Peers {
         if (key === undefined) throw invalid(`the key to get from the index '${name}'`, 'defined', key);
         return (await list({ from: key, to: key, limit: 1 })).items[0];
       },
-      count: async (range) => this.#hits(indexQueryOf(kind, name, 'count', range)).length,
+      count: async (range) => this.#hits(indexQueryOf(type, name, 'count', range)).length,
       watch() {
         throw new Misused(`testObject cannot watch the index '${name}': use a testDomain`);
       },
@@ -73,7 +73,7 @@ export class Peers {
       const index = this.#schema(own).unique.find(({ start }) => position.startsWith(start));
       const has = (peer: Peer, after: Intents = []): boolean => this.#positions(peer, after).includes(position);
       if (index && others.some((peer) => has(peer, intents) && !(has(peer) && has(own))))
-        return { answer: errorAnswer(own.kind.env.codec, new NotUnique(index.name, shownAt(position))), effects: [] };
+        return { answer: errorAnswer(own.type.env.codec, new NotUnique(index.name, shownAt(position))), effects: [] };
     }
     return undefined;
   }
@@ -90,7 +90,7 @@ export class Peers {
     return positionsIn(this.#schema(peer).listingOf(peer.key, peer.stored(effectsOn(peer.party, intents))));
   }
 
-  #schema({ kind }: Peer): Schema {
-    return kind.schemas.get(this.code.version ?? 0) as Schema;
+  #schema({ type }: Peer): IndexFunctions {
+    return type.indexFunctions.get(this.code.version ?? 0) as IndexFunctions;
   }
 }

@@ -28,12 +28,14 @@ export class TakenValues {
 
   /** The outcome of a run, or its refusal if it gains one of them (rule UQ1). */
   judge(run: Run, outcome: Outcome): Outcome {
-    const schema = run.runner.kind.schemas.get(run.runner.version);
-    if (!schema || this.#positions.size === 0) return outcome;
-    const gained = outcome.effects.flatMap((each) => (each.kind === 'state' ? gainedBy(schema, run, each.data) : []));
+    const functions = run.runner.type.indexFunctions.get(run.runner.version);
+    if (!functions || this.#positions.size === 0) return outcome;
+    const gained = outcome.effects.flatMap((each) =>
+      each.kind === 'state' ? gainedBy(functions, run, each.data) : [],
+    );
     const value = gained.find(({ position }) => this.#positions.has(position));
     if (!value) return outcome;
     const error = new NotUnique(value.index.name, shownAt(value.position));
-    return { answer: errorAnswer(run.runner.kind.env.codec, error), effects: [] };
+    return { answer: errorAnswer(run.runner.type.env.codec, error), effects: [] };
   }
 }

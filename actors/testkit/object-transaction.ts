@@ -6,7 +6,7 @@
 import { InvalidOption } from '../api/index.js';
 import { isError } from '../objects/model/answer.js';
 import { LooseEnds } from '../objects/run/loose-ends.js';
-import type { Kind } from '../objects/model/definition.js';
+import type { ObjectType } from '../objects/model/definition.js';
 import type { Effect } from '../objects/replica/records/shard.js';
 import type { InnerCall, InnerCalls, InnerStep, Outcome, Run } from '../objects/run/run.js';
 import type { Turn, Turns } from './object-turns.js';
@@ -101,7 +101,7 @@ export class Branch implements InnerCalls {
     private readonly attempt: Attempt,
     public intents: Intents,
   ) {
-    this.looseEnds = new LooseEnds(run.runner.kind.env);
+    this.looseEnds = new LooseEnds(run.runner.type.env);
   }
 
   /** Calls another object under test. Each attempt gives that call the same id. */
@@ -129,11 +129,11 @@ export class Branch implements InnerCalls {
   }
 
   call({ client, key }: InnerCall): never {
-    const what = `${this.run.title} cannot commit together with ${client.kind.title(key)}, which is in a domain`;
+    const what = `${this.run.title} cannot commit together with ${client.type.title(key)}, which is in a domain`;
     throw new InvalidOption(`${what}: make both by testObject, or spawn both in a testDomain`);
   }
 
-  read(_kind: Kind, _key: string, read: () => Promise<unknown>): Promise<unknown> {
+  read(_kind: ObjectType, _key: string, read: () => Promise<unknown>): Promise<unknown> {
     return read();
   }
 

@@ -63,7 +63,7 @@ export class World implements Directory {
     return {
       of: (key: string) => this.peerAt(definition, key).shown.ref,
       // any object's kind has the indexes, and this one joins no list
-      index: (name: string) => peers.index(this.make(this, peers, '', {}).kind, name),
+      index: (name: string) => peers.index(this.make(this, peers, '', {}).type, name),
       count: async () => peers.keys().length,
       async *keys(prefix = '') {
         yield* peers.keys().filter((key) => key.startsWith(prefix));
@@ -81,7 +81,7 @@ export class World implements Directory {
     const peers = this.#peersOf(definition);
     checkOptions('replace', methods, Object.keys(definition.methods));
     peers.code = { ...peers.code, methods: { ...peers.code.methods, ...methods } };
-    for (const { kind } of peers.byKey.values()) kind.load(peers.code, kind.limits);
+    for (const { type } of peers.byKey.values()) type.load(peers.code, type.limits);
   }
 
   /** Keeps a committed send for {@link deliver}, if its target is here. */

@@ -10,7 +10,7 @@ import { encodeKey } from '../objects/model/row-keys.js';
 import { under } from '../objects/replica/rows/areas.js';
 import { ObjectItems } from '../objects/replica/rows/object-items.js';
 import { RowCodec } from '../objects/replica/rows/row-codec.js';
-import { type Code, Kind } from '../objects/model/definition.js';
+import { type Code, ObjectType } from '../objects/model/definition.js';
 import { CallFailed } from '../objects/model/errors.js';
 import { existence } from '../objects/model/exists.js';
 import type { Unfilled } from '../objects/model/inference.js';
@@ -98,9 +98,9 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     soon: setImmediate,
     warn,
   };
-  const kind = new Kind(site, 'objects').load(definition, options);
+  const type = new ObjectType(site, 'objects').load(definition, options);
   const runner: Runner = {
-    kind,
+    type,
     version: definition.version ?? 0,
     runs: new Set(),
     directory: world,
@@ -112,14 +112,14 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     confirmed: () => Promise.resolve(true),
     addressOf: (to, message) => ({ group: String(world.placeOf(to)), message }),
   };
-  const taken = new TakenValues(kind.schemas.get(runner.version)?.unique ?? [], options.taken);
+  const taken = new TakenValues(type.indexFunctions.get(runner.version)?.unique ?? [], options.taken);
   const ctx = { key, shared: emptyShared(), stamp: () => ++ids, remove() {}, send() {} };
-  const beginning = beginningOf(kind, key, options);
+  const beginning = beginningOf(type, key, options);
   let { stored } = beginning;
   const items = new ObjectItems(new MemoryRows(ctx.shared), key);
   for (const writes of beginning.rows) commit(codec, stored, [{ kind: 'items', revision: '', writes }], ctx as never);
   const rowsOf = (name: string): unknown[] =>
-    new RowCodec(kind, key, name).rowsIn({ items: [...items.range(under(encodeKey(name)))], isCut: false });
+    new RowCodec(type, key, name).rowsIn({ items: [...items.range(under(encodeKey(name)))], isCut: false });
 
   const storedAfter = (effects: readonly Effect[] = []): Packed | undefined => {
     const last = effects.findLast((effect) => effect.kind === 'state' || effect.kind === 'remove');
@@ -159,18 +159,18 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
   };
   /** `first` commits with the method. */
   const run = async (turn: Turn, method: string, begin: Begin, first: Effect[] = []): Promise<Outcome> => {
-    if (definition.atomic?.includes(kind.names.present(method))) return transact(party, turn, begin, first);
+    if (definition.atomic?.includes(type.names.present(method))) return transact(party, turn, begin, first);
     const outcome = await begin([], (each) => new DirectCalls(each));
     const refusal = party.refusalOf([{ party, effects: outcome.effects }]);
     if (refusal) return refusal;
     if (!isError(outcome.answer)) party.commit([...first, ...outcome.effects]);
     return outcome;
   };
-  const resultOf = ({ answer }: Outcome): unknown => unwrap(codec, answer, kind.errors);
+  const resultOf = ({ answer }: Outcome): unknown => unwrap(codec, answer, type.errors);
   /** The calls that wait for this one, and itself. */
   const chainTo = (method: string, from?: Run): NonNullable<Origin['chain']> => {
     const callers = from?.isOpen ? (from.origin.chain ?? []) : [];
-    const chain = [...callers, [address, `${kind.title(key)}.${method}`] as const];
+    const chain = [...callers, [address, `${type.title(key)}.${method}`] as const];
     const cycle = chain.slice(chain.findIndex(([each]) => each === address)).map(([, title]) => title);
     // a test that wires its objects by hand may call back without awaiting that
     if (cycle.length === 1 || !(from?.isAtomic || world.hasNamed)) return chain;
@@ -192,14 +192,14 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     now = end;
   };
   const call = (name: string, args: readonly unknown[], caller: Caller = {}): Promise<unknown> => {
-    const reader = new ProgressReader(kind, caller);
+    const reader = new ProgressReader(type, caller);
     const from = scopeOfCalls()?.run;
     // as in a domain, a method gets no values of its inner calls
     if (from) reader.miss();
     const start = async (): Promise<unknown> => {
       const origin = {
         keep: 0,
-        user: plainUser(kind, caller.user),
+        user: plainUser(type, caller.user),
         mode: modeIn(scopes.getStore()),
         chain: chainTo(name, from),
       };
@@ -223,7 +223,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
   const read = async (f: (state: unknown) => unknown): Promise<unknown> => {
     const from = scopeOfCalls()?.run;
     const effects = from?.isOpen && from.inner instanceof Branch ? await promiseFor(from, from.inner.look(party)) : [];
-    return f(kind.stateIn(storedAfter(effects), key));
+    return f(type.stateIn(storedAfter(effects), key));
   };
   const exists = async (): Promise<boolean> => {
     const from = scopeOfCalls()?.run;
@@ -252,23 +252,23 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
       return stored !== undefined;
     },
     get state() {
-      return kind.stateIn(stored, key);
+      return type.stateIn(stored, key);
     },
     get collections() {
       return Object.fromEntries(Object.keys(definition.collections ?? {}).map((name) => [name, rowsOf(name)])) as never;
     },
     get indexes() {
-      const all = stored === undefined ? [] : (kind.schemas.get(runner.version)?.indexes ?? []);
-      const keys = all.map(({ name, by }) => [name, by(kind.stateIn(stored, key), { key })]);
+      const all = stored === undefined ? [] : (type.indexFunctions.get(runner.version)?.indexes ?? []);
+      const keys = all.map(({ name, by }) => [name, by(type.stateIn(stored, key), { key })]);
       return Object.fromEntries(keys.filter(([, found]) => found !== undefined)) as never;
     },
     get timers() {
       return timers().map(([slot, { at, call }]) => {
         const [method, ...args] = unpack(codec, call) as [string, ...unknown[]];
-        const message = [kind.names.present(method), ...args];
+        const message = [type.names.present(method), ...args];
         return { name: typeof slot === 'string' ? slot : null, dueIn: at - now, message };
       });
     },
   };
-  return { key, kind, party, shown, stored: storedAfter, letterOf };
+  return { key, type, party, shown, stored: storedAfter, letterOf };
 }

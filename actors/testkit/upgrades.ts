@@ -19,8 +19,8 @@ interface Site {
 /** Runs `upgrade` for each stored state and row of an earlier version. Rejects with the first failure, which names its key. */
 export async function tryUpgrades(domain: Site): Promise<void> {
   const layers = domain.nodes.flatMap(({ system }) => layersOf(system));
-  for (const layer of new Map(layers.map((each) => [each.kind.name, each])).values()) {
-    const { version = 0, collections = {} } = layer.kind.versions[0] as Code;
+  for (const layer of new Map(layers.map((each) => [each.type.name, each])).values()) {
+    const { version = 0, collections = {} } = layer.type.versions[0] as Code;
     if (version === 0) continue;
     const keys: string[] = [];
     await domain.until(collect(layer.actors.keys(), keys));
@@ -44,8 +44,8 @@ async function readState({ actors }: ObjectLayer, key: string): Promise<void> {
   }
 }
 
-async function readRows({ kind, port }: ObjectLayer, key: string, name: string): Promise<void> {
-  const codec = new RowCodec(kind, key, name);
+async function readRows({ type, port }: ObjectLayer, key: string, name: string): Promise<void> {
+  const codec = new RowCodec(type, key, name);
   let after: RowKey | undefined;
   do {
     const page = (await firstValueFrom(port.watch(key, JSON.stringify(queryOf(name, { after }))))) as Page | undefined;

@@ -4,7 +4,7 @@ import { asCursor } from './event-cursors.js';
 import type { Listener } from '../model/event-types.js';
 
 /** A listener, and how far it has come. */
-export class Seat {
+export class ListenerPosition {
   /** It has had all up to here. Undefined for a new listener without `after`. */
   cursor: string | undefined;
   hasStarted = false;

@@ -8,11 +8,11 @@ import { type Packed, unpack } from '../../common/packing.js';
 import { must } from '../model/assert.js';
 import type { Emitted } from '../model/types.js';
 import type { Cursors } from './event-cursors.js';
-import { Seat } from './listener-position.js';
+import { ListenerPosition } from './listener-position.js';
 import type { Listener, Listening } from '../model/event-types.js';
 
 /** An unbroken stretch of the subscription. */
-export interface Stretch {
+export interface CountRange {
   readonly cursors: Cursors;
   /** The count up to which this process has had the key's events. */
   reached(): number;
@@ -22,7 +22,7 @@ export interface Stretch {
 
 /** A recall under way: the counts of those who await it, and the events so far. */
 interface Recalling {
-  readonly seats: Map<Seat, number>;
+  readonly seats: Map<ListenerPosition, number>;
   readonly past: { readonly count: number; readonly event: Packed; item?: Emitted<unknown> }[];
 }
 
@@ -30,10 +30,10 @@ const gap = Object.freeze({ kind: 'gap' });
 
 /** The listeners of one key. */
 export class Listeners {
-  readonly #live = new Set<Seat>();
-  readonly #waiting = new Set<Seat>();
+  readonly #live = new Set<ListenerPosition>();
+  readonly #waiting = new Set<ListenerPosition>();
   #recalling: Recalling | undefined;
-  #stretch: Stretch | undefined;
+  #stretch: CountRange | undefined;
   /** The key has had no event between this count and the one that is reached. */
   #quietSince = 0;
   /** True while only some live listeners have had an event. */
@@ -50,7 +50,7 @@ export class Listeners {
   }
 
   add(listener: Listener<unknown>): Listening {
-    const seat: Seat = new Seat(listener, () => this.#remove(seat));
+    const seat: ListenerPosition = new ListenerPosition(listener, () => this.#remove(seat));
     const cursorOf = (): string | undefined => this.#cursorOf(seat);
     this.#waiting.add(seat);
     queueMicrotask(() => this.#place([seat]));
@@ -63,7 +63,7 @@ export class Listeners {
   }
 
   /** The subscription is live from here on. */
-  resume(stretch: Stretch): void {
+  resume(stretch: CountRange): void {
     this.#stretch = stretch;
     this.#quietSince = stretch.reached();
     this.#place([...this.#waiting]);
@@ -118,11 +118,11 @@ export class Listeners {
   }
 
   /** Admits those of these waiting listeners for which this process knows enough, and asks for the others. */
-  #place(seats: readonly Seat[]): void {
+  #place(seats: readonly ListenerPosition[]): void {
     const stretch = this.#stretch;
     if (!stretch) return;
     const reached = stretch.reached();
-    const unknown = new Map<Seat, number>();
+    const unknown = new Map<ListenerPosition, number>();
     for (const seat of seats) {
       if (!this.#waiting.has(seat)) continue;
       const from = seat.cursor === undefined ? reached : stretch.cursors.countIn(seat.cursor);
@@ -133,7 +133,7 @@ export class Listeners {
     if (unknown.size > 0 && !this.#recalling && !this.isIdle && this.#stretch) this.#recall(unknown, stretch);
   }
 
-  #recall(seats: Recalling['seats'], stretch: Stretch): void {
+  #recall(seats: Recalling['seats'], stretch: CountRange): void {
     let lowest = Infinity;
     let highest = 0;
     for (const count of seats.values()) {
@@ -145,7 +145,7 @@ export class Listeners {
   }
 
   /** Makes a listener live, after the events that it has missed. If those are not known, it gets a gap. */
-  #admit(seat: Seat, stretch: Stretch, missed: Recalling['past'] | undefined): void {
+  #admit(seat: ListenerPosition, stretch: CountRange, missed: Recalling['past'] | undefined): void {
     const present = stretch.cursors.at(stretch.reached());
     seat.start(present);
     if (!missed) seat.next(gap, present);
@@ -157,7 +157,7 @@ export class Listeners {
     if (this.#waiting.delete(seat)) this.#live.add(seat);
   }
 
-  #remove(seat: Seat): void {
+  #remove(seat: ListenerPosition): void {
     seat.cursor = this.#cursorOf(seat);
     this.#live.delete(seat);
     this.#waiting.delete(seat);
@@ -165,7 +165,7 @@ export class Listeners {
     this.onLeave();
   }
 
-  #cursorOf(seat: Seat): string | undefined {
+  #cursorOf(seat: ListenerPosition): string | undefined {
     const stretch = this.#stretch;
     return stretch && this.#live.has(seat) && !this.#isTelling ? stretch.cursors.at(stretch.reached()) : seat.cursor;
   }

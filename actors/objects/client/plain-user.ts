@@ -6,7 +6,7 @@
 import { EventEmitter } from 'node:events';
 import { types } from 'node:util';
 import { type Codec, NotEncodable } from '../../api/index.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import type { User } from '../model/types.js';
 
 /** Relations may lead through a whole database. A copy has as many whole levels as these limits allow. */
@@ -22,7 +22,7 @@ type Shape =
   | { readonly kind: 'fields' | 'list' | 'set' | 'map'; readonly parts: readonly (readonly [unknown, unknown])[] };
 
 /** The user as a method gets it. */
-export function plainUser({ env, name }: Kind, user: User | undefined): User | undefined {
+export function plainUser({ env, name }: ObjectType, user: User | undefined): User | undefined {
   if (user === undefined || canTravel(env.codec, user)) return user;
   const copier = new Copier(env.codec, user);
   let best = copier.copy(1);

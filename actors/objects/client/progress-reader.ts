@@ -7,7 +7,7 @@
 import { Scope } from '../../common/async-context.js';
 import { type Packed, unpack } from '../../common/packing.js';
 import { stackOf, thrownOf } from '../../common/thrown.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import type { Caller, Progress } from '../model/types.js';
 import { Backlog } from './backlog.js';
 import { beginning, type Cursor, cursorIn, textOf } from './progress-cursor.js';
@@ -28,7 +28,7 @@ export class ProgressReader {
   #waiting: (() => void)[] | undefined;
 
   constructor(
-    private readonly kind: Kind,
+    private readonly type: ObjectType,
     caller: Caller | undefined,
   ) {
     this.#cursor = cursorIn(caller?.progressAfter);
@@ -91,11 +91,11 @@ export class ProgressReader {
   }
 
   #itemOf(value: Packed | undefined): Progress<unknown> {
-    return value === undefined ? { kind: 'gap' } : { kind: 'value', value: unpack(this.kind.env.codec, value) };
+    return value === undefined ? { kind: 'gap' } : { kind: 'value', value: unpack(this.type.env.codec, value) };
   }
 
   #tell(item: Progress<unknown>): void {
-    const { env, name } = this.kind;
+    const { env, name } = this.type;
     try {
       this.#context?.runInAsyncScope(() => this.#onProgress?.call(undefined, item, textOf(this.#cursor)));
     } catch (error) {

@@ -3,12 +3,12 @@ import type { FullEnvironment } from '../../api/index.js';
 import type { Connection } from '../../sharding/index.js';
 import { unpack } from '../../common/packing.js';
 import { encode } from './wire.js';
-import type { Finding, IndexMessage, Question } from './query-wire.js';
+import type { QueryReply, IndexMessage, GroupQuery } from './query-wire.js';
 
 /** Who has a question. */
 export interface Asker {
-  readonly question: Question;
-  onFinding(finding: Finding): void;
+  readonly question: GroupQuery;
+  onReply(finding: QueryReply): void;
   /** The finding of a `watch` may no longer be true. */
   onStale(): void;
   /** No coordinator will come. Without a fault, this process has left. */
@@ -16,7 +16,7 @@ export interface Asker {
 }
 
 /** It sends the unanswered ones to each new coordinator. */
-export class Questions {
+export class QueryClient {
   readonly #unanswered = new Map<number, Asker>();
   readonly #live = new Map<number, Asker>();
   #last = 0;
@@ -50,7 +50,7 @@ export class Questions {
 
   take({ number, data }: IndexMessage): void {
     if (data === undefined) this.#stale(number);
-    else this.#answer(number, unpack(this.env.codec, data) as Finding);
+    else this.#answer(number, unpack(this.env.codec, data) as QueryReply);
   }
 
   end(error: Error, isFault: boolean): void {
@@ -58,15 +58,15 @@ export class Questions {
       if (this.#unanswered.delete(number)) asker.onEnd(error, isFault);
   }
 
-  #send(number: number, question: Question | undefined): void {
+  #send(number: number, question: GroupQuery | undefined): void {
     this.connection?.send(encode({ kind: 'index', number, data: question && JSON.stringify(question) }));
   }
 
-  #answer(number: number, finding: Finding): void {
+  #answer(number: number, finding: QueryReply): void {
     const asker = this.#unanswered.get(number);
     this.#unanswered.delete(number);
     if (asker?.question.verb === 'watch' && finding.kind === 'found') this.#live.set(number, asker);
-    asker?.onFinding(finding);
+    asker?.onReply(finding);
   }
 
   #stale(number: number): void {

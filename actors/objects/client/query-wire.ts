@@ -18,7 +18,7 @@ export interface IndexQuery extends Query {
 }
 
 /** A query for the shards from `first` on and below `end`. It travels as JSON, since a bound may be ill-formed text. */
-export interface Question extends IndexQuery {
+export interface GroupQuery extends IndexQuery {
   readonly first: number;
   readonly end: number;
 }
@@ -35,7 +35,7 @@ export interface Found {
 }
 
 /** With `split`, the group ends at that shard. With `later`, the index cannot answer yet. `why` follows the index's title. */
-export type Finding =
+export type QueryReply =
   | ({ readonly kind: 'found'; readonly stamp: string } & Found)
   | { readonly kind: 'split'; readonly at: number }
   | { readonly kind: 'later' | 'too-large' | 'unavailable' | 'unknown'; readonly why: string };

@@ -3,11 +3,11 @@ import { type FullEnvironment, GroupRefused, RequestRefused, ShardLost } from '.
 import type { Connection, FullPort } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
 import { assertNever } from '../model/assert.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import { Subscriptions } from './subscriptions.js';
 import type { FromFeed } from './event-wire.js';
-import { Questions } from './query-client.js';
+import { QueryClient } from './query-client.js';
 import type { ProgressReader } from './progress-reader.js';
 import type { EffectOf } from '../replica/records/shard.js';
 import { decodeToClient, encode, notToOverhear, type Reply, type ToClient } from './wire.js';
@@ -59,18 +59,18 @@ export class ShardClient {
   /** The answers that have come over the connection. */
   #had = 0;
   #connection: Connection | undefined;
-  #questions: Questions | undefined;
+  #queries: QueryClient | undefined;
   #cancelAlarm: (() => void) | undefined;
   #idle: { readonly last: number; readonly resolve: () => void } | undefined;
 
   constructor(
     readonly env: FullEnvironment,
-    readonly kind: Kind,
+    readonly type: ObjectType,
     readonly port: FullPort,
     private readonly shard: number,
     private readonly counter: CallCounter,
   ) {
-    this.subscriptions = new Subscriptions(kind);
+    this.subscriptions = new Subscriptions(type);
     this.dial = port.dialer(
       shard,
       (connection) => this.#use(connection),
@@ -79,9 +79,9 @@ export class ShardClient {
   }
 
   /** Made at their first use. */
-  get questions(): Questions {
-    this.#questions ??= new Questions(this.env, this.dial, this.#connection);
-    return this.#questions;
+  get queries(): QueryClient {
+    this.#queries ??= new QueryClient(this.env, this.dial, this.#connection);
+    return this.#queries;
   }
 
   /** The key of the oldest open call. */
@@ -97,7 +97,7 @@ export class ShardClient {
 
   /** Makes a call. Calls `reject` only if no coordinator has answered. */
   begin(request: Request, resolve: OpenCall['resolve'], reject: OpenCall['reject']): void {
-    const until = this.env.elapsed() + this.kind.limits.timeout;
+    const until = this.env.elapsed() + this.type.limits.timeout;
     const open = { request, until, resolve, reject, sentBy: undefined, timesSent: 0, reply: undefined };
     this.counter.last += 1;
     const number = this.counter.last;
@@ -158,7 +158,7 @@ export class ShardClient {
         had: this.#had,
         key,
         call,
-        timeout: this.kind.limits.timeout,
+        timeout: this.type.limits.timeout,
         timesSent: open.timesSent,
         overhears: this.#overhears,
         origin,
@@ -175,11 +175,11 @@ export class ShardClient {
       this.#full.clear();
       this.#connection = undefined;
       this.subscriptions.use(undefined);
-      this.#questions?.use(undefined);
+      this.#queries?.use(undefined);
     };
     connection.onMessage = (cells) => this.#take(decodeToClient(cells));
     this.subscriptions.use(connection);
-    this.#questions?.use(connection);
+    this.#queries?.use(connection);
     this.#setAlarm();
     for (const [number, open] of this.#open) {
       if (open.reply) continue;
@@ -199,7 +199,7 @@ export class ShardClient {
       case 'progress':
         return this.#open.get(message.number)?.request.reader?.take(message.cursor, message.value);
       case 'index':
-        return this.questions.take(message);
+        return this.queries.take(message);
       case 'roll-call':
         return this.#tellOpenCalls();
       case 'full':
@@ -234,7 +234,7 @@ export class ShardClient {
     this.port.whenWatched(open.request.key, () => this.#end(number, open));
   }
 
-  #setAlarm(millis = this.kind.limits.timeout): void {
+  #setAlarm(millis = this.type.limits.timeout): void {
     this.#cancelAlarm ??= this.env.after(millis, () => this.#expire());
   }
 
@@ -256,7 +256,7 @@ export class ShardClient {
     this.#cancelAlarm = undefined;
     for (const [number, open] of this.#open) this.#end(number, open, error);
     this.subscriptions.end(isFault(error) ? error : undefined);
-    this.#questions?.end(error, isFault(error));
+    this.#queries?.end(error, isFault(error));
     // the shard may come back with this node's answers, and keeps them until it hears from it
     if (error instanceof ShardLost || isOfClosedShard(error)) this.#setAlarm();
   }
@@ -270,10 +270,10 @@ export class ShardClient {
     if (reply) return resolve(reply);
     const late = this.#connection ? 'its coordinator has not answered' : 'its shard has had no coordinator';
     const remedy = request.reader?.after ? 'the whole stream counts, so raise timeout, or see explain' : 'see explain';
-    const why = cause?.message ?? `${late} within ${this.kind.limits.timeout} ms: ${remedy}`;
+    const why = cause?.message ?? `${late} within ${this.type.limits.timeout} ms: ${remedy}`;
     const isUnknown = sentBy !== undefined || request.isRepeated === true;
     const outcome = isUnknown ? 'has an unknown outcome' : 'was not made';
-    const text = `a call of ${this.kind.title(request.key)} ${outcome}: ${why}`;
+    const text = `a call of ${this.type.title(request.key)} ${outcome}: ${why}`;
     reject(new CallFailed(cause ? 'unavailable' : 'timeout', text, isUnknown, cause && { cause }));
   }
 }

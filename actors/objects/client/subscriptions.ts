@@ -3,7 +3,7 @@ import type { Subscriber } from 'rxjs';
 import type { Connection } from '../../sharding/index.js';
 import { type Packed, unpack } from '../../common/packing.js';
 import { assertNever } from '../model/assert.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import type { Emitted } from '../model/types.js';
 import { Cursors } from './event-cursors.js';
 import { Listeners } from './listeners.js';
@@ -26,7 +26,7 @@ export class Subscriptions {
   /** All live keys have come this far. */
   #count = 0;
 
-  constructor(private readonly kind: Kind) {}
+  constructor(private readonly type: ObjectType) {}
 
   /** True if nobody subscribes. */
   get isEmpty(): boolean {
@@ -95,7 +95,7 @@ export class Subscriptions {
     const subscribers = [...audience.subscribers];
     audience.count = count;
     audience.listeners.takeEvent(count, event);
-    for (const each of subscribers) each.next({ kind: 'event', event: unpack(this.kind.env.codec, event) });
+    for (const each of subscribers) each.next({ kind: 'event', event: unpack(this.type.env.codec, event) });
   }
 
   #takeGap(audience: Audience, count: number): void {
@@ -113,7 +113,7 @@ export class Subscriptions {
     audience.count = count;
     audience.isLive = true;
     audience.listeners.resume({
-      cursors: new Cursors(this.kind.name, key, epoch),
+      cursors: new Cursors(this.type.name, key, epoch),
       reached: () => this.#reachedBy(audience),
       recall,
     });
@@ -127,7 +127,7 @@ export class Subscriptions {
   #audienceOf(key: string): Audience {
     const known = this.#audiences.get(key);
     if (known) return known;
-    const listeners = new Listeners(this.kind.env.codec, () => this.#dropIfEmpty(audience));
+    const listeners = new Listeners(this.type.env.codec, () => this.#dropIfEmpty(audience));
     const audience: Audience = { key, subscribers: new Set(), listeners, count: undefined, isLive: false };
     this.#audiences.set(key, audience);
     this.#request(audience);

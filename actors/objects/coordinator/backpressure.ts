@@ -8,7 +8,7 @@
 import type { Connection } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
 import { encode } from '../client/wire.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import type { ObjectTerm } from '../replica/codec.js';
 import type { Rows } from '../replica/rows/rows.js';
 import { methodOf, type Run, whyFull } from '../run/run.js';
@@ -32,7 +32,7 @@ export interface Obstacle {
 }
 
 /** True if so many sends more than `inboxMax` wait for a key. False while the size of a short inbox has to be fetched. */
-export function isFull({ limits }: Kind, rows: Rows, key: string, reserve = 0): boolean {
+export function isFull({ limits }: ObjectType, rows: Rows, key: string, reserve = 0): boolean {
   const most = limits.inboxMax + reserve;
   const size = rows.inboxSizes.sizeOf(key);
   if (size > 0 || most > (rows.hiddenSendsMax ?? 0)) return size >= most;
@@ -47,7 +47,7 @@ export class Backpressure {
   readonly #clients = new Set<Connection>();
 
   constructor(
-    private readonly kind: Kind,
+    private readonly type: ObjectType,
     private readonly term: ObjectTerm,
     private readonly rows: Rows,
   ) {
@@ -74,7 +74,7 @@ export class Backpressure {
   /** Call it when a key's inbox may have changed. True if senders wait for it from now on. */
   check(key: string): boolean {
     if (this.#full.size + this.rows.derived.totals.inboxes.count === 0) return false;
-    const is = isFull(this.kind, this.rows, key);
+    const is = isFull(this.type, this.rows, key);
     if (is === this.#full.has(key)) return false;
     if (is && this.#full.size >= toldMax && this.rows.inboxSizes.sizeOf(key) === 0) return false;
     if (is) this.#full.set(key, new Map());
@@ -85,10 +85,10 @@ export class Backpressure {
 
   /** Why a call from outside may not begin. Undefined if it may. */
   whyRefused(key: string, call: Packed): string | undefined {
-    const { env, limits } = this.kind;
+    const { env, limits } = this.type;
     const fedAt = this.#full.get(key)?.get(methodOf(env.codec, call));
     if (fedAt === undefined) return undefined;
-    const hasRoom = !isFull(this.kind, this.rows, key, Math.min(limits.inboxMax, inboxReserve / 2));
+    const hasRoom = !isFull(this.type, this.rows, key, Math.min(limits.inboxMax, inboxReserve / 2));
     if (hasRoom && env.elapsed() >= fedAt + feedMillis) return undefined;
     return `${limits.inboxMax} sends wait; try again later, or raise inboxMax`;
   }
@@ -98,16 +98,16 @@ export class Backpressure {
     const { key, origin, effects, targets = [] } = run;
     const { backlog } = this.term;
     if (this.hasTooManyTimers(run))
-      return { why: `it may have ${this.kind.limits.inboxMax} timers; raise inboxMax`, waits: false };
+      return { why: `it may have ${this.type.limits.inboxMax} timers; raise inboxMax`, waits: false };
     if (!effects.some(({ kind }) => kind === 'send')) return undefined;
     const isCall = !origin.root;
     // a key that other objects may wait for does not wait itself, so no cycle stands still
-    const isWanted = isAwaited || isFull(this.kind, this.rows, key);
+    const isWanted = isAwaited || isFull(this.type, this.rows, key);
     if (backlog >= backlogHigh[isCall && !isAwaited ? 'calls' : 'letters'])
       return { why: 'its shard has too many unconfirmed sends', waits: isCall && hasTime && !isWanted };
     const why = targets.map((target) => target[whyFull]?.()).find(Boolean);
     if (why === undefined) return undefined;
-    if (isCall) this.#full.get(key)?.set(this.kind.names.stored(run.method), this.kind.env.elapsed());
+    if (isCall) this.#full.get(key)?.set(this.type.names.stored(run.method), this.type.env.elapsed());
     return !isWanted && (isCall || hasTime) ? { why, waits: hasTime } : undefined;
   }
 
@@ -118,6 +118,6 @@ export class Backpressure {
     const { timers } = this.rows;
     const added = effects.filter((effect) => effect.kind === 'after' && !timers.get(key, effect.name ?? '')).length;
     // a timer may always set its successor
-    return added > (origin.isTimer ? 1 : 0) && added + timers.sizeOf(key) > this.kind.limits.inboxMax;
+    return added > (origin.isTimer ? 1 : 0) && added + timers.sizeOf(key) > this.type.limits.inboxMax;
   }
 }

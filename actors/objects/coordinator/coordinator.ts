@@ -9,20 +9,20 @@ import type { FullEnvironment } from '../../api/index.js';
 import type { FullPort } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
 import { assert, must } from '../model/assert.js';
-import type { Report } from '../transactions/report.js';
+import type { TransactionReport } from '../transactions/report.js';
 import type { ShardClient } from '../client/shard-client.js';
 import { ObjectItems } from '../replica/rows/object-items.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import { type Catalog, listingIn } from '../replica/index-entries.js';
 import type { IndexSet } from '../indexes/index-set.js';
-import type { Tally } from '../indexes/metrics.js';
+import type { IndexMetrics } from '../indexes/metrics.js';
 import type { Found, IndexQuery } from '../client/query-wire.js';
-import type { Place } from '../replica/records/journals.js';
+import type { CallTarget } from '../replica/records/journals.js';
 import type { Slots } from '../serving/slots.js';
 import type { Notices } from '../model/notices.js';
 import type { Quota } from './quota.js';
-import type { Room } from '../serving/receipt-budget.js';
+import type { ReceiptBudget } from '../serving/receipt-budget.js';
 import { encodeEffect, type ObjectTerm } from '../replica/codec.js';
 import { type Effect, weightOf } from '../replica/records/shard.js';
 import type { Later, Rows, RowStore } from '../replica/rows/rows.js';
@@ -30,20 +30,20 @@ import { failure, type Outcome, type Run, type Runner } from '../run/run.js';
 import { turnMillis, type Turns } from './turns.js';
 
 /** What the coordinators of one kind share in a process. */
-export interface Site {
+export interface TypeRuntime {
   readonly env: FullEnvironment;
-  readonly kind: Kind;
+  readonly type: ObjectType;
   readonly port: FullPort;
   readonly store: RowStore;
   readonly slots: Slots;
   /** By method: the keys that are in memory for their due letters. */
   readonly admitted: Map<string, number>;
   readonly quota: Quota;
-  readonly room: Room;
+  readonly receiptBudget: ReceiptBudget;
   readonly notices: Notices;
   readonly pauses: Runner['pauses'];
-  readonly report: Report;
-  readonly tally: Tally;
+  readonly report: TransactionReport;
+  readonly metrics: IndexMetrics;
   readonly turns: Turns;
   /** The ids of the domain's nodes, now and after each change. */
   readonly nodes: Observable<readonly string[]>;
@@ -52,7 +52,7 @@ export interface Site {
   readonly directory: Runner['directory'];
   refOf(key: string): unknown;
   /** The client for an object of any kind. Undefined unless this system has spawned that kind. */
-  clientAt(place: Place): ShardClient | undefined;
+  clientAt(place: CallTarget): ShardClient | undefined;
   /** Asks all groups about an index, once. */
   survey(query: IndexQuery): Promise<Found>;
 }
@@ -110,7 +110,7 @@ export class Activation {
 /** The coordinator of one shard. */
 export class Coordinator implements Runner {
   readonly env: FullEnvironment;
-  readonly kind: Kind;
+  readonly type: ObjectType;
   /** As far as this replica has applied them. */
   readonly rows: Rows;
   /** The loads that wait for rows. */
@@ -137,12 +137,12 @@ export class Coordinator implements Runner {
   readonly #refusals = new Set<(isSafe: false) => void>();
 
   constructor(
-    readonly site: Site,
+    readonly runtime: TypeRuntime,
     readonly term: ObjectTerm,
   ) {
-    this.env = site.env;
-    this.kind = site.kind;
-    this.rows = site.store.rowsOf(term.shared);
+    this.env = runtime.env;
+    this.type = runtime.type;
+    this.rows = runtime.store.rowsOf(term.shared);
     term.signal.addEventListener('abort', () => {
       this.isOver = true;
       this.indexer?.end();
@@ -160,11 +160,11 @@ export class Coordinator implements Runner {
   }
 
   get directory(): Runner['directory'] {
-    return this.site.directory;
+    return this.runtime.directory;
   }
 
   refOf(key: string): unknown {
-    return this.site.refOf(key);
+    return this.runtime.refOf(key);
   }
 
   isStored(key: string): boolean {
@@ -178,19 +178,19 @@ export class Coordinator implements Runner {
   }
 
   warn(topic: string, text: string): void {
-    this.site.notices.warn(topic, text);
+    this.runtime.notices.warn(topic, text);
   }
 
   get pauses(): Runner['pauses'] {
-    return this.site.pauses;
+    return this.runtime.pauses;
   }
 
   spend(millis: number): void {
-    this.site.port.spend(this.term.shard, millis);
+    this.runtime.port.spend(this.term.shard, millis);
   }
 
   traceOf(method: string): Uint8Array | undefined {
-    const span = this.site.port.span(method);
+    const span = this.runtime.port.span(method);
     span?.end();
     return span?.context;
   }
@@ -241,19 +241,19 @@ export class Coordinator implements Runner {
 
   /** True while so much is unconfirmed that further effects should wait. */
   get isCongested(): boolean {
-    return this.#unconfirmedBytes > this.kind.bytesMax;
+    return this.#unconfirmedBytes > this.type.bytesMax;
   }
 
   /** The outcome of a call that a limit refuses. */
   busy(key: string, why: string): Outcome {
-    return failure(this.kind, new CallFailed('busy', `${this.kind.title(key)} is busy: ${why}`));
+    return failure(this.type, new CallFailed('busy', `${this.type.title(key)} is busy: ${why}`));
   }
 
   /** Adds effects to the key's next commit. They commit together. */
   stage(activation: Activation, effects: readonly Effect[]): void {
     if (this.isOver || effects.length === 0) return;
     assert(activation.isBusy, 'only the task that has a key stages its effects');
-    if (this.#round.bytes > this.kind.bytesMax) this.#seal();
+    if (this.#round.bytes > this.type.bytesMax) this.#seal();
     activation.onStaged?.(effects);
     effects = this.amend(activation.key, effects);
     const round = this.#round;
@@ -336,7 +336,7 @@ export class Coordinator implements Runner {
 
   #wake(activation?: Activation): void {
     if (activation) this.#runnable.add(activation);
-    if (!this.#isDue) this.site.turns.take((until) => this.#turn(until));
+    if (!this.#isDue) this.runtime.turns.take((until) => this.#turn(until));
     this.#isDue = true;
   }
 

@@ -8,7 +8,7 @@ import type { Transcript } from '../run/transcript.js';
 import type { Run } from '../run/run.js';
 
 /** A method to run. */
-export interface Job extends OuterCall {
+export interface Invocation extends OuterCall {
   /** False if nobody would hear of a failure now. Default: somebody would. */
   readonly hasCaller?: () => boolean;
   /** Called while the method has ended, and waits for room. */
@@ -26,5 +26,5 @@ export interface JobRunner {
   readonly coordinator: Coordinator;
   readonly backpressure: Backpressure;
   /** Takes a new run from this state to the job's end. */
-  execute(activation: Activation, job: Job, run: Run, stored: Packed | undefined): Promise<void> | void;
+  execute(activation: Activation, invocation: Invocation, run: Run, stored: Packed | undefined): Promise<void> | void;
 }

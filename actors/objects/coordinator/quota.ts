@@ -1,6 +1,6 @@
 /** Bounds what calls with idempotency keys leave behind beside their receipts: failed journals, and memos that nobody releases. */
 import { getHeapStatistics } from 'node:v8';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { tickMillis, ticksFor } from '../replica/records/shard.js';
 import type { Rows } from '../replica/rows/rows.js';
 
@@ -13,11 +13,11 @@ export class Quota {
   readonly #charges = new Map<number, { all: number; readonly byUser: Map<string, number> }>();
   #heapBytes: number | undefined;
 
-  constructor(private readonly kind: Kind) {}
+  constructor(private readonly type: ObjectType) {}
 
   /** A user gets no more than is still free, so none can take it all. The heap does not bound stored rows. */
   isSpentFor(user: string, { states }: Rows): boolean {
-    const { env, limits } = this.kind;
+    const { env, limits } = this.type;
     if (this.#charges.size === 0) return false;
     let bytes = 0;
     for (const [until, { all, byUser }] of this.#charges) {
@@ -30,7 +30,7 @@ export class Quota {
 
   /** Counts bytes for so many milliseconds. */
   charge(user: string, millis: number, bytes: number): void {
-    const until = tickMillis * ticksFor(this.kind.env.now() + millis);
+    const until = tickMillis * ticksFor(this.type.env.now() + millis);
     const charge = this.#charges.get(until) ?? { all: 0, byUser: new Map<string, number>() };
     charge.all += bytes;
     charge.byUser.set(user, (charge.byUser.get(user) ?? 0) + bytes);

@@ -1,7 +1,7 @@
 /** A table of the replica as its coordinator sees it: with the rows that it has staged, but that are not confirmed yet. */
 
 /** The rows of one table. */
-export class Drafts<Row> {
+export class StagedRows<Row> {
   readonly #staged = new Map<string, { readonly row: Row | undefined }>();
 
   constructor(

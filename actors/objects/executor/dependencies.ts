@@ -26,16 +26,16 @@ export class Lacks {
   /** Resolves with false if the time is up first, or the term is over. */
   async untilMended({ why, isMended }: Lack): Promise<boolean> {
     const { coordinator } = this;
-    const { env, kind } = coordinator;
+    const { env, type } = coordinator;
     // the caller, which may be a method, should learn the cause before its own time is up
     const deadline =
-      this.#deadlines.get(why) ?? env.elapsed() + Math.min(kind.limits.timeLimit, kind.limits.timeout) / 2;
+      this.#deadlines.get(why) ?? env.elapsed() + Math.min(type.limits.timeLimit, type.limits.timeout) / 2;
     this.#deadlines.set(why, deadline);
     while (!coordinator.isOver && env.elapsed() < deadline) {
       await new Promise<void>((resolve) => env.after(pollMillis, resolve));
       if (isMended()) return !coordinator.isOver;
     }
-    if (!coordinator.isOver) env.warn(`lack ${kind.name}`, `methods of '${kind.name}' fail, since ${why}`);
+    if (!coordinator.isOver) env.warn(`lack ${type.name}`, `methods of '${type.name}' fail, since ${why}`);
     return false;
   }
 }

@@ -21,7 +21,7 @@ export interface ImportCall extends Omit<ImportBatch, 'parts'> {
 }
 
 /** What an import finds at a key. The revision of a draft names the part that has written it last. */
-interface Found {
+interface ImportTarget {
   readonly exists: boolean;
   readonly draft: string | undefined;
   readonly paused: readonly (readonly [Slot, Letter])[];
@@ -36,7 +36,7 @@ export async function runImport(
 ): Promise<Outcome> {
   const { env, rows } = coordinator;
   const { key, stored } = activation;
-  const read = (): Found => ({
+  const read = (): ImportTarget => ({
     exists: stored !== undefined || rows.timers.sizeOf(key) + rows.inboxes.sizeOf(key) > 0,
     draft: headOf(rows.items, key, areas.draft)?.revision,
     paused: [...rows.timers.range(key)].filter(([, timer]) => isPaused(timer)),
@@ -57,15 +57,15 @@ export async function runImport(
   }
 }
 
-function addEffects(run: Run, { id, overwrites, part }: ImportCall, { exists, draft }: Found): PartOutcome {
+function addEffects(run: Run, { id, overwrites, part }: ImportCall, { exists, draft }: ImportTarget): PartOutcome {
   const { effects, runner, key } = run;
   const isKept = !part || (exists && !overwrites);
   if (draft !== undefined && (part?.number === 0 || (isKept && draft.startsWith(`${id} `))))
     effects.push({ kind: 'end-draft', isAdopted: false });
   if (isKept) return 'kept';
   if (part.number > 0 && draft !== `${id} ${part.number - 1}`)
-    throw new CallFailed('conflict', `${runner.kind.title(key)} was imported or removed meanwhile: repeat the import`);
-  const contents = contentsOf(runner.kind, run.code, part);
+    throw new CallFailed('conflict', `${runner.type.title(key)} was imported or removed meanwhile: repeat the import`);
+  const contents = contentsOf(runner.type, run.code, part);
   const written = { revision: `${id} ${part.number}`, writes: contents.writes };
   if (part.hasMore) {
     effects.push({ kind: 'draft-items', ...written });
@@ -79,14 +79,14 @@ function addEffects(run: Run, { id, overwrites, part }: ImportCall, { exists, dr
 }
 
 /** Ends the pause of an object's timers and sends, whichever import has written them. */
-function start(run: Run, { paused }: Found): PartOutcome {
+function start(run: Run, { paused }: ImportTarget): PartOutcome {
   const { effects, runner, key } = run;
   for (const [slot, letter] of paused.toSorted(([, one], [, other]) => one.id - other.id)) {
     const { at, call, repeat } = letter;
     const name = typeof slot === 'string' ? slot : undefined;
     effects.push({ kind: 'take', box: 'timers', slot });
     if (at !== pausedSendAt) effects.push({ kind: 'after', at: dueAt(letter), call, name, every: repeat?.[0] });
-    else new RunContext(run).send(runner.refOf(key) as never, unpack(runner.kind.env.codec, call) as never);
+    else new RunContext(run).send(runner.refOf(key) as never, unpack(runner.type.env.codec, call) as never);
   }
   return paused.length > 0 ? 'started' : 'kept';
 }

@@ -4,9 +4,9 @@
  */
 import { type Packed, sizeOf } from '../../common/packing.js';
 import { must } from '../model/assert.js';
-import type { Seen, Touch } from '../replica/records/transactions.js';
+import type { Seen, LockedObject } from '../replica/records/transactions.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
-import type { Coordinator, Site } from '../coordinator/coordinator.js';
+import type { Coordinator, TypeRuntime } from '../coordinator/coordinator.js';
 import { CallFailed } from '../model/errors.js';
 import { failedTag, positionsIn } from '../replica/index-entries.js';
 import type { IndexSet } from './index-set.js';
@@ -19,8 +19,8 @@ import { lockKeyOf, shownAt, storedBefore, unlessThrown, type Value, valuesIn } 
 
 /** What it needs of `AtomicCalls`. */
 interface Calls {
-  readonly touched: ReadonlyMap<string, Touch>;
-  canLock(kind: Site['kind'], key: string): boolean;
+  readonly touched: ReadonlyMap<string, LockedObject>;
+  canLock(type: TypeRuntime['type'], key: string): boolean;
   stateOf(client: ShardClient, key: string, how: 'read-rival'): Promise<Seen>;
   claimantsBefore(client: ShardClient, key: string, claim: ClaimEffect): Promise<string[]>;
 }
@@ -47,15 +47,15 @@ export class AtomicClaims {
   /** Comes a step nearer to the end of `isDue`. Rejects if the run must fail. */
   async claim(): Promise<void> {
     const { run, coordinator, set } = this;
-    const { kind, tally } = coordinator.site;
+    const { type, metrics } = coordinator.runtime;
     const data = this.#state();
     if (data === undefined) return;
-    kind.checkSize(run.key, 'the state', sizeOf(data), kind.bytesMax, 'spread it over more keys');
+    type.checkSize(run.key, 'the state', sizeOf(data), type.bytesMax, 'spread it over more keys');
     if (!this.#knows(data)) await Promise.all([data, storedBefore(run)].map((each) => set.learn(run.key, each)));
     const due = this.#matters && this.#knows(data) ? this.#dueIn(data) : [];
     if (due.length === 0) return;
-    const count = tally.claim(run.method, run.origin.trace);
-    const isPatient = patienceOf(coordinator, kind.limits.timeLimit / 2);
+    const count = metrics.claim(run.method, run.origin.trace);
+    const isPatient = patienceOf(coordinator, type.limits.timeLimit / 2);
     try {
       await Promise.all(due.map((value) => this.#claim(value, isPatient)));
       count();
@@ -92,7 +92,7 @@ export class AtomicClaims {
   #state(): Packed | undefined {
     const { run, coordinator } = this;
     if (!this.#matters) return undefined;
-    return unlessThrown(() => (run.leavesObject ? coordinator.kind.stored(run.code, run.state) : undefined));
+    return unlessThrown(() => (run.leavesObject ? coordinator.type.stored(run.code, run.state) : undefined));
   }
 
   async #claim(value: Value, isPatient: () => boolean): Promise<void> {
@@ -102,7 +102,7 @@ export class AtomicClaims {
     const lockKey = lockKeyOf(value);
     const earlier = await calls.claimantsBefore(this.#clientOf(lockKey), lockKey, claim);
     this.#tips.set(position, this.#touchOf(value)?.tip);
-    const { keys, hasMore, isComplete } = await holdersOf(coordinator.site, value, isPatient);
+    const { keys, hasMore, isComplete } = await holdersOf(coordinator.runtime, value, isPatient);
     for (const rival of new Set([...keys, ...earlier]))
       if (hasMore || (await this.#keeps(rival, value))) throw new NotUnique(index.name, shownAt(position));
     if (run.isOpen) run.effects.push({ ...claim, stamp: isComplete ? index.stamp : undefined });
@@ -110,25 +110,25 @@ export class AtomicClaims {
 
   async #keeps(rival: string, { index, position }: Value): Promise<boolean> {
     const { run, calls, set } = this;
-    const { site } = this.coordinator;
+    const { runtime } = this.coordinator;
     if (rival === run.key) return false;
     // an ordinary caller commits later, if at all
-    if (!calls.canLock(site.kind, rival)) return true;
+    if (!calls.canLock(runtime.type, rival)) return true;
     // a caller within the transaction may yet drop the value, and is checked when it returns
-    if (run.origin.chain?.some(([caller]) => caller === addressOf(site.kind.name, rival))) return false;
+    if (run.origin.chain?.some(([caller]) => caller === addressOf(runtime.type.name, rival))) return false;
     const [data] = await calls.stateOf(this.#clientOf(rival), rival, 'read-rival');
     const listing = set.listingOf(rival, data, await set.insist(rival, data, () => this.#matters));
     return positionsIn(listing).some((each) => each === position || each === failedTag + index.start);
   }
 
-  #touchOf(value: Value): Touch | undefined {
+  #touchOf(value: Value): LockedObject | undefined {
     const { touched } = this.calls;
-    return touched.size > 0 ? touched.get(addressOf(this.coordinator.kind.name, lockKeyOf(value))) : undefined;
+    return touched.size > 0 ? touched.get(addressOf(this.coordinator.type.name, lockKeyOf(value))) : undefined;
   }
 
   #clientOf(key: string): ShardClient {
     return must(
-      this.coordinator.site.clientAt({ kind: this.coordinator.kind.name, key }),
+      this.coordinator.runtime.clientAt({ kind: this.coordinator.type.name, key }),
       'a coordinator has spawned its own objects',
     );
   }

@@ -180,7 +180,7 @@ export class Build {
   /** Tells of those that the catalog does not explain. Another build then takes the place of this one. */
   #report(misfits: readonly Misfit[]): void {
     const { indexer, set } = this;
-    const { kind } = indexer.coordinator;
+    const { type } = indexer.coordinator;
     if (this.#isStopped) return;
     for (const index of set.unique) this.#noteShift(index, misfits);
     for (const index of set.indexes) {
@@ -189,8 +189,8 @@ export class Build {
         (each) => differsIn(index, each) && (each.key < from || !unbuilt.includes(index.name)),
       );
       if (!misfit) continue;
-      const what = `the index '${index.name}' now gives ${kind.title(misfit.key)} another key, and is built again`;
-      const suspects = kind.versions[0]?.upgrade ? 'both its function and upgrade' : 'its function';
+      const what = `the index '${index.name}' now gives ${type.title(misfit.key)} another key, and is built again`;
+      const suspects = type.versions[0]?.upgrade ? 'both its function and upgrade' : 'its function';
       const remedy = `let ${suspects} depend on the state alone, and raise its revision whenever a key changes`;
       indexer.coordinator.warn(`index ${index.name}`, `${what}: ${remedy}`);
       indexer.suspect(index);

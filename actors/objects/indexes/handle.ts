@@ -6,13 +6,13 @@ import { decodeKeys } from '../model/row-keys.js';
 import { isSame } from '../../common/packing.js';
 import { ifReadable } from '../model/upgrading.js';
 import { queryOf } from '../replica/rows/queries.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import { digestOf } from '../model/origin.js';
 import { promiseFor } from '../run/context.js';
 import { behindObjects, entryAt } from '../replica/index-entries.js';
 import { type IndexCode, uniqueTag } from '../model/index-functions.js';
-import { type Groups, Survey } from './scatter-gather.js';
+import { type Groups, ScatterGather } from './scatter-gather.js';
 import type { IndexPage, IndexRange, ObjectIndex } from '../model/index-types.js';
 import type { Found, IndexQuery } from '../client/query-wire.js';
 
@@ -22,8 +22,8 @@ const cursorLengthMax = 32 * 1024;
 
 /** Throws `InvalidOption`. */
 export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unknown> {
-  const { kind } = groups;
-  const survey = (query: IndexQuery) => new Observable<Found>((each) => void new Survey(groups, query, each));
+  const { type } = groups;
+  const survey = (query: IndexQuery) => new Observable<Found>((each) => void new ScatterGather(groups, query, each));
   const once = <Result>(
     verb: IndexQuery['verb'],
     range: IndexRange<unknown> | undefined,
@@ -36,41 +36,46 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
           'unavailable',
           `each replica would query the index '${name}': query it first, and put the result into the message`,
         );
-      const query = indexQueryOf(kind, name, verb, range);
-      const read = (): Promise<Found> => groups.tally.query(`${name}.${verb}`, () => firstValueFrom(survey(query)));
+      const query = indexQueryOf(type, name, verb, range);
+      const read = (): Promise<Found> => groups.metrics.query(`${name}.${verb}`, () => firstValueFrom(survey(query)));
       if (!scope?.run.isOpen || scope.step) return show(await read(), query);
       // a run that goes on after a deploy must find its entry
       const subject = `index ${name} ${digestOf(JSON.stringify({ ...query, digest: '', isUnique: undefined }), 12)}`;
-      return show((await scope.run.innerCalls().read(kind, subject, read)) as Found, query);
+      return show((await scope.run.innerCalls().read(type, subject, read)) as Found, query);
     };
     return scope ? promiseFor(scope.run, ask()) : ask();
   };
-  codeOf(kind, name);
+  codeOf(type, name);
   return {
     async get(key) {
       // as a bound, undefined would mean any object
       if (key === undefined)
         throw invalid(`the key to get from the index '${name}'`, 'a number, date, string or array', key);
-      return once('list', { from: key, to: key, limit: 1 }, (found, query) => pageOf(kind, found, query).items[0]);
+      return once('list', { from: key, to: key, limit: 1 }, (found, query) => pageOf(type, found, query).items[0]);
     },
-    list: (range) => once('list', range, (found, query) => pageOf(kind, found, query, range?.cursors)),
+    list: (range) => once('list', range, (found, query) => pageOf(type, found, query, range?.cursors)),
     count: (range) => once('count', range, ({ count }) => count),
     watch(range) {
-      const query = indexQueryOf(kind, name, 'watch', range);
+      const query = indexQueryOf(type, name, 'watch', range);
       return survey(query).pipe(
         distinctUntilChanged(isSamePage),
-        map((found) => pageOf(kind, found, query, range?.cursors)),
+        map((found) => pageOf(type, found, query, range?.cursors)),
       );
     },
   };
 }
 
 /** What a caller gets of these hits. */
-export function pageOf(kind: Kind, { hits, hasMore }: Found, query: IndexQuery, cursors = false): IndexPage<unknown> {
+export function pageOf(
+  type: ObjectType,
+  { hits, hasMore }: Found,
+  query: IndexQuery,
+  cursors = false,
+): IndexPage<unknown> {
   const last = hasMore ? hits.at(-1) : undefined;
   const itemOf = ([entry, key, state]: Found['hits'][number]) => ({
     key,
-    state: kind.stateIn(state, key),
+    state: type.stateIn(state, key),
     ...(cursors && { cursor: cursorAt(query, entry) }),
   });
   return {
@@ -80,19 +85,19 @@ export function pageOf(kind: Kind, { hits, hasMore }: Found, query: IndexQuery, 
 }
 
 /** The newest index with this name. A method of the same kind gets that of its own version. */
-function codeOf(kind: Kind, name: string): IndexCode {
+function codeOf(type: ObjectType, name: string): IndexCode {
   const run = scopeOfCalls()?.run;
-  const own = run?.runner.kind === kind ? kind.schemas.get(run.code.version ?? 0)?.find(name) : undefined;
-  const all = [...kind.schemas.values()].flatMap(({ indexes }) => indexes);
+  const own = run?.runner.type === type ? type.indexFunctions.get(run.code.version ?? 0)?.find(name) : undefined;
+  const all = [...type.indexFunctions.values()].flatMap(({ indexes }) => indexes);
   const index = own ?? all.find((each) => each.name === name);
   if (index) return index;
   const names = [...new Set(all.map((each) => each.name))].join(', ');
-  throw invalid('an index', `one that '${kind.name}' has (${names || 'none'})`, name);
+  throw invalid('an index', `one that '${type.name}' has (${names || 'none'})`, name);
 }
 
 /** Throws `InvalidOption`. */
 export function indexQueryOf(
-  kind: Kind,
+  type: ObjectType,
   name: string,
   verb: IndexQuery['verb'],
   range: IndexRange<unknown> = {},
@@ -104,7 +109,7 @@ export function indexQueryOf(
   );
   const { cursor, cursors = false, ...rest } = range;
   checkChoice('cursors', cursors);
-  const { digest, stamp } = codeOf(kind, name);
+  const { digest, stamp } = codeOf(type, name);
   const query = { ...queryOf(name, rest, behindObjects), verb, name, digest, isUnique: stamp.endsWith(uniqueTag) };
   if (cursor === undefined) return query;
   const entry = entryIn(query, cursor);

@@ -1,7 +1,7 @@
 /** Which indexes are in force: what a process offers to the other holders, and what follows from their agreement (rule IX10). */
 import type { Agreement } from '../../sharding/index.js';
 import type { Stamps } from '../replica/index-entries.js';
-import { type Index, type Schema, uniqueTag } from '../model/index-functions.js';
+import { type Index, type IndexFunctions, uniqueTag } from '../model/index-functions.js';
 
 /** A unique index and a plain one of its name come and go by themselves, and so do those of each version. */
 function topicOf(version: number, name: string, stamp: string): string {
@@ -9,7 +9,7 @@ function topicOf(version: number, name: string, stamp: string): string {
 }
 
 /** See `ShardLayer.offer`. */
-export function offerOf(schemas: ReadonlyMap<number, Schema>): ReadonlyMap<string, string> {
+export function offerOf(schemas: ReadonlyMap<number, IndexFunctions>): ReadonlyMap<string, string> {
   const offer = new Map<string, string>();
   for (const [version, { indexes }] of schemas)
     for (const { name, stamp } of indexes) offer.set(topicOf(version, name, stamp), stamp);

@@ -2,10 +2,10 @@
 import type { Cells, FullPort } from '../../sharding/index.js';
 import { isSame, type Packed } from '../../common/packing.js';
 import { encodeKey } from '../model/row-keys.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { positionIn, separator, type Stamps } from '../replica/index-entries.js';
 import { lendersOf } from './in-force.js';
-import { type Index, type Schema, uniqueTag } from '../model/index-functions.js';
+import { type Index, type IndexFunctions, uniqueTag } from '../model/index-functions.js';
 
 /** A lender gets so long to answer, and the next is asked after a pause. In milliseconds. */
 const loan = { timeout: 2000, pause: 20 };
@@ -14,13 +14,13 @@ const loansMax = 4;
 
 /** What it needs of its coordinator. */
 interface Owner {
-  readonly kind: Kind;
-  readonly site: { readonly port: FullPort };
+  readonly type: ObjectType;
+  readonly runtime: { readonly port: FullPort };
   readonly activations: ReadonlyMap<string, object>;
 }
 
 /** The errand that asks for a position. */
-type Request = readonly [
+type LoanRequest = readonly [
   key: string,
   data: Packed,
   version: number,
@@ -30,15 +30,17 @@ type Request = readonly [
 ];
 
 /** Tells such an errand from that of a transaction. */
-export function isLoanRequest(cells: Cells): cells is Request {
+export function isLoanRequest(cells: Cells): cells is LoanRequest {
   return cells.length > 2;
 }
 
 /** Answers it, unless a reload has taken the function away. */
-export function lend(kind: Kind, [key, data, version, name, stamp, present]: Request): Cells | undefined {
-  const schema = kind.schemas.get(version);
-  const index = schema?.find(name);
-  return schema && index?.stamp === stamp ? [positionIn(index, schema.listingOf(key, data, present)) ?? ''] : undefined;
+export function lend(type: ObjectType, [key, data, version, name, stamp, present]: LoanRequest): Cells | undefined {
+  const functions = type.indexFunctions.get(version);
+  const index = functions?.find(name);
+  return functions && index?.stamp === stamp
+    ? [positionIn(index, functions.listingOf(key, data, present)) ?? '']
+    : undefined;
 }
 
 /** A term makes a new one whenever its stamps or its code change. */
@@ -55,7 +57,7 @@ export class IndexSet {
   constructor(
     private readonly owner: Owner,
     /** What this process has. */
-    readonly schema: Schema,
+    readonly functions: IndexFunctions,
     readonly stamps: Stamps,
   ) {
     this.indexes = stamps.map(([name, stamp]) => ({
@@ -65,7 +67,7 @@ export class IndexSet {
       digest: stamp.slice(0, stamp.indexOf(' ')),
     }));
     this.unique = this.indexes.filter(({ stamp }) => stamp.endsWith(uniqueTag));
-    this.borrowed = this.indexes.filter(({ name, stamp }) => schema.find(name)?.stamp !== stamp);
+    this.borrowed = this.indexes.filter(({ name, stamp }) => functions.find(name)?.stamp !== stamp);
   }
 
   find(name: string): Index | undefined {
@@ -74,10 +76,10 @@ export class IndexSet {
 
   /** The listing for a stored state. `lent` has the positions in the borrowed indexes. For `present` see `Schema`. */
   listingOf(key: string, data: Packed | undefined, lent = this.lentFor(key, data) ?? '', present?: string): string {
-    const { schema, indexes, borrowed } = this;
+    const { functions, indexes, borrowed } = this;
     if (data === undefined) return '';
-    const own = borrowed.length < indexes.length ? schema.listingOf(key, data, present) : '';
-    if (borrowed.length === 0 && indexes.length === schema.indexes.length) return own;
+    const own = borrowed.length < indexes.length ? functions.listingOf(key, data, present) : '';
+    if (borrowed.length === 0 && indexes.length === functions.indexes.length) return own;
     return indexes.flatMap((index) => positionIn(index, borrowed.includes(index) ? lent : own) ?? []).join(separator);
   }
 
@@ -114,15 +116,15 @@ export class IndexSet {
     const turn = this.#turn++;
     const positions = await Promise.all(this.borrowed.map((index) => this.#ask(index, key, data, present, turn)));
     if (!positions.includes(undefined)) return positions.filter(Boolean).join(separator);
-    await new Promise<void>((resolve) => this.owner.kind.env.after(loan.pause, resolve));
+    await new Promise<void>((resolve) => this.owner.type.env.after(loan.pause, resolve));
     return undefined;
   }
 
   /** Why a listing has the mark of a failure. */
   whyFailed({ name, stamp }: Index, key: string, data: Packed | undefined): string {
-    const own = this.schema.find(name);
-    if (own?.stamp === stamp) return this.schema.whyFailed(own, key, data);
-    return `the function of another holder has failed for ${this.owner.kind.title(key)}`;
+    const own = this.functions.find(name);
+    if (own?.stamp === stamp) return this.functions.whyFailed(own, key, data);
+    return `the function of another holder has failed for ${this.owner.type.title(key)}`;
   }
 
   async #ask(
@@ -132,12 +134,12 @@ export class IndexSet {
     present: string | undefined,
     turn: number,
   ): Promise<string | undefined> {
-    const { port } = this.owner.site;
-    const { version = 0 } = this.schema.code;
+    const { port } = this.owner.runtime;
+    const { version = 0 } = this.functions.code;
     const agreement = port.agreement();
     const lenders = agreement ? lendersOf(agreement, version, index) : [];
     const lender = lenders[turn % lenders.length];
-    const request: Request = [key, data, version, index.name, index.stamp, present];
+    const request: LoanRequest = [key, data, version, index.name, index.stamp, present];
     const reply = lender && (await port.askHolder(lender, request, loan.timeout));
     return typeof reply === 'object' ? String(reply[0]) : undefined;
   }

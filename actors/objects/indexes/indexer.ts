@@ -89,17 +89,17 @@ export class Indexer {
   /** Follows the holders' agreement and the code that the shard runs. Both may change within a term. */
   refresh(): IndexSet | undefined {
     const { coordinator, catalog, set } = this;
-    const { kind, term, site, isOver } = coordinator;
-    const schema = kind.schemas.get(term.version);
-    if (!schema || isOver) return set;
-    const agreement = site.port.agreement();
+    const { type, term, runtime, isOver } = coordinator;
+    const functions = type.indexFunctions.get(term.version);
+    if (!functions || isOver) return set;
+    const agreement = runtime.port.agreement();
     this.isCurrent = agreement !== undefined;
-    if (set && (!this.isCurrent || (schema === set.schema && agreement === this.#agreement))) return set;
+    if (set && (!this.isCurrent || (functions === set.functions && agreement === this.#agreement))) return set;
     this.#agreement = agreement;
     const known = catalog?.stamps ?? [];
     const stamps = agreement ? stampsInForce(agreement, coordinator.version, known, set?.borrowed.length !== 0) : known;
-    if (schema === set?.schema && [known, set.stamps].every((each) => each.join() === stamps.join())) return set;
-    this.set = new IndexSet(coordinator, schema, stamps);
+    if (functions === set?.functions && [known, set.stamps].every((each) => each.join() === stamps.join())) return set;
+    this.set = new IndexSet(coordinator, functions, stamps);
     if (catalog || (agreement && stamps.length > 0)) this.#adopt(this.set);
     return this.set;
   }
@@ -107,20 +107,20 @@ export class Indexer {
   /** True if the listings of these states of an object are known. Only then may one of them be staged. */
   canList(key: string, states: readonly (Packed | undefined)[]): boolean {
     const set = this.refresh();
-    if (!this.isCurrent) return !this.catalog && this.coordinator.kind.offer.size === 0;
+    if (!this.isCurrent) return !this.catalog && this.coordinator.type.offer.size === 0;
     return !set || states.every((data) => set.lentFor(key, data) !== undefined);
   }
 
   /** Sees to that, for an object with work. Ask again afterwards. It gives an error after `timeLimit`. */
   async prepare(key: string, states: readonly (Packed | undefined)[]): Promise<CallFailed | undefined> {
     const { coordinator } = this;
-    const { env, kind } = coordinator;
-    const until = env.elapsed() + kind.limits.timeLimit;
+    const { env, type } = coordinator;
+    const until = env.elapsed() + type.limits.timeLimit;
     while (!this.canList(key, states)) {
       const { set } = this;
       if (coordinator.isOver || !coordinator.activations.has(key) || env.elapsed() > until) {
         const why = 'no holder has told its keys in the indexes that this process lacks; finish the deploy';
-        return new CallFailed('unavailable', `${kind.title(key)} commits nothing: ${why}`);
+        return new CallFailed('unavailable', `${type.title(key)} commits nothing: ${why}`);
       }
       if (set && this.isCurrent) await Promise.all(states.map((data) => set.learn(key, data)));
       else await new Promise<void>((resolve) => env.after(agreementMillis, resolve));
@@ -233,9 +233,9 @@ export class Indexer {
   }
 
   #poll(): void {
-    const { env, kind, term } = this.coordinator;
+    const { env, type, term } = this.coordinator;
     this.refresh();
-    const isLast = term.version === (kind.versions[0]?.version ?? 0);
-    if (!isLast && kind.offer.size > 0) this.#cancelPoll = env.after(pollMillis, () => this.#poll());
+    const isLast = term.version === (type.versions[0]?.version ?? 0);
+    if (!isLast && type.offer.size > 0) this.#cancelPoll = env.after(pollMillis, () => this.#poll());
   }
 }

@@ -49,7 +49,7 @@ export async function outlast(locks: readonly Held[], isWanted: () => boolean): 
       key,
       attempt: { id, epoch, root },
     } = held;
-    const wound = { kind: 'inquiry', id, epoch, about: { kind: coordinator.kind.name, key }, wounds: true } as const;
+    const wound = { kind: 'inquiry', id, epoch, about: { kind: coordinator.type.name, key }, wounds: true } as const;
     const matters = (): boolean => isWanted() && isThere(held);
     for (let millis = pause.first; matters(); millis *= 2) {
       if (millis === pause.most) void new Messenger(coordinator).insist(root, wound, matters);

@@ -5,7 +5,7 @@
  */
 import { entryAt, positionsIn } from '../replica/index-entries.js';
 import { SpanTree } from './span-tree.js';
-import type { Question } from '../client/query-wire.js';
+import type { GroupQuery } from '../client/query-wire.js';
 
 /** What one answer depends on. */
 export class LiveRange {
@@ -17,7 +17,7 @@ export class LiveRange {
 
   constructor(
     private readonly ranges: LiveRanges,
-    private readonly question: Question,
+    private readonly question: GroupQuery,
   ) {
     ranges.all.add(this);
     this.#remove = ranges.tree.add(question, this);

@@ -3,17 +3,17 @@ import type { FullPort } from '../../sharding/index.js';
 import { NotUnique } from '../model/not-unique.js';
 
 /** That of one kind of objects in this process. */
-export class Tally {
+export class IndexMetrics {
   readonly queries = { answered: 0, failed: 0 };
   readonly claims = { granted: 0, refused: 0, failed: 0 };
   /** The queries that are under way. */
   readonly open = new Set<Promise<unknown>>();
 
-  constructor(private readonly site: { readonly port: FullPort }) {}
+  constructor(private readonly runtime: { readonly port: FullPort }) {}
 
   /** Counts a list or a count, and gives it a span if its caller has one. */
   async query<Result>(title: string, ask: () => Promise<Result>): Promise<Result> {
-    const span = this.site.port.span(title);
+    const span = this.runtime.port.span(title);
     const asked = ask();
     this.open.add(asked);
     try {
@@ -32,7 +32,7 @@ export class Tally {
 
   /** The same for the claim of a run. Call the result at its end. */
   claim(method: string, trace: Uint8Array | undefined): (error?: unknown) => void {
-    const span = trace && this.site.port.span(`${method}.claim`, trace);
+    const span = trace && this.runtime.port.span(`${method}.claim`, trace);
     return (error) => {
       if (error === undefined) this.claims.granted += 1;
       else this.claims[error instanceof NotUnique ? 'refused' : 'failed'] += 1;

@@ -4,8 +4,8 @@
  *
  * Invariant: a value is unlocked only when the run's commit is safe, or has been ruled out under this attempt.
  */
-import { type Attempt, noIntent, type Place, type Visited } from '../replica/records/transactions.js';
-import type { Workplace } from '../transactions/context.js';
+import { type Attempt, noIntent, type ObjectId, type VisitReply } from '../replica/records/transactions.js';
+import type { TransactionContext } from '../transactions/context.js';
 import { isDeparture } from '../client/shard-client.js';
 import { CallFailed } from '../model/errors.js';
 import type { Run } from '../run/run.js';
@@ -15,7 +15,7 @@ import type { ClaimEffect } from '../replica/records/claims.js';
 import { lockKeyOf, shownAt, type Value } from './unique-values.js';
 
 /** What a run may commit with, or why it may not. */
-export type Verdict = readonly ClaimEffect[] | Error;
+export type ClaimResult = readonly ClaimEffect[] | Error;
 
 /** What a root keeps of a running attempt. */
 export interface Running {
@@ -31,18 +31,18 @@ interface Wish extends Value {
 
 /** Calls `end` once, also if the term is over first. The values stay locked until its result has settled. */
 export async function claimValues(
-  workplace: Workplace,
+  context: TransactionContext,
   running: Map<string, Running>,
   run: Run,
   values: readonly Value[],
-  end: (verdict: Verdict) => Promise<void> | void,
+  end: (verdict: ClaimResult) => Promise<void> | void,
 ): Promise<void> {
-  const { env, kind, site } = workplace.coordinator;
-  const age = { since: env.now(), call: run.origin.id, root: { kind: kind.name, key: run.key }, method: run.method };
-  const millis = Math.max(kind.limits.timeLimit, kind.limits.timeout - kind.limits.timeLimit);
-  const isPatient = patienceOf(workplace.coordinator, millis / 2);
+  const { env, type, runtime } = context.coordinator;
+  const age = { since: env.now(), call: run.origin.id, root: { kind: type.name, key: run.key }, method: run.method };
+  const millis = Math.max(type.limits.timeLimit, type.limits.timeout - type.limits.timeLimit);
+  const isPatient = patienceOf(context.coordinator, millis / 2);
   const wishes = values.map((value) => ({ ...value, isPatient }));
-  const count = site.tally.claim(run.method, run.origin.trace);
+  const count = runtime.metrics.claim(run.method, run.origin.trace);
   const countAndEnd: typeof end = (verdict) => {
     count(verdict instanceof Error ? verdict : undefined);
     return end(verdict);
@@ -53,8 +53,8 @@ export async function claimValues(
     claim?.decide(new CallFailed('busy', `${run.title} ${why}`));
   });
   for (let isDone = false; !isDone;) {
-    const id = workplace.freshId();
-    claim = new Claim(workplace, { ...age, id, epoch: workplace.coordinator.term.firstEpoch }, wishes, countAndEnd);
+    const id = context.freshId();
+    claim = new Claim(context, { ...age, id, epoch: context.coordinator.term.firstEpoch }, wishes, countAndEnd);
     running.set(id, claim);
     isDone = await claim.ended;
     running.delete(id);
@@ -70,13 +70,13 @@ class Claim implements Running {
     this.#resolve = resolve;
   });
   #phase: 'locking' | 'looking' | 'over' = 'locking';
-  readonly #places: readonly Place[];
+  readonly #places: readonly ObjectId[];
 
   constructor(
-    private readonly workplace: Workplace,
+    private readonly context: TransactionContext,
     private readonly attempt: Attempt,
     private readonly wishes: readonly Wish[],
-    private readonly end: (verdict: Verdict) => Promise<void> | void,
+    private readonly end: (verdict: ClaimResult) => Promise<void> | void,
   ) {
     this.#places = wishes.map((wish) => ({ kind: attempt.root.kind, key: lockKeyOf(wish) }));
     this.#begin().catch((error: Error) => this.#fail(error));
@@ -94,11 +94,11 @@ class Claim implements Running {
     this.decide(new CallFailed('ended', 'another coordinator runs this method again'));
   }
 
-  decide(verdict: Verdict): void {
+  decide(verdict: ClaimResult): void {
     if (this.#phase === 'over') return;
     this.#phase = 'over';
     const release = (): void => {
-      this.workplace.messenger.safely(() => this.#unlock());
+      this.context.messenger.safely(() => this.#unlock());
       this.#resolve(true);
     };
     const pending = this.end(verdict);
@@ -107,16 +107,16 @@ class Claim implements Running {
   }
 
   async #begin(): Promise<void> {
-    if (this.workplace.coordinator.isOver) return this.abort();
+    if (this.context.coordinator.isOver) return this.abort();
     await Promise.all(this.#places.map((place) => this.#lock(place)));
     if (this.#phase !== 'locking') return;
     this.#phase = 'looking';
     this.decide(await Promise.all(this.wishes.map((wish) => this.#check(wish))));
   }
 
-  async #lock(place: Place): Promise<void> {
+  async #lock(place: ObjectId): Promise<void> {
     const terms = { attempt: this.attempt, patience: Infinity, isSerial: false };
-    const reply = await this.workplace.messenger.request<Visited>(place, {
+    const reply = await this.context.messenger.request<VisitReply>(place, {
       kind: 'visit',
       ...terms,
       tips: new Map(),
@@ -129,7 +129,7 @@ class Claim implements Running {
   async #check(wish: Wish): Promise<ClaimEffect> {
     const { index, position, isPatient } = wish;
     const { key } = this.attempt.root;
-    const { keys, isComplete } = await holdersOf(this.workplace.coordinator.site, wish, isPatient);
+    const { keys, isComplete } = await holdersOf(this.context.coordinator.runtime, wish, isPatient);
     if (keys.some((holder) => holder !== key)) throw new NotUnique(index.name, shownAt(position));
     return { kind: 'claim', key, position, stamp: isComplete ? index.stamp : undefined };
   }
@@ -139,7 +139,7 @@ class Claim implements Running {
     // the term is about to end, and the next one runs the method
     if (isDeparture(error)) return;
     const { root, method } = this.attempt;
-    const what = `${this.workplace.coordinator.kind.title(root.key)}.${method} could not claim its unique values, and commits nothing`;
+    const what = `${this.context.coordinator.type.title(root.key)}.${method} could not claim its unique values, and commits nothing`;
     const own = this.#phase === 'looking' ? error.message : 'a shard has not answered; see explain';
     const why = error.cause instanceof Error ? error.cause.message : own;
     this.decide(new CallFailed('unavailable', `${what}: ${why}`, false, { cause: error.cause }));
@@ -148,6 +148,6 @@ class Claim implements Running {
   /** A value that does not hear this asks. */
   #unlock(): void {
     const settle = { kind: 'settle', id: this.attempt.id, tip: noIntent } as const;
-    for (const place of this.#places) void this.workplace.messenger.request(place, settle);
+    for (const place of this.#places) void this.context.messenger.request(place, settle);
   }
 }

@@ -7,7 +7,7 @@
 import type { Connection } from '../../sharding/index.js';
 import { pack } from '../../common/packing.js';
 import { encode } from '../client/wire.js';
-import type { Coordinator, Site } from '../coordinator/coordinator.js';
+import type { Coordinator, TypeRuntime } from '../coordinator/coordinator.js';
 import { holdersAmong, whyLookupWaits } from './unique-answering.js';
 import { Audit } from './unique-audit.js';
 import { drain, isBound } from './unique-binding.js';
@@ -16,29 +16,29 @@ import { Indexer } from './indexer.js';
 import { awaitDecided } from './intents.js';
 import { LiveRange, LiveRanges } from './live-ranges.js';
 import { countAmong, failureAmong, pageAmong } from './reading.js';
-import type { Finding, IndexMessage, Question } from '../client/query-wire.js';
+import type { QueryReply, IndexMessage, GroupQuery } from '../client/query-wire.js';
 
 /** A finding, and the entry behind its page. */
-type Result = Finding & { readonly next?: string | undefined };
+type Result = QueryReply & { readonly next?: string | undefined };
 
 /** So many reads begin in one turn of the event loop. After a takeover, all live pages ask at once. */
 const readsPerTurn = 16;
 
-const moving: Finding = { kind: 'later', why: 'has a shard without a coordinator: see explain' };
+const moving: QueryReply = { kind: 'later', why: 'has a shard without a coordinator: see explain' };
 const unbuilt = { kind: 'later', why: 'is still being built: try again later' } as const;
-const unbound: Finding = {
+const unbound: QueryReply = {
   kind: 'later',
   why: 'waits for claims that began before its build: see explain',
 };
-const lacking: Finding = {
+const lacking: QueryReply = {
   kind: 'later',
   why: 'is not in the code of all holders: add an index in one deploy, and begin to query it in the next',
 };
-const differing: Finding = {
+const differing: QueryReply = {
   kind: 'later',
   why: 'has another function in force: finish the deploy; if only the builds of the program differ, write { by, revision }',
 };
-const plain: Finding = { kind: 'later', why: 'is not unique in the code of all holders: finish the deploy' };
+const plain: QueryReply = { kind: 'later', why: 'is not unique in the code of all holders: finish the deploy' };
 /** For a page that does not fit. */
 export const tooLarge = {
   kind: 'too-large',
@@ -46,7 +46,7 @@ export const tooLarge = {
 } as const;
 
 /** That of one kind of objects. */
-export class Desk {
+export class QueryServer {
   readonly live = new LiveRanges();
   readonly #builds = new Builds();
   readonly #audit: Audit;
@@ -58,8 +58,8 @@ export class Desk {
   #turn = Promise.resolve();
   #reads = 0;
 
-  constructor(private readonly site: Site) {
-    this.#audit = new Audit(site);
+  constructor(private readonly runtime: TypeRuntime) {
+    this.#audit = new Audit(runtime);
   }
 
   /** Makes the indexer of a term. */
@@ -83,7 +83,7 @@ export class Desk {
       open.delete(number);
     };
     if (data === undefined) return close();
-    const question = JSON.parse(data as string) as Question;
+    const question = JSON.parse(data as string) as GroupQuery;
     const range = question.verb === 'watch' ? new LiveRange(this.live, question) : undefined;
     open.set(number, range);
     const { next, ...finding } = await this.#answer(head, question, () => open.has(number));
@@ -104,7 +104,7 @@ export class Desk {
     this.#open.delete(connection);
   }
 
-  async #answer({ term }: Coordinator, question: Question, isWanted: () => boolean): Promise<Result> {
+  async #answer({ term }: Coordinator, question: GroupQuery, isWanted: () => boolean): Promise<Result> {
     const { first, end, name } = question;
     if (term.groupEnd < end) return term.groupEnd > first ? { kind: 'split', at: term.groupEnd } : moving;
     const indexers = this.#indexersOf(question);
@@ -121,7 +121,7 @@ export class Desk {
     if (question.isUnique && !set.unique.includes(index)) return plain;
     if (!indexers.every((indexer) => indexer.isBuilt(name)))
       return { ...unbuilt, why: indexers.find(({ obstacle }) => obstacle)?.obstacle ?? unbuilt.why };
-    if (set.unique.includes(index) && !isBound(this.site, indexers, index)) return unbound;
+    if (set.unique.includes(index) && !isBound(this.runtime, indexers, index)) return unbound;
     if (!(await term.confirmed())) return moving;
     const obstacles: string[] = [];
     await awaitDecided(indexers, () => obstacles.length === 0 && isWanted() && holds(), {
@@ -141,7 +141,7 @@ export class Desk {
   async #lookUp(
     term: Coordinator['term'],
     indexers: readonly Indexer[],
-    question: Question,
+    question: GroupQuery,
     holds: () => boolean,
   ): Promise<Result> {
     const why = whyLookupWaits(indexers, question);
@@ -149,7 +149,7 @@ export class Desk {
     const hasAll = await term.confirmed();
     await this.#nextTurn();
     if (!hasAll || !holds()) return moving;
-    const found = await holdersAmong(indexers, question, this.site.kind.bytesMax, holds);
+    const found = await holdersAmong(indexers, question, this.runtime.type.bytesMax, holds);
     const isSafe = await term.confirmed();
     if (!isSafe || !holds()) return moving;
     if (whyLookupWaits(indexers, question) !== undefined) return unbuilt;
@@ -157,21 +157,21 @@ export class Desk {
   }
 
   async #drain(term: Coordinator['term'], indexers: readonly Indexer[], holds: () => boolean): Promise<Result> {
-    const isDrained = (await term.confirmed()) && (await drain(this.site, indexers, holds));
+    const isDrained = (await term.confirmed()) && (await drain(this.runtime, indexers, holds));
     return holds() ? { kind: 'found', stamp: '', hits: [], hasMore: false, count: isDrained ? 0 : 1 } : moving;
   }
 
   #nextTurn(): Promise<void> {
     this.#reads = (this.#reads + 1) % readsPerTurn;
-    if (this.#reads === 0) this.#turn = this.#turn.then(() => new Promise((resolve) => this.site.env.soon(resolve)));
+    if (this.#reads === 0) this.#turn = this.#turn.then(() => new Promise((resolve) => this.runtime.env.soon(resolve)));
     return this.#turn;
   }
 
   /** Those whose terms have begun, and who know the indexes in force. */
-  #indexersOf({ first, end }: Question): Indexer[] {
+  #indexersOf({ first, end }: GroupQuery): Indexer[] {
     const found: Indexer[] = [];
     for (let shard = first; shard < end; shard++) {
-      if (!this.#indexers.has(shard)) this.site.port.wake(shard);
+      if (!this.#indexers.has(shard)) this.runtime.port.wake(shard);
       const indexer = this.#indexers.get(shard);
       indexer?.refresh();
       if (indexer?.isCurrent) found.push(indexer);
@@ -181,7 +181,7 @@ export class Desk {
 
   async #read(
     indexers: readonly Indexer[],
-    question: Question,
+    question: GroupQuery,
     stamp: string,
     isWanted: () => boolean,
   ): Promise<Result> {
@@ -193,7 +193,7 @@ export class Desk {
         hasMore: false,
         count: await countAmong(indexers, question, isWanted),
       };
-    const page = await pageAmong(indexers, question, this.site.kind.bytesMax);
+    const page = await pageAmong(indexers, question, this.runtime.type.bytesMax);
     return page ? { kind: 'found', stamp, ...page, hasMore: page.next !== undefined, count: 0 } : tooLarge;
   }
 }

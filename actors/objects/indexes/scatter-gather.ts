@@ -7,13 +7,13 @@
 import type { Subscriber } from 'rxjs';
 import type { Environment } from '../../api/index.js';
 import { rowsMax } from '../replica/rows/queries.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import { tooLarge } from './query-server.js';
-import type { Questions } from '../client/query-client.js';
+import type { QueryClient } from '../client/query-client.js';
 import { areTooLarge, orderOf } from './reading.js';
-import type { Tally } from './metrics.js';
-import type { Finding, Found, IndexQuery } from '../client/query-wire.js';
+import type { IndexMetrics } from './metrics.js';
+import type { QueryReply, Found, IndexQuery } from '../client/query-wire.js';
 
 /** The pause before a group is asked again, in milliseconds. It doubles. */
 const pause = { first: 2, most: 500 };
@@ -21,11 +21,11 @@ const pause = { first: 2, most: 500 };
 /** What the queries of one kind share in a process. */
 export interface Groups {
   readonly env: Environment;
-  readonly kind: Kind;
-  readonly tally: Tally;
+  readonly type: ObjectType;
+  readonly metrics: IndexMetrics;
   /** The shards at which groups are known to begin. Groups only split, and say so when they are asked. */
   readonly firsts: Set<number>;
-  questionsTo(shard: number): Questions;
+  queryClientOf(shard: number): QueryClient;
 }
 
 /** The shards of one group. */
@@ -34,7 +34,7 @@ interface Part {
   end: number;
   /** True once its share of the limit was too little. */
   needsAll?: boolean;
-  found?: Extract<Finding, { kind: 'found' }> | undefined;
+  found?: Extract<QueryReply, { kind: 'found' }> | undefined;
   /** Why it has put the question off, and for how long. */
   delay?: { readonly why: string; readonly millis: number } | undefined;
   isStale?: boolean;
@@ -42,7 +42,7 @@ interface Part {
 }
 
 /** One query, until its subscriber goes. */
-export class Survey {
+export class ScatterGather {
   readonly #parts: Part[];
   #hasShown = false;
   /** Set during a round. */
@@ -54,7 +54,7 @@ export class Survey {
     private readonly subscriber: Subscriber<Found>,
   ) {
     const firsts = [...groups.firsts].sort((one, other) => one - other);
-    this.#parts = firsts.map((first, at) => ({ first, end: firsts[at + 1] ?? groups.kind.shards, isStale: true }));
+    this.#parts = firsts.map((first, at) => ({ first, end: firsts[at + 1] ?? groups.type.shards, isStale: true }));
     this.#beginRound();
     subscriber.add(() => {
       this.#cancelAlarm?.();
@@ -63,7 +63,7 @@ export class Survey {
   }
 
   get #title(): string {
-    return `the index '${this.query.name}' of '${this.groups.kind.name}'`;
+    return `the index '${this.query.name}' of '${this.groups.type.name}'`;
   }
 
   #beginRound(): void {
@@ -74,7 +74,7 @@ export class Survey {
   }
 
   #setAlarm(): void {
-    const { env, limits } = this.groups.kind;
+    const { env, limits } = this.groups.type;
     this.#cancelAlarm = env.after(limits.timeout, () => {
       const why = this.#parts.find(({ delay }) => delay)?.delay?.why;
       if (why !== undefined && this.#hasShown) env.warn(this.#title, `a live page waits, since ${this.#title} ${why}`);
@@ -88,14 +88,14 @@ export class Survey {
     const { groups, query } = this;
     const { first, end } = part;
     // a hash spreads the objects, so a group seldom has three deviations more than its share
-    const share = (query.limit * (end - first)) / groups.kind.shards;
+    const share = (query.limit * (end - first)) / groups.type.shards;
     const limit = part.needsAll ? query.limit : Math.min(query.limit, Math.ceil(share + 3 * Math.sqrt(share)) + 1);
     part.cancel?.();
     part.found = undefined;
     part.isStale = false;
-    part.cancel = groups.questionsTo(first).ask({
+    part.cancel = groups.queryClientOf(first).ask({
       question: { ...query, first, end, limit },
-      onFinding: (finding) => this.#take(part, finding),
+      onReply: (finding) => this.#take(part, finding),
       onStale: () => {
         part.isStale = true;
         this.#beginRound();
@@ -107,7 +107,7 @@ export class Survey {
     });
   }
 
-  #take(part: Part, finding: Finding): void {
+  #take(part: Part, finding: QueryReply): void {
     if (finding.kind === 'found') {
       part.delay = undefined;
       part.found = finding;
@@ -128,7 +128,7 @@ export class Survey {
     part.cancel?.();
     part.found = undefined;
     part.delay = { why, millis: Math.min(millis, pause.most) };
-    part.cancel = this.groups.kind.env.after(part.delay.millis, () => this.#ask(part));
+    part.cancel = this.groups.type.env.after(part.delay.millis, () => this.#ask(part));
   }
 
   #merge(): void {
@@ -149,7 +149,7 @@ export class Survey {
     });
     for (const part of short) this.#ask(Object.assign(part, { needsAll: true }));
     if (short.length > 0) return;
-    if (hits.length > rowsMax || areTooLarge(hits, this.groups.kind.bytesMax))
+    if (hits.length > rowsMax || areTooLarge(hits, this.groups.type.bytesMax))
       return this.#fail(tooLarge.kind, tooLarge.why);
     this.#cancelAlarm?.();
     this.#cancelAlarm = undefined;

@@ -3,14 +3,14 @@ import type { Indexer } from './indexer.js';
 import { entryAt } from '../replica/index-entries.js';
 import { awaitDecided } from './intents.js';
 import { pageAmong } from './reading.js';
-import type { Found, Question } from '../client/query-wire.js';
+import type { Found, GroupQuery } from '../client/query-wire.js';
 import type { Span } from '../replica/rows/rows.js';
 
 /** A lookup waits for any build until that is so many milliseconds old. Most take less. */
 const graceMillis = 1000;
 
 /** Why a lookup has to come again, if it has to. That follows the index's title. */
-export function whyLookupWaits(indexers: readonly Indexer[], { name, digest }: Question): string | undefined {
+export function whyLookupWaits(indexers: readonly Indexer[], { name, digest }: GroupQuery): string | undefined {
   for (const each of indexers) {
     const { env } = each.coordinator;
     const index = each.set?.unique.find((own) => own.name === name);
@@ -28,7 +28,7 @@ export function whyLookupWaits(indexers: readonly Indexer[], { name, digest }: Q
 /** Call it between two confirmations. Undefined if the entries are too large. */
 export async function holdersAmong(
   indexers: readonly Indexer[],
-  question: Question,
+  question: GroupQuery,
   bytesMax: number,
   isWanted: () => boolean,
 ): Promise<Found | undefined> {

@@ -4,7 +4,7 @@
  * Invariant: a shard stays in doubt until a scan that began after its last unchecked entry has found no duplicate.
  */
 import { under } from '../replica/rows/areas.js';
-import type { Coordinator, Site } from '../coordinator/coordinator.js';
+import type { Coordinator, TypeRuntime } from '../coordinator/coordinator.js';
 import { CallFailed, listed } from '../model/errors.js';
 import type { IndexSet } from './index-set.js';
 import type { Index } from '../model/index-functions.js';
@@ -34,7 +34,7 @@ export class Audit {
   /** The topics of its present warnings. */
   #topics: string[] = [];
 
-  constructor(private readonly site: Site) {}
+  constructor(private readonly runtime: TypeRuntime) {}
 
   /** Call it whenever a shard may have got a duplicate. */
   add(indexer: Indexer): void {
@@ -58,7 +58,7 @@ export class Audit {
 
   #plan(): void {
     if (this.#doubts.size > 0 && !this.#isScanning)
-      this.#cancelAlarm ??= this.site.env.after(this.#millis, () => void this.#scan());
+      this.#cancelAlarm ??= this.runtime.env.after(this.#millis, () => void this.#scan());
   }
 
   async #scan(): Promise<void> {
@@ -94,7 +94,9 @@ export class Audit {
     let last = { position: '', count: 0 };
     try {
       for (;;) {
-        const { hits, hasMore, count } = await entriesIn(this.site, index, span, limit, () => this.#isInForce(index));
+        const { hits, hasMore, count } = await entriesIn(this.runtime, index, span, limit, () =>
+          this.#isInForce(index),
+        );
         if (count > 0 || this.#doubts.size === 0) return undefined;
         for (const [entry, key] of hits) {
           const position = entry.slice(0, -key.length - 1);
@@ -116,20 +118,20 @@ export class Audit {
 
   /** A scan is no snapshot, so a value may just have changed hands. */
   async #linesFor(index: Index, position: string): Promise<string[]> {
-    const { keys, hasMore } = await holdersOf(this.site, { index, position });
-    const titles = listed(keys.map((key) => this.site.kind.title(key)));
+    const { keys, hasMore } = await holdersOf(this.runtime, { index, position });
+    const titles = listed(keys.map((key) => this.runtime.type.title(key)));
     return keys.length > 1 ? [`'${shownAt(position)}' is in ${hasMore ? 'at least ' : ''}${titles}`] : [];
   }
 
   #report(found: ReadonlyMap<string, readonly string[]>): void {
-    const { notices, kind } = this.site;
+    const { notices, type } = this.runtime;
     for (const topic of this.#topics) notices.withdraw(topic);
     this.#topics = Array.from(found, ([name, lines]) => {
       const some = lines.length === most.values ? `; these are the first ${most.values}` : '';
       const remedy = 'Change or remove all but one object of each value';
       notices.warn(
         `unique ${name}`,
-        `the unique index '${name}' of '${kind.name}' has duplicates${some}: ${lines.join('; ')}. ${remedy}`,
+        `the unique index '${name}' of '${type.name}' has duplicates${some}: ${lines.join('; ')}. ${remedy}`,
       );
       return `unique ${name}`;
     });

@@ -2,7 +2,7 @@
  * Keeps a unique index from answering a query before it binds (rule UQ7). Once a shard has built it, each new lookup finds
  * its entries. A claim with an earlier lookup still has its lock, in any group.
  */
-import type { Site } from '../coordinator/coordinator.js';
+import type { TypeRuntime } from '../coordinator/coordinator.js';
 import { CallFailed } from '../model/errors.js';
 import type { Indexer } from './indexer.js';
 import { locksAmong, outlast, whyHeld } from './intents.js';
@@ -13,18 +13,22 @@ import { lockTag } from './unique-values.js';
 const drainMillis = 2000;
 
 /** True if no claim is left that has missed an entry of these shards. Otherwise it sees to that, so ask again. */
-export function isBound(site: Site, indexers: readonly Indexer[], index: Index): boolean {
+export function isBound(runtime: TypeRuntime, indexers: readonly Indexer[], index: Index): boolean {
   const unbound = indexers.filter(({ catalog }) => !catalog?.bound?.includes(index.name));
   let isDrained: Promise<boolean> | undefined;
   for (const each of unbound.filter(({ bindings }) => !bindings.has(index.name))) {
-    isDrained ??= drainAll(site, index);
+    isDrained ??= drainAll(runtime, index);
     void bind(each, index, isDrained);
   }
   return unbound.length === 0;
 }
 
 /** Waits for the locks that values have in these shards now. False if one has stayed. */
-export async function drain({ env }: Site, indexers: readonly Indexer[], isWanted: () => boolean): Promise<boolean> {
+export async function drain(
+  { env }: TypeRuntime,
+  indexers: readonly Indexer[],
+  isWanted: () => boolean,
+): Promise<boolean> {
   const locks = locksAmong(indexers).filter(({ key }) => key.startsWith(lockTag));
   const until = env.elapsed() + drainMillis;
   await outlast(locks, () => isWanted() && env.elapsed() < until);
@@ -40,9 +44,9 @@ async function bind(indexer: Indexer, { name }: Index, isDrained: Promise<boolea
   bindings.delete(name);
 }
 
-async function drainAll(site: Site, { name, digest }: Index): Promise<boolean> {
+async function drainAll(runtime: TypeRuntime, { name, digest }: Index): Promise<boolean> {
   try {
-    return (await site.survey({ verb: 'drain', name, digest, from: '', to: '', limit: 1 })).count === 0;
+    return (await runtime.survey({ verb: 'drain', name, digest, from: '', to: '', limit: 1 })).count === 0;
   } catch (error) {
     if (error instanceof CallFailed) return false;
     throw error;

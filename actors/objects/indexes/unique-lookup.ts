@@ -1,5 +1,5 @@
 /** Asks all groups which objects have a value (rule UQ2). */
-import type { Coordinator, Site } from '../coordinator/coordinator.js';
+import type { Coordinator, TypeRuntime } from '../coordinator/coordinator.js';
 import { behindObjects, entryAt } from '../replica/index-entries.js';
 import type { Index } from '../model/index-functions.js';
 import type { Found } from '../client/query-wire.js';
@@ -18,19 +18,23 @@ export interface Holders {
 
 /** The first entries in a span, without states. `count` is the number of groups that may lack some. */
 export function entriesIn(
-  site: Site,
+  runtime: TypeRuntime,
   index: Index,
   span: Span,
   limit: number,
   isPatient?: () => boolean,
 ): Promise<Found> {
-  return site.survey({ ...span, limit, isPatient, verb: 'holders', name: index.name, digest: index.stamp });
+  return runtime.survey({ ...span, limit, isPatient, verb: 'holders', name: index.name, digest: index.stamp });
 }
 
 /** Rejects with `CallFailed` if a group does not answer, or puts it off after the end of its patience. */
-export async function holdersOf(site: Site, { index, position }: Value, isPatient?: () => boolean): Promise<Holders> {
+export async function holdersOf(
+  runtime: TypeRuntime,
+  { index, position }: Value,
+  isPatient?: () => boolean,
+): Promise<Holders> {
   const span = { from: entryAt(position, ''), to: position + behindObjects };
-  const { hits, hasMore, count } = await entriesIn(site, index, span, holdersMax, isPatient);
+  const { hits, hasMore, count } = await entriesIn(runtime, index, span, holdersMax, isPatient);
   return { keys: hits.map(([, key]) => key), hasMore, isComplete: count === 0 };
 }
 

@@ -11,7 +11,13 @@ import { type Effect, ticksFor } from '../replica/records/shard.js';
 import type { Outcome } from '../run/run.js';
 import type { JournaledCalls } from './journaled-calls.js';
 import { unseenAmong } from './plan.js';
-import { type Entry, type Failure, isEffective, type JournalRecord, type Verdict } from '../replica/records/journals.js';
+import {
+  type Entry,
+  type Failure,
+  isEffective,
+  type JournalRecord,
+  type Verdict,
+} from '../replica/records/journals.js';
 
 /** An outcome, with what its inner calls add. Its effects include those on the journal. */
 export interface Ending extends Outcome {
@@ -106,7 +112,7 @@ function leavesTraces({ journal, run }: JournaledCalls, entries: readonly Entry[
 function failureOf(calls: JournaledCalls, answer: Answer): Failure {
   const { journal, run, gate } = calls;
   const { codec } = journal.coordinator.env;
-  const { errors } = journal.coordinator.kind;
+  const { errors } = journal.coordinator.type;
   const error = errorIn(codec, answer, errors);
   if (gate.debts.size > 0) {
     const isSaid = run.phase === 'aborted' && error instanceof CallFailed && error.code === 'conflict';
@@ -153,17 +159,17 @@ function keepForRetry({ journal }: JournaledCalls, failure: Failure): Effect[] {
   const { id, keep, owner = '' } = journal.origin;
   if (journal.outer.source.kind !== 'key') return [{ kind: 'journal-fail', id, failure }];
   // the memos at its targets stay too
-  journal.coordinator.site.quota.charge(owner, keep, 2 * Math.max(0, journal.bytes - journal.chargedBytes));
+  journal.coordinator.runtime.quota.charge(owner, keep, 2 * Math.max(0, journal.bytes - journal.chargedBytes));
   return [{ kind: 'journal-fail', id, failure, ticks: ticksFor(keep) }];
 }
 
 function keepAsFailed({ journal, run }: JournaledCalls, failure: Failure): Effect[] {
-  const { env, kind } = journal.coordinator;
+  const { env, type } = journal.coordinator;
   const { id } = journal.origin;
   const why = whyFailed(errorIn(env.codec, failure.answer), journal.tookEffect);
-  const remedy = `see nact-groups failed list ${kind.name}, and retry with --afresh if it has undone its work`;
+  const remedy = `see nact-groups failed list ${type.name}, and retry with --afresh if it has undone its work`;
   const what = `${run.title} has failed, and its caller has gone; ${journal.hasOutlived ? unlisted : remedy}`;
-  env.error(`failed ${kind.name}`, `${what}: ${why}`);
+  env.error(`failed ${type.name}`, `${what}: ${why}`);
   return [
     { kind: 'journal-fail', id, failure },
     { kind: 'journal-orphan', id, why },
@@ -177,7 +183,7 @@ function reportMixedRuns({ journal, run, gate }: JournaledCalls, entries: readon
   if (run.hasFailed && !used.some(({ sentIn }) => sentIn === journal.attempt)) return;
   const titlesOf = (some: readonly Entry[]): string => listed([...new Set(some.map(({ title }) => title))]);
   const done = used.length > 0 ? `used ${titlesOf(used)}` : 'returned';
-  journal.coordinator.site.notices.warn(
+  journal.coordinator.runtime.notices.warn(
     `mixed ${run.method}`,
     `the retry of ${run.title} has mixed two runs: it has ${done}, but has not repeated ` +
       `${titlesOf([...gate.leftovers])}, whose effect stays. If the method undoes its work, throw ctx.afresh(error); ` +

@@ -12,7 +12,7 @@ import { digestOf, type Origin, seriesId } from '../model/origin.js';
 import {
   bytesOf,
   type Entry,
-  type Head,
+  type JournalHead,
   isEffective,
   type JournalRecord,
   type JournalRow,
@@ -48,7 +48,7 @@ export class Tickets {
 export class Journal {
   readonly entries = new Map<string, Entry>();
   origin: Origin;
-  /** See {@link Head}. */
+  /** See {@link JournalHead}. */
   attempt = 0;
   generation: number;
   resumptions = 0;
@@ -66,7 +66,7 @@ export class Journal {
   /** True for an operator's retry of a call whose caller has gone. */
   isOrphan = false;
   /** Undefined while the replicas lack the present head. */
-  #head: Head | undefined;
+  #head: JournalHead | undefined;
   readonly #changed = new Set<Entry>();
   readonly #dropped: string[] = [];
   /** The ids that earlier runs have given. */
@@ -83,7 +83,7 @@ export class Journal {
   ) {
     const { origin, source, generation = 0, call } = outer;
     const from = coordinator.env.now();
-    const until = from + coordinator.kind.limits.rememberFor;
+    const until = from + coordinator.type.limits.rememberFor;
     this.origin = source.kind === 'key' ? { ...origin, keyUse: { from, until } } : origin;
     this.generation = generation;
     this.bytes = sizeOf(call);
@@ -91,7 +91,7 @@ export class Journal {
 
   /** True if a retry after a throw has to continue the earlier run (rule I8). */
   get retriesStrictly(): boolean {
-    return this.isStrict || this.origin.isStrict === true || this.coordinator.kind.limits.retries === 'strict';
+    return this.isStrict || this.origin.isStrict === true || this.coordinator.type.limits.retries === 'strict';
   }
 
   /** The titles of the entries that have had effects, or may have. */

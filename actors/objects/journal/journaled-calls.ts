@@ -12,7 +12,7 @@ import { assert } from '../model/assert.js';
 import { Releases } from './releases.js';
 import { isDeparture } from '../client/shard-client.js';
 import type { Reply } from '../client/wire.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { CallFailed, failedAfter, listed } from '../model/errors.js';
 import { addressOf } from '../model/origin.js';
 import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
@@ -30,7 +30,7 @@ import { WriteGate } from './write-gate.js';
 const patience = { share: 1 / 3, most: 5000 };
 
 /** The answer for the method, and the error behind it if this process has made that. */
-interface Delivery {
+interface Received {
   readonly answer: Answer;
   readonly error?: Error | undefined;
 }
@@ -63,8 +63,8 @@ export class JournaledCalls implements InnerCalls {
     readonly journal: Journal,
     plan?: Plan,
   ) {
-    const { env, kind } = journal.coordinator;
-    const millis = Math.min(patience.share * kind.limits.timeLimit, patience.most);
+    const { env, type } = journal.coordinator;
+    const millis = Math.min(patience.share * type.limits.timeLimit, patience.most);
     const extend = (waited: number): void => run.timeLimit.extend(waited);
     this.#clock = new ReplayClock(env);
     this.gate = new WriteGate(this.#clock, plan, millis);
@@ -74,21 +74,21 @@ export class JournaledCalls implements InnerCalls {
 
   call(call: InnerCall): Promise<unknown> {
     const { client, key, address, method, digest, origin } = call;
-    const place = { kind: client.env === this.journal.coordinator.env ? client.kind.name : undefined, key };
-    const title = `${client.kind.title(key)}.${method}`;
+    const place = { kind: client.env === this.journal.coordinator.env ? client.type.name : undefined, key };
+    const title = `${client.type.title(key)}.${method}`;
     const subject: Subject = { type: 'call', title, address, method, digest, place };
-    const entry = this.#claim(subject, origin.user?.id);
-    return this.#answer(entry, client.kind, () => this.#call(entry, call), call);
+    const entry = this.#enter(subject, origin.user?.id);
+    return this.#answer(entry, client.type, () => this.#call(entry, call), call);
   }
 
-  read(kind: Kind, key: string, read: () => Promise<unknown>): Promise<unknown> {
+  read(type: ObjectType, key: string, read: () => Promise<unknown>): Promise<unknown> {
     // the next call or step fails the run, so nothing can come to depend on this answer
     if (this.#isTooLarge && this.gate.debts.size === 0) return read();
-    const { codec } = kind.env;
-    const title = `a read of ${kind.title(key)}`;
-    const address = addressOf(kind.name, key);
-    const entry = this.#claim({ type: 'read', title, address, method: '', digest: '' });
-    return this.#answer(entry, kind, () => {
+    const { codec } = type.env;
+    const title = `a read of ${type.title(key)}`;
+    const address = addressOf(type.name, key);
+    const entry = this.#enter({ type: 'read', title, address, method: '', digest: '' });
+    return this.#answer(entry, type, () => {
       const delivery = read().then(
         (state) => this.#record(entry, { answer: resultAnswer(codec, state) }),
         (error: Error) => this.#recordLocal(entry, error),
@@ -102,14 +102,14 @@ export class JournaledCalls implements InnerCalls {
     const { name } = step;
     journal.isStrict = true;
     this.gate.tighten();
-    const entry = this.#claim({ type: 'step', title: `the step '${name}'`, address: '', method: name, digest: '' });
+    const entry = this.#enter({ type: 'step', title: `the step '${name}'`, address: '', method: name, digest: '' });
     const objection = step.objectionTo(isEffective(entry) ? entry.footprint : undefined);
     if (objection !== undefined) {
       this.hasDiverged = true;
       run.abort(failedAfter('conflict', `${run.title} ${objection}`, journal.tookEffect));
       throw run.refusal();
     }
-    return this.#answer(entry, journal.coordinator.kind, () => this.#steps.add('', this.#step(entry, step)));
+    return this.#answer(entry, journal.coordinator.type, () => this.#steps.add('', this.#step(entry, step)));
   }
 
   checkComplete(): void {
@@ -168,10 +168,10 @@ export class JournaledCalls implements InnerCalls {
   }
 
   get #isTooLarge(): boolean {
-    return this.journal.bytes > this.journal.coordinator.kind.limits.journalBytesMax;
+    return this.journal.bytes > this.journal.coordinator.type.limits.journalBytesMax;
   }
 
-  #claim(subject: Subject, user?: string): Entry {
+  #enter(subject: Subject, user?: string): Entry {
     const { journal, gate } = this;
     assert(this.run.isOpen, 'only an open run adds to its journal');
     const { entry, isNew } = journal.entryFor(subject, user);
@@ -201,12 +201,12 @@ export class JournaledCalls implements InnerCalls {
    */
   #answer(
     entry: Entry,
-    { env: { codec }, errors }: Kind,
-    perform: () => Promise<Delivery>,
+    { env: { codec }, errors }: ObjectType,
+    perform: () => Promise<Received>,
     call?: InnerCall,
   ): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      const deliver = ({ answer, error = errorIn(codec, answer, errors) }: Delivery): void => {
+      const deliver = ({ answer, error = errorIn(codec, answer, errors) }: Received): void => {
         this.#unanswered -= 1;
         const isCause = entry.answeredAt !== undefined && this.journal.retriesStrictly;
         if (error && (isCause || entry.isFinal)) this.lastingErrors.add(error);
@@ -214,7 +214,7 @@ export class JournaledCalls implements InnerCalls {
         if (error) reject(error);
         else resolve(unwrap(codec, answer));
       };
-      const offer = (delivery: Delivery): void => {
+      const offer = (delivery: Received): void => {
         // the rest of the script may wait for an answer that the earlier run did not need
         if (!this.#fresh.has(entry)) this.#order.offer(entry, () => deliver(delivery));
         else if (this.#unanswered > 1) this.journal.coordinator.env.soon(() => deliver(delivery));
@@ -234,14 +234,14 @@ export class JournaledCalls implements InnerCalls {
     this.#clock.whenWatched(call, then);
   }
 
-  #record(entry: Entry, outcome: Partial<Entry> & { answer: Answer }): Delivery {
+  #record(entry: Entry, outcome: Partial<Entry> & { answer: Answer }): Received {
     if (!this.#isSealed) this.journal.update(entry, outcome);
     return { answer: outcome.answer };
   }
 
-  #recordLocal(entry: Entry, error: Error, verdict = entry.verdict): Delivery {
-    const { env, kind } = this.journal.coordinator;
-    const answer = errorAnswer(env.codec, error, kind.errors);
+  #recordLocal(entry: Entry, error: Error, verdict = entry.verdict): Received {
+    const { env, type } = this.journal.coordinator;
+    const answer = errorAnswer(env.codec, error, type.errors);
     return { ...this.#record(entry, { answer, verdict, isLocal: true }), error };
   }
 
@@ -263,24 +263,24 @@ export class JournaledCalls implements InnerCalls {
 
   #checkRoom(): void {
     const { journal, run } = this;
-    const { kind, site } = journal.coordinator;
+    const { type, runtime } = journal.coordinator;
     if (this.#isTooLarge) {
-      const size = `${journal.bytes} bytes, and ${kind.limits.journalBytesMax} may be`;
+      const size = `${journal.bytes} bytes, and ${type.limits.journalBytesMax} may be`;
       const remedy = 'split the work by ctx.send, or raise journalBytesMax';
       run.abort(new CallFailed('too-large', `the journal of ${run.title}: ${size}; ${remedy}`));
     } else if (
       !journal.isStored &&
       journal.outer.source.kind === 'key' &&
-      site.quota.isSpentFor(run.origin.owner ?? '', journal.coordinator.rows)
+      runtime.quota.isSpentFor(run.origin.owner ?? '', journal.coordinator.rows)
     ) {
       const remedy = 'try again later, lower rememberFor, or raise rememberBytesMax and --max-old-space-size';
-      const why = `${kind.title(run.key)} is busy: its process keeps the journals of too many failed calls; ${remedy}`;
-      site.notices.warn('failed journals', why);
+      const why = `${type.title(run.key)} is busy: its process keeps the journals of too many failed calls; ${remedy}`;
+      runtime.notices.warn('failed journals', why);
       run.abort(new CallFailed('busy', why));
     }
   }
 
-  #call(entry: Entry, call: InnerCall): Promise<Delivery> {
+  #call(entry: Entry, call: InnerCall): Promise<Received> {
     // a read that is not in the journal before this call would see its effect in a later run
     const ahead = [this.#held.of(entry.address), this.#reads.of(entry.address)].filter((each) => each !== undefined);
     if (ahead.length === 0 && this.#admits(entry)) return this.#send(entry, call, true);
@@ -295,7 +295,7 @@ export class JournaledCalls implements InnerCalls {
   }
 
   /** Resolves with the answer of a call that only reads or is refused, and with undefined when it may write. */
-  async #awaitGate(entry: Entry, call: InnerCall): Promise<Delivery | undefined> {
+  async #awaitGate(entry: Entry, call: InnerCall): Promise<Received | undefined> {
     const { journal, run, gate } = this;
     if (this.#admits(entry)) return undefined;
     if (!isEffective(entry)) {
@@ -313,7 +313,7 @@ export class JournaledCalls implements InnerCalls {
   }
 
   /** Sends a call until its target has judged it, and records the outcome. A probe that is held has no answer to record. */
-  async #send(entry: Entry, inner: InnerCall, mayWrite: boolean): Promise<Delivery> {
+  async #send(entry: Entry, inner: InnerCall, mayWrite: boolean): Promise<Received> {
     const { journal } = this;
     const earlier = entry.verdict;
     const reply = await this.#transmit(entry, inner, mayWrite);
@@ -373,7 +373,7 @@ export class JournaledCalls implements InnerCalls {
   }
 
   /** Rule I6. The run does not end before the action has begun, since no other coordinator could begin it afterwards. */
-  async #step(entry: Entry, step: InnerStep): Promise<Delivery> {
+  async #step(entry: Entry, step: InnerStep): Promise<Received> {
     const { journal, run } = this;
     await this.#held.add('', this.#commitStep(entry, step));
     if (run.phase === 'aborted') throw run.refusal();

@@ -52,10 +52,10 @@ export async function recover(journal: Journal, failure: Failure | undefined, ti
 
 /** Learns the outcomes of the open calls, or fences them. A target that does not answer in time leaves its call open. */
 async function settle(journal: Journal): Promise<void> {
-  const { env, kind, site } = journal.coordinator;
+  const { env, type, runtime } = journal.coordinator;
   let isLate = false;
   const questions = [...journal.entries.values()].map(async (entry) => {
-    const client = entry.verdict === 'open' && entry.place && site.clientAt(entry.place);
+    const client = entry.verdict === 'open' && entry.place && runtime.clientAt(entry.place);
     if (!client) return;
     let reply = await fence(journal, entry, client);
     // the target's own timeout may be short, and a call that stays open binds the run
@@ -66,7 +66,7 @@ async function settle(journal: Journal): Promise<void> {
     if (reply.fence === undefined) journal.update(entry, { answer: entry.answer ?? reply.answer });
     else journal.update(entry, { ticket: journal.tickets.above(reply.fence) });
   });
-  await within(env, kind.limits.timeLimit, Promise.all(questions));
+  await within(env, type.limits.timeLimit, Promise.all(questions));
   isLate = true;
 }
 
@@ -74,7 +74,7 @@ function fence(journal: Journal, entry: Entry, client: ShardClient): Promise<Rep
   const { keep, attempt, root, isRepetition } = journal.origin;
   const origin: Origin = {
     ...originOf(journal, entry),
-    keep: keep + journal.coordinator.kind.limits.timeLimit + 2 * client.kind.limits.timeout,
+    keep: keep + journal.coordinator.type.limits.timeLimit + 2 * client.type.limits.timeout,
     digest: entry.digest,
     // a conflict of the old call with a memo without a ticket must not stop the calls of the retry
     attempt: journal.endedAttempt ?? attempt,
@@ -97,7 +97,7 @@ function beginAfresh(journal: Journal, entries: readonly Entry[], title: string)
   const unseen = unseenAmong(entries, journal.attempt).map((entry) => entry.title);
   if (unseen.length === 0) return renew(journal, entries);
   journal.isStrict = true;
-  journal.coordinator.site.notices.warn(
+  journal.coordinator.runtime.notices.warn(
     'afresh',
     `${title} has thrown ctx.afresh, but has not had the result of ${listed(unseen)}, which took effect. So its retry is ` +
       'strict: await each call, as Promise.allSettled does, and undo it',
@@ -109,7 +109,7 @@ function prepareLenientRetry(journal: Journal, entries: readonly Entry[], title:
   const cancelled = cancelledAmong(entries);
   if (cancelled.length > 0) {
     renew(journal, cancelled);
-    journal.coordinator.site.notices.warn(
+    journal.coordinator.runtime.notices.warn(
       'undone',
       `${title} has undone its work before it threw, so its retry makes ${listed(cancelled.map((entry) => entry.title))} ` +
         'anew. The library sees that only while no other call comes between: throw ctx.afresh(error)',

@@ -60,7 +60,7 @@ export class ReplayClock implements Clock {
       this.#endWait();
       then();
     };
-    const cancel = this.env.after(client.kind.limits.timeout, end);
+    const cancel = this.env.after(client.type.limits.timeout, end);
     this.#beginWait();
     client.port.whenWatched(key, end);
   }

@@ -28,15 +28,15 @@ export function endStraggler(
 export function resendStraggler(coordinator: Coordinator, key: string, straggler: Straggler): void {
   if (coordinator.isOver) return;
   const { place, call, origin } = straggler;
-  const client = coordinator.site.clientAt(place);
+  const client = coordinator.runtime.clientAt(place);
   if (!client) return void coordinator.env.after(pollMillis, () => resendStraggler(coordinator, key, straggler));
   void client.request({ key: place.key, call, origin }).then((reply) => {
     if (isDeparture(reply)) return;
     if (reply instanceof CallFailed && reply.code === 'timeout') return resendStraggler(coordinator, key, straggler);
-    const { env, kind } = coordinator;
+    const { env, type } = coordinator;
     const error = reply instanceof CallFailed ? reply : errorIn(env.codec, reply.answer);
     if (error)
-      env.warn(`unawaited ${kind.name}`, `${kind.title(key)} has not awaited a call that has failed: ${String(error)}`);
+      env.warn(`unawaited ${type.name}`, `${type.title(key)} has not awaited a call that has failed: ${String(error)}`);
     endStraggler(coordinator, key, straggler);
   });
 }

@@ -10,7 +10,7 @@ import { checkCollections } from './collection.js';
 import { checkErrors, ErrorCodec } from './error-codec.js';
 import { CallFailed } from './errors.js';
 import { offerOf } from '../indexes/in-force.js';
-import { checkIndexes, Schema } from './index-functions.js';
+import { checkIndexes, IndexFunctions } from './index-functions.js';
 import type { IndexDefinition } from './index-types.js';
 import type { EarlyThis, Fitting, LateThis, Method } from './inference.js';
 import type { ObjectContext, ObjectDefinition, ObjectProps, WithDefaults } from './types.js';
@@ -156,13 +156,13 @@ export function limitsIn(props: ObjectProps) {
 }
 
 /** The objects of one name, as this process knows them. */
-export class Kind {
+export class ObjectType {
   /** The definitions, the newest first. */
   versions: readonly Code[] = [];
   /** Their indexes, by version. */
-  schemas: ReadonlyMap<number, Schema> = new Map();
+  indexFunctions: ReadonlyMap<number, IndexFunctions> = new Map();
   /** What the other holders learn of those. */
-  offer = offerOf(this.schemas);
+  offer = offerOf(this.indexFunctions);
   names = new MethodNames();
   /** Is told of each state or row that this process fails to upgrade. */
   onFailedUpgrade: ((key: string, why: string) => void) | undefined;
@@ -194,8 +194,8 @@ export class Kind {
     for (const each of from(code)) this.#checkEncodable(each);
     this.versions = from(code);
     this.names = new MethodNames(code);
-    this.schemas = new Map(this.versions.map((each) => [each.version ?? 0, new Schema(this, each)]));
-    this.offer = offerOf(this.schemas);
+    this.indexFunctions = new Map(this.versions.map((each) => [each.version ?? 0, new IndexFunctions(this, each)]));
+    this.offer = offerOf(this.indexFunctions);
     this.isDurable = Boolean(props.durable);
     this.hasCollections = this.versions.some(({ collections }) => collections !== undefined);
     this.errors = new ErrorCodec(

@@ -10,7 +10,7 @@ export interface Directory {
 }
 
 /** One result of `spawnObjects`. */
-interface Entry {
+interface Spawned {
   readonly objects: object;
   /** False if the definition is only its `previous`. */
   readonly isNewest: boolean;
@@ -26,12 +26,12 @@ export function checkDefinition(what: string, given: unknown): asserts given is 
 /** The directory of an actor system. It keeps the definitions that a reload replaces, since older modules still name them. */
 class SystemDirectory implements Directory {
   readonly services = new Map<string, unknown>();
-  readonly #entries = new WeakMap<Code, Map<string, Entry>>();
+  readonly #entries = new WeakMap<Code, Map<string, Spawned>>();
 
   /** Notes a type under each of its definitions, the newest first. */
   add(name: string, versions: readonly Code[], objects: object, isRunning: () => boolean): void {
     for (const code of versions) {
-      const byName = this.#entries.get(code) ?? new Map<string, Entry>();
+      const byName = this.#entries.get(code) ?? new Map<string, Spawned>();
       this.#entries.set(code, byName.set(name, { objects, isNewest: code === versions[0], isRunning }));
     }
   }

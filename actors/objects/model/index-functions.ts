@@ -19,7 +19,7 @@ export const uniqueTag = ' unique';
 type Code = ObjectDefinition<unknown, object, unknown>;
 
 /** What a schema needs of its `Kind`. */
-interface Owner {
+interface StateReader {
   title(key: string): string;
   stateIn(stored: Packed | undefined, key: string, code: Code): unknown;
 }
@@ -80,7 +80,7 @@ function indexCodeOf(
 }
 
 /** The indexes of one version of the code. */
-export class Schema {
+export class IndexFunctions {
   /** In the order of their names. */
   readonly indexes: readonly IndexCode[];
   /** Some of those. */
@@ -89,7 +89,7 @@ export class Schema {
   #checked: { readonly key: string; readonly data: Packed; readonly listing: string } | undefined;
 
   constructor(
-    private readonly kind: Owner,
+    private readonly kind: StateReader,
     readonly code: Code,
   ) {
     const codesOf = (definitions: unknown = {}): IndexCode[] =>

@@ -1,5 +1,5 @@
 /** Warnings that go to the log, and that `explain` then repeats for a while. */
-import type { Kind } from './definition.js';
+import type { ObjectType } from './definition.js';
 
 /** `explain` shows so many, each for so many milliseconds. */
 const shown = { most: 5, millis: 3_600_000 };
@@ -11,11 +11,11 @@ export class Notices {
   readonly #recent = new Map<string, { readonly text: string; readonly until: number }>();
   readonly #named: string[] = [];
 
-  constructor(private readonly kind: Kind) {}
+  constructor(private readonly type: ObjectType) {}
 
   /** Replaces an earlier warning on the same topic. */
   warn(topic: string, text: string): void {
-    const { env, name } = this.kind;
+    const { env, name } = this.type;
     env.warn(`${topic} ${name}`, text);
     this.#recent.delete(topic);
     this.#recent.set(topic, { text, until: env.now() + shown.millis });
@@ -35,6 +35,6 @@ export class Notices {
 
   /** The texts, the oldest first. */
   list(): string[] {
-    return [...this.#recent.values()].flatMap(({ text, until }) => (until > this.kind.env.now() ? text : []));
+    return [...this.#recent.values()].flatMap(({ text, until }) => (until > this.type.env.now() ? text : []));
   }
 }

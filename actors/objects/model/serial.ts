@@ -1,13 +1,13 @@
 /** A gateway's client numbers its calls. A call's *serial* also says which earlier ones are *closed*: never repeated again. */
 
 /** All calls below `openFrom` are closed, but for the `slow` ones. */
-export interface Progress {
+export interface ClosedCalls {
   readonly openFrom: number;
   readonly slow: readonly number[];
 }
 
 /** One call of a client, and that client's progress when it made the call. */
-export interface Serial extends Progress {
+export interface Serial extends ClosedCalls {
   readonly client: string;
   readonly number: number;
 }
@@ -27,12 +27,12 @@ export function serialIn(text: string): Serial | undefined {
 }
 
 /** True if the client has had this call's answer, or has given it up. */
-export function isClosed({ openFrom, slow }: Progress, number: number): boolean {
+export function isClosed({ openFrom, slow }: ClosedCalls, number: number): boolean {
   return number < openFrom && !slow.includes(number);
 }
 
 /** Closes what either has closed. Calls overtake each other, so neither need be the newer. */
-export function merged(one: Progress, other: Progress): Progress {
+export function merged(one: ClosedCalls, other: ClosedCalls): ClosedCalls {
   if (one.openFrom < other.openFrom) return merged(other, one);
   return { openFrom: one.openFrom, slow: one.slow.filter((number) => !isClosed(other, number)) };
 }

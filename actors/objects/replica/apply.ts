@@ -4,7 +4,7 @@ import type { KeyedContext } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
 import { assertNever } from '../model/assert.js';
 import { applyAtomic } from './locks.js';
-import { moveLead } from './rows/back-references.js';
+import { moveBackReference } from './rows/back-references.js';
 import { applyIndexing } from './index-entries.js';
 import { partsOf } from '../model/origin.js';
 import { expireClients, noteSerial } from './client-records.js';
@@ -135,7 +135,7 @@ function apply(codec: Codec, rows: Rows, effect: Effect, ctx: KeyedContext): voi
     case 'emit':
       return keepEvent(rows, ctx.key, effect.event);
     case 'memo':
-      moveLead(rows, rows.memos.get(effect.id)?.lead, effect.memo.lead);
+      moveBackReference(rows, rows.memos.get(effect.id)?.lead, effect.memo.lead);
       return rows.memos.put(effect.id, { ...effect.memo, until: rows.counters.tick + effect.memo.ticks });
     case 'release':
       return releaseMemo(rows, effect.id);
@@ -205,7 +205,7 @@ function releaseMemo({ memos, counters }: Rows, id: string): void {
 
 function dropMemo(rows: Rows, id: string): boolean {
   const memo = rows.memos.get(id);
-  moveLead(rows, memo?.lead);
+  moveBackReference(rows, memo?.lead);
   dropFailedJournal(rows, id);
   rows.memos.delete(id);
   return memo !== undefined;

@@ -7,7 +7,7 @@
 import { assert } from '../model/assert.js';
 import type { Rows } from './rows/rows.js';
 import type { ClientRecord, SerialEffect } from './records/receipts.js';
-import { isClosed, merged, type Progress, type Serial } from '../model/serial.js';
+import { isClosed, merged, type ClosedCalls, type Serial } from '../model/serial.js';
 import { charge, dropReceipt } from './receipts.js';
 
 /** What a record and each call in it count, beside their user's id. */
@@ -24,7 +24,7 @@ export function recordId(user: string, { client }: Serial): string {
 }
 
 /** The held calls of a record that this progress closes. One that was overtaken may have to wait for the next. */
-export function closedBy({ held }: Rows, id: string, progress: Progress): number[] {
+export function closedBy({ held }: Rows, id: string, progress: ClosedCalls): number[] {
   const closed: number[] = [];
   for (const [number] of held.range(id)) {
     if (number >= progress.openFrom) break;

@@ -66,7 +66,7 @@ export function withheldCounts({ events, counters }: Rows): number[] {
 }
 
 /** Returns the trial for {@link keptEvents}: see `Rows.load`. */
-export function trialOfEvents(rows: Rows): () => void {
+export function prefetchOfEvents(rows: Rows): () => void {
   const counts = withheldCounts(rows);
   return () => counts.forEach((count) => rows.items.get(rowOf(count)));
 }

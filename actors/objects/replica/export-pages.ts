@@ -22,7 +22,7 @@ export interface ShardData {
   readonly states: ReadonlyMap<string, Packed | undefined>;
 }
 
-interface Found {
+interface ExportedKey {
   readonly record: ObjectPage['objects'][number];
   /** The first row that the record lacks. */
   readonly fromRow: string | undefined;
@@ -35,7 +35,7 @@ export async function objectPage(shard: ShardData, query: PageQuery): Promise<Ob
   const isWithin = query.fromRow !== undefined;
   const most = isWithin ? 1 : Math.min(limit, pageMax.objects);
   const keys = isWithin ? [from] : await keysFor(shard, query, most);
-  const objects: Found['record'][] = [];
+  const objects: ExportedKey['record'][] = [];
   const page = { objects, failed: shard.rows.failed.size };
   for (let at = 0, bytes = 0; at < keys.length;) {
     const fitting = Math.floor((at * (pageMax.bytes - bytes)) / (bytes + 1));
@@ -73,12 +73,12 @@ function lowest(keys: Iterable<string>, first: string, most: number): string[] {
   return found.sort().slice(0, most);
 }
 
-async function fetchObject(shard: ShardData, key: string, query: PageQuery): Promise<Found> {
-  const read = (): Found => readObject(shard, key, query);
+async function fetchObject(shard: ShardData, key: string, query: PageQuery): Promise<ExportedKey> {
+  const read = (): ExportedKey => readObject(shard, key, query);
   return shard.rows.load(read, read);
 }
 
-function readObject({ codec, rows, states }: ShardData, key: string, query: PageQuery): Found {
+function readObject({ codec, rows, states }: ShardData, key: string, query: PageQuery): ExportedKey {
   const isFirst = query.fromRow === undefined;
   const stored = isFirst ? (rows.states ?? states).get(key) : undefined;
   const state = stored === undefined ? undefined : bytesOf(codec, stored);

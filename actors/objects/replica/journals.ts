@@ -6,7 +6,7 @@
 import type { Codec } from '../../api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import { assertNever, must } from '../model/assert.js';
-import { moveLead } from './rows/back-references.js';
+import { moveBackReference } from './rows/back-references.js';
 import { isWithheld, withholdEntry } from './withheld.js';
 import type { JournalEffect, JournalRecord, JournalRow } from './records/journals.js';
 import type { Rows } from './rows/rows.js';
@@ -37,7 +37,7 @@ export function applyToJournals(codec: Codec, rows: Rows, effect: JournalEffect,
 
 function open(rows: Rows, { id, head, dropped }: EffectOf<'journal-open'>, key: string): void {
   const before = rows.journals.get(id);
-  moveLead(rows, before?.lead);
+  moveBackReference(rows, before?.lead);
   for (const name of dropped) rows.entries.delete(id, name);
   // a restored log may end before the retry has written its entries again
   const journal = { key, head, orphan: before?.orphan, ...(before?.isErased && { isErased: true }) };
@@ -59,7 +59,7 @@ function fail(rows: Rows, { id, failure, ticks, lead }: EffectOf<'journal-fail'>
   // an operator may have removed an orphan just before its caller has come back
   if (!before) return;
   const journal = lead === undefined ? before : { ...before, lead };
-  moveLead(rows, before.lead, journal.lead);
+  moveBackReference(rows, before.lead, journal.lead);
   if (ticks === undefined) rows.journals.put(id, { ...journal, failure });
   else rows.journals.put(id, { ...adopt(rows, journal), failure, until: rows.counters.tick + ticks });
 }
@@ -68,7 +68,7 @@ function keepAsFailed(rows: Rows, { id, why, lead }: EffectOf<'journal-orphan'>,
   const journal = must(rows.journals.get(id), 'an orphan has a journal');
   const letter = { id: ctx.stamp(), call: journal.head.call, source: null, at: ctx.time, failures: 0 };
   rows.failed.put(letter.id, { ...letter, key: journal.key, why, journal: id, ...(lead && { lead }) });
-  moveLead(rows, undefined, lead, String(letter.id));
+  moveBackReference(rows, undefined, lead, String(letter.id));
   rows.journals.put(id, { ...journal, orphan: letter.id });
 }
 
@@ -82,7 +82,7 @@ function close(rows: Rows, id: string): void {
 function adopt(rows: Rows, journal: JournalRow): JournalRow {
   if (journal.orphan === undefined) return journal;
   const { failed, inboxes } = rows;
-  moveLead(rows, failed.get(journal.orphan)?.lead);
+  moveBackReference(rows, failed.get(journal.orphan)?.lead);
   if (failed.get(journal.orphan)) failed.delete(journal.orphan);
   else inboxes.delete(journal.key, journal.orphan);
   return { ...journal, orphan: undefined };
@@ -91,7 +91,7 @@ function adopt(rows: Rows, journal: JournalRow): JournalRow {
 /** Removes a journal and its entries. */
 export function deleteJournal(rows: Rows, id: string): void {
   const { journals, entries } = rows;
-  moveLead(rows, journals.get(id)?.lead);
+  moveBackReference(rows, journals.get(id)?.lead);
   for (const [name] of entries.range(id)) entries.delete(id, name);
   journals.delete(id);
 }

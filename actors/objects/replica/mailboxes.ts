@@ -4,7 +4,7 @@
  * Invariant: a letter that ends takes its journal along.
  */
 import type { KeyedContext } from '../../sharding/index.js';
-import { isDead, moveLead } from './rows/back-references.js';
+import { isDead, moveBackReference } from './rows/back-references.js';
 import type { Rows } from './rows/rows.js';
 import { deleteJournal } from './journals.js';
 import type { BoxName, EffectOf, FailedLetter, Letter, LetterEffect, Slot } from './records/shard.js';
@@ -50,7 +50,7 @@ export function failLetter(rows: Rows, effect: EffectOf<'fail'>, { key, time }: 
   if (!letter) return;
   if (retryAt !== undefined) return rows[box].put(key, slot, { ...letter, at: retryAt, failures: letter.failures + 1 });
   rows.failed.put(letter.id, { ...letter, at: time, key, why, ...(name && { name }), ...(lead && { lead }) });
-  moveLead(rows, undefined, lead, String(letter.id));
+  moveBackReference(rows, undefined, lead, String(letter.id));
   if (name) rows.named.put(key, name, letter);
   rows[box].delete(key, slot);
 }
@@ -73,7 +73,7 @@ export function hasLetter({ failed, inboxes, timers }: Rows, key: string, id: nu
 function takeFailed(rows: Rows, id: number): FailedLetter | undefined {
   const letter = rows.failed.get(id);
   rows.failed.delete(id);
-  moveLead(rows, letter?.lead);
+  moveBackReference(rows, letter?.lead);
   if (letter?.name !== undefined) rows.named.delete(letter.key, letter.name);
   return letter;
 }

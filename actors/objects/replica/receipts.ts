@@ -3,7 +3,7 @@ import { sizeOf } from '../../common/packing.js';
 import { dataIn } from '../model/answer.js';
 import { assert } from '../model/assert.js';
 import { areas } from './rows/areas.js';
-import { moveLead } from './rows/back-references.js';
+import { moveBackReference } from './rows/back-references.js';
 import { wholeReceipt, withholdReceipt } from './withheld.js';
 import type { Rows } from './rows/rows.js';
 import type { Receipt } from './records/receipts.js';
@@ -56,7 +56,7 @@ export function addReceipt(rows: Rows, holder: string, id: string, receipt: Rece
   charge(rows, holder, bytesOf(receipt));
   if (receipt.lead === areas.withheld) return rows.receipts.add(holder, id, withholdReceipt(rows, holder, id, receipt));
   rows.receipts.add(holder, id, receipt);
-  moveLead(rows, undefined, receipt.lead, holder);
+  moveBackReference(rows, undefined, receipt.lead, holder);
 }
 
 /** Removes a user's receipt, if it is still there. */
@@ -81,6 +81,6 @@ function remove(rows: Rows, holder: string, id: string): void {
   const receipt = heldBy(rows, holder, id);
   if (!receipt) return;
   rows.receipts.delete(holder, id);
-  moveLead(rows, receipt.lead);
+  moveBackReference(rows, receipt.lead);
   charge(rows, holder, -bytesOf(receipt));
 }

@@ -6,7 +6,7 @@
 import type { Codec } from '../../api/index.js';
 import { erasedAnswer, hasContents } from '../model/answer.js';
 import { areas } from './rows/areas.js';
-import { asQuestion, moveLead, targetOf } from './rows/back-references.js';
+import { asQuestion, moveBackReference, targetOf } from './rows/back-references.js';
 import { isWithheld, withholdJournal, withholdReceipt } from './withheld.js';
 import type { JournalRow } from './records/journals.js';
 import { bytesOf } from './receipts.js';
@@ -23,7 +23,7 @@ export function followLead(codec: Codec, rows: Rows, lead: string, value: string
     const memo = rows.memos.get(id);
     if (!memo) return 0;
     rows.memos.put(id, { ...memo, lead: asQuestion(lead) });
-    moveLead(rows, undefined, asQuestion(lead));
+    moveBackReference(rows, undefined, asQuestion(lead));
     return weightOf(memo.answer);
   }
   const journal = rows.journals.get(id);
@@ -38,10 +38,10 @@ export function eraseCall(codec: Codec, rows: Rows, id: string): void {
   const letter = typeof letterId === 'number' ? rows.failed.get(letterId) : undefined;
   if (journal.orphan === undefined && (letter || journal.isErased))
     return void withholdJournal(codec, rows, id, journal);
-  moveLead(rows, journal.lead);
+  moveBackReference(rows, journal.lead);
   eraseJournal(codec, rows, id, journal);
   if (letter?.lead === undefined) return;
-  moveLead(rows, letter.lead);
+  moveBackReference(rows, letter.lead);
   followLead(codec, rows, letter.lead, `.${letter.id}`);
 }
 
@@ -93,7 +93,7 @@ export function eraseOldLetters(rows: Rows, key: string, most: number): void {
 export function eraseMemo(rows: Rows, lead: string): void {
   const { id } = targetOf(lead);
   const memo = rows.memos.get(id);
-  moveLead(rows, lead);
+  moveBackReference(rows, lead);
   if (memo?.lead === lead) rows.memos.put(id, { ...memo, answer: erasedAnswer, lead: undefined });
 }
 

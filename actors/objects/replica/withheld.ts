@@ -12,7 +12,7 @@ import { unseenAmong } from '../journal/plan.js';
 import type { Entry, JournalRecord, JournalRow } from './records/journals.js';
 import type { Receipt } from './records/receipts.js';
 import type { Rows } from './rows/rows.js';
-import { moveLead, tagOf } from './rows/back-references.js';
+import { moveBackReference, tagOf } from './rows/back-references.js';
 
 /** Returns the mark to put in the receipt's place. It needs no load. */
 export function withholdReceipt(
@@ -48,7 +48,7 @@ export function withholdJournal(codec: Codec, rows: Rows, id: string, journal: J
   const contents = pack(codec, { key, head, failure, orphan, isErased, entries } satisfies JournalRecord);
   const lead = `${areas.withheld}j${id}`;
   for (const name of entries.keys()) rows.entries.delete(id, name);
-  moveLead(rows, journal.lead);
+  moveBackReference(rows, journal.lead);
   rows.items.put(lead, contents);
   rows.journals.put(id, {
     // after a restore it is a mark already
@@ -102,7 +102,7 @@ export function withheldJournal(
 /** The reverse of {@link withholdJournal}, for the time of one commit. */
 export function putJournalBack(codec: Codec, rows: Rows, id: string, mark: JournalRow): void {
   const { entries, ...journal } = withheldJournal(codec, rows, id, mark) ?? { ...mark, entries: [] };
-  moveLead(rows, mark.lead);
+  moveBackReference(rows, mark.lead);
   for (let place = 0; place < (mark.laterEntries ?? 0); place++) rows.items.delete(laterKey(id, place));
   // an orphan's letter has gone with the removal
   rows.journals.put(id, { ...journal, orphan: undefined, lead: undefined });

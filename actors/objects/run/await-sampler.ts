@@ -14,7 +14,7 @@ const utilizationMin = 1 / 2;
 
 /** Whose code runs, by its own clock. */
 export interface Spender {
-  readonly kind: { readonly env: { elapsed(): number } };
+  readonly type: { readonly env: { elapsed(): number } };
   /** Takes the milliseconds for which a method has computed. */
   spend?(millis: number): void;
 }
@@ -45,11 +45,11 @@ export class AwaitSampler {
     let since = 0;
     let inMethods = 0;
     const goOnWith = (next: Spender | undefined): void => {
-      const own = spender ? spender.kind.env.elapsed() - since : 0;
+      const own = spender ? spender.type.env.elapsed() - since : 0;
       if (spender && own > 0) spent.set(spender, (spent.get(spender) ?? 0) + own);
       inMethods += own;
       spender = next;
-      since = next?.kind.env.elapsed() ?? 0;
+      since = next?.type.env.elapsed() ?? 0;
       const now = performance.now();
       const millis = now - begunAt;
       if (millis - inMethods < sampleMillis && millis < periodMillis) return;

@@ -33,7 +33,7 @@ export class RunCollections {
 
   #open(name: string): Collection<unknown, unknown> {
     const { runner, key: own, code } = this.run;
-    const codec = new RowCodec(runner.kind, own, name, code);
+    const codec = new RowCodec(runner.type, own, name, code);
     return {
       get: (key) => this.promised(this.#get(codec, key)),
       list: (range) => this.promised(this.#list(codec, name, range)),
@@ -96,7 +96,7 @@ export class RunCollections {
     scopes.getStore()?.step?.readsRows();
     this.#rowsRead += 1;
     if (this.#rowsRead > rowsPerTurn) {
-      await new Promise<void>((resolve) => runner.kind.env.soon(resolve));
+      await new Promise<void>((resolve) => runner.type.env.soon(resolve));
       this.#rowsRead = 0;
     }
     if (!run.isOpen) throw run.refusal();

@@ -154,8 +154,8 @@ export class RunContext implements Context {
         throw invalid('every', 'a whole number of milliseconds above 0', every);
       return poster((given) => {
         if (!this.#mayChange()) return;
-        const call = runner.kind.names.storedCall(given);
-        this.#stage({ kind: 'after', at: runner.kind.env.now() + millis, call: this.#pack(call), name, every });
+        const call = runner.type.names.storedCall(given);
+        this.#stage({ kind: 'after', at: runner.type.env.now() + millis, call: this.#pack(call), name, every });
       });
     };
   }
@@ -230,13 +230,13 @@ export class RunContext implements Context {
   #warnOfLateUse(): void {
     const { runner, title } = this.#run;
     const text = `${title} has returned, so its context has no effect any more: await the work that uses it`;
-    runner.kind.env.warn(`late ${runner.kind.name}`, text);
+    runner.type.env.warn(`late ${runner.type.name}`, text);
   }
 
   #post(to: Target & Named, given: unknown[]): void {
     const call = to[namesOf]?.().storedCall(given) ?? given;
     const run = this.#run;
-    const source = `${run.runner.kind.name}/${run.key}`;
+    const source = `${run.runner.type.name}/${run.key}`;
     const trace = run.runner.traceOf?.(String(call[0]));
     this.#send(to, { $object: 'send', source, call, ...(trace && { trace }) } satisfies Control);
     run.targets ??= [];
@@ -249,7 +249,7 @@ export class RunContext implements Context {
   }
 
   #pack(value: unknown): Packed {
-    return pack(this.#run.runner.kind.env.codec, value);
+    return pack(this.#run.runner.type.env.codec, value);
   }
 
   #stage(effect: Effect): void {

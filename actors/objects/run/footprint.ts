@@ -23,7 +23,7 @@ function valueOf(state: unknown, input: Input): unknown {
 /** '' for what cannot be stored, which a state may hold until its method returns. */
 function packed({ runner }: Run, value: unknown): Packed {
   try {
-    return pack(runner.kind.env.codec, [value]);
+    return pack(runner.type.env.codec, [value]);
   } catch {
     return '';
   }
@@ -82,7 +82,7 @@ export class StateWatch {
   #copyOf(input: Input): unknown {
     const { run } = this;
     this.#snapshot ??=
-      this.#atStart === '' ? [run.state] : (unpack(run.runner.kind.env.codec, this.#atStart) as unknown[]);
+      this.#atStart === '' ? [run.state] : (unpack(run.runner.type.env.codec, this.#atStart) as unknown[]);
     const value = valueOf(this.#snapshot[0], input);
     this.#found.set(input, packed(run, value));
     return value;

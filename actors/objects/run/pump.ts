@@ -1,6 +1,6 @@
 /** Drives the generator of a streaming method to its end, whether or not anybody reads. */
 import type { Packed } from '../../common/packing.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { bytesOf } from '../client/backlog.js';
 
 /** A generator that awaits no I/O pauses after so much, so that the node can send it and do its other work. */
@@ -25,7 +25,7 @@ export function isStream(value: unknown): value is AsyncIterable<unknown> {
 }
 
 /** Reports the values of a stream, and resolves with what it returns. Closes it if the run ends first. */
-export async function pump(env: Kind['env'], run: Pumped, stream: AsyncIterable<unknown>): Promise<unknown> {
+export async function pump(env: ObjectType['env'], run: Pumped, stream: AsyncIterable<unknown>): Promise<unknown> {
   const iterator = run.resume(() => stream[Symbol.asyncIterator]());
   // the run has its error already, and as in `for await` that wins
   const abandon = (): void => void run.resume(() => close(iterator)).catch(() => undefined);

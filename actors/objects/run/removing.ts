@@ -8,9 +8,9 @@ import { CallFailed } from '../model/errors.js';
 
 /** Resolves with whether the object was stored. */
 export async function removeAt(client: ShardClient, key: string): Promise<boolean> {
-  const { env, kind } = client;
+  const { env, type } = client;
   if (scopeOfCalls() || env.isApplying())
-    throw new InvalidOption(`this code may run twice: remove ${kind.title(key)} by a method that calls ctx.remove()`);
+    throw new InvalidOption(`this code may run twice: remove ${type.title(key)} by a method that calls ctx.remove()`);
   const call = pack(env.codec, ['(removeObject)']);
   const reply = await client.request({ key, call, origin: pack(env.codec, { isRemoval: true }) });
   if (reply instanceof CallFailed) throw reply;

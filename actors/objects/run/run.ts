@@ -16,7 +16,7 @@ import type { LooseEnds } from './loose-ends.js';
 import type { ShardClient } from '../client/shard-client.js';
 import { lackingIn } from '../model/defaults.js';
 import type { ObjectItems } from '../replica/rows/object-items.js';
-import type { Code, Kind } from '../model/definition.js';
+import type { Code, ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import type { Footprint } from '../replica/records/journals.js';
 import type { Directory } from '../model/directory.js';
@@ -83,7 +83,7 @@ export interface InnerStep {
 /** Makes the inner calls, reads and steps of one run. */
 export interface InnerCalls {
   call(call: InnerCall): Promise<unknown>;
-  read(kind: Kind, key: string, read: () => Promise<unknown>): Promise<unknown>;
+  read(type: ObjectType, key: string, read: () => Promise<unknown>): Promise<unknown>;
   step(step: InnerStep): Promise<unknown>;
   /** Throws if the run must not commit. */
   checkComplete(): void;
@@ -93,7 +93,7 @@ export interface InnerCalls {
 
 /** What a run needs of its coordinator. */
 export interface Runner extends Spender, Pick<Term<never, never, never>, 'addressOf' | 'confirmed' | 'version'> {
-  readonly kind: Kind;
+  readonly type: ObjectType;
   /** The runs that await something. */
   readonly runs: Set<Run>;
   readonly directory: Directory;
@@ -152,7 +152,7 @@ const sampler = new AwaitSampler(() => {
 });
 
 /** The outcome of a call that has failed. */
-export function failure({ env, errors }: Kind, error: unknown): Outcome {
+export function failure({ env, errors }: ObjectType, error: unknown): Outcome {
   return { answer: errorAnswer(env.codec, error, errors), effects: [] };
 }
 
@@ -215,15 +215,15 @@ export class Run implements Guarded, Staging {
     private readonly innerCallsOf: (run: Run) => InnerCalls,
     private readonly onStream?: (transcript: Transcript) => void,
   ) {
-    const code = runner.kind.versions.find(({ version = 0 }) => version === runner.version);
+    const code = runner.type.versions.find(({ version = 0 }) => version === runner.version);
     this.code = must(code, 'a coordinator has the version that its shard runs');
     this.ground = runner;
-    this.timeLimit = new TimeLimit(runner.kind.env, runner.kind.limits.timeLimit);
+    this.timeLimit = new TimeLimit(runner.type.env, runner.type.limits.timeLimit);
   }
 
   /** The object and the method, as logs and errors show them. */
   get title(): string {
-    return `${this.runner.kind.title(this.key)}.${Buffer.from(this.method.slice(0, 80)).toString()}`;
+    return `${this.runner.type.title(this.key)}.${Buffer.from(this.method.slice(0, 80)).toString()}`;
   }
 
   get since(): number {
@@ -275,18 +275,18 @@ export class Run implements Guarded, Staging {
 
   /** Runs the method that `call` names. Never throws or rejects. */
   begin(stored: Packed | undefined, call: Packed, context: object): Outcome | Promise<Outcome> {
-    const { kind } = this.runner;
+    const { type } = this.runner;
     assert(this.isOpen && this.before === undefined, 'a run begins once');
     guard.install();
     this.timeLimit.start();
     if (this.origin.isRemoval) return this.#remove(stored);
     try {
-      const args = unpack(kind.env.codec, call) as unknown[];
+      const args = unpack(type.env.codec, call) as unknown[];
       const method = this.#methodIn(args);
       copyState(this, stored);
       args[0] = context;
       const result: unknown = scopes.run({ run: this }, Reflect.apply, method, this.code.methods, args);
-      this.runner.spend?.(kind.env.elapsed() - this.since);
+      this.runner.spend?.(type.env.elapsed() - this.since);
       this.isAsync = typeof (result as PromiseLike<unknown> | undefined)?.then === 'function' || isStream(result);
       this.isAsync ||= this.inner?.looseEnds?.isEmpty === false;
       return this.isAsync ? this.#await(result) : this.#returned(result);
@@ -316,11 +316,11 @@ export class Run implements Guarded, Staging {
 
   /** Undefined if the run has ended. A value that cannot travel ends it: a callback has nobody to catch an error. */
   packProgress(value: unknown): Packed | undefined {
-    const { kind } = this.runner;
+    const { type } = this.runner;
     if (!this.isOpen) return undefined;
     try {
-      const packed = pack(kind.env.codec, value);
-      kind.checkSize(this.key, 'a streamed value', sizeOf(packed));
+      const packed = pack(type.env.codec, value);
+      type.checkSize(this.key, 'a streamed value', sizeOf(packed));
       return packed;
     } catch (error) {
       this.#fail('aborted', error);
@@ -354,7 +354,7 @@ export class Run implements Guarded, Staging {
   }
 
   reportUnhandled(error: unknown, promise: unknown): void {
-    const { env, name } = this.runner.kind;
+    const { env, name } = this.runner.type;
     if (this.isAtomic && this.isOpen) return void this.inner?.looseEnds?.unhandled.set(promise, error);
     env.warn(
       `unawaited ${name}`,
@@ -398,7 +398,7 @@ export class Run implements Guarded, Staging {
   #methodIn(call: unknown): () => unknown {
     const { methods } = this.code;
     if (!Array.isArray(call) || typeof call[0] !== 'string') throw invalid('a message', '[method, ...args]', call);
-    this.method = this.runner.kind.names.present(call[0], this.code);
+    this.method = this.runner.type.names.present(call[0], this.code);
     if (!Object.hasOwn(methods, this.method)) {
       const known = Object.keys(methods).join(', ');
       const remedy = "if it was renamed, list all its old names, as in formerly: { newName: ['first', 'second'] }";
@@ -416,7 +416,7 @@ export class Run implements Guarded, Staging {
     return new Promise((resolve) => {
       this.#resolve = resolve;
       this.#follow(result);
-      if (!this.isOpen) return resolve(failure(this.runner.kind, this.error));
+      if (!this.isOpen) return resolve(failure(this.runner.type, this.error));
       this.runner.runs.add(this);
       this.timeLimit.setAlarm(() => this.abort(this.#tooLate()));
     });
@@ -442,11 +442,11 @@ export class Run implements Guarded, Staging {
       this.transcript = new Transcript();
       this.onStream(this.transcript);
     }
-    this.#follow(pump(this.runner.kind.env, this, stream));
+    this.#follow(pump(this.runner.type.env, this, stream));
   }
 
   #tooLate(): Error {
-    const { timeLimit } = this.runner.kind.limits;
+    const { timeLimit } = this.runner.type.limits;
     const usual =
       this.resumes > 0
         ? 'the whole stream counts, so raise timeLimit in the options of spawnObjects'
@@ -477,7 +477,7 @@ export class Run implements Guarded, Staging {
       // the listeners of the signal belong to this run, whoever ends it
       scopes.run({ run: this }, () => this.#aborting?.abort(phase === 'thrown' ? error : this.guard(error)));
     }
-    return this.#settle(failure(this.runner.kind, this.error));
+    return this.#settle(failure(this.runner.type, this.error));
   }
 
   #suspectNewFields(): void {
@@ -488,13 +488,13 @@ export class Run implements Guarded, Staging {
 
   #returned(result: unknown): Outcome {
     const { effects, runner } = this;
-    if (!this.isOpen) return failure(runner.kind, this.error);
+    if (!this.isOpen) return failure(runner.type, this.error);
     try {
       this.inner?.checkComplete();
       if (this.timeLimit.left < 0) throw this.#tooLate();
       stageState(this);
-      const answer = resultAnswer(runner.kind.env.codec, result);
-      runner.kind.checkSize(this.key, 'the state, result and effects', weightOf(effects) + weightOf(answer));
+      const answer = resultAnswer(runner.type.env.codec, result);
+      runner.type.checkSize(this.key, 'the state, result and effects', weightOf(effects) + weightOf(answer));
       if (this.origin.mode && effects.length > 0) return this.hold();
       this.phase = 'returned';
       return { answer, effects };

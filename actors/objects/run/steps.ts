@@ -114,14 +114,14 @@ export class Steps {
       step.phase = 'returned';
       if (isStream(result))
         this.#refuse(`has the step '${name}', which returns a stream: read that in the action of ctx.stream`);
-      answer = resultAnswer(run.runner.kind.env.codec, result);
-      run.runner.kind.checkSize(run.key, "a step's result", weightOf(answer));
+      answer = resultAnswer(run.runner.type.env.codec, result);
+      run.runner.type.checkSize(run.key, "a step's result", weightOf(answer));
     } catch (error) {
       if (step.phase === 'open') step.phase = 'thrown';
       else
         this.#refuse(`has run the step '${name}', but cannot keep its result: return plain data. ${summaryOf(error)}`);
       if (step.refusal && run.isOpen) run.abort(step.refusal);
-      answer = errorAnswer(run.runner.kind.env.codec, error, run.runner.kind.errors);
+      answer = errorAnswer(run.runner.type.env.codec, error, run.runner.type.errors);
     }
     if (watch.hasChangedCopy()) this.refuseChange();
     if (run.isOpen && watch.hasChangedOriginal()) {

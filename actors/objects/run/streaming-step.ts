@@ -47,7 +47,7 @@ export function streamingStep<Value, Result>(
       const value = values.at(next);
       next = values.after(next);
       if (value === undefined) run.report(undefined);
-      else yield unpack(run.runner.kind.env.codec, value) as Value;
+      else yield unpack(run.runner.type.env.codec, value) as Value;
     }
     // the journal has the step's outcome, but not what it has reported
     if (!hasActed) run.report(undefined);

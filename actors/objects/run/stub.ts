@@ -2,7 +2,7 @@
 import { InvalidOption, NotEncodable } from '../../api/index.js';
 import { pack, type Packed, sizeOf } from '../../common/packing.js';
 import { errorIn, unwrap } from '../model/answer.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import { addressOf, digestOf, type Origin } from '../model/origin.js';
 import { ProgressReader } from '../client/progress-reader.js';
@@ -57,10 +57,10 @@ export function callMethod(
   args: readonly unknown[],
   caller?: Caller,
 ): Promise<unknown> {
-  const method = client.kind.names.stored(name);
+  const method = client.type.names.stored(name);
   const span = client.port.span(method);
   const scope = scopeOfCalls();
-  const reader = new ProgressReader(client.kind, caller);
+  const reader = new ProgressReader(client.type, caller);
   // no journal has the values, so a method that saw them might go another way in its next run
   if (scope) reader.miss();
   let result: Promise<unknown>;
@@ -88,34 +88,34 @@ export function callMethod(
   return reader.attachTo(scope ? promiseFor(scope.run, result) : result);
 }
 
-function packCall({ env, kind }: ShardClient, key: string, method: string, args: readonly unknown[]): Packed {
+function packCall({ env, type }: ShardClient, key: string, method: string, args: readonly unknown[]): Packed {
   if (env.isApplying()) {
     const remedy = `write ctx.send(ref, ['${method}', ...args])`;
-    throw new CallFailed('unavailable', `each replica would call ${kind.title(key)}: ${remedy}`);
+    throw new CallFailed('unavailable', `each replica would call ${type.title(key)}: ${remedy}`);
   }
   const call = pack(env.codec, [method, ...args]);
-  kind.checkSize(key, 'the arguments', sizeOf(call));
+  type.checkSize(key, 'the arguments', sizeOf(call));
   return call;
 }
 
-function packOrigin({ client: { env, kind }, key, call }: Call, origin: Partial<Origin>): Packed {
+function packOrigin({ client: { env, type }, key, call }: Call, origin: Partial<Origin>): Packed {
   let packed: Packed;
   try {
     packed = pack(env.codec, origin);
   } catch (error) {
     if (!(error instanceof NotEncodable)) throw error;
-    packed = pack(env.codec, { ...origin, user: plainUser(kind, origin.user) });
+    packed = pack(env.codec, { ...origin, user: plainUser(type, origin.user) });
   }
-  kind.checkSize(key, 'the arguments and the user', sizeOf(call) + sizeOf(packed));
+  type.checkSize(key, 'the arguments and the user', sizeOf(call) + sizeOf(packed));
   return packed;
 }
 
 function callPlainly(made: Call, reader?: ProgressReader): Promise<unknown> {
   const { client, key, call, caller, trace } = made;
-  const origin = caller && packOrigin(made, originFor(caller, client.kind, key));
+  const origin = caller && packOrigin(made, originFor(caller, client.type, key));
   return new Promise((resolve, reject) => {
     const settle = ({ answer, progressEnd }: Reply): void => {
-      const error = errorIn(client.env.codec, answer, client.kind.errors);
+      const error = errorIn(client.env.codec, answer, client.type.errors);
       if (error) return reject(error);
       reader?.complete(progressEnd);
       resolve(unwrap(client.env.codec, answer));
@@ -125,7 +125,7 @@ function callPlainly(made: Call, reader?: ProgressReader): Promise<unknown> {
 }
 
 /** The origin of a call by `callAs`. */
-function originFor(caller: Caller, { name, env, limits }: Kind, key: string): Partial<Origin> {
+function originFor(caller: Caller, { name, env, limits }: ObjectType, key: string): Partial<Origin> {
   const { user, idempotencyKey, fingerprint, isRepetition, onlyRecalls } = caller;
   if (idempotencyKey === undefined) return { user };
   const serial = serialIn(caller.serial ?? '');
@@ -153,15 +153,15 @@ function callFromRun(made: Call, run: Run): Promise<unknown> {
     run.hold();
     throw run.refusal();
   }
-  const user = plainUser(client.kind, caller?.user);
+  const user = plainUser(client.type, caller?.user);
   // a user that cannot travel fails here, before anything is journaled
   if (caller) packOrigin(made, { user });
-  const address = addressOf(client.kind.name, key);
+  const address = addressOf(client.type.name, key);
   const digest = digestOf(call, 15, 'base64');
   const { id, keep, isFirst, attempt, root, owner, isRepetition } = run.origin;
   const origin: Origin = {
     id,
-    keep: keep + run.runner.kind.limits.timeLimit + 2 * client.kind.limits.timeout,
+    keep: keep + run.runner.type.limits.timeLimit + 2 * client.type.limits.timeout,
     isFirst,
     digest,
     attempt,
@@ -175,10 +175,10 @@ function callFromRun(made: Call, run: Run): Promise<unknown> {
 
 /** The objects that wait for a call of this run. Throws if its target is among them. */
 function chainTo({ client, key, method }: Call, address: string, run: Run): NonNullable<Origin['chain']> {
-  const chain = [...(run.origin.chain ?? []), [addressOf(run.runner.kind.name, run.key), run.title] as const];
+  const chain = [...(run.origin.chain ?? []), [addressOf(run.runner.type.name, run.key), run.title] as const];
   const first = chain.findIndex(([each]) => each === address);
   if (first < 0) return chain;
-  const members = [...chain.slice(first).map(([, title]) => title), `${client.kind.title(key)}.${method}`];
+  const members = [...chain.slice(first).map(([, title]) => title), `${client.type.title(key)}.${method}`];
   throw new CallFailed('cycle', `these would wait for each other: ${members.join(' > ')}; make one a ctx.send`);
 }
 
@@ -194,11 +194,11 @@ async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
     const origin = packOrigin(made, { user: caller?.user, mode: 'stray' });
     const reply = await client.request({ key, call, origin, trace });
     if (!(reply instanceof CallFailed) && reply.verdict !== 'held')
-      return unwrap(client.env.codec, reply.answer, client.kind.errors);
+      return unwrap(client.env.codec, reply.answer, client.type.errors);
   }
   const remedy =
     "if a shared connection makes that call, wrap it in detached(() => ...) from 'nact-groups/objects'; if a shared queue makes it for another method, queue AsyncResource.bind(task)";
-  const target = `${client.kind.title(key)}.${method}`;
+  const target = `${client.type.title(key)}.${method}`;
   const inStep = `the step '${step?.name ?? ''}' of ${run.title} may run twice, so it may not call ${target}`;
   const refusal = run.isOpen
     ? run.guard(new InvalidOption(`${inStep}: make the call outside of the step; ${remedy}`))
@@ -206,6 +206,6 @@ async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
   if (step) step.refusal = refusal;
   // each takeover stops methods in this way; only what outlasts their time is likely to be shared
   const isRoutine = (run.phase === 'aborted' || run.phase === 'held') && run.timeLimit.left >= 0;
-  if (!isRoutine) client.env.warn(`stray ${client.kind.name}`, refusal.message);
+  if (!isRoutine) client.env.warn(`stray ${client.type.name}`, refusal.message);
   throw refusal;
 }

@@ -27,17 +27,17 @@ export class Transcript {
 export class RecentTranscripts {
   readonly #kept = new Map<string, Transcript>();
 
-  constructor(private readonly site: { readonly env: Pick<Environment, 'after'>; transcriptBytes: number }) {}
+  constructor(private readonly runtime: { readonly env: Pick<Environment, 'after'>; transcriptBytes: number }) {}
 
   /** Without room, a caller who comes back gets a gap. */
   keep(id: string, transcript: Transcript): void {
-    const { site } = this;
+    const { runtime } = this;
     const bytes = afterEnd.overheadBytes + transcript.values.bytes;
-    if (site.transcriptBytes + bytes > afterEnd.bytesMax) return;
-    site.transcriptBytes += bytes;
+    if (runtime.transcriptBytes + bytes > afterEnd.bytesMax) return;
+    runtime.transcriptBytes += bytes;
     this.#kept.set(id, transcript);
-    site.env.after(afterEnd.millis, () => {
-      site.transcriptBytes -= bytes;
+    runtime.env.after(afterEnd.millis, () => {
+      runtime.transcriptBytes -= bytes;
       if (this.#kept.get(id) === transcript) this.#kept.delete(id);
     });
   }

@@ -3,14 +3,14 @@ import { isSame, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { must } from '../model/assert.js';
 import { watchDefaults, withDefaults } from '../model/defaults.js';
 import { asThrown } from '../model/upgrading.js';
-import type { Code, Kind } from '../model/definition.js';
+import type { Code, ObjectType } from '../model/definition.js';
 import type { Origin } from '../model/origin.js';
 import type { Effect, Write } from '../replica/records/shard.js';
 import type { OrderedTable } from '../replica/rows/rows.js';
 
 /** What this uses of a `Run`. */
 export interface Staging {
-  readonly runner: { readonly kind: Kind };
+  readonly runner: { readonly type: ObjectType };
   readonly ground: { isStored(key: string): boolean };
   readonly code: Code;
   readonly key: string;
@@ -27,43 +27,43 @@ export interface Staging {
 /** Throws what `state()` or `upgrade` throws. */
 export function copyState(run: Staging, stored: Packed | undefined): void {
   const { code, key } = run;
-  const { kind } = run.runner;
-  run.before = stored ?? kind.stored(code, code.state({ key }));
+  const { type } = run.runner;
+  run.before = stored ?? type.stored(code, code.state({ key }));
   try {
-    run.state = kind.stateIn(run.before, key, code);
+    run.state = type.stateIn(run.before, key, code);
   } catch (error) {
     throw asThrown(error);
   }
   if (!code.defaults) return;
-  const [version, bare] = unpack(kind.env.codec, run.before) as [number, unknown];
+  const [version, bare] = unpack(type.env.codec, run.before) as [number, unknown];
   if (version !== (code.version ?? 0)) return;
   const onAssign = (): void => {
     run.filled = undefined;
   };
   if (watchDefaults(run.state, bare, code.defaults, onAssign))
-    run.filled = { state: run.state, data: kind.stored(code, run.state) };
+    run.filled = { state: run.state, data: type.stored(code, run.state) };
 }
 
 /** Whether its object would exist if it returned now. Throws `NotEncodable`. */
 export function leavesObject(run: Staging): boolean {
   if (run.isRemoved || run.ground.isStored(run.key)) return !run.isRemoved;
   if (run.writes && allIn(run.writes).some(([, value]) => value !== null)) return true;
-  return run.before !== undefined && !isSame(run.runner.kind.stored(run.code, run.state), unchangedOf(run));
+  return run.before !== undefined && !isSame(run.runner.type.stored(run.code, run.state), unchangedOf(run));
 }
 
 /** Adds the last effects of a method that has returned. Throws if its state cannot be stored. */
 export function stageState(run: Staging): void {
   if (run.isRemoved) return void run.effects.push({ kind: 'remove' });
   const { code, key } = run;
-  const { kind } = run.runner;
+  const { type } = run.runner;
   const unchanged = unchangedOf(run);
-  run.state = withDefaults(kind.env.codec, run.state, code.defaults);
-  const data = kind.stored(code, run.state);
+  run.state = withDefaults(type.env.codec, run.state, code.defaults);
+  const data = type.stored(code, run.state);
   const isCreated = run.writes !== undefined && stageWrites(run, run.writes);
   if (isSame(data, unchanged) && !isCreated) return;
   const remedy = 'spread it over more keys, or raise stateBytesMax';
-  kind.checkSize(key, 'the state', sizeOf(data), kind.limits.stateBytesMax, remedy);
-  if (code.indexes || code.unique) kind.schemas.get(code.version ?? 0)?.check(key, run.state, data);
+  type.checkSize(key, 'the state', sizeOf(data), type.limits.stateBytesMax, remedy);
+  if (code.indexes || code.unique) type.indexFunctions.get(code.version ?? 0)?.check(key, run.state, data);
   run.effects.push({ kind: 'state', data });
 }
 

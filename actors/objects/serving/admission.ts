@@ -50,7 +50,7 @@ export class Admission {
     private readonly coordinator: Coordinator,
     private readonly recall: (box: BoxName, key: string, method: string) => Later<unknown>,
   ) {
-    this.#inProcess = coordinator.site.admitted;
+    this.#inProcess = coordinator.runtime.admitted;
     coordinator.term.signal.addEventListener('abort', () => {
       for (const [method, { admitted }] of this.#lines) this.#count(method, -admitted);
       this.#inProcess = new Map();
@@ -59,14 +59,14 @@ export class Admission {
 
   /** The keys of one method in all shares. A process may borrow as many. */
   get #budget(): number {
-    const { kind, rows } = this.coordinator;
+    const { type, rows } = this.coordinator;
     const fitting = Math.min(keysInAll, stateBytes.inAll / (this.#stateBytes ?? stateBytes.guess));
-    return rows.states ? Math.max(fitting, Math.min(kind.limits.concurrency, sureSlots)) : Infinity;
+    return rows.states ? Math.max(fitting, Math.min(type.limits.concurrency, sureSlots)) : Infinity;
   }
 
   /** A pass may admit as many again. */
   get #share(): number {
-    return Math.ceil(this.#budget / this.coordinator.kind.shards);
+    return Math.ceil(this.#budget / this.coordinator.type.shards);
   }
 
   /** Call it with the size of each state that a drain has loaded. */
@@ -77,7 +77,7 @@ export class Admission {
 
   hasRoom(method: string): boolean {
     if ((this.#lines.get(method)?.admitted ?? 0) < this.#share) return true;
-    return (this.#inProcess.get(method) ?? 0) < Math.min(this.coordinator.kind.limits.concurrency, this.#budget);
+    return (this.#inProcess.get(method) ?? 0) < Math.min(this.coordinator.type.limits.concurrency, this.#budget);
   }
 
   /** Counts a key until the result is called. */

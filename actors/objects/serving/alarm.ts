@@ -4,7 +4,7 @@
  * Invariant: the key of each mark before `#from` has been reported, once the index's floor is known.
  */
 import type { Coordinator } from '../coordinator/coordinator.js';
-import { type Index, type Mark, markAfter } from '../replica/rows/rows.js';
+import { type TimeIndex, type Mark, markAfter } from '../replica/rows/rows.js';
 
 /** After so many marks it lets the event loop go on, and waits for the promises that `onDue` has returned. */
 const marksMax = 128;
@@ -22,7 +22,7 @@ export class Alarm {
 
   constructor(
     private readonly coordinator: Coordinator,
-    private readonly index: Index,
+    private readonly index: TimeIndex,
     private readonly onDue: (key: string) => unknown,
   ) {
     coordinator.term.signal.addEventListener('abort', () => this.#cancel?.());
@@ -62,18 +62,18 @@ export class Alarm {
     this.#cancel?.();
     this.#cancel = undefined;
     this.#at = -Infinity;
-    const read = (): Page => this.#pageUpTo(now);
+    const read = (): DueMarks => this.#pageUpTo(now);
     void this.coordinator.load(read, () => this.#report(read()));
   }
 
-  #pageUpTo(now: number): Page {
+  #pageUpTo(now: number): DueMarks {
     const due = this.index.upTo(now, this.#from, marksMax);
     const end = markAfter(due) ?? this.#from;
     const [next] = this.index.upTo(Infinity, end, 1);
     return { due, end, nextAt: next?.at ?? Infinity };
   }
 
-  #report({ due, end, nextAt }: Page): void {
+  #report({ due, end, nextAt }: DueMarks): void {
     this.#from = end;
     const open = due.map(({ name }) => this.onDue(name)).filter((each) => each instanceof Promise);
     const goOn = (): void => this.coordinator.env.soon(() => this.ring());
@@ -85,7 +85,7 @@ export class Alarm {
 }
 
 /** Some marks that are due, the place just behind them, and the time of the next. */
-interface Page {
+interface DueMarks {
   readonly due: readonly Mark[];
   readonly end: Mark;
   readonly nextAt: number;

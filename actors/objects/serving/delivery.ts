@@ -16,14 +16,14 @@ import type { Run } from '../run/run.js';
 const pauseMillis = { first: 100, last: 60_000 };
 
 /** A letter, and where it lies. */
-export interface Found {
+export interface DueLetter {
   readonly box: BoxName;
   readonly slot: Slot;
   readonly letter: Letter;
 }
 
 /** What the scheduler wants to know of an attempt. */
-export interface Watcher {
+export interface AttemptHooks {
   readonly onWait: () => void;
   readonly isCancelled: () => boolean;
 }
@@ -42,7 +42,7 @@ export class Delivery {
   }
 
   /** Runs a letter as a task of its key. */
-  run(activation: Activation, found: Found, watcher?: Watcher): Promise<void> | void {
+  run(activation: Activation, found: DueLetter, watcher?: AttemptHooks): Promise<void> | void {
     const { coordinator, journals } = this.executor;
     const { journal } = found.letter;
     return coordinator.load(
@@ -51,7 +51,7 @@ export class Delivery {
     );
   }
 
-  #attempt(activation: Activation, found: Found, watcher: Watcher | undefined): Promise<void> | void {
+  #attempt(activation: Activation, found: DueLetter, watcher: AttemptHooks | undefined): Promise<void> | void {
     const { coordinator } = this.executor;
     const { box, slot, letter } = found;
     const { call, generation } = letter;
@@ -70,11 +70,11 @@ export class Delivery {
     return this.executor.run(activation, { call, origin, source, generation, end, ...watcher });
   }
 
-  #originOf(key: string, { box, letter }: Found): Origin {
+  #originOf(key: string, { box, letter }: DueLetter): Origin {
     const { coordinator, journals } = this.executor;
-    const { kind, term, env } = coordinator;
+    const { type, term, env } = coordinator;
     const { failures: attempt, trace, journal } = letter;
-    const id = `${kind.name}:${term.shard}:${letter.id}`;
+    const id = `${type.name}:${term.shard}:${letter.id}`;
     // a call whose caller has gone keeps its id and its user
     const orphan = journal !== undefined && journal !== id && journals.get(journal);
     if (orphan) return { ...(unpack(env.codec, orphan.head.origin) as Origin), isFirst: false };
@@ -85,11 +85,11 @@ export class Delivery {
 
   #failure(
     key: string,
-    { box, slot, letter }: Found,
+    { box, slot, letter }: DueLetter,
     { answer, isFinal, isUnlisted, tookEffect }: Ending,
     run: Run,
   ): Effect {
-    const { kind, env } = this.executor.coordinator;
+    const { type, env } = this.executor.coordinator;
     const hint =
       answer === erasedAnswer
         ? '; to run it from its start, retry it with --afresh, which repeats its steps and calls'
@@ -103,20 +103,20 @@ export class Delivery {
       return { kind: 'fail', box, slot, why, retryAt, name: undefined };
     }
     // an operator's retry grants as many attempts again
-    const earlier = (letter.failures - (letter.retriedAt ?? 0)) % kind.limits.attempts;
+    const earlier = (letter.failures - (letter.retriedAt ?? 0)) % type.limits.attempts;
     const pause = Math.min(pauseMillis.last, pauseMillis.first * 2 ** earlier);
     const name = typeof slot === 'string' ? slot : undefined;
     const timer = name ? `the timer '${name}'` : 'a timer';
-    const what = `${box === 'inboxes' ? 'a send' : timer} of ${kind.title(key)} has failed`;
-    const isLast = isFinal || earlier + 1 >= kind.limits.attempts || !Array.isArray(unpack(env.codec, letter.call));
+    const what = `${box === 'inboxes' ? 'a send' : timer} of ${type.title(key)} has failed`;
+    const isLast = isFinal || earlier + 1 >= type.limits.attempts || !Array.isArray(unpack(env.codec, letter.call));
     const next = endOf(box, slot, letter, env.now());
     if (next.kind === 'after' && (isLast || env.now() + pause >= next.at)) {
-      env.error(`tick ${kind.name}`, `${what}, and goes on with its next tick: ${why}`);
+      env.error(`tick ${type.name}`, `${what}, and goes on with its next tick: ${why}`);
       return next;
     }
-    const remedy = isUnlisted ? unlisted : `see nact-groups failed list ${kind.name}`;
-    if (isLast) env.error(`failed ${kind.name}`, `${what} for good; ${remedy}: ${why}`);
-    else env.warn(`retry ${kind.name}`, `${what}, and runs again in ${pause} ms: ${why}`);
+    const remedy = isUnlisted ? unlisted : `see nact-groups failed list ${type.name}`;
+    if (isLast) env.error(`failed ${type.name}`, `${what} for good; ${remedy}: ${why}`);
+    else env.warn(`retry ${type.name}`, `${what}, and runs again in ${pause} ms: ${why}`);
     return { kind: 'fail', box, slot, why, retryAt: isLast ? undefined : env.now() + pause, name };
   }
 }

@@ -2,7 +2,7 @@
 import type { Cells, Connection } from '../../sharding/index.js';
 
 /** The early connections of one term. */
-export class Lobby {
+export class EarlyConnections {
   readonly #waiting = new Map<Connection, Cells[]>();
 
   /** Keeps a connection and its messages, unless it closes. */

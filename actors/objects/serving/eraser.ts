@@ -16,7 +16,7 @@ import { type Effect, tickMillis } from '../replica/records/shard.js';
 import type { Span } from '../replica/rows/rows.js';
 import type { Sweeper } from './sweeper.js';
 import { chore } from './chore.js';
-import { Leads, targetOf } from '../replica/rows/back-references.js';
+import { BackReferences, targetOf } from '../replica/rows/back-references.js';
 
 /** The removals of so many milliseconds share their questions. By then most callers have their answers. */
 const pauseMillis = 100;
@@ -28,7 +28,7 @@ const questionsMax = 64;
 /** That of one term. Its chores never go on after the term. */
 export class Eraser {
   readonly connections = new Set<Connection>();
-  readonly #leads: Leads;
+  readonly #leads: BackReferences;
   readonly #reap = chore(() => this.#reapAll());
   readonly #answers = chore(() => this.#eraseAnswers());
   readonly #memos = chore(() => this.#eraseMemos());
@@ -44,10 +44,10 @@ export class Eraser {
     private readonly sweeper: Sweeper,
     private readonly keyedCalls: KeyedCalls,
   ) {
-    const { env, kind, term, rows } = coordinator;
-    this.#leads = new Leads(kind);
+    const { env, type, term, rows } = coordinator;
+    this.#leads = new BackReferences(type);
     // no file has objects that live in memory
-    if (kind.isDurable) coordinator.amend = (key, effects) => this.#amend(key, effects);
+    if (type.isDurable) coordinator.amend = (key, effects) => this.#amend(key, effects);
     coordinator.onRemoved = () => {
       this.#isRemovalNew = true;
       this.#wake();
@@ -70,7 +70,7 @@ export class Eraser {
 
   #wake(): void {
     this.#reap();
-    if (!this.coordinator.kind.isDurable) return;
+    if (!this.coordinator.type.isDurable) return;
     this.#retryMillis = pauseMillis;
     this.#answers();
     this.#memos();
@@ -96,7 +96,7 @@ export class Eraser {
   async #reapAll(): Promise<void> {
     while ((await this.#keysIn(under(areas.dead), 1)).length > 0) {
       await this.#commit({ kind: 'reap' });
-      if (this.coordinator.kind.isDurable) this.#memos();
+      if (this.coordinator.type.isDurable) this.#memos();
     }
   }
 

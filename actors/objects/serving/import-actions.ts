@@ -5,7 +5,7 @@ import { pack, sizeOf } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
 import { isTransient, unwrap } from '../model/answer.js';
 import { must } from '../model/assert.js';
-import type { Site } from '../coordinator/coordinator.js';
+import type { TypeRuntime } from '../coordinator/coordinator.js';
 import type { Code } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import type { Origin } from '../model/origin.js';
@@ -19,28 +19,28 @@ const writesMax = 64;
 const requestMillis = 1000;
 
 /** Offers the actions until the result is called. */
-export function offerImport(site: Site): () => void {
-  const { env, kind } = site;
-  return serveOperators(env.system, kind.name, {
-    'objects.check': { run: ({ parts }: ImportBatch) => check(site, parts) },
+export function offerImport(runtime: TypeRuntime): () => void {
+  const { env, type } = runtime;
+  return serveOperators(env.system, type.name, {
+    'objects.check': { run: ({ parts }: ImportBatch) => check(runtime, parts) },
     'objects.import': {
       changes: ({ parts, overwrites, starts }: ImportBatch) =>
         starts
-          ? `starts the imported timers and sends of up to ${parts.length} objects of '${kind.name}'`
-          : `imports up to ${parts.length} objects or parts into '${kind.name}'${overwrites ? ', and overwrites' : ''}`,
+          ? `starts the imported timers and sends of up to ${parts.length} objects of '${type.name}'`
+          : `imports up to ${parts.length} objects or parts into '${type.name}'${overwrites ? ', and overwrites' : ''}`,
       run({ parts, id, overwrites, starts = false }: ImportBatch) {
-        return writeFirst(site, parts, { id, overwrites, starts });
+        return writeFirst(runtime, parts, { id, overwrites, starts });
       },
     },
   });
 }
 
-function check({ kind }: Site, parts: readonly ImportPart[]): ImportCheck {
-  const { bytesMax, versions } = kind;
+function check({ type }: TypeRuntime, parts: readonly ImportPart[]): ImportCheck {
+  const { bytesMax, versions } = type;
   for (const [at, part] of parts.entries()) {
     try {
-      checkFit(kind, versions[0] as Code, part);
-      contentsOf(kind, versions[0] as Code, part);
+      checkFit(type, versions[0] as Code, part);
+      contentsOf(type, versions[0] as Code, part);
     } catch (error) {
       return { fault: { at, why: summaryOf(error) }, bytesMax };
     }
@@ -50,37 +50,38 @@ function check({ kind }: Site, parts: readonly ImportPart[]): ImportCheck {
 
 /** Writes the first parts, and gives their outcomes. */
 async function writeFirst(
-  site: Site,
+  runtime: TypeRuntime,
   parts: readonly ImportPart[],
   terms: Omit<Required<ImportCall>, 'part'>,
 ): Promise<PartOutcome[]> {
-  const until = site.env.elapsed() + requestMillis;
+  const until = runtime.env.elapsed() + requestMillis;
   const outcomes: Promise<PartOutcome>[] = [];
   async function work(): Promise<void> {
     for (let part = parts[outcomes.length]; part; part = parts[outcomes.length]) {
-      outcomes.push(write(site, { ...terms, part }));
+      outcomes.push(write(runtime, { ...terms, part }));
       await outcomes.at(-1);
-      if (site.env.elapsed() >= until) return;
+      if (runtime.env.elapsed() >= until) return;
     }
   }
   await Promise.all(Array.from({ length: writesMax }, work));
   return Promise.all(outcomes);
 }
 
-async function write(site: Site, call: Required<ImportCall>): Promise<PartOutcome> {
+async function write(runtime: TypeRuntime, call: Required<ImportCall>): Promise<PartOutcome> {
   const { part, ...withoutPart } = call;
-  const outcome = await request(site, part.key, call);
-  if (typeof outcome === 'object' && !outcome.isPassing && part.number > 0) await request(site, part.key, withoutPart);
+  const outcome = await request(runtime, part.key, call);
+  if (typeof outcome === 'object' && !outcome.isPassing && part.number > 0)
+    await request(runtime, part.key, withoutPart);
   return outcome;
 }
 
-async function request(site: Site, key: string, given: ImportCall): Promise<PartOutcome> {
-  const { env, kind } = site;
+async function request(runtime: TypeRuntime, key: string, given: ImportCall): Promise<PartOutcome> {
+  const { env, type } = runtime;
   let isPassing = false;
   try {
-    const client = must(site.clientAt({ kind: kind.name, key }), 'a type that serves operators is spawned');
+    const client = must(runtime.clientAt({ kind: type.name, key }), 'a type that serves operators is spawned');
     const call = pack(env.codec, ['import', given]);
-    kind.checkSize(key, 'one part', sizeOf(call));
+    type.checkSize(key, 'one part', sizeOf(call));
     const origin = pack(env.codec, { isImport: true } satisfies Partial<Origin>);
     const reply = await client.request({ key, call, origin, trace: undefined });
     isPassing = reply instanceof CallFailed || isTransient(env.codec, reply.answer);

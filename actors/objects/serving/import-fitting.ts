@@ -2,27 +2,27 @@
 import { InvalidOption } from '../../api/index.js';
 import { invalid } from '../../common/checks.js';
 import type { ImportPart } from '../../common/object-records.js';
-import type { Code, Kind } from '../model/definition.js';
+import type { Code, ObjectType } from '../model/definition.js';
 
 /** Throws `InvalidOption`. */
-export function checkFit(kind: Kind, code: Code, { rows, timers, sends }: ImportPart): void {
+export function checkFit(type: ObjectType, code: Code, { rows, timers, sends }: ImportPart): void {
   const collections = Object.keys(code.collections ?? {});
   for (const [name] of rows)
     if (!collections.includes(name))
-      throw lacking(kind, 'a collection', collections, name, 'declare it, or rename or delete it in the file');
-  for (const { call } of timers) checkMethod(kind, code, call, 'timer', '--no-timers');
-  for (const call of sends) checkMethod(kind, code, call, 'send', '--sends drop');
+      throw lacking(type, 'a collection', collections, name, 'declare it, or rename or delete it in the file');
+  for (const { call } of timers) checkMethod(type, code, call, 'timer', '--no-timers');
+  for (const call of sends) checkMethod(type, code, call, 'send', '--sends drop');
 }
 
-function checkMethod(kind: Kind, code: Code, encoded: Uint8Array, what: string, flag: string): void {
-  const call = kind.env.codec.decode(encoded);
+function checkMethod(type: ObjectType, code: Code, encoded: Uint8Array, what: string, flag: string): void {
+  const call = type.env.codec.decode(encoded);
   const name: unknown = Array.isArray(call) ? call[0] : undefined;
-  if (typeof name === 'string' && Object.hasOwn(code.methods, kind.names.present(name, code))) return;
+  if (typeof name === 'string' && Object.hasOwn(code.methods, type.names.present(name, code))) return;
   const remedy = `list a renamed one in formerly, mend the file, or give ${flag}`;
-  throw lacking(kind, `the method of a ${what}`, Object.keys(code.methods), name, remedy);
+  throw lacking(type, `the method of a ${what}`, Object.keys(code.methods), name, remedy);
 }
 
-function lacking(kind: Kind, what: string, known: readonly string[], name: unknown, remedy: string): Error {
-  const { message } = invalid(what, `one that '${kind.name}' has (${known.join(', ') || 'none'})`, name);
+function lacking(type: ObjectType, what: string, known: readonly string[], name: unknown, remedy: string): Error {
+  const { message } = invalid(what, `one that '${type.name}' has (${known.join(', ') || 'none'})`, name);
   return new InvalidOption(`${message}: ${remedy}`);
 }

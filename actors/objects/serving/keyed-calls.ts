@@ -109,9 +109,9 @@ export class KeyedCalls {
     flight.isNew = !receipt;
     const bound = receipt?.digest ?? (journal && hasLastingStep(journal) ? this.#fingerprintIn(journal) : undefined);
     if (bound !== undefined && bound !== flight.fingerprint) {
-      const why = `another call of ${coordinator.kind.title(activation.key)} has had this idempotency key`;
+      const why = `another call of ${coordinator.type.title(activation.key)} has had this idempotency key`;
       const conflict = new CallFailed('conflict', `${why}: give each call its own`);
-      return this.#answer(activation, flight, failure(coordinator.kind, conflict));
+      return this.#answer(activation, flight, failure(coordinator.type, conflict));
     }
     const known = receipt?.answer ?? this.#unheardAnswer(flight, journal);
     if (known) {
@@ -124,7 +124,7 @@ export class KeyedCalls {
     }
     const barred = this.receipts.barred(activation.key, origin);
     if (barred) return this.#answer(activation, flight, barred);
-    const full = journal ? undefined : coordinator.site.room.whyFull(origin.owner ?? '');
+    const full = journal ? undefined : coordinator.runtime.receiptBudget.whyFull(origin.owner ?? '');
     if (full === undefined) return this.#run(activation, flight);
     return this.#answer(activation, flight, this.receipts.refusal(activation.key, origin, full));
   }
@@ -196,7 +196,7 @@ export class KeyedCalls {
   }
 
   #keepIfSlow(key: string, { first, fingerprint, since }: Flight, { answer, hasOutlived = false }: Ending): void {
-    const { env, kind } = this.#coordinator;
+    const { env, type } = this.#coordinator;
     const { id } = first.origin;
     this.#slow.delete(id);
     if (env.elapsed() - since < slow.millis || this.#slowBytes > slow.bytesMax) return;
@@ -204,7 +204,7 @@ export class KeyedCalls {
     const bytes = 200 + sizeOf(dataIn(answer));
     this.#slow.set(id, kept);
     this.#slowBytes += bytes;
-    env.after(kind.limits.timeout, () => {
+    env.after(type.limits.timeout, () => {
       this.#slowBytes -= bytes;
       if (this.#slow.get(id) === kept) this.#slow.delete(id);
     });

@@ -9,7 +9,7 @@ import { type Packed, sizeOf } from '../../common/packing.js';
 import { dataIn, errorAnswer, isError } from '../model/answer.js';
 import { assert, assertNever } from '../model/assert.js';
 import type { Activation, Coordinator } from '../coordinator/coordinator.js';
-import { Drafts } from '../coordinator/staged-rows.js';
+import { StagedRows } from '../coordinator/staged-rows.js';
 import { CallFailed } from '../model/errors.js';
 import type { Executor } from '../executor/executor.js';
 import { hadEffects, ruleOn, type Ruling, seriesAfter } from '../replica/records/former-memos.js';
@@ -45,14 +45,14 @@ interface Below {
 /** The memos of one shard. */
 export class Memos {
   readonly #coordinator: Coordinator;
-  readonly #memos: Drafts<Memo>;
+  readonly #memos: StagedRows<Memo>;
   readonly #released: { readonly id: string; readonly ticket: number | undefined }[] = [];
   /** By a call's id, the oldest first. */
   readonly #below = new Map<string, Below>();
 
   constructor(private readonly executor: Executor) {
     this.#coordinator = executor.coordinator;
-    this.#memos = new Drafts<Memo>(this.#coordinator, (id) => this.#coordinator.rows.memos.get(id));
+    this.#memos = new StagedRows<Memo>(this.#coordinator, (id) => this.#coordinator.rows.memos.get(id));
   }
 
   /** Answers a call from its memo, or runs it. */
@@ -78,7 +78,7 @@ export class Memos {
 
   #answer(activation: Activation, incoming: Incoming): Promise<void> | void {
     const { origin, end } = incoming;
-    const title = (): string => this.#coordinator.kind.title(activation.key);
+    const title = (): string => this.#coordinator.type.title(activation.key);
     const known = this.#memoFor(origin);
     const ruling = this.#ruleOn(origin, known);
     switch (ruling) {
@@ -106,7 +106,7 @@ export class Memos {
     if (
       origin.ticket === undefined &&
       origin.owner !== undefined &&
-      this.#coordinator.site.quota.isSpentFor(origin.owner, this.#coordinator.rows)
+      this.#coordinator.runtime.quota.isSpentFor(origin.owner, this.#coordinator.rows)
     ) {
       // the call of an earlier run may have had effects, or may still
       const busy = new CallFailed('busy', `${title()} is busy: ${tooManyRemembered}`, true);
@@ -172,7 +172,7 @@ export class Memos {
     this.#commit(incoming, reply, [...effects, this.#memo(origin, reply), ...series]);
     // such a memo is never released
     if (ticket === undefined && owner !== undefined)
-      this.#coordinator.site.quota.charge(owner, keep, 200 + sizeOf(dataIn(answer)));
+      this.#coordinator.runtime.quota.charge(owner, keep, 200 + sizeOf(dataIn(answer)));
     if (release) this.#keepBelow(id, { ticket, release, until: this.#coordinator.env.elapsed() + keep });
   }
 
@@ -187,7 +187,7 @@ export class Memos {
     if (ticket === undefined)
       return { kind: 'memo', id, memo: { ...memo, attempt: verdict === 'done' ? undefined : attempt } };
     const isFence = fence !== undefined;
-    const lastTicks = ticksFor(2 * this.#coordinator.kind.limits.timeout);
+    const lastTicks = ticksFor(2 * this.#coordinator.type.limits.timeout);
     return {
       kind: 'memo',
       id,

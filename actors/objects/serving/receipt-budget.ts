@@ -8,7 +8,7 @@ import { getHeapStatistics } from 'node:v8';
 import type { Environment } from '../../api/index.js';
 import type { FullPort } from '../../sharding/index.js';
 import { assert } from '../model/assert.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { tooManyRemembered } from '../coordinator/quota.js';
 import { isBlank } from '../replica/rows/blank.js';
 import type { Rows, RowStore } from '../replica/rows/rows.js';
@@ -35,7 +35,7 @@ interface Usage {
 }
 
 /** The room as one kind sees it. */
-export class Room {
+export class ReceiptBudget {
   /** Those of receipts whose commits are not confirmed yet. */
   #draftedBytes = 0;
   #credit = { bytes: 0, until: 0 };
@@ -43,18 +43,18 @@ export class Room {
 
   /** `sites` has all kinds of the system, this one too. */
   constructor(
-    private readonly site: {
+    private readonly runtime: {
       readonly env: Environment;
-      readonly kind: Kind;
+      readonly type: ObjectType;
       readonly port: FullPort;
       readonly store: RowStore;
     },
-    private readonly sites: ReadonlyMap<string, { readonly room: Room }>,
+    private readonly runtimes: ReadonlyMap<string, { readonly receiptBudget: ReceiptBudget }>,
   ) {}
 
   /** What the receipts of this kind may count if it is the only one. */
   bytesMaxFor({ expiry }: Rows): number {
-    return Math.min(this.site.kind.limits.rememberBytesMax, expiry ? Infinity : this.#heapBytesMax / heapPerByte);
+    return Math.min(this.runtime.type.limits.rememberBytesMax, expiry ? Infinity : this.#heapBytesMax / heapPerByte);
   }
 
   /** Counts a receipt that no replica has yet. A negative number takes that back. */
@@ -66,27 +66,27 @@ export class Room {
 
   /** Why this user gets no further receipt. Undefined if there is room. */
   whyFull(user: string): string | undefined {
-    const { env, kind } = this.site;
+    const { env, type } = this.runtime;
     if (this.#credit.bytes > 0 && env.elapsed() < this.#credit.until) return undefined;
     const { bytes } = this.usageFor(user);
-    if (bytes >= kind.limits.rememberBytesMax) return tooManyRemembered;
+    if (bytes >= type.limits.rememberBytesMax) return tooManyRemembered;
     let heap = 0;
-    for (const { room } of this.sites.values()) heap += room.usageFor(user).heap;
+    for (const { receiptBudget } of this.runtimes.values()) heap += receiptBudget.usageFor(user).heap;
     if (heap >= this.#heapBytesMax) {
       const remedy = 'try again later, lower rememberFor, or raise --max-old-space-size, which bounds rememberBytesMax';
       return `its process remembers too many calls for its heap; ${remedy}`;
     }
     // below half of the room no user can be at the limit
-    const spare = Math.min(kind.limits.rememberBytesMax / 2 - bytes, (this.#heapBytesMax / 2 - heap) / heapPerByte);
+    const spare = Math.min(type.limits.rememberBytesMax / 2 - bytes, (this.#heapBytesMax / 2 - heap) / heapPerByte);
     if (spare > 8 * recount.bytes) this.#credit = { bytes: recount.bytes, until: env.elapsed() + recount.millis };
     return undefined;
   }
 
   /** The usage of this kind, in which that of one user counts twice. */
   usageFor(user: string): Usage {
-    const { kind, port, store } = this.site;
+    const { type, port, store } = this.runtime;
     const usage = { bytes: this.#draftedBytes, heap: heapPerByte * this.#draftedBytes };
-    for (let shard = 0; shard < kind.shards; shard++) {
+    for (let shard = 0; shard < type.shards; shard++) {
       const shared = port.sharedOf(shard);
       if (!shared || isBlank(shared)) continue;
       const rows = store.rowsOf(shared);

@@ -6,7 +6,7 @@
 import type { Packed } from '../../common/packing.js';
 import { isError } from '../model/answer.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
-import { Drafts } from '../coordinator/staged-rows.js';
+import { StagedRows } from '../coordinator/staged-rows.js';
 import { CallFailed } from '../model/errors.js';
 import { digestOf, type Origin } from '../model/origin.js';
 import { type Effect, tickMillis } from '../replica/records/shard.js';
@@ -36,11 +36,11 @@ export class Receipts {
   readonly #drafted = new Map<string, Receipt>();
   #draftedBytes = 0;
   /** See `Tables.authors`. */
-  readonly #authors: Drafts<string>;
+  readonly #authors: StagedRows<string>;
 
   constructor(private readonly coordinator: Coordinator) {
     const { term, rows } = coordinator;
-    this.#authors = new Drafts(coordinator, (name) => rows.authors.get(name));
+    this.#authors = new StagedRows(coordinator, (name) => rows.authors.get(name));
     term.signal.addEventListener('abort', () => this.#draft(-this.#draftedBytes));
   }
 
@@ -61,20 +61,20 @@ export class Receipts {
 
   /** The outcome of a try without a receipt that must never run: a late duplicate, or the call of another user. */
   barred(key: string, { owner = '', serial, onlyRecalls }: Origin): Outcome | undefined {
-    const { kind, rows } = this.coordinator;
+    const { type, rows } = this.coordinator;
     const author = serial && this.#authors.get(callName(serial, serial.number));
-    if (onlyRecalls || (author ?? owner) !== owner) return failure(kind, ofOtherUser(kind.title(key)));
+    if (onlyRecalls || (author ?? owner) !== owner) return failure(type, ofOtherUser(type.title(key)));
     const record = serial && rows.clients.get(recordId(owner, serial));
     if (!record || !isClosed(record.progress, serial.number)) return undefined;
-    const why = `this call of ${kind.title(key)} is a late duplicate: its client has closed it`;
-    return failure(kind, new CallFailed('conflict', why, false, { cause: 'closed' }));
+    const why = `this call of ${type.title(key)} is a late duplicate: its client has closed it`;
+    return failure(type, new CallFailed('conflict', why, false, { cause: 'closed' }));
   }
 
   /** The outcome of a call without room. It still drops what its client has closed, so the next try may find some. */
   refusal(key: string, { owner = '', serial }: Origin, why: string): Outcome {
     const { coordinator } = this;
-    const { kind, site, rows } = coordinator;
-    site.notices.warn('receipts', `${kind.title(key)} has refused a call: ${why}`);
+    const { type, runtime, rows } = coordinator;
+    runtime.notices.warn('receipts', `${type.title(key)} has refused a call: ${why}`);
     const closesAny = (): boolean => !!serial && closedBy(rows, recordId(owner, serial), serial).length > 0;
     // at the end of a run those rows may not be at hand
     const frees = serial && rows.load(closesAny, closesAny) !== false;
@@ -86,11 +86,11 @@ export class Receipts {
    * share. One large answer counts for half of that at most.
    */
   hasRoomForUncommitted({ owner = '' }: Origin): boolean {
-    const { kind, rows, site } = this.coordinator;
+    const { type, rows, runtime } = this.coordinator;
     const holder = uncommittedPrefix + owner;
-    const share = uncommittedShare * site.room.bytesMaxFor(rows);
-    if (site.room.usageFor(holder).bytes < share) return true;
-    const most = share / kind.shards;
+    const share = uncommittedShare * runtime.receiptBudget.bytesMaxFor(rows);
+    if (runtime.receiptBudget.usageFor(holder).bytes < share) return true;
+    const most = share / type.shards;
     let taken = 0;
     for (const [each, { bytes }] of rows.accounts.range())
       if (each.startsWith(uncommittedPrefix)) taken += Math.min(bytes, most / 2) * (each === holder ? 2 : 1);
@@ -107,7 +107,7 @@ export class Receipts {
   ): void {
     const { coordinator } = this;
     const { id, owner = '', serial, isKeyChosen } = origin;
-    const until = Math.ceil(coordinator.kind.limits.rememberFor / tickMillis);
+    const until = Math.ceil(coordinator.type.limits.rememberFor / tickMillis);
     const receipt = { digest: fingerprintOf(call, origin), answer, until };
     // for an error the replicas look at the call's journal, which needs a load
     const kind = isNew && !isError(answer) && coordinator.rows.expiry ? 'new-receipt' : 'receipt';
@@ -126,6 +126,6 @@ export class Receipts {
 
   #draft(bytes: number): void {
     this.#draftedBytes += bytes;
-    this.coordinator.site.room.draft(bytes);
+    this.coordinator.runtime.receiptBudget.draft(bytes);
   }
 }

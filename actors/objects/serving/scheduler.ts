@@ -12,7 +12,7 @@ import { methodOf } from '../run/run.js';
 import { Admission } from './admission.js';
 import { Alarm } from './alarm.js';
 import type { Backpressure } from '../coordinator/backpressure.js';
-import type { Delivery, Found } from './delivery.js';
+import type { Delivery, DueLetter } from './delivery.js';
 
 /** A key's letters run for a multiple of the milliseconds that they have waited behind its calls, within these bounds. */
 const slice = { factor: 4, least: 100, shareOfTimeout: 1 / 6 };
@@ -36,7 +36,7 @@ interface Drain {
 
 /** The letters of a box whose time has come, and the first time of the others. */
 interface Scan {
-  readonly due: Found[];
+  readonly due: DueLetter[];
   readonly next: number;
 }
 
@@ -131,7 +131,11 @@ export class Scheduler {
   }
 
   /** Lets `then` ask for the due letters: about so many bytes of sends, and at least one. */
-  #withLetters(key: string, bytesMax: number, then: (due: (box: BoxName) => Found[]) => void): Promise<void> | void {
+  #withLetters(
+    key: string,
+    bytesMax: number,
+    then: (due: (box: BoxName) => DueLetter[]) => void,
+  ): Promise<void> | void {
     const now = this.coordinator.env.now();
     const scan = (box: BoxName): Scan => this.#scan(key, box, now, box === 'timers' ? Infinity : bytesMax);
     return this.coordinator.load(
@@ -145,7 +149,7 @@ export class Scheduler {
     if (!this.#ripe[box].has(key)) return { due: [], next: Infinity };
     const { rows, term } = this.coordinator;
     const letters = (box === 'timers' && rows.timers.upTo?.(key, now)) || rows[box].range(key);
-    const due: Found[] = [];
+    const due: DueLetter[] = [];
     const held = new Set<string | null>();
     let next = Infinity;
     let bytes = 0;
@@ -165,7 +169,7 @@ export class Scheduler {
   }
 
   /** The letters of a box that may run now, in their order. A letter that is queued for a slot holds back its box. */
-  #due(key: string, box: BoxName, { due, next }: Scan): Found[] {
+  #due(key: string, box: BoxName, { due, next }: Scan): DueLetter[] {
     const { env } = this.coordinator;
     if (due.length === 0) this.#ripe[box].delete(key);
     this.#alarms[box].expect(next);
@@ -189,13 +193,13 @@ export class Scheduler {
     const { lastLetter } = coordinator.rows.counters;
     this.#admission.noteState(sizeOf(activation.stored ?? ''));
     if (!(await coordinator.confirmed()) || coordinator.isOver) return;
-    const most = slice.shareOfTimeout * coordinator.kind.limits.timeout;
+    const most = slice.shareOfTimeout * coordinator.type.limits.timeout;
     const millis = Math.min(Math.max(slice.factor * waited, slice.least), most);
     const { key } = activation;
     // its overdue timers come before its sends, although the alarm has not come to them
     if (this.#alarms.timers.isCatchingUp) this.#ripe.timers.add(key);
-    let timers: Found[] = [];
-    let sends: Found[] = [];
+    let timers: DueLetter[] = [];
+    let sends: DueLetter[] = [];
     await this.#withLetters(key, coordinator.rows.states ? readBytes.most : Infinity, (due) => {
       timers = due('timers');
       sends = due('inboxes').filter(({ letter }) => letter.id <= lastLetter);
@@ -213,7 +217,7 @@ export class Scheduler {
   }
 
   /** Runs letters of one box for about so long. Leaves out those that an earlier one has cancelled or holds back. */
-  async #runAll(activation: Activation, drain: Drain, letters: readonly Found[], millis: number): Promise<void> {
+  async #runAll(activation: Activation, drain: Drain, letters: readonly DueLetter[], millis: number): Promise<void> {
     const { coordinator } = this;
     const { env } = coordinator;
     const until = env.elapsed() + millis;
@@ -253,7 +257,7 @@ export class Scheduler {
     if (methods.has(method)) return;
     this.#queued.set(key, methods.add(method));
     const leave = this.#admission.admit(method);
-    this.coordinator.site.slots.wait(method, () => {
+    this.coordinator.runtime.slots.wait(method, () => {
       leave();
       methods.delete(method);
       if (methods.size === 0) this.#queued.delete(key);
@@ -267,15 +271,15 @@ export class Scheduler {
 
   #takeSlot(drain: Drain, method: string): boolean {
     const { slots, last = method } = drain;
-    if (last !== method && slots.delete(last)) this.coordinator.site.slots.give(last);
+    if (last !== method && slots.delete(last)) this.coordinator.runtime.slots.give(last);
     drain.last = method;
-    if (!slots.has(method) && this.coordinator.site.slots.take(method)) slots.add(method);
+    if (!slots.has(method) && this.coordinator.runtime.slots.take(method)) slots.add(method);
     return slots.has(method);
   }
 
   #giveBack({ slots }: Drain): void {
     const methods = [...slots];
     slots.clear();
-    for (const method of methods) this.coordinator.site.slots.give(method);
+    for (const method of methods) this.coordinator.runtime.slots.give(method);
   }
 }

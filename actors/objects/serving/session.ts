@@ -218,8 +218,8 @@ export class Session {
   }
 
   #whyCrowded(key: string): string | undefined {
-    const { activations, kind } = this.#coordinator;
-    const { callsMax } = kind.limits;
+    const { activations, type } = this.#coordinator;
+    const { callsMax } = type.limits;
     const waiting = activations.get(key)?.tasks.length ?? 0;
     return waiting >= callsMax ? `${callsMax} calls wait; try again later, or raise callsMax` : undefined;
   }

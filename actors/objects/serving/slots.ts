@@ -3,7 +3,7 @@
  * no other. A letter that waits has not begun: it uses neither its key nor its time limit.
  */
 import { must } from '../model/assert.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 
 /** Is given a slot. Returns false if it needs none any more. */
 type Waiter = () => boolean;
@@ -12,12 +12,12 @@ type Waiter = () => boolean;
 export class Slots {
   readonly #methods = new Map<string, { taken: number; readonly waiters: Set<Waiter> }>();
 
-  constructor(private readonly kind: Kind) {}
+  constructor(private readonly type: ObjectType) {}
 
   /** Takes a slot. False if none is free. */
   take(method: string): boolean {
     const slots = this.#methods.get(method) ?? { taken: 0, waiters: new Set() };
-    if (slots.taken >= this.kind.limits.concurrency) return false;
+    if (slots.taken >= this.type.limits.concurrency) return false;
     slots.taken += 1;
     this.#methods.set(method, slots);
     return true;

@@ -3,15 +3,15 @@ import { decodeKeys, encodeKey, endOfPrefix } from '../model/row-keys.js';
 import { areas, homeIn, isDeadItem } from '../replica/rows/areas.js';
 import type { CollectionDefinition } from '../model/collection-types.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
-import type { Code, Kind } from '../model/definition.js';
+import type { Code, ObjectType } from '../model/definition.js';
 import type { Rows } from '../replica/rows/rows.js';
 
 /** A process samples so many rows of a type in all its terms, since each may cost a read from disk. */
 const samplesMax = 128;
-const samples = new WeakMap<Kind, number>();
+const samples = new WeakMap<ObjectType, number>();
 
 /** The message for a definition whose `upgrade` can never run. Release 0.4.0 accepts those. */
-export function idleUpgradeOf({ name, versions }: Kind): string | undefined {
+export function idleUpgradeOf({ name, versions }: ObjectType): string | undefined {
   const { version = 0, upgrade, collections = {} } = versions[0] as Code;
   const ofRows = Object.values(collections as Record<string, CollectionDefinition>).some((each) => each.upgrade);
   if (version > 0 || !(upgrade || ofRows)) return undefined;
@@ -21,19 +21,19 @@ export function idleUpgradeOf({ name, versions }: Kind): string | undefined {
 
 /** Warns of stored collections that the code lacks. It looks at the first row of each, object by object. */
 export async function sampleCollections(coordinator: Coordinator): Promise<void> {
-  const { kind, rows } = coordinator;
+  const { type, rows } = coordinator;
   const reported = new Set<string>();
   let from = areas.item;
   const read = (): Sample | undefined => sampleFrom(rows, from);
-  while (!coordinator.isOver && (samples.get(kind) ?? 0) < samplesMax) {
+  while (!coordinator.isOver && (samples.get(type) ?? 0) < samplesMax) {
     const sample = await coordinator.load(read, read);
     if (!sample) return;
-    samples.set(kind, (samples.get(kind) ?? 0) + 1);
+    samples.set(type, (samples.get(type) ?? 0) + 1);
     const { name, isDead, next } = sample;
     from = next;
-    if (isDead || reported.has(name) || Object.hasOwn(kind.versions[0]?.collections ?? {}, name)) continue;
+    if (isDead || reported.has(name) || Object.hasOwn(type.versions[0]?.collections ?? {}, name)) continue;
     reported.add(name);
-    const what = `'${kind.name}' has rows in the collection '${name}', which this code lacks`;
+    const what = `'${type.name}' has rows in the collection '${name}', which this code lacks`;
     coordinator.warn(`collection ${name}`, `${what}: declare it until a method has moved or deleted them`);
   }
 }

@@ -15,7 +15,7 @@ export class Sweeper {
   #nodes: readonly string[] = [];
 
   constructor(private readonly coordinator: Coordinator) {
-    const following = coordinator.site.nodes.subscribe((nodes) => {
+    const following = coordinator.runtime.nodes.subscribe((nodes) => {
       this.#nodes = nodes;
       this.wake();
     });

@@ -78,9 +78,9 @@ function resume(services: Services, delivery: Delivery, { key, head, isErased }:
 
 /** A backup has only the mark of a removed object's call, so that cannot go on after a restore. */
 function giveUp(coordinator: Coordinator, { id, keep }: Origin, source: Source): void {
-  const { env, kind } = coordinator;
+  const { env, type } = coordinator;
   const why = 'its object was removed, so the backup lacks its journal. Check which of its steps took effect';
-  env.error(`erased ${id}`, `the call ${id} of '${kind.name}' cannot go on after the restore: ${why}`);
+  env.error(`erased ${id}`, `the call ${id} of '${type.name}' cannot go on after the restore: ${why}`);
   const failure = { answer: erasedAnswer, next: 'afresh' } as const;
   coordinator.stageForShard({
     kind: 'journal-fail',

@@ -5,7 +5,7 @@
 import { InvalidOption } from '../../api/index.js';
 import { type Answer, errorAnswer, isError, resultAnswer, unwrap } from '../model/answer.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import { addressOf, seriesId } from '../model/origin.js';
 import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
@@ -16,13 +16,13 @@ import { LooseEnds } from '../run/loose-ends.js';
 import type { Messenger } from './messenger.js';
 import {
   noIntent,
-  type Place,
-  type Retreat,
+  type ObjectId,
+  type RestartReason,
   type Seen,
-  type Terms,
-  type Touch,
+  type AttemptOptions,
+  type LockedObject,
   type Visit,
-  type Visited,
+  type VisitReply,
 } from '../replica/records/transactions.js';
 
 /** A transaction may lock so many objects, and its intents may have so many bytes. */
@@ -30,16 +30,16 @@ const most = { objects: 500, bytes: 16 * 1024 * 1024 };
 
 /** What the calls need of the root or the participant whose run makes them. */
 export interface Branch {
-  readonly terms: Terms;
+  readonly terms: AttemptOptions;
   readonly messenger: Messenger;
   /** The tips with which the run begins. */
   readonly tips: ReadonlyMap<string, string>;
   /** The attempt cannot go on. */
-  onRetreat(retreat: Retreat): void;
+  onRetreat(retreat: RestartReason): void;
   /** Gets each object that may be locked, also after the run's end. */
-  onLocked?(address: string, place: Place): void;
+  onLocked?(address: string, place: ObjectId): void;
   /** The method has returned, and all its calls have ended. */
-  onComplete?(touched: Iterable<Touch>): void;
+  onComplete?(touched: Iterable<LockedObject>): void;
 }
 
 /** The calls of one run. */
@@ -48,7 +48,7 @@ export class AtomicCalls implements InnerCalls {
   /** Those in force at the run's start, by which it claims. */
   readonly indexes: IndexSet | undefined;
   /** By address. Each base is the tip with which the run began. */
-  readonly touched = new Map<string, Touch>();
+  readonly touched = new Map<string, LockedObject>();
   readonly #tips: Map<string, string>;
   /** The end of the last call in each lane, and the number of calls in each series. */
   readonly #lanes = new Map<string, Promise<unknown>>();
@@ -63,7 +63,7 @@ export class AtomicCalls implements InnerCalls {
     const { coordinator } = branch.messenger;
     this.indexes = coordinator.indexer?.refresh();
     const claims = this.indexes?.unique.length ? new AtomicClaims(run, this, coordinator, this.indexes) : undefined;
-    this.looseEnds = new LooseEnds(run.runner.kind.env, claims);
+    this.looseEnds = new LooseEnds(run.runner.type.env, claims);
   }
 
   call({ client, key, address, method, call, origin, trace }: InnerCall): Promise<unknown> {
@@ -79,20 +79,20 @@ export class AtomicCalls implements InnerCalls {
   }
 
   /** False for an object whose ordinary method waits for the transaction. */
-  canLock(kind: Kind, key: string): boolean {
+  canLock(type: ObjectType, key: string): boolean {
     const { root } = this.branch.terms.attempt;
     const callers = (this.run.origin.chain ?? []).map(([address]) => address);
-    const place = callers.indexOf(addressOf(kind.name, key));
+    const place = callers.indexOf(addressOf(type.name, key));
     return place < 0 || callers.slice(0, place + 1).includes(addressOf(root.kind, root.key));
   }
 
   /** Locks an object, and gives its stored state with the transaction's changes. */
   stateOf(client: ShardClient, key: string, how: 'read' | 'read-rival' = 'read'): Promise<Seen> {
     const { runner, key: own, origin } = this.run;
-    const waiting = [addressOf(runner.kind.name, own), ...(origin.chain ?? []).map(([address]) => address)];
-    const work = waiting.includes(addressOf(client.kind.name, key)) ? 'read-back' : how;
-    if (this.canLock(client.kind, key)) return this.#inTurn(client, key, work) as Promise<Seen>;
-    const why = `${this.run.title} cannot lock ${client.kind.title(key)}, whose method waits for it`;
+    const waiting = [addressOf(runner.type.name, own), ...(origin.chain ?? []).map(([address]) => address)];
+    const work = waiting.includes(addressOf(client.type.name, key)) ? 'read-back' : how;
+    if (this.canLock(client.type, key)) return this.#inTurn(client, key, work) as Promise<Seen>;
+    const why = `${this.run.title} cannot lock ${client.type.title(key)}, whose method waits for it`;
     return Promise.reject(new CallFailed('cycle', `${why}: pass the values as arguments, or make that method atomic`));
   }
 
@@ -102,7 +102,7 @@ export class AtomicCalls implements InnerCalls {
   }
 
   /** Any other read takes no lock, and no later run has to repeat it. */
-  read(_kind: Kind, _key: string, read: () => Promise<unknown>): Promise<unknown> {
+  read(_kind: ObjectType, _key: string, read: () => Promise<unknown>): Promise<unknown> {
     return read();
   }
 
@@ -116,21 +116,21 @@ export class AtomicCalls implements InnerCalls {
   }
 
   async #inTurn(client: ShardClient, key: string, work: Visit['work']): Promise<unknown> {
-    const place = { kind: client.kind.name, key };
+    const place = { kind: client.type.name, key };
     const lane = this.branch.terms.isSerial ? '' : addressOf(place.kind, key);
-    const visit = (): Promise<Answer> => this.#visit(client.kind, place, work);
+    const visit = (): Promise<Answer> => this.#visit(client.type, place, work);
     const answer = this.#lanes.get(lane)?.then(visit) ?? visit();
     this.#lanes.set(lane, answer.catch(ignore));
-    return unwrap(client.env.codec, await answer, client.kind.errors);
+    return unwrap(client.env.codec, await answer, client.type.errors);
   }
 
-  async #visit(kind: Kind, place: Place, work: Visit['work']): Promise<Answer> {
+  async #visit(type: ObjectType, place: ObjectId, work: Visit['work']): Promise<Answer> {
     const { run, branch } = this;
-    this.#checkTarget(kind, place.key);
+    this.#checkTarget(type, place.key);
     if (run.isOpen) this.#note(place);
     if (!run.isOpen) throw run.refusal();
     const visit: Visit = { kind: 'visit', ...branch.terms, tips: this.#tips, work };
-    const reply = await branch.messenger.request<Visited>(place, visit);
+    const reply = await branch.messenger.request<VisitReply>(place, visit);
     // the term is about to end, and the next one begins afresh
     if (reply instanceof CallFailed && isDeparture(reply)) return new Promise(ignore);
     if (reply instanceof CallFailed) {
@@ -145,18 +145,18 @@ export class AtomicCalls implements InnerCalls {
     return reply.answer;
   }
 
-  #checkTarget(target: Kind, key: string): void {
-    const { kind } = this.run.runner;
-    if (target.env === kind.env && target.isDurable === kind.isDurable) return;
+  #checkTarget(target: ObjectType, key: string): void {
+    const { type } = this.run.runner;
+    if (target.env === type.env && target.isDurable === type.isDurable) return;
     const why =
-      target.env === kind.env
+      target.env === type.env
         ? 'only one of them is durable; give both the same option durable, or use ctx.send'
         : 'another system has spawned it; call it from a method that follows by ctx.send';
     throw new InvalidOption(`${this.run.title} cannot commit together with ${target.title(key)}: ${why}`);
   }
 
   /** Notes an object that may be locked, and ends a run that has passed a limit. */
-  #note(place: Place, bytes = 0): void {
+  #note(place: ObjectId, bytes = 0): void {
     const { run, touched } = this;
     const address = addressOf(place.kind, place.key);
     const base = this.#tips.get(address) ?? noIntent;
@@ -171,10 +171,10 @@ export class AtomicCalls implements InnerCalls {
   }
 
   /** A call counts only if no other has changed its objects since it left. */
-  #adopt(touched: readonly Touch[], answer: Answer): Retreat | undefined {
+  #adopt(touched: readonly LockedObject[], answer: Answer): RestartReason | undefined {
     for (const { place, base, tip } of touched) {
       const address = addressOf(place.kind, place.key);
-      const own = this.touched.get(address) as Touch;
+      const own = this.touched.get(address) as LockedObject;
       if (own.tip !== base) return { why: 'overlap' };
       if (tip === base || isError(answer)) continue;
       this.touched.set(address, { ...own, tip });
@@ -185,11 +185,11 @@ export class AtomicCalls implements InnerCalls {
 }
 
 /** What a read of a run's object gives while that run waits for it: the state with its changes so far. */
-export function readBack(run: Run): Visited {
-  const { kind } = run.runner;
-  const { codec } = kind.env;
+export function readBack(run: Run): VisitReply {
+  const { type } = run.runner;
+  const { codec } = type.env;
   try {
-    const seen: Seen = [run.isRemoved ? undefined : kind.stored(run.code, run.state), run.leavesObject];
+    const seen: Seen = [run.isRemoved ? undefined : type.stored(run.code, run.state), run.leavesObject];
     return { answer: resultAnswer(codec, seen), touched: [] };
   } catch (error) {
     return { answer: errorAnswer(codec, error), touched: [] };

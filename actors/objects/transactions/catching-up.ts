@@ -7,7 +7,7 @@ import { CallFailed } from '../model/errors.js';
 import type { Shared } from '../replica/records/shard.js';
 import { exchange, obstacleIn } from './messenger.js';
 import type { Attempt } from '../replica/records/transactions.js';
-import type { Workplace } from './context.js';
+import type { TransactionContext } from './context.js';
 
 /** The locks with intents, of a key or of all. Both forms of `ctx.shared` have them in memory, so this opens no rows. */
 function writersIn({ locks }: Pick<Shared, 'locks'>, key: string | undefined): { key: string; attempt: Attempt }[] {
@@ -25,15 +25,15 @@ export function mayLag(shared: object, key?: string): boolean {
 
 /** See `ShardLayer.catchUp`. */
 export async function catchUp(client: ShardClient, key: string | undefined, isAgain = false): Promise<void> {
-  const { kind } = client;
+  const { type } = client;
   const reply = await exchange<string>(client, key ?? '', { kind: 'catch-up', isForShard: key === undefined });
   if (reply === '') return;
-  const what = `${key === undefined ? `the keys of '${kind.name}'` : kind.title(key)} cannot be read`;
+  const what = `${key === undefined ? `the keys of '${type.name}'` : type.title(key)} cannot be read`;
   if (typeof reply === 'string') throw new CallFailed('unavailable', `${what}: ${reply}`);
   // a node that was excluded is back by now
   if (isDeparture(reply) && !isAgain) return catchUp(client, key, true);
   if (reply.cause instanceof Error) throw reply.cause;
-  const why = `the outcome of a transaction is still unknown after ${kind.limits.timeout} ms: explain names it`;
+  const why = `the outcome of a transaction is still unknown after ${type.limits.timeout} ms: explain names it`;
   throw new CallFailed('timeout', `${what}: ${why}`);
 }
 
@@ -44,13 +44,13 @@ export class Readers {
 
   /** The participants go by the attempt's id and the key. */
   constructor(
-    private readonly workplace: Workplace,
+    private readonly context: TransactionContext,
     private readonly participants: ReadonlyMap<string, unknown>,
   ) {}
 
   /** Resolves with '' when each present intent has ended or was undecided, or else with the obstacle. */
   async serve(key: string | undefined): Promise<string> {
-    const writers = writersIn(this.workplace.coordinator.term.shared, key);
+    const writers = writersIn(this.context.coordinator.term.shared, key);
     const obstacles = await Promise.all(writers.map((each) => this.#await(each.key, each.attempt)));
     return obstacles.find(Boolean) ?? '';
   }
@@ -70,7 +70,7 @@ export class Readers {
         resolve(obstacle);
       };
       this.#waiting.set(name, waiting.add(end));
-      void this.workplace.messenger.request<boolean>(root, { kind: 'peek', id }).then((isRunning) => {
+      void this.context.messenger.request<boolean>(root, { kind: 'peek', id }).then((isRunning) => {
         if (isRunning === true) return end();
         // after a departure the reader asks the next term
         if (isRunning === false || isDeparture(isRunning)) return;

@@ -7,7 +7,7 @@ import { Messenger } from './messenger.js';
 import type { Tip } from '../replica/records/transactions.js';
 
 /** That of one term. */
-export class Workplace {
+export class TransactionContext {
   readonly coordinator: Coordinator;
   readonly messenger: Messenger;
   /** By key. */
@@ -18,7 +18,7 @@ export class Workplace {
 
   constructor(readonly executor: JobRunner) {
     this.coordinator = executor.coordinator;
-    this.coordinator.site.report.isUsed = true;
+    this.coordinator.runtime.report.isUsed = true;
     this.messenger = new Messenger(this.coordinator);
   }
 

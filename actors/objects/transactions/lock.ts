@@ -11,7 +11,7 @@ import { pin } from './pins.js';
 import type { Attempt } from '../replica/records/transactions.js';
 
 /** An attempt's wish for the lock. */
-export interface Claim {
+export interface LockRequest {
   readonly attempt: Attempt;
   /** True if an earlier term has granted it. */
   readonly isInherited?: boolean;
@@ -34,20 +34,20 @@ export interface Host {
 }
 
 interface Waiting {
-  readonly claim: Claim;
+  readonly claim: LockRequest;
   /** True if the present tenancy has to serve it. */
   isDue: boolean;
   cancelAlarm?: () => void;
 }
 
-function isOlder({ attempt: one }: Claim, { attempt: other }: Claim): boolean {
+function isOlder({ attempt: one }: LockRequest, { attempt: other }: LockRequest): boolean {
   return one.since === other.since ? one.call < other.call : one.since < other.since;
 }
 
 /** The lock of one key, while anybody wants it. */
 export class Lock {
-  #holder: Claim | undefined;
-  #pin: { readonly claim: Claim; readonly end: () => void } | undefined;
+  #holder: LockRequest | undefined;
+  #pin: { readonly claim: LockRequest; readonly end: () => void } | undefined;
   #guest: Task | undefined;
   /** Guests and claims take turns. */
   #wasGuest = false;
@@ -64,7 +64,7 @@ export class Lock {
   ) {}
 
   /** Asks for the lock. `patience` is in milliseconds. */
-  claim(claim: Claim, patience: number): void {
+  claim(claim: LockRequest, patience: number): void {
     const waiting: Waiting = { claim, isDue: false };
     const place = this.#waiting.findLastIndex((each) => each.claim.isInherited === true || !isOlder(claim, each.claim));
     this.#waiting.splice(place + 1, 0, waiting);
@@ -73,7 +73,7 @@ export class Lock {
   }
 
   /** Takes the pin that an earlier term has granted. The pinned method goes on from its journal when that has ended. */
-  inheritPin(claim: Claim, activation: Activation): void {
+  inheritPin(claim: LockRequest, activation: Activation): void {
     this.#pin = { claim, end: pin(activation) };
     this.coordinator.enqueueFirst(this.key, () => {
       claim.onGrant(activation);
@@ -82,12 +82,12 @@ export class Lock {
   }
 
   /** True if this claim has only the pin, not the lock. */
-  isPinnedBy(claim: Claim): boolean {
+  isPinnedBy(claim: LockRequest): boolean {
     return this.#pin?.claim === claim;
   }
 
   /** Frees the lock or the pin, or takes back the wish for it. */
-  release(claim: Claim): void {
+  release(claim: LockRequest): void {
     const place = this.#waiting.findIndex((each) => each.claim === claim);
     if (place >= 0) this.#waiting.splice(place, 1)[0]?.cancelAlarm?.();
     else if (this.#holder === claim) this.#holder = undefined;

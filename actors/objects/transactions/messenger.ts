@@ -5,7 +5,7 @@ import { dataIn } from '../model/answer.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed } from '../model/errors.js';
-import type { Message, Place } from '../replica/records/transactions.js';
+import type { Message, ObjectId } from '../replica/records/transactions.js';
 
 /** The pause before a message that has failed is sent again, in milliseconds. */
 const retryMillis = 250;
@@ -23,7 +23,7 @@ export function obstacleIn(failure: CallFailed): string {
 }
 
 /** Passes a message on for a process that has not spawned the kind. See `ShardLayer.runErrand`. */
-export async function runErrand(client: ShardClient, key: string, call: Packed): Promise<Cells | string | undefined> {
+export async function forward(client: ShardClient, key: string, call: Packed): Promise<Cells | string | undefined> {
   const reply = await client.request({ key, call, origin: undefined, isOfTransaction: true });
   if (!(reply instanceof CallFailed)) return [dataIn(reply.answer)];
   return isDeparture(reply) ? undefined : obstacleIn(reply);
@@ -34,11 +34,11 @@ export class Messenger {
   constructor(readonly coordinator: Coordinator) {}
 
   /** Resolves with the reply, or with the reason why none has come. */
-  async request<Reply>(to: Place, message: Message): Promise<Reply | CallFailed> {
-    const { site, env, kind } = this.coordinator;
-    const client = site.clientAt(to);
+  async request<Reply>(to: ObjectId, message: Message): Promise<Reply | CallFailed> {
+    const { runtime, env, type } = this.coordinator;
+    const client = runtime.clientAt(to);
     if (client) return exchange(client, to.key, message);
-    const reply = await site.port.sendErrand(to.kind, [to.key, pack(env.codec, message)], kind.limits.timeout);
+    const reply = await runtime.port.sendErrand(to.kind, [to.key, pack(env.codec, message)], type.limits.timeout);
     return typeof reply === 'string'
       ? new CallFailed('unavailable', reply)
       : (unpack(env.codec, reply[0] as Packed) as Reply);
@@ -46,12 +46,12 @@ export class Messenger {
 
   /** Sends a message until it has a reply. Gives undefined if the term or the need ends first. */
   async insist<Reply>(
-    to: Place,
+    to: ObjectId,
     message: Extract<Message, { id: string }>,
     isNeeded = (): boolean => true,
   ): Promise<Reply | undefined> {
     const { coordinator } = this;
-    const { obstacles } = coordinator.site.report;
+    const { obstacles } = coordinator.runtime.report;
     try {
       while (!coordinator.isOver && isNeeded()) {
         const reply = await this.request<Reply>(to, message);
@@ -68,6 +68,6 @@ export class Messenger {
   /** Calls `tell` when others may learn of all so far: no crash and no backup can then have the effect without its cause. */
   safely(tell: () => void): void {
     const { coordinator } = this;
-    coordinator.whenConfirmed(() => coordinator.site.port.whenNotHeld(() => coordinator.isOver || tell()));
+    coordinator.whenConfirmed(() => coordinator.runtime.port.whenNotHeld(() => coordinator.isOver || tell()));
   }
 }

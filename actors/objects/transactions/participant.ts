@@ -12,10 +12,10 @@ import { type Effect, weightOf, type Intent } from '../replica/records/shard.js'
 import { type Ground, type Outcome, Run } from '../run/run.js';
 import type { ClaimEffect } from '../replica/records/claims.js';
 import { AtomicCalls, readBack } from './atomic-calls.js';
-import type { Claim, Lock } from './lock.js';
-import { inDoubt, isSamePlace, noIntent } from '../replica/records/transactions.js';
-import type { Attempt, Place, Retreat, Seen, Visit, Visited } from '../replica/records/transactions.js';
-import type { Workplace } from './context.js';
+import type { LockRequest, Lock } from './lock.js';
+import { inDoubt, isSameObject, noIntent } from '../replica/records/transactions.js';
+import type { Attempt, ObjectId, RestartReason, Seen, Visit, VisitReply } from '../replica/records/transactions.js';
+import type { TransactionContext } from './context.js';
 import { effectsUpTo } from '../replica/locks.js';
 
 /** After so many milliseconds without a word, it asks the root. */
@@ -29,10 +29,10 @@ export interface Start {
 }
 
 /** It lasts from its first visit, or from the start of a term, until the root's word. */
-export class Participant implements Claim {
+export class Participant implements LockRequest {
   readonly isInherited: boolean;
   readonly mayPin: boolean;
-  readonly #place: Place;
+  readonly #place: ObjectId;
   readonly #lock: Lock;
   readonly #intents = new Map<string, Intent>();
   #bytes = 0;
@@ -40,7 +40,7 @@ export class Participant implements Claim {
   #isStored: boolean;
   #isWounded = false;
   /** Why later visits are turned back. */
-  #end: Retreat | undefined;
+  #end: RestartReason | undefined;
   readonly #runs = new Set<Run>();
   readonly #cancelInquiry: () => void;
   /** Undefined if it has ended without the lock. */
@@ -50,20 +50,20 @@ export class Participant implements Claim {
   });
 
   constructor(
-    private readonly workplace: Workplace,
+    private readonly context: TransactionContext,
     key: string,
     readonly attempt: Attempt,
     start: Start,
     private readonly onEnd: () => void,
   ) {
-    const { env, kind, activations } = workplace.coordinator;
-    this.#place = { kind: kind.name, key };
+    const { env, type, activations } = context.coordinator;
+    this.#place = { kind: type.name, key };
     this.isInherited = start.intents !== undefined;
     this.#isStored = this.isInherited;
     for (const intent of start.intents ?? []) this.#keep(intent);
     this.#cancelInquiry = env.after(this.isInherited ? 0 : inquiryMillis, () => void this.#inquire(false));
     this.mayPin = start.mayPin === true;
-    this.#lock = workplace.lockOf(key);
+    this.#lock = context.lockOf(key);
     // at the start of a term, only a key with an open journal has a task
     const resumed = start.intents?.length === 0 && activations.get(key);
     if (resumed) this.#lock.inheritPin(this, resumed);
@@ -80,7 +80,7 @@ export class Participant implements Claim {
   }
 
   /** Resolves when the lock and the intent are staged. */
-  async visit(visit: Visit): Promise<Visited> {
+  async visit(visit: Visit): Promise<VisitReply> {
     const { work, tips } = visit;
     const activation = await this.#granted;
     const base = tips.get(addressOf(this.#place.kind, this.#place.key)) ?? noIntent;
@@ -92,14 +92,14 @@ export class Participant implements Claim {
       return 'call' in work ? this.#call(activation, visit, work, base) : this.#claim(activation, work, base);
     if (work === 'read-back') return this.#readBack();
     const state = work !== 'lock' ? stateAfter(activation.stored, this.#effectsUpTo(base)) : undefined;
-    const answer = resultAnswer(this.workplace.coordinator.env.codec, [state, state !== undefined] satisfies Seen);
+    const answer = resultAnswer(this.context.coordinator.env.codec, [state, state !== undefined] satisfies Seen);
     return this.#stage(activation, base, { answer, effects: [] });
   }
 
   /** Takes the root's word. Resolves when the effects up to that tip are staged. */
   async settle(tip: string): Promise<void> {
     const activation = this.#isStored ? await this.#granted : undefined;
-    const { coordinator } = this.workplace;
+    const { coordinator } = this.context;
     const { key } = this.#place;
     const effects = this.#effectsUpTo(tip);
     const state = stateAfter(undefined, effects);
@@ -111,7 +111,7 @@ export class Participant implements Claim {
   }
 
   /** Ends it in this term. */
-  leave(why: Retreat): void {
+  leave(why: RestartReason): void {
     this.#end = why;
     this.#cancelInquiry();
     this.onGrant(undefined);
@@ -123,12 +123,12 @@ export class Participant implements Claim {
   async #inquire(wounds: boolean): Promise<void> {
     const { id, root, epoch } = this.attempt;
     const inquiry = { kind: 'inquiry', id, epoch, about: this.#place, wounds } as const;
-    const { coordinator, messenger } = this.workplace;
+    const { coordinator, messenger } = this.context;
     const isOrphan =
-      this.isInherited && coordinator.kind.isDurable && coordinator.site.port.isLeftBehind(root.kind, epoch);
+      this.isInherited && coordinator.type.isDurable && coordinator.runtime.port.isLeftBehind(root.kind, epoch);
     const tip = await (isOrphan ? Promise.resolve(inDoubt) : messenger.insist<string>(root, inquiry, () => !this.#end));
     if (tip === inDoubt && !this.#end && this.#intents.size > 0)
-      coordinator.site.report.noteDoubt(this.#place.key, this.attempt);
+      coordinator.runtime.report.noteDoubt(this.#place.key, this.attempt);
     if (tip !== undefined) await this.settle(tip);
   }
 
@@ -137,13 +137,13 @@ export class Participant implements Claim {
     visit: Visit,
     work: Extract<Visit['work'], { call: Packed }>,
     base: string,
-  ): Promise<Visited> {
-    const { coordinator, executor, messenger } = this.workplace;
+  ): Promise<VisitReply> {
+    const { coordinator, executor, messenger } = this.context;
     const { attempt, patience, isSerial, heedsInboxes = false, tips } = visit;
     const earlier = this.#effectsUpTo(base);
     const stored = stateAfter(activation.stored, earlier);
-    let retreat: Retreat | undefined;
-    const onRetreat = (why: Retreat): void => {
+    let retreat: RestartReason | undefined;
+    const onRetreat = (why: RestartReason): void => {
       retreat = why;
       run.rollBack();
     };
@@ -165,34 +165,34 @@ export class Participant implements Claim {
   }
 
   /** Of several runs, nothing tells which one waits. A reader whose caller has ended is on a dead branch. */
-  #readBack(): Visited {
+  #readBack(): VisitReply {
     const [run, other] = this.#runs;
     return run && !other ? readBack(run) : { retreat: { why: 'overlap' }, touched: [] };
   }
 
   /** This key stands for a unique value. The root claims last, so nobody needs its intent. */
-  #claim(activation: Activation, claim: ClaimEffect, base: string): Visited {
+  #claim(activation: Activation, claim: ClaimEffect, base: string): VisitReply {
     const keys = this.#effectsUpTo(base).flatMap((effect) => (effect.kind === 'claim' ? effect.key : []));
-    const effects = isSamePlace(this.attempt.root, { ...this.#place, key: claim.key }) ? [] : [claim];
-    return this.#stage(activation, base, { answer: resultAnswer(this.workplace.coordinator.env.codec, keys), effects });
+    const effects = isSameObject(this.attempt.root, { ...this.#place, key: claim.key }) ? [] : [claim];
+    return this.#stage(activation, base, { answer: resultAnswer(this.context.coordinator.env.codec, keys), effects });
   }
 
   /** The object with the rows that these effects leave. */
   #groundOn(stored: Packed | undefined, effects: readonly Effect[]): Ground {
-    const items = this.workplace.coordinator.itemsOf(this.#place.key).fork();
+    const items = this.context.coordinator.itemsOf(this.#place.key).fork();
     for (const effect of effects) if (effect.kind === 'items' || effect.kind === 'remove') items.stage(effect);
     return { isStored: () => stored !== undefined, itemsOf: () => items };
   }
 
-  #stage(activation: Activation, base: string, { answer, effects }: Outcome): Visited {
-    const { coordinator } = this.workplace;
-    const { kind, env } = coordinator;
-    if (effects.length > 0 && this.#bytes + weightOf(effects) > kind.bytesMax) {
-      const what = `one transaction writes more than ${kind.bytesMax} bytes to ${kind.title(activation.key)}`;
+  #stage(activation: Activation, base: string, { answer, effects }: Outcome): VisitReply {
+    const { coordinator } = this.context;
+    const { type, env } = coordinator;
+    if (effects.length > 0 && this.#bytes + weightOf(effects) > type.bytesMax) {
+      const what = `one transaction writes more than ${type.bytesMax} bytes to ${type.title(activation.key)}`;
       const error = new CallFailed('too-large', `${what}: each call counts its whole state, so make fewer calls`);
       return this.#stage(activation, base, { answer: errorAnswer(env.codec, error), effects: [] });
     }
-    const intent = effects.length > 0 ? { id: this.workplace.freshId(), base, effects } : undefined;
+    const intent = effects.length > 0 ? { id: this.context.freshId(), base, effects } : undefined;
     if (intent) this.#keep(intent);
     if (intent || !this.#isStored) coordinator.stage(activation, [{ kind: 'lock', attempt: this.attempt, intent }]);
     this.#isStored = true;

@@ -1,19 +1,19 @@
 /** What operators learn of the transactions of one kind of objects in this process. */
 import type { ShardClient } from '../client/shard-client.js';
-import type { Kind } from '../model/definition.js';
+import type { ObjectType } from '../model/definition.js';
 import { listed } from '../model/errors.js';
 import type { Notices } from '../model/notices.js';
 import type { Shared } from '../replica/records/shard.js';
-import type { Attempt, Place, Retreat } from '../replica/records/transactions.js';
+import type { Attempt, ObjectId, RestartReason } from '../replica/records/transactions.js';
 
 /** `explain` names a lock whose transaction is so old. Doubts are gathered for so long, since the log drops bursts. */
 const millis = { old: 1000, gathering: 100 };
 
 /** That of one layer. */
-export class Report {
+export class TransactionReport {
   /** The atomic calls that have ended here, and the attempts that have given way. */
   readonly ends = { committed: 0, aborted: 0 };
-  readonly reruns: Partial<Record<Retreat['why'], number>> = {};
+  readonly reruns: Partial<Record<RestartReason['why'], number>> = {};
   /** True once a coordinator here has had to do with a transaction. */
   isUsed = false;
   /** Why a message that is being repeated has failed last. */
@@ -21,22 +21,22 @@ export class Report {
   readonly #doubts = new Set<string>();
 
   constructor(
-    private readonly kind: Kind,
+    private readonly type: ObjectType,
     private readonly notices: Notices,
-    private readonly clientAt: (place: Place) => ShardClient | undefined,
+    private readonly clientAt: (place: ObjectId) => ShardClient | undefined,
   ) {}
 
   /** The old locks of a replica, and the decisions that its coordinator cannot announce. */
   waiting({ locks, decisions }: Pick<Shared, 'locks' | 'decisions'>): string[] {
     if (!locks?.size && !decisions?.size) return [];
-    const { kind } = this;
+    const { type } = this;
     const obstacles = new Map(Array.from(this.obstacles, ([message, why]) => [`${message.kind} ${message.id}`, why]));
     const lines: string[] = [];
     for (const [key, { attempt }] of locks ?? []) {
-      const age = kind.env.now() - attempt.since;
+      const age = type.env.now() - attempt.since;
       if (age < millis.old) continue;
       const why = obstacles.get(`inquiry ${attempt.id}`);
-      const what = key.startsWith('\0unique ') ? `a unique value of '${kind.name}'` : kind.title(key);
+      const what = key.startsWith('\0unique ') ? `a unique value of '${type.name}'` : type.title(key);
       const lock = `${what} is locked by ${this.#titleOf(attempt)}, which began ${Math.floor(age / 1000)} s ago`;
       lines.push(why === undefined ? lock : `${lock}; its outcome is unknown: ${why}`);
     }
@@ -51,15 +51,15 @@ export class Report {
 
   /** Logs that an object drops intents which a lost shard may have committed. */
   noteDoubt(key: string, attempt: Attempt): void {
-    const { kind } = this;
-    if (this.#doubts.size === 0) kind.env.after(millis.gathering, () => this.#logDoubts());
-    this.#doubts.add(`${kind.title(key)} by ${this.#titleOf(attempt)} of ${new Date(attempt.since).toISOString()}`);
+    const { type } = this;
+    if (this.#doubts.size === 0) type.env.after(millis.gathering, () => this.#logDoubts());
+    this.#doubts.add(`${type.title(key)} by ${this.#titleOf(attempt)} of ${new Date(attempt.since).toISOString()}`);
   }
 
   #logDoubts(): void {
     const what = 'transactions are in doubt, since the shard that decides them was lost or left out of a backup';
     const remedy = 'Other objects may have their part, so check these changes, which are dropped';
-    this.notices.warn(`doubt ${this.kind.env.now()}`, `${what}. ${remedy}: ${[...this.#doubts].join(', ')}`);
+    this.notices.warn(`doubt ${this.type.env.now()}`, `${what}. ${remedy}: ${[...this.#doubts].join(', ')}`);
     this.#doubts.clear();
   }
 
@@ -68,7 +68,7 @@ export class Report {
   }
 
   /** Only a process that has spawned a kind knows how its keys may be shown. */
-  #nameOf(place: Place): string {
-    return this.clientAt(place)?.kind.title(place.key) ?? `${place.kind}.of(...)`;
+  #nameOf(place: ObjectId): string {
+    return this.clientAt(place)?.type.title(place.key) ?? `${place.kind}.of(...)`;
   }
 }

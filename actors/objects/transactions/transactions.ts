@@ -5,16 +5,16 @@ import { assertNever } from '../model/assert.js';
 import { encode, type TransactMessage } from '../client/wire.js';
 import type { Activation, Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed } from '../model/errors.js';
-import type { Job, JobRunner } from '../coordinator/invocation.js';
+import type { Invocation, JobRunner } from '../coordinator/invocation.js';
 import type { Run } from '../run/run.js';
-import { claimValues, type Running, type Verdict } from '../indexes/ordinary-claims.js';
+import { claimValues, type Running, type ClaimResult } from '../indexes/ordinary-claims.js';
 import type { Value } from '../indexes/unique-values.js';
-import { Decider, type RootCall } from './transaction-coordinator.js';
+import { TransactionCoordinator, type RootCall } from './transaction-coordinator.js';
 import { Participant, type Start } from './participant.js';
 import { Readers } from './catching-up.js';
-import { inDoubt, isSamePlace, noIntent } from '../replica/records/transactions.js';
-import type { Attempt, Inquiry, Message, Place, Visit, Visited } from '../replica/records/transactions.js';
-import { Workplace } from './context.js';
+import { inDoubt, isSameObject, noIntent } from '../replica/records/transactions.js';
+import type { Attempt, Inquiry, Message, ObjectId, Visit, VisitReply } from '../replica/records/transactions.js';
+import { TransactionContext } from './context.js';
 
 /** The first wait for a lock behind an ordinary method, in milliseconds. */
 const firstPatience = 50;
@@ -24,7 +24,7 @@ const fullMillis = 200;
 /** Those of one term. */
 export class Transactions {
   readonly #coordinator: Coordinator;
-  readonly #workplace: Workplace;
+  readonly #workplace: TransactionContext;
   readonly #readers: Readers;
   /** By the attempt's id, and by that and the key. */
   readonly #deciders = new Map<string, Running>();
@@ -32,7 +32,7 @@ export class Transactions {
 
   constructor(executor: JobRunner) {
     this.#coordinator = executor.coordinator;
-    this.#workplace = new Workplace(executor);
+    this.#workplace = new TransactionContext(executor);
     this.#readers = new Readers(this.#workplace, this.#participants);
     this.#coordinator.term.signal.addEventListener('abort', () => {
       for (const decider of this.#deciders.values()) decider.abort();
@@ -43,22 +43,29 @@ export class Transactions {
   /** Holds the locks of earlier terms, and announces their decisions. Call it before the term takes other work. */
   takeOver(): void {
     const { locks, decisions } = this.#coordinator.rows;
-    const workplace = this.#workplace;
+    const context = this.#workplace;
     for (const [key, { attempt, intents }] of locks.range()) this.#join(key, attempt, { patience: Infinity, intents });
-    for (const [id, { tips }] of decisions.range()) workplace.messenger.safely(() => void workplace.announce(id, tips));
+    for (const [id, { tips }] of decisions.range()) context.messenger.safely(() => void context.announce(id, tips));
   }
 
   /** Runs an atomic method as a task of its key. */
-  run(activation: Activation, job: Job, method: string): Promise<void> {
+  run(activation: Activation, invocation: Invocation, method: string): Promise<void> {
     const lock = this.#workplace.lockOf(activation.key);
     const since = this.#coordinator.env.elapsed();
     const refusal = (): CallFailed | undefined => this.#refusal(activation.key, method, since);
-    const call = { activation, lock, job, refusal, caller: job.origin.chain?.at(-1)?.[0], admits: undefined };
+    const call = {
+      activation,
+      lock,
+      invocation,
+      refusal,
+      caller: invocation.origin.chain?.at(-1)?.[0],
+      admits: undefined,
+    };
     return lock.host(activation, call, () => this.#attemptAll(call, method));
   }
 
   /** Claims the unique values of an ordinary run, which keeps its key meanwhile. */
-  claim(run: Run, values: readonly Value[], end: (verdict: Verdict) => Promise<void> | void): Promise<void> {
+  claim(run: Run, values: readonly Value[], end: (verdict: ClaimResult) => Promise<void> | void): Promise<void> {
     return claimValues(this.#workplace, this.#deciders, run, values, end);
   }
 
@@ -88,49 +95,49 @@ export class Transactions {
   }
 
   async #attemptAll(call: RootCall, method: string): Promise<void> {
-    const { env, kind } = this.#coordinator;
-    const root = { kind: kind.name, key: call.activation.key };
+    const { env, type } = this.#coordinator;
+    const root = { kind: type.name, key: call.activation.key };
     const since = env.now();
     const epoch = this.#coordinator.term.firstEpoch;
-    const { reruns } = this.#coordinator.site.report;
-    let order: readonly Place[] = [root];
+    const { reruns } = this.#coordinator.runtime.report;
+    let order: readonly ObjectId[] = [root];
     let patience = firstPatience;
     let isSerial = false;
     while (!this.#coordinator.isOver) {
-      const attempt = { id: this.#workplace.freshId(), since, call: call.job.origin.id, root, method, epoch };
+      const attempt = { id: this.#workplace.freshId(), since, call: call.invocation.origin.id, root, method, epoch };
       const heedsInboxes = this.#mayWait(call, env.now() - since);
-      const decider = new Decider(this.#workplace, call, { attempt, patience, isSerial, heedsInboxes });
+      const decider = new TransactionCoordinator(this.#workplace, call, { attempt, patience, isSerial, heedsInboxes });
       this.#deciders.set(attempt.id, decider);
       void decider.begin(call.refusal() ? [root] : order);
-      const retreat: Awaited<Decider['ended']> = await decider.ended;
+      const retreat: Awaited<TransactionCoordinator['ended']> = await decider.ended;
       this.#deciders.delete(attempt.id);
       if (!retreat) return;
       reruns[retreat.why] = (reruns[retreat.why] ?? 0) + 1;
       if (retreat.why === 'full') {
-        call.job.onWait?.();
+        call.invocation.onWait?.();
         await new Promise<void>((resolve) => env.after(fullMillis, resolve));
       }
       isSerial ||= retreat.why === 'overlap';
       if (retreat.why !== 'blocked') continue;
       const { at } = retreat;
-      if (at) order = [at, ...order.filter((place) => !isSamePlace(place, at))];
+      if (at) order = [at, ...order.filter((place) => !isSameObject(place, at))];
       patience *= 2;
     }
   }
 
   /** As in rule B6: a key that others may be waiting for does not wait for an inbox, and a letter not for long. */
-  #mayWait({ activation, job }: RootCall, waited: number): boolean {
+  #mayWait({ activation, invocation }: RootCall, waited: number): boolean {
     if (activation.awaited > 0 || this.#workplace.executor.backpressure.holdsBackFor(activation.key)) return false;
-    return !job.origin.root || waited < this.#coordinator.kind.limits.timeLimit / 2;
+    return !invocation.origin.root || waited < this.#coordinator.type.limits.timeLimit / 2;
   }
 
   #refusal(key: string, method: string, since: number): CallFailed | undefined {
-    const { env, kind } = this.#coordinator;
-    const { timeout, timeLimit } = kind.limits;
+    const { env, type } = this.#coordinator;
+    const { timeout, timeLimit } = type.limits;
     const millis = Math.max(timeLimit, timeout - timeLimit);
     if (env.elapsed() - since <= millis) return undefined;
     const why = `has waited ${millis} ms for locks or full inboxes, and commits nothing: explain names them`;
-    return new CallFailed('busy', `${kind.title(key)}.${method} ${why}`);
+    return new CallFailed('busy', `${type.title(key)}.${method} ${why}`);
   }
 
   /** The result gives the reply, once all so far is confirmed. */
@@ -162,15 +169,17 @@ export class Transactions {
     }
   }
 
-  #visit(key: string, visit: Visit): Promise<Visited> | Visited {
+  #visit(key: string, visit: Visit): Promise<VisitReply> | VisitReply {
     const { attempt, patience, work } = visit;
     const start = { patience, mayPin: work === 'read-rival' };
-    const { kind } = this.#coordinator;
-    if (!isSamePlace(attempt.root, { kind: kind.name, key }))
+    const { type } = this.#coordinator;
+    if (!isSameObject(attempt.root, { kind: type.name, key }))
       return (this.#participants.get(`${attempt.id} ${key}`) ?? this.#join(key, attempt, start)).visit(visit);
     // only a read comes back to the root, since a call would be a cycle
     const decider = this.#deciders.get(attempt.id);
-    return decider instanceof Decider ? decider.readBack() : { retreat: { why: 'unlocked' }, touched: [] };
+    return decider instanceof TransactionCoordinator
+      ? decider.readBack()
+      : { retreat: { why: 'unlocked' }, touched: [] };
   }
 
   #join(key: string, attempt: Attempt, start: Start): Participant {
@@ -188,6 +197,6 @@ export class Transactions {
     const { rows, term } = this.#coordinator;
     const tips = rows.decisions.get(id)?.tips;
     if (!tips && epoch !== term.firstEpoch) return inDoubt;
-    return tips?.find(({ place }) => isSamePlace(place, about))?.tip ?? noIntent;
+    return tips?.find(({ place }) => isSameObject(place, about))?.tip ?? noIntent;
   }
 }

@@ -1,5 +1,5 @@
 /** Messages and commits for a replica of objects, of all kinds and with few names, so that they meet each other's rows. */
-import type { Entry, Head } from '../../../actors/objects/replica/records/journals.js';
+import type { Entry, JournalHead } from '../../../actors/objects/replica/records/journals.js';
 import type { Effect, Shared } from '../../../actors/objects/replica/records/shard.js';
 import { chance, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
 
@@ -33,7 +33,7 @@ export function randomEffects(random: SimulationRandom, shared: Shared, key: str
   const straggler = { id, ticket: 1, journal: any(...ids), place: { kind: '', key }, call: '', origin: '' };
   const journal = shared.journals?.get(id);
   const opening: Effect[] = [
-    { kind: 'journal-open', id, head: { call: 'call', source } as Head, dropped: [String(few())] },
+    { kind: 'journal-open', id, head: { call: 'call', source } as JournalHead, dropped: [String(few())] },
     { kind: 'journal-entry', id, entry: { name: String(few()) } as Entry },
   ];
   return any<Effect[]>(

@@ -31,7 +31,7 @@ export interface Footprint {
 }
 
 /** An object, by the name of its kind. That is undefined if another system has spawned it. */
-export interface Place {
+export interface CallTarget {
   readonly kind: string | undefined;
   readonly key: string;
 }
@@ -46,7 +46,7 @@ export interface Subject {
   readonly method: string;
   /** Stands for the arguments. */
   readonly digest: string;
-  readonly place?: Place;
+  readonly place?: CallTarget;
 }
 
 /** One inner call, read or step. Its times count the events of its journal. */
@@ -85,7 +85,7 @@ export type Source =
   | { readonly kind: 'letter'; readonly box: 'inboxes' | 'timers'; readonly slot: string | number };
 
 /** All that another coordinator needs to run a method again. */
-export interface Head {
+export interface JournalHead {
   readonly call: Packed;
   /** An `Origin`, packed. */
   readonly origin: Packed;
@@ -114,7 +114,7 @@ export interface Failure {
 /** The journal of one call, send or timer. It is *open* unless it has a failure. */
 export interface JournalRow {
   readonly key: string;
-  readonly head: Head;
+  readonly head: JournalHead;
   readonly failure?: Failure | undefined;
   /** The tick at which it ends. Without one it ends with its letter or its memo. */
   readonly until?: number | undefined;
@@ -140,7 +140,7 @@ export interface Straggler {
   readonly id: string;
   readonly ticket: number;
   readonly journal: string;
-  readonly place: Place;
+  readonly place: CallTarget;
   readonly call: Packed;
   readonly origin: Packed;
   /** See replica/copies.ts. */
@@ -149,7 +149,12 @@ export interface Straggler {
 
 /** The parts of a commit that concern journals. `id` is the `ctx.id` of the method, or that of the straggler. */
 export type JournalEffect =
-  | { readonly kind: 'journal-open'; readonly id: string; readonly head: Head; readonly dropped: readonly string[] }
+  | {
+      readonly kind: 'journal-open';
+      readonly id: string;
+      readonly head: JournalHead;
+      readonly dropped: readonly string[];
+    }
   | { readonly kind: 'journal-entry'; readonly id: string; readonly entry: Entry }
   | {
       readonly kind: 'journal-fail';

@@ -1,6 +1,6 @@
 /** Receipts and the records of clients, as logs and snapshots hold them. */
 import type { Answer } from '../../model/answer.js';
-import type { Progress, Serial } from '../../model/serial.js';
+import type { ClosedCalls, Serial } from '../../model/serial.js';
 
 /** A call with an idempotency key that has committed or was repeated. It is kept `until` a tick; a commit counts that from its own. */
 export interface Receipt {
@@ -17,7 +17,7 @@ export interface Receipt {
 export interface ClientRecord {
   readonly client: string;
   readonly user: string;
-  readonly progress: Progress;
+  readonly progress: ClosedCalls;
   /** It is kept until this tick. */
   readonly until: number;
 }

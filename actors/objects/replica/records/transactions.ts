@@ -5,7 +5,7 @@ import type { Origin } from '../../model/origin.js';
 import type { ClaimEffect } from './claims.js';
 
 /** An object of this domain. */
-export interface Place {
+export interface ObjectId {
   readonly kind: string;
   readonly key: string;
 }
@@ -18,7 +18,7 @@ export interface Attempt {
   readonly since: number;
   readonly call: string;
   /** The object that decides, and its method. */
-  readonly root: Place;
+  readonly root: ObjectId;
   readonly method: string;
   /** `Term.firstEpoch` of the root. */
   readonly epoch: string;
@@ -34,7 +34,7 @@ export const inDoubt = '?';
 
 /** An object, and the last of its intents that counts. */
 export interface Tip {
-  readonly place: Place;
+  readonly place: ObjectId;
   readonly tip: string;
 }
 
@@ -44,7 +44,7 @@ export interface Decision {
 }
 
 /** What all inner calls of an attempt share. */
-export interface Terms {
+export interface AttemptOptions {
   readonly attempt: Attempt;
   /** For so many milliseconds a lock is awaited behind an ordinary method. */
   readonly patience: number;
@@ -55,7 +55,7 @@ export interface Terms {
 }
 
 /** Locks an object, and then calls it, reads it, or does no more. `tips` are by the addresses of objects. */
-export interface Visit extends Terms {
+export interface Visit extends AttemptOptions {
   readonly kind: 'visit';
   readonly tips: ReadonlyMap<string, string>;
   /** `read-back` reads an object whose own run waits for this visit. `read-rival` is a claim's read, for which a pin will do. */
@@ -69,21 +69,21 @@ export interface Visit extends Terms {
 }
 
 /** An object that a visit has locked: the intent that it has found there, and the size of all its intents. */
-export interface Touch extends Tip {
+export interface LockedObject extends Tip {
   readonly base: string;
   readonly bytes: number;
 }
 
 /** Why an attempt gives way to the next. One that is `held` has been a probe, and has no next. */
-export type Retreat =
+export type RestartReason =
   | { readonly why: 'wounded' | 'overlap' | 'unlocked' | 'full' | 'held' }
   /** The next attempt locks `at` first. A claim's rival is not named. */
-  | { readonly why: 'blocked'; readonly at?: Place };
+  | { readonly why: 'blocked'; readonly at?: ObjectId };
 
 /** The reply to a visit. */
-export type Visited = { readonly touched: readonly Touch[] } & (
+export type VisitReply = { readonly touched: readonly LockedObject[] } & (
   | { readonly answer: Answer }
-  | { readonly retreat: Retreat }
+  | { readonly retreat: RestartReason }
 );
 
 /** The root's word on one object. The reply says that it is applied. */
@@ -98,7 +98,7 @@ export interface Inquiry {
   readonly kind: 'inquiry';
   readonly id: string;
   readonly epoch: string;
-  readonly about: Place;
+  readonly about: ObjectId;
   /** True if an older attempt waits for the lock. */
   readonly wounds: boolean;
 }
@@ -119,7 +119,7 @@ interface CatchUp {
 export type Message = Visit | Settle | Inquiry | Peek | CatchUp;
 
 /** True if both name one object. */
-export function isSamePlace(one: Place, other: Place): boolean {
+export function isSameObject(one: ObjectId, other: ObjectId): boolean {
   return one.key === other.key && one.kind === other.kind;
 }
 

@@ -24,7 +24,7 @@ export const areas = {
 };
 
 /** Where an object's rows are, and the id of the last call that has written one. */
-export interface Head {
+export interface RowsHome {
   readonly home: string;
   readonly revision: string;
 }
@@ -45,7 +45,7 @@ export function homeIn(text: string): string {
 }
 
 /** Undefined if the object has written no row since its last removal. The draft of an import has a head of its own. */
-export function headOf(items: OrderedTable, key: string, area = areas.head): Head | undefined {
+export function headOf(items: OrderedTable, key: string, area = areas.head): RowsHome | undefined {
   const text = items.get(area + key) as string | undefined;
   if (text === undefined) return undefined;
   const home = homeIn(text);

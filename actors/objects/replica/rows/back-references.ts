@@ -6,7 +6,7 @@
  */
 import { hasContents } from '../../model/answer.js';
 import { areas } from './areas.js';
-import type { Kind } from '../../model/definition.js';
+import type { ObjectType } from '../../model/definition.js';
 import { digestOf } from '../../model/origin.js';
 import { type Effect, ticksFor } from '../records/shard.js';
 import type { Rows, Span } from './rows.js';
@@ -16,20 +16,20 @@ const timeDigits = 11;
 const tablePlace = 1 + 16 + timeDigits;
 
 /** The first letter of the table in which a lead's row is. */
-type Table = 'r' | 'm' | 'j' | 'f';
+type TableLetter = 'r' | 'm' | 'j' | 'f';
 
 /** Stands for a key, which may be long or personal. */
 export function tagOf(key: string): string {
   return digestOf(key, 12);
 }
 
-function leadOf(key: string, time: number, table: Table, id: string): string {
+function backReferenceOf(key: string, time: number, table: TableLetter, id: string): string {
   return areas.lead + tagOf(key) + time.toString(36).padStart(timeDigits, '0') + table + id;
 }
 
 /** The row that a lead names. */
-export function targetOf(lead: string): { readonly table: Table; readonly id: string } {
-  return { table: lead[tablePlace] as Table, id: lead.slice(tablePlace + 1) };
+export function targetOf(lead: string): { readonly table: TableLetter; readonly id: string } {
+  return { table: lead[tablePlace] as TableLetter, id: lead.slice(tablePlace + 1) };
 }
 
 /** True if a removal has yet to come to this lead. */
@@ -45,28 +45,28 @@ export function asQuestion(lead: string): string {
 }
 
 /** Call it when a row comes, goes or is replaced. A lead's value has the account of a receipt, or the id of a letter. */
-export function moveLead(rows: Rows, before: string | undefined, after?: string, value = ''): void {
+export function moveBackReference(rows: Rows, before: string | undefined, after?: string, value = ''): void {
   if (before !== undefined) rows.items.delete(before);
   if (after !== undefined) rows.items.put(after, `.${value}`);
 }
 
 /** Gives leads to the letters that have failed before the switch, and yields after each. `to` is a copy of `from`. */
-export function* leadOldLetters(from: Rows, to: Rows): Generator<void> {
+export function* referToOldLetters(from: Rows, to: Rows): Generator<void> {
   let count = 0;
   for (const [id, letter] of from.failed.range()) {
     if (letter.lead !== undefined || letter.journal !== undefined) continue;
-    const lead = leadOf(letter.key, count++, 'f', '0');
+    const lead = backReferenceOf(letter.key, count++, 'f', '0');
     to.failed.delete(id);
     to.failed.put(id, { ...letter, lead });
-    yield moveLead(to, undefined, lead, String(id));
+    yield moveBackReference(to, undefined, lead, String(id));
   }
 }
 
 /** Gives the leads of one term. */
-export class Leads {
+export class BackReferences {
   #time = 0;
 
-  constructor(private readonly kind: Kind) {}
+  constructor(private readonly type: ObjectType) {}
 
   /** The effect, with a lead if it keeps anything worth erasing. */
   attach(key: string, effect: Effect): Effect {
@@ -74,7 +74,7 @@ export class Leads {
     if ((effect.kind === 'receipt' || effect.kind === 'new-receipt') && hasContents(effect.receipt.answer))
       return { ...effect, receipt: { ...effect.receipt, lead: this.#next(key, 'r', effect.id) } };
     if (effect.kind === 'journal-orphan' || (effect.kind === 'fail' && effect.retryAt === undefined)) {
-      const { rememberFor, timeout } = this.kind.limits;
+      const { rememberFor, timeout } = this.type.limits;
       // only the replica knows the id; in its place stand the ticks within which an orphan's caller may come back
       return { ...effect, lead: this.#next(key, 'f', String(ticksFor(rememberFor + 2 * timeout))) };
     }
@@ -85,8 +85,8 @@ export class Leads {
     return { ...effect, memo: { ...memo, lead: this.#next(key, 'm', id) } };
   }
 
-  #next(key: string, table: Table, id: string): string {
-    this.#time = Math.max(this.#time + 1, 1000 * Math.floor(this.kind.env.now()));
-    return leadOf(key, this.#time, table, id);
+  #next(key: string, table: TableLetter, id: string): string {
+    this.#time = Math.max(this.#time + 1, 1000 * Math.floor(this.type.env.now()));
+    return backReferenceOf(key, this.#time, table, id);
   }
 }

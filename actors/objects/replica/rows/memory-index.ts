@@ -4,7 +4,7 @@
  * Invariant: no page is empty.
  */
 import { assert, must } from '../../model/assert.js';
-import type { Index, Mark } from './rows.js';
+import type { TimeIndex, Mark } from './rows.js';
 
 /** A page with more marks is halved. */
 const pageMax = 256;
@@ -29,7 +29,7 @@ function placeIn(page: readonly Mark[], at: number, name: string): number {
 }
 
 /** One index. */
-export class MemoryIndex implements Index {
+export class MemoryIndex implements TimeIndex {
   readonly #pages: CountedMark[][] = [];
 
   get firstAt(): number {

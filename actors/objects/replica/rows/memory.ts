@@ -65,7 +65,7 @@ export class MemoryRows implements Rows {
     this.events = new EventTable(shared.events);
     this.inboxes = new NestedTable(() => shared.inboxes, this.#following(rules.inboxes));
     this.timers = new NestedTable(() => shared.timers, this.#following(rules.timers));
-    this.failed = new MapTable(() => shared.failed, this.#following<RowOf<'failed'>>(rules.failed));
+    this.failed = new MapTable(() => shared.failed, this.#following<RowIn<'failed'>>(rules.failed));
     this.named = new NestedTable(optional(shared, 'named'));
     this.memos = new MapTable(() => shared.memos, this.#following(rules.memos));
     this.journals = new MapTable(journals, this.#following(rules.journals), (row, before) => ({
@@ -76,12 +76,12 @@ export class MemoryRows implements Rows {
     this.stragglers = new MapTable(optional(shared, 'stragglers'));
     this.locks = new MapTable(optional(shared, 'locks'));
     this.decisions = new MapTable(optional(shared, 'decisions'));
-    this.accounts = new MapTable(accounts, undefined, ({ bytes }: RowOf<'accounts'>, before) => ({
+    this.accounts = new MapTable(accounts, undefined, ({ bytes }: RowIn<'accounts'>, before) => ({
       bytes,
       calls: before?.calls ?? new Map<never, never>(),
     }));
     this.receipts = new NestedTable(accounts, this.#following(rules.receipts), ({ calls }) => calls);
-    this.clients = new MapTable(clients, this.#following<RowOf<'clients'>>(rules.clients), (row, before) => {
+    this.clients = new MapTable(clients, this.#following<RowIn<'clients'>>(rules.clients), (row, before) => {
       const { client, user, progress, until } = row;
       return { client, user, progress, until, held: before?.held ?? new Map<never, never>() };
     });
@@ -124,7 +124,7 @@ export class MemoryRows implements Rows {
   }
 }
 
-type RowOf<Name extends keyof Rows> = Rows[Name] extends { get(id: never): infer Row } ? NonNullable<Row> : never;
+type RowIn<Name extends keyof Rows> = Rows[Name] extends { get(id: never): infer Row } ? NonNullable<Row> : never;
 
 function receiptsOf(shared: Shared): ReceiptTable {
   shared.receipts ??= { bytes: 0, byUser: new Map() };

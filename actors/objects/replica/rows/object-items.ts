@@ -7,7 +7,7 @@ import type { Packed } from '../../../common/packing.js';
 import type { EffectOf, Write } from '../records/shard.js';
 import type { Rows, Span } from './rows.js';
 import { SortedPages } from './sorted-pages.js';
-import { type Head, headOf } from './areas.js';
+import { type RowsHome, headOf } from './areas.js';
 import { type Item, overlaid } from './queries.js';
 
 /** Read it inside `Rows.load`. */
@@ -22,7 +22,7 @@ export class ObjectItems {
     private readonly key: string,
   ) {}
 
-  get #head(): Head | undefined {
+  get #head(): RowsHome | undefined {
     return this.#removals > 0 ? undefined : headOf(this.rows.items, this.key);
   }
 

@@ -133,7 +133,7 @@ export function markAfter(marks: readonly Mark[]): Mark | undefined {
 }
 
 /** Marks in the order of their times, and then of their names. Rows with different ids may have equal marks. */
-export interface Index {
+export interface TimeIndex {
   /** The time of the first mark, or else infinity. It needs no load, but is undefined while it is being fetched. */
   readonly firstAt: number | undefined;
   /** A time before which no mark is. A store skips the removed marks to find it, and no load waits for that. */
@@ -167,7 +167,7 @@ export interface Totals extends Readonly<Record<BoxName | 'failed', { count: num
 
 /** What follows from the rows. Only replica/rows/derived.ts changes it. */
 export interface Derived {
-  readonly indexes: Readonly<Record<IndexName, Index>>;
+  readonly indexes: Readonly<Record<IndexName, TimeIndex>>;
   readonly totals: Totals;
   /** Tells the shard's coordinator of each send or timer that comes or goes. */
   onLetter?: ((box: BoxName, key: string, at: number) => void) | undefined;

@@ -21,13 +21,13 @@ import {
   unpackRow,
 } from './layout.js';
 import { Section, type SectionPlan } from './section.js';
-import type { Ground } from './prefetch.js';
+import type { Backing } from './prefetch.js';
 
 /** A heavier row begins outside, since a head is written anew with each change of its box. */
 const weightMax = 1024;
 
 /** The row of an owner. */
-export interface Head<Id, Row> {
+export interface BoxFront<Id, Row> {
   readonly ids: readonly Id[];
   readonly rows: readonly Row[];
   /** The number of rows outside, and of all that have been there. */
@@ -41,7 +41,7 @@ interface Placed<Row> {
   readonly row: Row;
 }
 
-const noHead: Head<never, never> = { ids: [], rows: [], outside: 0, places: 0 };
+const noHead: BoxFront<never, never> = { ids: [], rows: [], outside: 0, places: 0 };
 
 /** How one table uses its boxes. */
 export interface BoxPlan<Row> extends SectionPlan<Row> {
@@ -55,7 +55,7 @@ export interface BoxPlan<Row> extends SectionPlan<Row> {
 }
 
 /** The form of the heads of boxes with such rows. */
-export function headForm<Id, Row>(form: Form<Row>): Form<Head<Id, Row>> {
+export function headForm<Id, Row>(form: Form<Row>): Form<BoxFront<Id, Row>> {
   return {
     shorten: ({ ids, rows, outside, places }) => [outside, places, ids, rows.map((row) => form.shorten(row))],
     restore(short) {
@@ -78,16 +78,16 @@ export function placedForm<Row>(form: Form<Row>): Form<Placed<Row>> {
 
 /** One table of one replica. */
 export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
-  readonly #heads: Section<Head<Id, Row>>;
+  readonly #heads: Section<BoxFront<Id, Row>>;
   readonly #placed: Form<Placed<Row>>;
 
   constructor(
-    private readonly ground: Ground,
+    private readonly backing: Backing,
     data: SectionData,
     private readonly plan: BoxPlan<Row>,
   ) {
     const { prefix, form, frontBytesMax } = plan;
-    this.#heads = new Section(ground, data, { prefix, form: headForm<Id, Row>(form), frontBytesMax });
+    this.#heads = new Section(backing, data, { prefix, form: headForm<Id, Row>(form), frontBytesMax });
     this.#placed = placedForm(form);
   }
 
@@ -148,7 +148,7 @@ export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
     for (const [at, id] of head.ids.entries()) yield [id, head.rows[at] as Row];
     if (head.outside === 0) return;
     const start = must(this.plan.byTime, 'these rows have times').prefix + nameKey(owner);
-    for (const [key] of this.ground.tablet.range(spanOf(start))) {
+    for (const [key] of this.backing.tablet.range(spanOf(start))) {
       const id = slotAt(key, start.length + numberChars) as Id;
       const placed = this.#outside(owner, head, id);
       // a trial goes on, so that all rows are fetched together
@@ -169,7 +169,7 @@ export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
     }
   }
 
-  #append(owner: string, head: Head<Id, Row>, id: Id, row: Row): void {
+  #append(owner: string, head: BoxFront<Id, Row>, id: Id, row: Row): void {
     const { ids, rows, outside, places } = head;
     if (outside === 0 && ids.length < this.plan.headRowsMax && weightOf(row) <= weightMax) {
       this.#setHead(owner, head, { ids: [...ids, id], rows: [...rows, row], outside, places });
@@ -180,11 +180,11 @@ export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
     this.plan.onChange?.(owner, undefined, row, id);
   }
 
-  #headOf(owner: string): Head<Id, Row> {
+  #headOf(owner: string): BoxFront<Id, Row> {
     return this.#heads.get(owner) ?? noHead;
   }
 
-  #setHead(owner: string, before: Head<Id, Row>, after: Head<Id, Row>): void {
+  #setHead(owner: string, before: BoxFront<Id, Row>, after: BoxFront<Id, Row>): void {
     const size = after.ids.length + after.outside;
     this.#heads.write(owner, before !== noHead, size > 0 ? after : undefined);
     this.plan.onSize?.(owner, size);
@@ -194,21 +194,21 @@ export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
     return this.plan.prefix.toUpperCase() + nameKey(owner);
   }
 
-  #outside(owner: string, head: Head<Id, Row>, id: Id): Placed<Row> | undefined {
-    const { tablet, codec } = this.ground;
+  #outside(owner: string, head: BoxFront<Id, Row>, id: Id): Placed<Row> | undefined {
+    const { tablet, codec } = this.backing;
     const value = head.outside > 0 ? tablet.get(this.#startOf(owner) + slotKey(id)) : undefined;
     return value === undefined ? undefined : unpackRow(codec, this.#placed, value);
   }
 
   *#allOutside(owner: string): Iterable<readonly [Id, Placed<Row>]> {
-    const { tablet, codec } = this.ground;
+    const { tablet, codec } = this.backing;
     const start = this.#startOf(owner);
     for (const [key, value] of tablet.range(spanOf(start)))
       yield [slotAt(key, start.length) as Id, unpackRow(codec, this.#placed, value)];
   }
 
   #writeOutside(owner: string, id: Id, before: Placed<Row> | undefined, after: Placed<Row> | undefined): void {
-    const { tablet, codec } = this.ground;
+    const { tablet, codec } = this.backing;
     const { byTime } = this.plan;
     const key = this.#startOf(owner) + slotKey(id);
     if (after) tablet.put(key, packRow(codec, this.#placed, after));

@@ -1,7 +1,7 @@
 /** An index as rows. Each mark names the row that it is for, so it comes and goes without a read. */
 import type { TabletRows } from '../../../store/tablet-types.js';
 import type { Slot } from '../records/shard.js';
-import type { Index, Mark } from '../rows/rows.js';
+import type { TimeIndex, Mark } from '../rows/rows.js';
 import { nameAt, nameKey, numberAt, numberChars, numberKey, slotKey, spanOf } from './layout.js';
 
 /** The rows of one page of marks have about so many bytes, if they are weighed. Logs are replayed by this number. */
@@ -10,7 +10,7 @@ const pageBytes = 1024 * 1024;
 const missedBytes = 32 * 1024;
 
 /** What an index asks of its shard. */
-interface Source {
+interface MarkSource {
   readonly isEmpty: () => boolean;
   readonly hasVolume: () => boolean;
   /** The size of a mark's row, or 0 if it is not at hand. */
@@ -18,7 +18,7 @@ interface Source {
 }
 
 /** One index of one replica. */
-export class StoredIndex implements Index {
+export class StoredIndex implements TimeIndex {
   /** No mark is earlier, and it is exact if one is known to have this time. */
   readonly #floor = { at: -Infinity, isExact: false, isFetching: false };
   /** The search for the floor, and the earliest mark that has come since it began. */
@@ -28,7 +28,7 @@ export class StoredIndex implements Index {
   constructor(
     private readonly tablet: TabletRows,
     private readonly prefix: string,
-    private readonly source: Source,
+    private readonly source: MarkSource,
   ) {}
 
   get firstAt(): number | undefined {

@@ -2,7 +2,7 @@
 import type { Codec } from '../../../api/index.js';
 import type { Packed } from '../../../common/packing.js';
 import type { BoxName, FailedLetter, Letter, Slot } from '../records/shard.js';
-import { type Head, headForm, placedForm } from './boxes.js';
+import { type BoxFront, headForm, placedForm } from './boxes.js';
 import type { StoredShared } from './data.js';
 import { nameAt, prefixes, slotAt, unpackRow } from './layout.js';
 import { failedForm, letterForm } from './stored-rows.js';
@@ -30,9 +30,9 @@ export function contentsOfRow(codec: Codec, key: string, value: Packed): Content
 
 /** What a shard holds beside its tablet. */
 export function* residentContents({ sections }: StoredShared): Iterable<Content> {
-  for (const [key, head] of sections.inboxes.front) yield* lettersIn('inboxes', key, head as Head<Slot, Letter>);
+  for (const [key, head] of sections.inboxes.front) yield* lettersIn('inboxes', key, head as BoxFront<Slot, Letter>);
 }
 
-function lettersIn(table: BoxName, key: string, { ids, rows }: Head<Slot, Letter>): Content[] {
+function lettersIn(table: BoxName, key: string, { ids, rows }: BoxFront<Slot, Letter>): Content[] {
   return rows.map((letter, at) => ({ table, key, slot: ids[at] as Slot, letter }));
 }

@@ -3,7 +3,7 @@ import type { Codec } from '../../../api/index.js';
 import type { TabletRows } from '../../../store/tablet-types.js';
 
 /** What all tables of one replica stand on. */
-export interface Ground {
+export interface Backing {
   readonly tablet: TabletRows;
   readonly codec: Codec;
   /** Counts the runs of trials. */
@@ -16,7 +16,7 @@ export class Shielded<Value> {
   #trial = -1;
 
   constructor(
-    private readonly ground: Ground,
+    private readonly backing: Backing,
     private readonly real: Value,
     private readonly standInFor: (real: Value) => Value,
   ) {
@@ -24,7 +24,7 @@ export class Shielded<Value> {
   }
 
   get value(): Value {
-    const { tablet, trials } = this.ground;
+    const { tablet, trials } = this.backing;
     if (!tablet.isTrial) return this.real;
     if (this.#trial !== trials) this.#standIn = this.standInFor(this.real);
     this.#trial = trials;

@@ -8,7 +8,7 @@ import type { Expiry, OwnedTable } from '../rows/rows.js';
 import type { ExpiryData } from './data.js';
 import { indexPrefixes, nameAt, nameKey, numberKey, spanOf } from './layout.js';
 import type { Section } from './section.js';
-import { type Ground, Shielded } from './prefetch.js';
+import { type Backing, Shielded } from './prefetch.js';
 
 const pageKeysMax = 32;
 /** One message ends about so many bytes of receipts, or else one page. */
@@ -19,11 +19,11 @@ export class StoredReceipts implements OwnedTable<string, Receipt>, Expiry {
   readonly #expiry: Shielded<ExpiryData>;
 
   constructor(
-    private readonly ground: Ground,
+    private readonly backing: Backing,
     private readonly section: Section<Receipt>,
     expiry: ExpiryData,
   ) {
-    this.#expiry = new Shielded(ground, expiry, (real) => ({ ...real }));
+    this.#expiry = new Shielded(backing, expiry, (real) => ({ ...real }));
   }
 
   get isEmpty(): boolean {
@@ -66,7 +66,7 @@ export class StoredReceipts implements OwnedTable<string, Receipt>, Expiry {
   }
 
   take(tick: number, most: number, bytesOfAll: number): (readonly [string, string])[] {
-    const { tablet, codec } = this.ground;
+    const { tablet, codec } = this.backing;
     const expiry = this.#expiry.value;
     const fitting = (sweepBytes * pageKeysMax * expiry.pages) / (bytesOfAll + 1);
     const keys = [...this.section.front()].flatMap(([key, { until }]) => (until <= tick ? key : []));
@@ -82,9 +82,9 @@ export class StoredReceipts implements OwnedTable<string, Receipt>, Expiry {
     return keys.map((key) => [nameAt(key, 0), key.slice(key.indexOf('\0') + 1)]);
   }
 
-  #pagesUpTo(tick: number): ReturnType<Ground['tablet']['range']> {
+  #pagesUpTo(tick: number): ReturnType<Backing['tablet']['range']> {
     const from = indexPrefixes.receipts;
-    return this.#expiry.value.pages > 0 ? this.ground.tablet.range({ ...spanOf(from + numberKey(tick)), from }) : [];
+    return this.#expiry.value.pages > 0 ? this.backing.tablet.range({ ...spanOf(from + numberKey(tick)), from }) : [];
   }
 
   #write(key: string, exists: boolean, receipt: Receipt): void {
@@ -96,7 +96,7 @@ export class StoredReceipts implements OwnedTable<string, Receipt>, Expiry {
   }
 
   #closePage(expiry: ExpiryData): void {
-    const { tablet, codec } = this.ground;
+    const { tablet, codec } = this.backing;
     expiry.pages += 1;
     expiry.lastPage += 1;
     tablet.put(indexPrefixes.receipts + numberKey(expiry.until) + numberKey(expiry.lastPage), pack(codec, expiry.keys));

@@ -7,7 +7,7 @@
 import { weightOf } from '../records/shard.js';
 import type { SectionData } from './data.js';
 import { type Form, packRow, spanOf, unpackRow } from './layout.js';
-import { type Ground, Shielded } from './prefetch.js';
+import { type Backing, Shielded } from './prefetch.js';
 
 /** What a row in the front counts beside its key and its parts. */
 const rowBytes = 100;
@@ -31,11 +31,11 @@ export class Section<Row> {
   readonly #view: Shielded<View<Row>>;
 
   constructor(
-    private readonly ground: Ground,
+    private readonly backing: Backing,
     data: SectionData,
     private readonly plan: SectionPlan<Row>,
   ) {
-    this.#view = new Shielded(ground, data as View<Row>, (real) => ({ ...real }));
+    this.#view = new Shielded(backing, data as View<Row>, (real) => ({ ...real }));
   }
 
   /** In a trial it may be too high, so an empty section is sure to be empty. */
@@ -45,17 +45,17 @@ export class Section<Row> {
   }
 
   get(key: string): Row | undefined {
-    const { ground, plan } = this;
+    const { backing, plan } = this;
     const view = this.#view.value;
     const row = inFront(view, key);
     if (row !== undefined || (view.stored === 0 && !plan.isReadLate)) return row;
-    const value = ground.tablet.get(plan.prefix + key);
-    return value === undefined ? undefined : unpackRow(ground.codec, plan.form, value);
+    const value = backing.tablet.get(plan.prefix + key);
+    return value === undefined ? undefined : unpackRow(backing.codec, plan.form, value);
   }
 
   /** Puts or deletes a row without a read. Returns true if it is in the tablet now. */
   write(key: string, exists: boolean, row: Row | undefined): boolean {
-    const { tablet, codec } = this.ground;
+    const { tablet, codec } = this.backing;
     const { prefix, form, frontBytesMax } = this.plan;
     const view = this.#view.value;
     const before = exists ? inFront(view, key) : undefined;
@@ -85,15 +85,15 @@ export class Section<Row> {
 
   /** The rows whose keys begin so: those of the front, and then the others in their order from a key on. */
   *range(start = '', from = start): Iterable<readonly [string, Row]> {
-    const { ground, plan } = this;
+    const { backing, plan } = this;
     for (const entry of this.front()) if (entry[0].startsWith(start)) yield entry;
     if (this.#view.value.stored === 0) return;
-    for (const [key, value] of ground.tablet.range({ ...spanOf(plan.prefix + start), from: plan.prefix + from }))
-      yield [key.slice(1), unpackRow(ground.codec, plan.form, value)];
+    for (const [key, value] of backing.tablet.range({ ...spanOf(plan.prefix + start), from: plan.prefix + from }))
+      yield [key.slice(1), unpackRow(backing.codec, plan.form, value)];
   }
 
   #setInFront(view: View<Row>, key: string, row: Row | undefined): void {
-    if (this.ground.tablet.isTrial) view.tried = (view.tried ?? new Map<string, Row | undefined>()).set(key, row);
+    if (this.backing.tablet.isTrial) view.tried = (view.tried ?? new Map<string, Row | undefined>()).set(key, row);
     else if (row === undefined) view.front.delete(key);
     else view.front.set(key, row);
   }

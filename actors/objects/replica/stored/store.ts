@@ -2,7 +2,7 @@
 import type { Codec } from '../../../api/index.js';
 import type { Packed } from '../../../common/packing.js';
 import type { TabletData, TabletRows } from '../../../store/tablet-types.js';
-import { leadOldLetters } from '../rows/back-references.js';
+import { referToOldLetters } from '../rows/back-references.js';
 import { emptyShared, type Shared } from '../records/shard.js';
 import { isBlank } from '../rows/blank.js';
 import { copyRows } from '../rows/copying.js';
@@ -36,7 +36,7 @@ export class TabletStore implements RowStore {
     const rows = this.#open(stored);
     const before = new MemoryRows(shared as Shared);
     yield* copyRows(before, rows);
-    yield* leadOldLetters(before, rows);
+    yield* referToOldLetters(before, rows);
     for (const [key, state] of states) yield rows.states.put(key, state as Packed);
     rows.states.count(states.size);
     return stored;

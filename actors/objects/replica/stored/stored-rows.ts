@@ -13,7 +13,7 @@ import { StoredIndex } from './marks.js';
 import { StoredReceipts } from './receipts.js';
 import { Section, type SectionPlan } from './section.js';
 import { FailedTable, SectionTable, StoredItems, StoredStates } from './tables.js';
-import { type Ground, Shielded } from './prefetch.js';
+import { type Backing, Shielded } from './prefetch.js';
 
 /** The form of sends and timers. */
 export const letterForm = listForm<Letter>('id', 'call', 'source', 'at', 'failures');
@@ -40,7 +40,7 @@ export class StoredRows implements Rows {
   readonly inboxSizes: Rows['inboxSizes'];
   /** The tables that plain calls do not need begin with their first use. */
   readonly #made: { -readonly [Name in keyof Tables]?: Tables[Name] } = {};
-  readonly #ground: Ground;
+  readonly #backing: Backing;
   readonly #counters: Shielded<StoredShared['counters']>;
   readonly #derived: Shielded<Derived>;
   readonly #bystanders: Shielded<BystanderTables>;
@@ -50,7 +50,7 @@ export class StoredRows implements Rows {
     tablet: TabletRows,
     codec: Codec,
   ) {
-    const ground = { tablet, codec, trials: 0 };
+    const backing = { tablet, codec, trials: 0 };
     const indexes = indexesOf(
       (name) =>
         new StoredIndex(tablet, indexPrefixes[name], {
@@ -59,20 +59,20 @@ export class StoredRows implements Rows {
           weigh: this.#scalesFor(name),
         }),
     );
-    this.#ground = ground;
+    this.#backing = backing;
     // a trial finds no bystanders, and so no bytes of events
-    this.#counters = new Shielded(ground, data.counters, (real) => ({ ...real, eventBytes: 0 }));
-    this.#bystanders = new Shielded(ground, tablesOf(data, data.counters), () =>
+    this.#counters = new Shielded(backing, data.counters, (real) => ({ ...real, eventBytes: 0 }));
+    this.#bystanders = new Shielded(backing, tablesOf(data, data.counters), () =>
       tablesOf(emptyBystanders(), this.counters),
     );
-    this.#derived = new Shielded(ground, { indexes, totals: data.totals }, silentCopy);
+    this.#derived = new Shielded(backing, { indexes, totals: data.totals }, silentCopy);
     this.states = new StoredStates(tablet, this.#counters);
     this.items = new StoredItems(tablet);
     this.inboxSizes = { sizeOf: (key) => data.inboxSizes.get(key) ?? 0, owners: () => data.inboxSizes.keys() };
     this.memos = this.#table('memos', { form: memoForm, frontBytesMax: 0, isReadLate: true }, rules.memos);
     this.journals = this.#table('journals', {}, rules.journals);
     this.accounts = this.#table('accounts', { frontBytesMax: Infinity });
-    this.receipts = new StoredReceipts(ground, this.#section('receipts', { form: receiptForm }), data.expiry);
+    this.receipts = new StoredReceipts(backing, this.#section('receipts', { form: receiptForm }), data.expiry);
     this.expiry = this.receipts;
   }
 
@@ -163,12 +163,12 @@ export class StoredRows implements Rows {
   }
 
   load<T>(trial: () => unknown, then: () => Later<T>): Later<T> {
-    const ground = this.#ground;
+    const backing = this.#backing;
     const counted = (): void => {
-      ground.trials += 1;
+      backing.trials += 1;
       trial();
     };
-    return ground.tablet.load(counted, then);
+    return backing.tablet.load(counted, then);
   }
 
   /** The number of rows that may have a mark in an index. Receipts have pages instead. */
@@ -189,7 +189,7 @@ export class StoredRows implements Rows {
 
   #noteInbox(key: string, size: number): void {
     const sizes = this.data.inboxSizes;
-    if (this.#ground.tablet.isTrial) return;
+    if (this.#backing.tablet.isTrial) return;
     if (size === 0) sizes.delete(key);
     else if (sizes.size < residentInboxes.count || size >= residentInboxes.size || sizes.has(key)) sizes.set(key, size);
   }
@@ -199,7 +199,7 @@ export class StoredRows implements Rows {
   }
 
   #section<Row>(name: SectionName, plan: Partial<SectionPlan<Row>>): Section<Row> {
-    return new Section(this.#ground, this.data.sections[name], { ...this.#planFor(name), ...plan });
+    return new Section(this.#backing, this.data.sections[name], { ...this.#planFor(name), ...plan });
   }
 
   #table<Row>(name: SectionName, plan: Partial<SectionPlan<Row>>, rule?: Rule<NoInfer<Row>>): SectionTable<Row> {
@@ -207,7 +207,7 @@ export class StoredRows implements Rows {
   }
 
   #boxes<Id extends Slot, Row>(name: SectionName, plan: Partial<BoxPlan<Row>>): Boxes<Id, Row> {
-    return new Boxes(this.#ground, this.data.sections[name], { ...this.#planFor(name), headRowsMax: 4, ...plan });
+    return new Boxes(this.#backing, this.data.sections[name], { ...this.#planFor(name), headRowsMax: 4, ...plan });
   }
 
   #following<Row>(rule: Rule<Row>) {

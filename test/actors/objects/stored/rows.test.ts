@@ -7,7 +7,7 @@ import { commit, receive } from '../../../../actors/objects/replica/apply.js';
 import { encodeEffect } from '../../../../actors/objects/replica/codec.js';
 import { type Effect, emptyShared, type Shared } from '../../../../actors/objects/replica/records/shard.js';
 import { layerStoreOf } from '../../../../actors/objects/replica/store.js';
-import { leadOldLetters } from '../../../../actors/objects/replica/rows/back-references.js';
+import { referToOldLetters } from '../../../../actors/objects/replica/rows/back-references.js';
 import { MemoryRows, MemoryStore } from '../../../../actors/objects/replica/rows/memory.js';
 import type { Later, Rows } from '../../../../actors/objects/replica/rows/rows.js';
 import { emptyStored, type StoredShared } from '../../../../actors/objects/replica/stored/data.js';
@@ -116,7 +116,7 @@ for (const [seed, frontBytesMax] of sweep([...[0, 700, 32_768].entries()])) {
         if (time % 100 !== 0) continue;
         const late = converted(shared);
         const withLeads = asSnapshot(shared);
-        Array.from(leadOldLetters(memory, new MemoryRows(withLeads)));
+        Array.from(referToOldLetters(memory, new MemoryRows(withLeads)));
         same(t, [viewOf(late), derivedOf(store.rowsOf(late))], [viewOf(withLeads), derivedOf(memory)]);
         same(t, converted(asSnapshot(offline)), late);
         warm = asSnapshot(warm);
