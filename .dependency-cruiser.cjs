@@ -50,6 +50,11 @@ module.exports = {
       ...['nact', 'runtime', 'logging', 'options', 'incarnation', 'journal', 'replica'],
       ...['.', 'shards', 'callbacks', 'reports'],
     ]),
+    ...upwards('actors/objects', [
+      ...['model', 'replica', 'client', 'run', 'coordinator'],
+      ...['journal', 'transactions', 'indexes', 'executor', 'serving', '.'],
+    ]),
+    ...upwards('actors/objects/replica', ['records', 'rows', 'stored', '.']),
     ...upwards('lib', [
       ...['member', 'wire', 'membership', 'keying', 'trace', 'links', 'multicasts'],
       ...['state', 'p2p', 'requests', 'durable', 'group', 'inspection', 'node', 'partitions'],

@@ -2,10 +2,10 @@
 import type { Codec } from '../api/index.js';
 import type { BrowsedJournal, LayerBrowser } from '../common/browsing.js';
 import { unpack } from '../common/packing.js';
-import { dataIn, errorIn } from './model/answer.js';
-import { CallFailed } from './model/errors.js';
 import { indexKeyAt, indexOf } from './indexes/handle.js';
 import type { Groups } from './indexes/scatter-gather.js';
+import { dataIn, errorIn } from './model/answer.js';
+import { CallFailed } from './model/errors.js';
 import type { Entry } from './replica/records/journals.js';
 import type { Rows, RowStore } from './replica/rows/rows.js';
 

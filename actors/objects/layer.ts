@@ -2,67 +2,70 @@
 import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
 import { domain, type FullEnvironment } from '../api/index.js';
 import { checkpointPausesOf } from '../api/tablets.js';
-import type { Cells, Connection, KeyedContext, FullPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { layerBrowser } from '../common/browsing.js';
 import { invalid } from '../common/checks.js';
 import { errorClassesOf } from '../common/error-classes.js';
-import type { Packed } from '../common/packing.js';
-import { AtomicCalls } from './transactions/atomic-calls.js';
-import { forward } from './transactions/messenger.js';
-import { catchUp, mayLag } from './transactions/catching-up.js';
-import { TransactionReport } from './transactions/report.js';
-import { ObjectBrowser } from './browser.js';
-import { callFor } from './model/call-as.js';
-import { KeyedCalls } from './serving/keyed-calls.js';
-import { EarlyConnections } from './serving/early-connections.js';
-import { Memos } from './serving/memos.js';
-import { type Services, Session } from './serving/session.js';
-import { type CallCounter, ShardClient } from './client/shard-client.js';
-import { callMethod, checkMessage, scopeOfCalls } from './run/stub.js';
-import { decodeToCoordinator } from './client/wire.js';
 import { namesOf } from '../common/method-names.js';
-import { removeAt } from './run/removing.js';
-import { sampleCollections } from './serving/stranded.js';
-import { asThrown } from './model/upgrading.js';
-import type { Query } from './replica/rows/queries.js';
-import { pageIn, viewsChangedBy } from './replica/views.js';
-import { Coordinator, type TypeRuntime } from './coordinator/coordinator.js';
-import type { ObjectType } from './model/definition.js';
-import { Eraser } from './serving/eraser.js';
-import { Feed } from './serving/feed.js';
-import { Executor } from './executor/executor.js';
-import { existence } from './model/exists.js';
-import { QueryServer } from './indexes/query-server.js';
-import { catalogIn } from './replica/index-entries.js';
-import { isLoanRequest, lend } from './indexes/index-set.js';
+import type { Packed } from '../common/packing.js';
+import type { Cells, Connection, FullPort, KeyedContext, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
+import { ObjectBrowser } from './browser.js';
 import type { QueryClient } from './client/query-client.js';
-import { type Groups, ScatterGather } from './indexes/scatter-gather.js';
-import { IndexMetrics } from './indexes/metrics.js';
 import type { Found, IndexQuery } from './client/query-wire.js';
-import type { CallTarget } from './replica/records/journals.js';
+import { type CallCounter, ShardClient } from './client/shard-client.js';
+import { decodeToCoordinator } from './client/wire.js';
 import { Backpressure, inboxReserve, isFull } from './coordinator/backpressure.js';
-import { Delivery } from './serving/delivery.js';
-import { Scheduler } from './serving/scheduler.js';
-import { Slots } from './serving/slots.js';
-import { Monitor } from './monitor.js';
-import { type Directory, directoryOf } from './model/directory.js';
-import { Notices } from './model/notices.js';
+import { Coordinator } from './coordinator/coordinator.js';
 import { Quota } from './coordinator/quota.js';
-import { Receipts } from './serving/receipts.js';
-import { ReceiptBudget } from './serving/receipt-budget.js';
+import type { TypeRuntime } from './coordinator/runtime.js';
+import { Turns } from './coordinator/turns.js';
+import { Executor } from './executor/executor.js';
+import { isLoanRequest, lend } from './indexes/index-set.js';
+import { IndexMetrics } from './indexes/metrics.js';
+import { QueryServer } from './indexes/query-server.js';
+import type { IndexRuntime } from './indexes/runtime.js';
+import { type Groups, ScatterGather } from './indexes/scatter-gather.js';
+import { callFor } from './model/call-as.js';
+import type { ObjectType } from './model/definition.js';
+import { type Directory, directoryOf } from './model/directory.js';
+import { existence } from './model/exists.js';
+import { Notices } from './model/notices.js';
+import type { Caller } from './model/types.js';
+import { asThrown } from './model/upgrading.js';
+import { Monitor } from './monitor.js';
 import { commit, receive } from './replica/apply.js';
 import { type Commit, decodeEffect, type ObjectTerm } from './replica/codec.js';
 import { prefetchOfEvents } from './replica/events.js';
+import { catalogIn } from './replica/index-entries.js';
+import type { CallTarget } from './replica/records/journals.js';
 import type { Control } from './replica/records/shard.js';
-import { layerStoreOf } from './replica/store.js';
 import { isBlank } from './replica/rows/blank.js';
+import type { Query } from './replica/rows/queries.js';
 import type { RowStore } from './replica/rows/rows.js';
+import { layerStoreOf } from './replica/store.js';
+import { pageIn, viewsChangedBy } from './replica/views.js';
 import { promiseFor } from './run/context.js';
-import { whyFull } from './run/run.js';
+import { removeAt } from './run/removing.js';
+import { callMethod, checkMessage, scopeOfCalls } from './run/stub.js';
+import { RecentTranscripts } from './run/transcript.js';
+import { whyFull } from './run/working-copy.js';
+import { Delivery } from './serving/delivery.js';
+import { EarlyConnections } from './serving/early-connections.js';
+import { Eraser } from './serving/eraser.js';
+import { Feed } from './serving/feed.js';
+import { KeyedCalls } from './serving/keyed-calls.js';
+import { Memos } from './serving/memos.js';
+import { ReceiptBudget } from './serving/receipt-budget.js';
+import { Receipts } from './serving/receipts.js';
+import { Scheduler } from './serving/scheduler.js';
+import { type Services, Session } from './serving/session.js';
+import { Slots } from './serving/slots.js';
+import { sampleCollections } from './serving/stranded.js';
 import { Sweeper } from './serving/sweeper.js';
 import { readForTakeover, takeOver } from './serving/takeover.js';
-import { Turns } from './coordinator/turns.js';
-import type { Caller } from './model/types.js';
+import { catchUp, mayLag } from './transactions/catching-up.js';
+import { forward, Messenger } from './transactions/messenger.js';
+import { TransactionReport } from './transactions/report.js';
+import { Transactions } from './transactions/transactions.js';
 
 /** An object's state as its keyed actor has it. */
 export type Stored = Packed | undefined;
@@ -78,9 +81,10 @@ export interface Registry {
 export const clientOf = Symbol('clientOf');
 
 /** One layer. */
-export class ObjectLayer implements ShardLayer<Stored, object, Commit>, TypeRuntime, Groups {
+export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRuntime, Groups {
   readonly monitor: Monitor;
   readonly slots: Slots;
+  /** By method: the keys that are in memory for their due letters. */
   readonly admitted = new Map<string, number>();
   readonly quota: Quota;
   readonly receiptBudget: ReceiptBudget;
@@ -96,6 +100,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, TypeRunt
   readonly isBlank = isBlank;
   readonly mayLag = mayLag;
   readonly [layerBrowser]: ObjectBrowser = new ObjectBrowser(this);
+  /** The size of the transcripts that are kept after their runs. */
   transcriptBytes = 0;
   actors!: Sharded<unknown, Stored>;
   port!: FullPort;
@@ -188,7 +193,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, TypeRunt
     return this.#clientOf(shard).queries;
   }
 
-  survey(query: IndexQuery): Promise<Found> {
+  query(query: IndexQuery): Promise<Found> {
     return firstValueFrom(new Observable<Found>((each) => void new ScatterGather(this, query, each)));
   }
 
@@ -274,10 +279,8 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, TypeRunt
     const scope = scopeOfCalls();
     if (!scope?.run.isOpen || scope.step) return undefined;
     const inner = scope.run.innerCalls();
-    const reading =
-      inner instanceof AtomicCalls
-        ? inner.stateOf(this.#clientFor(key), key).then((seen) => readingOf(...seen))
-        : inner.read(this.type, key, read);
+    const locked = inner.stateOf?.(this.#clientFor(key), key);
+    const reading = locked?.then((seen) => readingOf(...seen)) ?? inner.read(this.type, key, read);
     return promiseFor(scope.run, reading);
   }
 
@@ -294,20 +297,22 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, TypeRunt
 
   #begin(coordinator: Coordinator, early: EarlyConnections): void {
     const { term, rows } = coordinator;
-    coordinator.indexer = this.queryServer.indexerFor(coordinator);
+    const messenger = new Messenger(coordinator, this.report);
+    const indexer = this.queryServer.indexerFor(messenger);
     const backpressure = new Backpressure(this.type, term, rows);
-    const executor = new Executor(coordinator, backpressure);
-    const receipts = new Receipts(coordinator);
+    const executor = new Executor(messenger, backpressure, indexer, new RecentTranscripts(this));
+    const transactions = new Transactions(executor.transactionContext);
+    const receipts = new Receipts(coordinator, this.receiptBudget);
     const delivery = new Delivery(executor, receipts);
     const memos = new Memos(executor);
     const keyedCalls = new KeyedCalls(executor, receipts);
-    const services = { coordinator, executor, memos, keyedCalls, backpressure, resumed: new Map() };
+    const services = { coordinator, executor, transactions, memos, keyedCalls, backpressure, resumed: new Map() };
     const feed = new Feed(coordinator);
     const sweeper = new Sweeper(coordinator);
     const eraser = new Eraser(coordinator, sweeper, keyedCalls);
-    this.monitor.add(coordinator, backpressure);
+    this.monitor.add(executor);
     takeOver(services, delivery);
-    new Scheduler(coordinator, delivery, backpressure, () => sweeper.wake());
+    new Scheduler(coordinator, delivery, backpressure, this.slots, this.admitted, () => sweeper.wake());
     term.onConnection = (connection) => serve(services, feed, eraser, this.queryServer, connection);
     early.admit(term.onConnection);
     if (!term.wasBlank) void sampleCollections(coordinator);
@@ -344,7 +349,7 @@ function serve(services: Services, feed: Feed, eraser: Eraser, queryServer: Quer
   connection.onMessage = (cells) => {
     const message = decodeToCoordinator(cells);
     if (message.kind === 'call') session.take(message);
-    else if (message.kind === 'transact') void services.executor.transactions.take(connection, message);
+    else if (message.kind === 'transact') void services.transactions.take(connection, message);
     else if (message.kind === 'index') void queryServer.take(services.coordinator, connection, message);
     else if (message.kind === 'release') services.memos.release(message.id, message.ticket);
     else if (message.kind === 'rest') session.rest(message.lowest, message.had);

@@ -1,36 +1,37 @@
 /** What operators and the test kit see of objects. */
 import type { Codec } from '../api/index.js';
-import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
 import { type Packed, unpack } from '../common/packing.js';
-import { must } from './model/assert.js';
+import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
 import type { ShardClient } from './client/shard-client.js';
-import { storedRowsIn } from './replica/views.js';
-import type { Coordinator, TypeRuntime } from './coordinator/coordinator.js';
+import type { Shard } from './executor/execution.js';
 import { differencesIn } from './indexes/in-force.js';
-import type { Backpressure } from './coordinator/backpressure.js';
+import type { IndexRuntime } from './indexes/runtime.js';
+import { must } from './model/assert.js';
 import { objectPage, type ShardData } from './replica/export-pages.js';
 import { dueAt, isPaused, sendsOf, timersOf } from './replica/paused-letters.js';
 import type { Control, Letter, Shared, Slot } from './replica/records/shard.js';
 import { isBlank } from './replica/rows/blank.js';
 import { MemoryRows } from './replica/rows/memory.js';
 import type { Rows } from './replica/rows/rows.js';
+import { storedRowsIn } from './replica/views.js';
 import type { Run } from './run/run.js';
+import type { TransactionReport } from './transactions/report.js';
 
 /** The monitor of one process. It runs no user's code, so it also serves for logs on disk. */
 export class Monitor implements LayerMonitor<Packed | undefined, object> {
-  readonly #terms = new Map<number, { readonly coordinator: Coordinator; readonly backpressure: Backpressure }>();
+  readonly #terms = new Map<number, Shard>();
 
   constructor(
     private readonly codec: Codec,
     private readonly clients: readonly ShardClient[] = [],
-    private readonly runtime?: TypeRuntime,
+    private readonly runtime?: IndexRuntime & { readonly report: TransactionReport },
   ) {}
 
   /** Covers a coordinator until its term ends. */
-  add(coordinator: Coordinator, backpressure: Backpressure): void {
-    const { shard, signal } = coordinator.term;
-    this.#terms.set(shard, { coordinator, backpressure });
-    signal.addEventListener('abort', () => this.#terms.delete(shard));
+  add(served: Shard): void {
+    const { coordinator } = served;
+    this.#terms.set(coordinator.term.shard, served);
+    coordinator.onEnd(() => this.#terms.delete(coordinator.term.shard));
   }
 
   #rowsOf(shared: object): Rows {
@@ -107,7 +108,7 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   indexes(): ReturnType<NonNullable<LayerMonitor['indexes']>> {
     if (!this.runtime?.type.versions.some(({ indexes, unique }) => indexes ?? unique)) return undefined;
     const { queries, claims } = this.runtime.metrics;
-    const building = [...this.#terms.values()].filter((each) => each.coordinator.indexer?.catalog?.from !== undefined);
+    const building = [...this.#terms.values()].filter((each) => each.indexer.catalog?.from !== undefined);
     return { queries, claims, builds: building.length };
   }
 
@@ -131,8 +132,8 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
     if (locked !== undefined) return `has '${locked}' locked by a transaction`;
     if (decisions?.size) return 'has a committed transaction to announce';
     if (coordinator?.activations.size) return 'has calls, sends or timers to commit';
-    if (coordinator?.loads) return 'waits for rows';
-    if (coordinator?.indexer?.catalog?.from !== undefined) return 'builds its indexes';
+    if (coordinator?.isLoading) return 'waits for rows';
+    if (this.#terms.get(shard)?.indexer.catalog?.from !== undefined) return 'builds its indexes';
     if (this.clients[shard]?.queries.isWaiting) return 'has not answered a query of an index';
     const key = this.clients[shard]?.oldestKey;
     return key === undefined ? undefined : `has not answered a call of '${key}'`;

@@ -3,25 +3,25 @@ import type { Ref } from 'nact';
 import { map, Observable } from 'rxjs';
 import { type Environment, environment, type Previous } from '../api/index.js';
 import { tabletsOf } from '../api/tablets.js';
-import { spawnSharded } from '../sharding/index.js';
 import { onlyAfterSwitch } from '../common/after-switch.js';
 import { checkFunction, checkName, checkOptions, invalid } from '../common/checks.js';
+import { spawnSharded } from '../sharding/index.js';
 import type { ShardClient } from './client/shard-client.js';
-import { removeAt } from './run/removing.js';
-import { idleUpgradeOf } from './serving/stranded.js';
-import { type Page, queryOf } from './replica/rows/queries.js';
-import { definitionOf, RowCodec } from './replica/rows/row-codec.js';
-import type { RowOf, RowRange } from './model/collection-types.js';
-import { type Code, ObjectType, limitsIn } from './model/definition.js';
-import type { Listener, Listening } from './model/event-types.js';
 import { indexOf } from './indexes/handle.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
+import type { RowOf, RowRange } from './model/collection-types.js';
+import { type Code, limitsIn, ObjectType } from './model/definition.js';
 import { directoryOf } from './model/directory.js';
-import { awaitTypesOfRefs } from './run/early-refs.js';
-import { offerImport } from './serving/import-actions.js';
+import type { Listener, Listening } from './model/event-types.js';
+import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, SpawnedObjects } from './model/types.js';
+import { type Page, queryOf } from './replica/rows/queries.js';
+import { definitionOf, RowCodec } from './replica/rows/row-codec.js';
 import { type RowStore, rowStore } from './replica/rows/rows.js';
 import { TabletStore } from './replica/stored/store.js';
-import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, SpawnedObjects } from './model/types.js';
+import { awaitTypesOfRefs } from './run/early-refs.js';
+import { removeAt } from './run/removing.js';
+import { offerImport } from './serving/import-actions.js';
+import { idleUpgradeOf } from './serving/stranded.js';
 
 const shardProps =
   'shards replicas replica spreadBy durable snapshotEvery waitForHolders moves rebalanceAfter label switchWhen'.split(

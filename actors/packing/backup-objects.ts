@@ -5,6 +5,10 @@ import { defaultCodec } from '../codec/codec.js';
 import type { ObjectPage, PageQuery } from '../common/object-records.js';
 import type { Packed } from '../common/packing.js';
 import { heldSendsIn } from '../member/composing/hold.js';
+import { commit } from '../objects/replica/apply.js';
+import { objectPage, type ShardData } from '../objects/replica/export-pages.js';
+import { effectsUpTo } from '../objects/replica/locks.js';
+import { type Effect, emptyShared, type Shared } from '../objects/replica/records/shard.js';
 import {
   type Attempt,
   type Decision,
@@ -12,10 +16,6 @@ import {
   noIntent,
   type ObjectId,
 } from '../objects/replica/records/transactions.js';
-import { effectsUpTo } from '../objects/replica/locks.js';
-import { objectPage, type ShardData } from '../objects/replica/export-pages.js';
-import { commit } from '../objects/replica/apply.js';
-import { type Effect, emptyShared, type Shared } from '../objects/replica/records/shard.js';
 import { TabletStore } from '../objects/replica/stored/store.js';
 import { type Manifest, readManifest } from '../operating/backup/manifest.js';
 import { shownRefs } from '../operating/offline.js';

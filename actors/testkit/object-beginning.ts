@@ -1,9 +1,9 @@
 /** What an object under test has stored before its first call. */
 import { checkCount, checkOptions } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
-import { RowCodec } from '../objects/replica/rows/row-codec.js';
 import type { Code, ObjectType } from '../objects/model/definition.js';
 import type { Write } from '../objects/replica/records/shard.js';
+import { RowCodec } from '../objects/replica/rows/row-codec.js';
 import { InvalidOption } from '../types/errors.js';
 import type { TestObjectOptions } from './object-types.js';
 

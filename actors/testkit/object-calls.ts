@@ -1,10 +1,10 @@
 /** The inner calls and steps of an ordinary method in `testObject`. Nothing interrupts or retries it, so it has no journal. */
-import { pack } from '../common/packing.js';
 import { unwrap } from '../objects/model/answer.js';
 import type { ObjectType } from '../objects/model/definition.js';
 import { CallFailed } from '../objects/model/errors.js';
-import { seriesId } from '../objects/model/origin.js';
-import type { InnerCall, InnerCalls, InnerStep, Run } from '../objects/run/run.js';
+import { packOrigin, seriesId } from '../objects/model/origin.js';
+import type { InnerCall, InnerCalls, InnerStep } from '../objects/run/inner-calls.js';
+import type { Run } from '../objects/run/run.js';
 
 /** The calls of one run. */
 export class DirectCalls implements InnerCalls {
@@ -16,7 +16,7 @@ export class DirectCalls implements InnerCalls {
   /** Only a call to an object of a real domain comes here. */
   async call({ client, key, address, method, call, origin, trace }: InnerCall): Promise<unknown> {
     const { codec } = client.env;
-    const packed = pack(codec, { ...origin, id: this.#nextId(address, method) });
+    const packed = packOrigin(codec, { ...origin, id: this.#nextId(address, method) });
     const reply = await client.request({ key, call, origin: packed, trace });
     if (reply instanceof CallFailed) throw reply;
     return unwrap(codec, reply.answer, client.type.errors);

@@ -1,17 +1,17 @@
 /** The objects under test that share a definition: their keys, indexes and unique values. */
 import { invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
+import type { Hit, IndexQuery } from '../objects/client/query-wire.js';
+import { indexQueryOf, pageOf } from '../objects/indexes/handle.js';
+import { shownAt } from '../objects/indexes/unique-values.js';
 import { errorAnswer } from '../objects/model/answer.js';
 import type { Code, ObjectType } from '../objects/model/definition.js';
-import { entryAt, positionsIn } from '../objects/replica/index-entries.js';
-import { indexQueryOf, pageOf } from '../objects/indexes/handle.js';
 import type { IndexFunctions } from '../objects/model/index-functions.js';
 import type { IndexRange, ObjectIndex } from '../objects/model/index-types.js';
-import type { Hit, IndexQuery } from '../objects/client/query-wire.js';
-import type { Effect } from '../objects/replica/records/shard.js';
-import type { Outcome } from '../objects/run/run.js';
+import { entryAt, positionsIn } from '../objects/model/listing.js';
 import { NotUnique } from '../objects/model/not-unique.js';
-import { shownAt } from '../objects/indexes/unique-values.js';
+import type { Effect } from '../objects/replica/records/shard.js';
+import type { Outcome } from '../objects/run/outcome.js';
 import { Misused } from './errors.js';
 import { effectsOn, type Intents, type Party } from './object-transaction.js';
 

@@ -1,11 +1,12 @@
 /** The option `taken` of `testObject`: the unique values that other objects are said to have. */
 import { checkOptions, invalid } from '../common/checks.js';
-import { errorAnswer } from '../objects/model/answer.js';
-import { encodeKey } from '../objects/model/row-keys.js';
-import type { IndexCode } from '../objects/model/index-functions.js';
-import type { Outcome, Run } from '../objects/run/run.js';
-import { NotUnique } from '../objects/model/not-unique.js';
 import { gainedBy, shownAt } from '../objects/indexes/unique-values.js';
+import { errorAnswer } from '../objects/model/answer.js';
+import type { IndexCode } from '../objects/model/index-functions.js';
+import { NotUnique } from '../objects/model/not-unique.js';
+import { encodeKey } from '../objects/model/row-keys.js';
+import type { Outcome } from '../objects/run/outcome.js';
+import type { Run } from '../objects/run/run.js';
 
 /** Those of one object under test. */
 export class TakenValues {
@@ -28,7 +29,7 @@ export class TakenValues {
 
   /** The outcome of a run, or its refusal if it gains one of them (rule UQ1). */
   judge(run: Run, outcome: Outcome): Outcome {
-    const functions = run.runner.type.indexFunctions.get(run.runner.version);
+    const functions = run.runner.type.indexFunctions.get(run.code.version ?? 0);
     if (!functions || this.#positions.size === 0) return outcome;
     const gained = outcome.effects.flatMap((each) =>
       each.kind === 'state' ? gainedBy(functions, run, each.data) : [],

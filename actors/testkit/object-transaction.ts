@@ -5,10 +5,12 @@
  */
 import { InvalidOption } from '../api/index.js';
 import { isError } from '../objects/model/answer.js';
-import { LooseEnds } from '../objects/run/loose-ends.js';
 import type { ObjectType } from '../objects/model/definition.js';
 import type { Effect } from '../objects/replica/records/shard.js';
-import type { InnerCall, InnerCalls, InnerStep, Outcome, Run } from '../objects/run/run.js';
+import type { InnerCall, InnerCalls, InnerStep } from '../objects/run/inner-calls.js';
+import { LooseEnds } from '../objects/run/loose-ends.js';
+import type { Outcome } from '../objects/run/outcome.js';
+import type { Run } from '../objects/run/run.js';
 import type { Turn, Turns } from './object-turns.js';
 
 /** An object, as a transaction sees it. */

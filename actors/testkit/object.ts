@@ -2,29 +2,30 @@
 import { checkMillis, checkOptions } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { readItself } from '../messages/references.js';
+import { plainUser } from '../objects/client/plain-user.js';
+import { ProgressReader } from '../objects/client/progress-reader.js';
 import { errorIn, isError, unwrap } from '../objects/model/answer.js';
 import { callFor } from '../objects/model/call-as.js';
-import { plainUser } from '../objects/client/plain-user.js';
-import { scopeOfCalls } from '../objects/run/stub.js';
-import { encodeKey } from '../objects/model/row-keys.js';
-import { under } from '../objects/replica/rows/areas.js';
-import { ObjectItems } from '../objects/replica/rows/object-items.js';
-import { RowCodec } from '../objects/replica/rows/row-codec.js';
 import { type Code, ObjectType } from '../objects/model/definition.js';
 import { CallFailed } from '../objects/model/errors.js';
 import { existence } from '../objects/model/exists.js';
 import type { Unfilled } from '../objects/model/inference.js';
+import { type Chain, chainOf, type Mode, type VisitOrigin } from '../objects/model/origin.js';
+import { encodeKey } from '../objects/model/row-keys.js';
 import { nameOf } from '../objects/model/services.js';
-import type { Origin } from '../objects/model/origin.js';
-import { ProgressReader } from '../objects/client/progress-reader.js';
-import type { Transcript } from '../objects/run/transcript.js';
+import type { Caller, ObjectDefinition, ObjectRef } from '../objects/model/types.js';
 import { commit } from '../objects/replica/apply.js';
 import { endOf } from '../objects/replica/mailboxes.js';
 import { type Control, type Effect, emptyShared } from '../objects/replica/records/shard.js';
+import { under } from '../objects/replica/rows/areas.js';
 import { MemoryRows } from '../objects/replica/rows/memory.js';
+import { ObjectItems } from '../objects/replica/rows/object-items.js';
+import { RowCodec } from '../objects/replica/rows/row-codec.js';
 import { promiseFor, RunContext } from '../objects/run/context.js';
-import { methodOf, type Outcome, Run, type Runner, type Scope, scopes } from '../objects/run/run.js';
-import type { Caller, ObjectDefinition, ObjectRef } from '../objects/model/types.js';
+import { methodOf, type Outcome } from '../objects/run/outcome.js';
+import { Run, type Runner, type Scope, scopes } from '../objects/run/run.js';
+import { scopeOfCalls } from '../objects/run/stub.js';
+import type { Transcript } from '../objects/run/transcript.js';
 import { Misused } from './errors.js';
 import { beginningOf } from './object-beginning.js';
 import { DirectCalls } from './object-calls.js';
@@ -44,10 +45,10 @@ const firingsMax = 20_000;
 let objects = 0;
 
 /** As in a domain, the action of a step may only read, and so may code that outlasts a transaction. */
-function modeIn(scope: Scope | undefined): Origin['mode'] {
+function modeIn(scope: Scope | undefined): Mode | undefined {
   if (!scope) return undefined;
   const { run, step } = scope;
-  return step?.phase === 'open' || (run.isAtomic && !run.isOpen) ? 'stray' : run.origin.mode;
+  return step?.phase === 'open' || (run.isAtomic && !run.isOpen) ? 'stray' : run.mode;
 }
 
 /**
@@ -99,10 +100,12 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     warn,
   };
   const type = new ObjectType(site, 'objects').load(definition, options);
+  const { version = 0 } = definition;
   const runner: Runner = {
     type,
-    version: definition.version ?? 0,
-    runs: new Set(),
+    get code() {
+      return type.versions[0] as Code;
+    },
     directory: world,
     refOf: () => ref,
     isStored: () => stored !== undefined,
@@ -112,7 +115,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     confirmed: () => Promise.resolve(true),
     addressOf: (to, message) => ({ group: String(world.placeOf(to)), message }),
   };
-  const taken = new TakenValues(type.indexFunctions.get(runner.version)?.unique ?? [], options.taken);
+  const taken = new TakenValues(type.indexFunctions.get(version)?.unique ?? [], options.taken);
   const ctx = { key, shared: emptyShared(), stamp: () => ++ids, remove() {}, send() {} };
   const beginning = beginningOf(type, key, options);
   let { stored } = beginning;
@@ -141,20 +144,26 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     },
   };
   let latest: Run | undefined;
-  const beginOf = (call: Packed, origin: Origin, reader?: ProgressReader): Begin => {
+  const beginOf = (call: Packed, origin: Omit<VisitOrigin, 'kind' | 'keep'>, reader?: ProgressReader): Begin => {
     const onStream = ({ run, values, listeners }: Transcript): void => {
       reader?.take({ run, count: 0 });
       listeners.add(() => reader?.take({ run, count: values.end }, values.at(values.end - 1)));
     };
     return async (earlier, callsOf) => {
-      const own = new Run(runner, key, origin, callsOf, onStream);
       const rows = items.fork();
       const state = storedAfter(earlier);
       for (const effect of earlier) if (effect.kind === 'items' || effect.kind === 'remove') rows.stage(effect);
-      own.ground = { ...runner, isStored: () => state !== undefined, itemsOf: () => rows };
+      const own = new Run(runner, {
+        key,
+        origin: { ...origin, kind: 'visit', keep: 0 },
+        storage: { isStored: () => state !== undefined, itemsOf: () => rows },
+        innerCallsOf: callsOf,
+        onStream,
+      });
       latest = own;
       own.innerCalls();
-      return taken.judge(own, await own.begin(state, call, new RunContext(own)));
+      await own.begin(state, call, new RunContext(own));
+      return taken.judge(own, own.outcome);
     };
   };
   /** `first` commits with the method. */
@@ -168,8 +177,8 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
   };
   const resultOf = ({ answer }: Outcome): unknown => unwrap(codec, answer, type.errors);
   /** The calls that wait for this one, and itself. */
-  const chainTo = (method: string, from?: Run): NonNullable<Origin['chain']> => {
-    const callers = from?.isOpen ? (from.origin.chain ?? []) : [];
+  const chainTo = (method: string, from?: Run): Chain => {
+    const callers = from?.isOpen ? chainOf(from.origin) : [];
     const chain = [...callers, [address, `${type.title(key)}.${method}`] as const];
     const cycle = chain.slice(chain.findIndex(([each]) => each === address)).map(([, title]) => title);
     // a test that wires its objects by hand may call back without awaiting that
@@ -186,7 +195,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
       if (firings > firingsMax) throw new Misused(`timers keep setting timers without a delay, ${firingsMax} so far`);
       now = Math.max(now, at);
       const method = methodOf(codec, call);
-      const begin = beginOf(call, { id: `${peers.idPrefix}${key}:${id}`, keep: 0, chain: chainTo(method) });
+      const begin = beginOf(call, { id: `${peers.idPrefix}${key}:${id}`, mode: undefined, chain: chainTo(method) });
       resultOf(await run(turn, method, begin, [endOf('timers', slot, next[1], now)]));
     }
     now = end;
@@ -198,7 +207,6 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     if (from) reader.miss();
     const start = async (): Promise<unknown> => {
       const origin = {
-        keep: 0,
         user: plainUser(type, caller.user),
         mode: modeIn(scopes.getStore()),
         chain: chainTo(name, from),
@@ -217,7 +225,11 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
   const letterOf = (message: unknown) => {
     const packed = pack(codec, message);
     const method = methodOf(codec, packed);
-    const begin = beginOf(packed, { id: `${peers.idPrefix}${key}:send ${++letters}`, keep: 0, chain: chainTo(method) });
+    const begin = beginOf(packed, {
+      id: `${peers.idPrefix}${key}:send ${++letters}`,
+      mode: undefined,
+      chain: chainTo(method),
+    });
     return async () => resultOf(await turns.take(undefined, (turn) => run(turn, method, begin)));
   };
   const read = async (f: (state: unknown) => unknown): Promise<unknown> => {
@@ -230,7 +242,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     if (!from) return turns.take(undefined, () => Promise.resolve(stored !== undefined));
     if (!from.isOpen || !(from.inner instanceof Branch)) return stored !== undefined;
     const effects = await promiseFor(from, from.inner.look(party));
-    return latest?.isOpen ? latest.leavesObject : storedAfter(effects) !== undefined;
+    return latest?.isOpen ? latest.copy.leavesObject : storedAfter(effects) !== undefined;
   };
   Reflect.set(ref, existence, exists);
   Reflect.set(ref, readItself, read);
@@ -258,7 +270,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
       return Object.fromEntries(Object.keys(definition.collections ?? {}).map((name) => [name, rowsOf(name)])) as never;
     },
     get indexes() {
-      const all = stored === undefined ? [] : (type.indexFunctions.get(runner.version)?.indexes ?? []);
+      const all = stored === undefined ? [] : (type.indexFunctions.get(version)?.indexes ?? []);
       const keys = all.map(({ name, by }) => [name, by(type.stateIn(stored, key), { key })]);
       return Object.fromEntries(keys.filter(([, found]) => found !== undefined)) as never;
     },

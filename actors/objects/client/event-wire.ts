@@ -1,6 +1,6 @@
 /** The messages about events, and their cells. A `count` is a number of events of the whole shard. */
-import type { Cells } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
+import type { Cells } from '../../sharding/index.js';
 import { assertNever } from '../model/assert.js';
 
 /** Asks for the past events of a key, for listeners whose counts lie in this range. */

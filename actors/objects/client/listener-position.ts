@@ -1,7 +1,7 @@
 /** One call of `listen`. It keeps the order of `start`, `next` and `end`, and keeps their throws from other listeners. */
+import type { Listener } from '../model/event-types.js';
 import type { Emitted } from '../model/types.js';
 import { asCursor } from './event-cursors.js';
-import type { Listener } from '../model/event-types.js';
 
 /** A listener, and how far it has come. */
 export class ListenerPosition {

@@ -6,10 +6,10 @@
 import type { Codec } from '../../api/index.js';
 import { type Packed, unpack } from '../../common/packing.js';
 import { must } from '../model/assert.js';
+import type { Listener, Listening } from '../model/event-types.js';
 import type { Emitted } from '../model/types.js';
 import type { Cursors } from './event-cursors.js';
 import { ListenerPosition } from './listener-position.js';
-import type { Listener, Listening } from '../model/event-types.js';
 
 /** An unbroken stretch of the subscription. */
 export interface CountRange {

@@ -1,9 +1,9 @@
 /** A process's questions about indexes to one shard's coordinator. */
 import type { FullEnvironment } from '../../api/index.js';
-import type { Connection } from '../../sharding/index.js';
 import { unpack } from '../../common/packing.js';
+import type { Connection } from '../../sharding/index.js';
+import type { GroupQuery, IndexMessage, QueryReply } from './query-wire.js';
 import { encode } from './wire.js';
-import type { QueryReply, IndexMessage, GroupQuery } from './query-wire.js';
 
 /** Who has a question. */
 export interface Asker {

@@ -1,17 +1,17 @@
 /** A process's calls to the objects of one shard. It sends the open ones, in their order, to each new coordinator. */
 import { type FullEnvironment, GroupRefused, RequestRefused, ShardLost } from '../../api/index.js';
-import type { Connection, FullPort } from '../../sharding/index.js';
+import { isOfClosedShard } from '../../common/closed-shards.js';
 import type { Packed } from '../../common/packing.js';
+import type { Connection, FullPort } from '../../sharding/index.js';
 import { assertNever } from '../model/assert.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
-import { Subscriptions } from './subscriptions.js';
-import type { FromFeed } from './event-wire.js';
-import { QueryClient } from './query-client.js';
-import type { ProgressReader } from './progress-reader.js';
 import type { EffectOf } from '../replica/records/shard.js';
+import type { FromFeed } from './event-wire.js';
+import type { ProgressReader } from './progress-reader.js';
+import { QueryClient } from './query-client.js';
+import { Subscriptions } from './subscriptions.js';
 import { decodeToClient, encode, notToOverhear, type Reply, type ToClient } from './wire.js';
-import { isOfClosedShard } from '../../common/closed-shards.js';
 
 /** The answer to a roll call covers about so many open calls. */
 const openToldMax = 100;

@@ -1,14 +1,14 @@
 /** A process's subscriptions to events, one for each key. Each resumes at the next coordinator, or learns of a gap. */
 import type { Subscriber } from 'rxjs';
-import type { Connection } from '../../sharding/index.js';
 import { type Packed, unpack } from '../../common/packing.js';
+import type { Connection } from '../../sharding/index.js';
 import { assertNever } from '../model/assert.js';
 import type { ObjectType } from '../model/definition.js';
+import type { Listener, Listening } from '../model/event-types.js';
 import type { Emitted } from '../model/types.js';
 import { Cursors } from './event-cursors.js';
-import { Listeners } from './listeners.js';
-import type { Listener, Listening } from '../model/event-types.js';
 import { encode, type FromFeed, type ToFeed } from './event-wire.js';
+import { Listeners } from './listeners.js';
 
 /** Those who follow a key, by `emitted` and by `listen`. The count is -1 from the first request to its answer. */
 interface Audience {

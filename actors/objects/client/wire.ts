@@ -1,12 +1,12 @@
 /** The messages between a process and a shard's coordinator, and their cells. A release ignores the cells that it lacks. */
-import type { Cells } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
+import type { Cells } from '../../sharding/index.js';
 import type { Answer } from '../model/answer.js';
 import { assertNever } from '../model/assert.js';
 import { type Change, isEffective, type Verdict } from '../replica/records/journals.js';
 import { decodeFromFeed, decodeToFeed, type FromFeed, type ToFeed } from './event-wire.js';
-import type { IndexMessage } from './query-wire.js';
 import type { Cursor } from './progress-cursor.js';
+import type { IndexMessage } from './query-wire.js';
 
 /**
  * As `lowest` of an answer in a commit, it tells the caller to wait for the reply, which comes behind the call's progress.

@@ -5,13 +5,16 @@
  * An object with a full inbox still takes calls, since one of them may be the cure. It only refuses a method that keeps
  * adding to full inboxes.
  */
-import type { Connection } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
+import type { Connection } from '../../sharding/index.js';
 import { encode } from '../client/wire.js';
 import type { ObjectType } from '../model/definition.js';
+import { isOfLetter } from '../model/origin.js';
 import type { ObjectTerm } from '../replica/codec.js';
 import type { Rows } from '../replica/rows/rows.js';
-import { methodOf, type Run, whyFull } from '../run/run.js';
+import { methodOf } from '../run/outcome.js';
+import type { Run } from '../run/run.js';
+import { whyFull } from '../run/working-copy.js';
 
 /** From this backlog on, the sends of calls wait. Those of letters go on up to the next, so that a cycle can drain. */
 const backlogHigh = { calls: 1 / 8, letters: 1 / 2 };
@@ -95,12 +98,13 @@ export class Backpressure {
 
   /** Undefined if the effects of a run can commit now. */
   obstacleTo(run: Run, hasTime: boolean, isAwaited: boolean): Obstacle | undefined {
-    const { key, origin, effects, targets = [] } = run;
+    const { key, origin } = run;
+    const { effects, targets } = run.copy;
     const { backlog } = this.term;
     if (this.hasTooManyTimers(run))
       return { why: `it may have ${this.type.limits.inboxMax} timers; raise inboxMax`, waits: false };
     if (!effects.some(({ kind }) => kind === 'send')) return undefined;
-    const isCall = !origin.root;
+    const isCall = !isOfLetter(origin);
     // a key that other objects may wait for does not wait itself, so no cycle stands still
     const isWanted = isAwaited || isFull(this.type, this.rows, key);
     if (backlog >= backlogHigh[isCall && !isAwaited ? 'calls' : 'letters'])
@@ -112,12 +116,15 @@ export class Backpressure {
   }
 
   /** Of all obstacles, only this one needs rows that are not resident. */
-  hasTooManyTimers({ key, origin, effects }: Run): boolean {
+  hasTooManyTimers({ key, origin, copy: { effects } }: Run): boolean {
     // an import replaces timers, and has counted its own
-    if (origin.isImport) return false;
+    if (origin.kind === 'import') return false;
     const { timers } = this.rows;
     const added = effects.filter((effect) => effect.kind === 'after' && !timers.get(key, effect.name ?? '')).length;
     // a timer may always set its successor
-    return added > (origin.isTimer ? 1 : 0) && added + timers.sizeOf(key) > this.type.limits.inboxMax;
+    return (
+      added > (origin.kind === 'letter' && origin.isTimer ? 1 : 0) &&
+      added + timers.sizeOf(key) > this.type.limits.inboxMax
+    );
   }
 }

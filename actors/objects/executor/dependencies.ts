@@ -1,30 +1,19 @@
 /** A process may get work before it has spawned and provided everything. Its runs wait for the rest (rule NM2). */
 import type { Coordinator } from '../coordinator/coordinator.js';
-import { CallFailed } from '../model/errors.js';
-import type { Lack, Run } from '../run/run.js';
+import type { Dependency } from '../run/run.js';
 
 /** A waiting run looks again after so many milliseconds. */
 const pollMillis = 20;
 
-/** Ends a run, and gives the error for its code. A method that caught the error would commit what no other process would. */
-export function stopFor(run: Run, lack: Lack): CallFailed {
-  const error = new CallFailed('unavailable', `${run.title} cannot go on, since ${lack.why}`);
-  if (run.isOpen) {
-    run.lack = lack;
-    run.abort(error);
-  }
-  return run.guard(error);
-}
-
 /** What the runs of one term have missed. */
-export class Lacks {
-  /** By the lack's text. All runs share one wait, so that a mistake in the program does not block keys for good. */
+export class Dependencies {
+  /** By the dependency's text. All runs share one wait, so that a mistake in the program does not block keys for good. */
   readonly #deadlines = new Map<string, number>();
 
   constructor(private readonly coordinator: Coordinator) {}
 
   /** Resolves with false if the time is up first, or the term is over. */
-  async untilMended({ why, isMended }: Lack): Promise<boolean> {
+  async untilProvided({ why, isProvided }: Dependency): Promise<boolean> {
     const { coordinator } = this;
     const { env, type } = coordinator;
     // the caller, which may be a method, should learn the cause before its own time is up
@@ -33,7 +22,7 @@ export class Lacks {
     this.#deadlines.set(why, deadline);
     while (!coordinator.isOver && env.elapsed() < deadline) {
       await new Promise<void>((resolve) => env.after(pollMillis, resolve));
-      if (isMended()) return !coordinator.isOver;
+      if (isProvided()) return !coordinator.isOver;
     }
     if (!coordinator.isOver) env.warn(`lack ${type.name}`, `methods of '${type.name}' fail, since ${why}`);
     return false;

@@ -3,10 +3,10 @@ import { InvalidOption } from '../../api/index.js';
 import { checkName } from '../../common/checks.js';
 import type { ImportPart, Versioned } from '../../common/object-records.js';
 import { pack, type Packed, sizeOf } from '../../common/packing.js';
-import { RowCodec } from '../replica/rows/row-codec.js';
 import type { Code, ObjectType } from '../model/definition.js';
-import { type Effect, weightOf, type Write } from '../replica/records/shard.js';
 import { pausedAt, pausedSendAt } from '../replica/paused-letters.js';
+import { type Effect, weightOf, type Write } from '../replica/records/shard.js';
+import { RowCodec } from '../replica/rows/row-codec.js';
 
 /** A part in the version of some code. */
 export interface Contents {

@@ -3,38 +3,30 @@
  * transaction's changes. So a value's lock keeps the earlier claimants as intents, and each rival is read through the transaction.
  */
 import { type Packed, sizeOf } from '../../common/packing.js';
-import { must } from '../model/assert.js';
-import type { Seen, LockedObject } from '../replica/records/transactions.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
-import type { Coordinator, TypeRuntime } from '../coordinator/coordinator.js';
+import { assert, must } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';
-import { failedTag, positionsIn } from '../replica/index-entries.js';
-import type { IndexSet } from './index-set.js';
-import { addressOf } from '../model/origin.js';
-import type { Run } from '../run/run.js';
-import { holdersOf, patienceOf } from './unique-lookup.js';
+import { failedTag, positionsIn } from '../model/listing.js';
 import { NotUnique } from '../model/not-unique.js';
-import type { ClaimEffect } from '../replica/records/claims.js';
-import { lockKeyOf, shownAt, storedBefore, unlessThrown, type Value, valuesIn } from './unique-values.js';
+import { addressOf, chainOf } from '../model/origin.js';
+import type { LockedObject } from '../replica/records/transactions.js';
+import type { Claims } from '../run/loose-ends.js';
+import type { Run } from '../run/run.js';
+import type { AtomicCalls } from '../transactions/atomic-calls.js';
+import type { IndexSet } from './index-set.js';
+import { holdersOf, type InForce, patienceOf } from './unique-lookup.js';
+import { lockKeyOf, shownAt, unlessThrown, type Value, valuesIn } from './unique-values.js';
 
-/** What it needs of `AtomicCalls`. */
-interface Calls {
-  readonly touched: ReadonlyMap<string, LockedObject>;
-  canLock(type: TypeRuntime['type'], key: string): boolean;
-  stateOf(client: ShardClient, key: string, how: 'read-rival'): Promise<Seen>;
-  claimantsBefore(client: ShardClient, key: string, claim: ClaimEffect): Promise<string[]>;
-}
-
-/** Those of one run. */
-export class AtomicClaims {
+/** The claims of one run. */
+export class AtomicClaims implements Claims {
   /** By position: the tip of the value's lock after this run's claim. */
   readonly #tips = new Map<string, string | undefined>();
   #had: readonly string[] | undefined;
 
   constructor(
     private readonly run: Run,
-    private readonly calls: Calls,
-    private readonly coordinator: Coordinator,
+    private readonly calls: AtomicCalls,
+    private readonly indexer: InForce,
     private readonly set: IndexSet,
   ) {}
 
@@ -46,16 +38,16 @@ export class AtomicClaims {
 
   /** Comes a step nearer to the end of `isDue`. Rejects if the run must fail. */
   async claim(): Promise<void> {
-    const { run, coordinator, set } = this;
-    const { type, metrics } = coordinator.runtime;
+    const { run, indexer, set } = this;
+    const { type, metrics } = indexer.runtime;
     const data = this.#state();
     if (data === undefined) return;
     type.checkSize(run.key, 'the state', sizeOf(data), type.bytesMax, 'spread it over more keys');
-    if (!this.#knows(data)) await Promise.all([data, storedBefore(run)].map((each) => set.learn(run.key, each)));
+    if (!this.#knows(data)) await Promise.all([data, run.copy.storedBefore].map((each) => set.learn(run.key, each)));
     const due = this.#matters && this.#knows(data) ? this.#dueIn(data) : [];
     if (due.length === 0) return;
     const count = metrics.claim(run.method, run.origin.trace);
-    const isPatient = patienceOf(coordinator, type.limits.timeLimit / 2);
+    const isPatient = patienceOf(indexer, type.limits.timeLimit / 2);
     try {
       await Promise.all(due.map((value) => this.#claim(value, isPatient)));
       count();
@@ -69,18 +61,18 @@ export class AtomicClaims {
 
   /** The executor repeats a run that has begun with other indexes. */
   get #matters(): boolean {
-    return this.run.isOpen && this.coordinator.indexer?.refresh() === this.set;
+    return this.run.isOpen && this.indexer.refresh() === this.set;
   }
 
   #knows(data: Packed): boolean {
-    return [data, storedBefore(this.run)].every((each) => this.set.lentFor(this.run.key, each) !== undefined);
+    return [data, this.run.copy.storedBefore].every((each) => this.set.lentFor(this.run.key, each) !== undefined);
   }
 
   /** The values of a state that are new, or that one of the run's calls has claimed meanwhile. */
   #dueIn(data: Packed): Value[] {
     const { run, set } = this;
     const values = valuesIn(set, set.listingOf(run.key, data));
-    if (values.length > 0) this.#had ??= positionsIn(set.listingOf(run.key, storedBefore(run)));
+    if (values.length > 0) this.#had ??= positionsIn(set.listingOf(run.key, run.copy.storedBefore));
     return values.filter((value) => {
       const touch = this.#touchOf(value);
       if (this.#tips.has(value.position)) return touch?.tip !== this.#tips.get(value.position);
@@ -90,32 +82,32 @@ export class AtomicClaims {
 
   /** What the object would have stored, if the run committed now. */
   #state(): Packed | undefined {
-    const { run, coordinator } = this;
-    if (!this.#matters) return undefined;
-    return unlessThrown(() => (run.leavesObject ? coordinator.type.stored(run.code, run.state) : undefined));
+    const { copy } = this.run;
+    return this.#matters ? unlessThrown(() => (copy.leavesObject ? copy.encode() : undefined)) : undefined;
   }
 
   async #claim(value: Value, isPatient: () => boolean): Promise<void> {
-    const { run, calls, coordinator } = this;
+    const { run, calls, indexer } = this;
     const { index, position } = value;
     const claim = { kind: 'claim', key: run.key, position } as const;
     const lockKey = lockKeyOf(value);
     const earlier = await calls.claimantsBefore(this.#clientOf(lockKey), lockKey, claim);
     this.#tips.set(position, this.#touchOf(value)?.tip);
-    const { keys, hasMore, isComplete } = await holdersOf(coordinator.runtime, value, isPatient);
+    assert(this.#touchOf(value) !== undefined, 'a value is looked up only under its lock');
+    const { keys, hasMore, isComplete } = await holdersOf(indexer.runtime, value, isPatient);
     for (const rival of new Set([...keys, ...earlier]))
       if (hasMore || (await this.#keeps(rival, value))) throw new NotUnique(index.name, shownAt(position));
-    if (run.isOpen) run.effects.push({ ...claim, stamp: isComplete ? index.stamp : undefined });
+    if (run.isOpen) run.copy.add({ ...claim, stamp: isComplete ? index.stamp : undefined });
   }
 
   async #keeps(rival: string, { index, position }: Value): Promise<boolean> {
     const { run, calls, set } = this;
-    const { runtime } = this.coordinator;
+    const { runtime } = this.indexer;
     if (rival === run.key) return false;
     // an ordinary caller commits later, if at all
     if (!calls.canLock(runtime.type, rival)) return true;
     // a caller within the transaction may yet drop the value, and is checked when it returns
-    if (run.origin.chain?.some(([caller]) => caller === addressOf(runtime.type.name, rival))) return false;
+    if (chainOf(run.origin).some(([caller]) => caller === addressOf(runtime.type.name, rival))) return false;
     const [data] = await calls.stateOf(this.#clientOf(rival), rival, 'read-rival');
     const listing = set.listingOf(rival, data, await set.insist(rival, data, () => this.#matters));
     return positionsIn(listing).some((each) => each === position || each === failedTag + index.start);
@@ -123,12 +115,12 @@ export class AtomicClaims {
 
   #touchOf(value: Value): LockedObject | undefined {
     const { touched } = this.calls;
-    return touched.size > 0 ? touched.get(addressOf(this.coordinator.type.name, lockKeyOf(value))) : undefined;
+    return touched.size > 0 ? touched.get(addressOf(this.indexer.runtime.type.name, lockKeyOf(value))) : undefined;
   }
 
   #clientOf(key: string): ShardClient {
     return must(
-      this.coordinator.runtime.clientAt({ kind: this.coordinator.type.name, key }),
+      this.indexer.runtime.clientAt({ kind: this.indexer.runtime.type.name, key }),
       'a coordinator has spawned its own objects',
     );
   }

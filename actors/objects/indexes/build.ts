@@ -5,12 +5,16 @@
  * Invariant: it waits for no method, since that may be waiting for the index.
  */
 import { isSame, type Packed, sizeOf } from '../../common/packing.js';
+import type { Activation } from '../coordinator/activation.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
 import { must } from '../model/assert.js';
-import type { Activation, Coordinator, Indexing } from '../coordinator/coordinator.js';
-import { type Catalog, listingIn, positionIn } from '../replica/index-entries.js';
-import { type Held, locksAmong, outlast } from './intents.js';
-import type { IndexSet } from './index-set.js';
 import type { Index } from '../model/index-functions.js';
+import { positionIn } from '../model/listing.js';
+import { type Catalog, listingIn } from '../replica/index-entries.js';
+import type { Effect } from '../replica/records/shard.js';
+import type { Messenger } from '../transactions/messenger.js';
+import type { IndexSet } from './index-set.js';
+import { type Held, locksAmong, outlast } from './intents.js';
 
 /** A step takes so many objects at first and at most, and aims at so many bytes of states. */
 const step = { first: 8, most: 256, bytes: 1024 * 1024 };
@@ -46,8 +50,11 @@ export class Builds {
 }
 
 /** What a build needs of its `Indexer`. */
-interface Owner extends Indexing {
+interface BuildOwner {
   readonly coordinator: Coordinator;
+  readonly messenger: Messenger;
+  readonly catalog: Catalog | undefined;
+  follow(activation: Activation, effects: readonly Effect[], lent: string): Effect | undefined;
   stateOf(key: string): Packed | undefined;
   suspect(index: Index): void;
   record(catalog: Catalog | undefined): void;
@@ -83,7 +90,7 @@ export class Build {
   #lastKey: string | undefined;
 
   constructor(
-    private readonly indexer: Owner,
+    private readonly indexer: BuildOwner,
     private readonly set: IndexSet,
     private readonly builds: Builds,
   ) {
@@ -100,7 +107,7 @@ export class Build {
   }
 
   /** Compares an object ahead of the patrol. */
-  compare({ key, stored, listing: found = '' }: Activation): void {
+  compare({ key, stored, listing: found }: Activation): void {
     if (this.#patrolFrom === undefined || key < this.#patrolFrom || this.#compared.has(key)) return;
     if (this.#compared.size === comparedMax) this.#compared.clear();
     this.#compared.add(key);

@@ -1,20 +1,20 @@
 /** `objects.index(name)`: checks ranges and cursors, and turns what a survey finds into pages. */
 import { distinctUntilChanged, firstValueFrom, map, Observable } from 'rxjs';
 import { checkChoice, checkOptions, invalid } from '../../common/checks.js';
-import { scopeOfCalls } from '../run/stub.js';
-import { decodeKeys } from '../model/row-keys.js';
 import { isSame } from '../../common/packing.js';
-import { ifReadable } from '../model/upgrading.js';
-import { queryOf } from '../replica/rows/queries.js';
+import type { Found, IndexQuery } from '../client/query-wire.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
-import { digestOf } from '../model/origin.js';
-import { promiseFor } from '../run/context.js';
-import { behindObjects, entryAt } from '../replica/index-entries.js';
 import { type IndexCode, uniqueTag } from '../model/index-functions.js';
-import { type Groups, ScatterGather } from './scatter-gather.js';
 import type { IndexPage, IndexRange, ObjectIndex } from '../model/index-types.js';
-import type { Found, IndexQuery } from '../client/query-wire.js';
+import { behindObjects, entryAt } from '../model/listing.js';
+import { digestOf } from '../model/origin.js';
+import { decodeKeys } from '../model/row-keys.js';
+import { ifReadable } from '../model/upgrading.js';
+import { queryOf } from '../replica/rows/queries.js';
+import { promiseFor } from '../run/context.js';
+import { scopeOfCalls } from '../run/stub.js';
+import { type Groups, ScatterGather } from './scatter-gather.js';
 
 const bounds = ['after', 'before', 'from', 'to', 'prefix'];
 /** No entry gives a longer cursor. */

@@ -1,20 +1,7 @@
 /** Which indexes are in force: what a process offers to the other holders, and what follows from their agreement (rule IX10). */
 import type { Agreement } from '../../sharding/index.js';
+import { type Index, topicOf, uniqueTag } from '../model/index-functions.js';
 import type { Stamps } from '../replica/index-entries.js';
-import { type Index, type IndexFunctions, uniqueTag } from '../model/index-functions.js';
-
-/** A unique index and a plain one of its name come and go by themselves, and so do those of each version. */
-function topicOf(version: number, name: string, stamp: string): string {
-  return `${version} ${name} ${stamp.endsWith(uniqueTag) ? 'unique' : 'plain'}`;
-}
-
-/** See `ShardLayer.offer`. */
-export function offerOf(schemas: ReadonlyMap<number, IndexFunctions>): ReadonlyMap<string, string> {
-  const offer = new Map<string, string>();
-  for (const [version, { indexes }] of schemas)
-    for (const { name, stamp } of indexes) offer.set(topicOf(version, name, stamp), stamp);
-  return offer;
-}
 
 /** The holders that have the function of an index. */
 export function lendersOf({ offers }: Agreement, version: number, { name, stamp }: Index): string[] {

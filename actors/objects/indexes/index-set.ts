@@ -1,11 +1,12 @@
 /** The indexes in force at a shard. For one whose function this process lacks, it borrows positions from a holder (rule IX11). */
-import type { Cells, FullPort } from '../../sharding/index.js';
 import { isSame, type Packed } from '../../common/packing.js';
-import { encodeKey } from '../model/row-keys.js';
+import type { Cells, FullPort } from '../../sharding/index.js';
 import type { ObjectType } from '../model/definition.js';
-import { positionIn, separator, type Stamps } from '../replica/index-entries.js';
-import { lendersOf } from './in-force.js';
 import { type Index, type IndexFunctions, uniqueTag } from '../model/index-functions.js';
+import { positionIn, separator } from '../model/listing.js';
+import { encodeKey } from '../model/row-keys.js';
+import type { Stamps } from '../replica/index-entries.js';
+import { lendersOf } from './in-force.js';
 
 /** A lender gets so long to answer, and the next is asked after a pause. In milliseconds. */
 const loan = { timeout: 2000, pause: 20 };

@@ -3,21 +3,25 @@
  *
  * Invariant: the catalog names a set of indexes before any listing by that set commits.
  */
-import type { Agreement } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
+import type { Agreement } from '../../sharding/index.js';
+import type { Activation } from '../coordinator/activation.js';
+import type { Coordinator, Lister } from '../coordinator/coordinator.js';
 import { must } from '../model/assert.js';
-import type { Activation, Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed } from '../model/errors.js';
+import { type Index, uniqueTag } from '../model/index-functions.js';
+import { failedTag, separator } from '../model/listing.js';
+import { type Catalog, catalogIn } from '../replica/index-entries.js';
 import type { Effect } from '../replica/records/shard.js';
-import type { Audit } from './unique-audit.js';
-import { isUnchecked } from './unique-values.js';
+import type { Messenger } from '../transactions/messenger.js';
 import { Build, type Builds } from './build.js';
-import { type Catalog, catalogIn, failedTag, separator } from '../replica/index-entries.js';
 import { lendersOf, stampsInForce } from './in-force.js';
 import { IndexSet } from './index-set.js';
 import { whyHeld } from './intents.js';
 import type { LiveRanges } from './live-ranges.js';
-import { type Index, uniqueTag } from '../model/index-functions.js';
+import type { IndexRuntime } from './runtime.js';
+import type { Audit } from './unique-audit.js';
+import { isUnchecked } from './unique-values.js';
 
 /** While a new version is to come, an idle shard looks for it after so many milliseconds. */
 const pollMillis = 1000;
@@ -25,7 +29,7 @@ const pollMillis = 1000;
 const agreementMillis = 5;
 
 /** That of one term. Make it inside a load of the catalog, before the term has any activation. */
-export class Indexer {
+export class Indexer implements Lister {
   /** As last committed. */
   catalog: Catalog | undefined;
   /** The indexes in force. Before the domain's switch they are those of the code, and have no entries. */
@@ -45,20 +49,34 @@ export class Indexer {
   #build: Build | undefined;
   #cancelPoll: (() => void) | undefined;
 
+  readonly coordinator: Coordinator;
+
   constructor(
-    readonly coordinator: Coordinator,
+    readonly runtime: IndexRuntime,
+    readonly messenger: Messenger,
     private readonly live: LiveRanges,
     private readonly builds: Builds,
     private readonly audit: Audit,
     /** Those of its kind in this process, by shard. */
     private readonly all: Map<number, Indexer>,
   ) {
-    this.catalog = catalogIn(coordinator.rows);
+    this.coordinator = messenger.coordinator;
+    this.catalog = catalogIn(this.coordinator.rows);
+    this.coordinator.keepEntries(this);
+    this.coordinator.onEnd(() => this.#end());
     this.#poll();
   }
 
-  /** Call it when the term is over. */
-  end(): void {
+  get hasEntries(): boolean {
+    return this.catalog !== undefined;
+  }
+
+  /** False if neither the shard nor the code has any index. */
+  get isInUse(): boolean {
+    return this.hasEntries || this.coordinator.type.offer.size > 0;
+  }
+
+  #end(): void {
     this.#cancelPoll?.();
     this.#build?.stop();
     this.live.touchAll(this.coordinator.term.shard);
@@ -97,7 +115,9 @@ export class Indexer {
     if (set && (!this.isCurrent || (functions === set.functions && agreement === this.#agreement))) return set;
     this.#agreement = agreement;
     const known = catalog?.stamps ?? [];
-    const stamps = agreement ? stampsInForce(agreement, coordinator.version, known, set?.borrowed.length !== 0) : known;
+    const stamps = agreement
+      ? stampsInForce(agreement, coordinator.term.version, known, set?.borrowed.length !== 0)
+      : known;
     if (functions === set?.functions && [known, set.stamps].every((each) => each.join() === stamps.join())) return set;
     this.set = new IndexSet(coordinator, functions, stamps);
     if (catalog || (agreement && stamps.length > 0)) this.#adopt(this.set);
@@ -147,7 +167,9 @@ export class Indexer {
   #isEnding({ unique }: IndexSet, name: string): boolean {
     const index = unique.find((each) => each.name === name);
     if (!index) return true;
-    return this.#agreement !== undefined && lendersOf(this.#agreement, this.coordinator.version, index).length === 0;
+    return (
+      this.#agreement !== undefined && lendersOf(this.#agreement, this.coordinator.term.version, index).length === 0
+    );
   }
 
   /** Builds an index again whose function has changed behind its stamp. Other shards' samples may have missed that. */
@@ -214,7 +236,7 @@ export class Indexer {
   follow(activation: Activation, effects: readonly Effect[] = [], lent?: string): Effect | undefined {
     const { coordinator, live, set } = this;
     if (!this.catalog || !set) return undefined;
-    const { key, stored, listing: before = '' } = activation;
+    const { key, stored, listing: before } = activation;
     const after = set.listingOf(
       key,
       stored,
@@ -222,7 +244,6 @@ export class Indexer {
       before,
     );
     if (before === '' && after === '') return undefined;
-    activation.listing = after;
     if (set.unique.length > 0 && isUnchecked(set, before, after, effects)) this.setDoubt(true);
     if (after.startsWith(failedTag) || after.includes(separator + failedTag)) {
       this.sound = undefined;

@@ -2,11 +2,11 @@
  * Lets a query see each transaction that was confirmed before it began (rule Y8). An attempt that still runs is none of
  * those. So a query never waits for a method, and closes no cycle if a transaction makes it.
  */
-import { Messenger } from '../transactions/messenger.js';
-import type { Attempt } from '../replica/records/transactions.js';
 import { isDeparture } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed } from '../model/errors.js';
+import type { Attempt } from '../replica/records/transactions.js';
+import type { Messenger } from '../transactions/messenger.js';
 
 /** The pause between two looks at the locks, in milliseconds. It doubles. Most are gone before their roots are asked. */
 const pause = { first: 1, asking: 8, most: 128 };
@@ -14,19 +14,20 @@ const pause = { first: 1, asking: 8, most: 128 };
 /** A lock, as it was found. */
 export interface Held {
   readonly coordinator: Coordinator;
+  readonly messenger: Messenger;
   readonly key: string;
   readonly attempt: Attempt;
   readonly hasIntents: boolean;
 }
 
-type Shards = readonly { readonly coordinator: Coordinator }[];
+type Shards = readonly Pick<Held, 'coordinator' | 'messenger'>[];
 
 /** Those that they have now. */
 export function locksAmong(shards: Shards): Held[] {
   const held: Held[] = [];
-  for (const { coordinator } of shards)
+  for (const { coordinator, messenger } of shards)
     for (const [key, { attempt, intents }] of coordinator.rows.locks.range())
-      held.push({ coordinator, key, attempt, hasIntents: intents.length > 0 });
+      held.push({ coordinator, messenger, key, attempt, hasIntents: intents.length > 0 });
   return held;
 }
 
@@ -52,7 +53,7 @@ export async function outlast(locks: readonly Held[], isWanted: () => boolean): 
     const wound = { kind: 'inquiry', id, epoch, about: { kind: coordinator.type.name, key }, wounds: true } as const;
     const matters = (): boolean => isWanted() && isThere(held);
     for (let millis = pause.first; matters(); millis *= 2) {
-      if (millis === pause.most) void new Messenger(coordinator).insist(root, wound, matters);
+      if (millis === pause.most) void held.messenger.insist(root, wound, matters);
       await new Promise<void>((resolve) => coordinator.env.after(Math.min(millis, pause.most), resolve));
     }
   };
@@ -71,9 +72,8 @@ export async function awaitDecided(
   let held = locksAmong(shards).filter(({ key, hasIntents }) => hasIntents && (!keys || keys.has(key)));
   const running = new Set<string>();
   const matters = (each: Held): boolean => isWanted() && !running.has(each.attempt.id) && isThere(each);
-  const ask = async ({ coordinator, attempt: { root, id } }: Held): Promise<void> => {
+  const ask = async ({ messenger, attempt: { root, id } }: Held): Promise<void> => {
     const isNeeded = (): boolean => held.some(({ attempt }) => attempt.id === id);
-    const messenger = new Messenger(coordinator);
     const reply = await messenger.request<boolean>(root, { kind: 'peek', id });
     const hasFailed = reply instanceof CallFailed;
     if (hasFailed && !isDeparture(reply) && isNeeded())

@@ -3,9 +3,9 @@
  *
  * Invariant: a range is here from before its page is read, so each write is in the page or makes it stale.
  */
-import { entryAt, positionsIn } from '../replica/index-entries.js';
-import { SpanTree } from './span-tree.js';
 import type { GroupQuery } from '../client/query-wire.js';
+import { entryAt, positionsIn } from '../model/listing.js';
+import { SpanTree } from './span-tree.js';
 
 /** What one answer depends on. */
 export class LiveRange {

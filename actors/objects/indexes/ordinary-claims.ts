@@ -4,81 +4,88 @@
  *
  * Invariant: a value is unlocked only when the run's commit is safe, or has been ruled out under this attempt.
  */
-import { type Attempt, noIntent, type ObjectId, type VisitReply } from '../replica/records/transactions.js';
-import type { TransactionContext } from '../transactions/context.js';
 import { isDeparture } from '../client/shard-client.js';
+import { assert } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';
-import type { Run } from '../run/run.js';
-import { holdersOf, patienceOf } from './unique-lookup.js';
 import { NotUnique } from '../model/not-unique.js';
 import type { ClaimEffect } from '../replica/records/claims.js';
+import { type Attempt, noIntent, type ObjectId, type VisitReply } from '../replica/records/transactions.js';
+import type { Run } from '../run/run.js';
+import type { RunningAttempt, TransactionContext } from '../transactions/context.js';
+import type { IndexSet } from './index-set.js';
+import type { Indexer } from './indexer.js';
+import { holdersOf, patienceOf } from './unique-lookup.js';
 import { lockKeyOf, shownAt, type Value } from './unique-values.js';
 
 /** What a run may commit with, or why it may not. */
-export type ClaimResult = readonly ClaimEffect[] | Error;
+type Result = readonly ClaimEffect[] | Error;
 
-/** What a root keeps of a running attempt. */
-export interface Running {
-  readonly ended: Promise<unknown>;
-  onWound(): void;
-  abort(): void;
+/** The end of a claim. Its values stay locked until `release`. */
+export interface Claim {
+  /** Those by which it has found the values. */
+  readonly indexes: IndexSet;
+  /** What the run commits with, unless there is an error. */
+  readonly effects: readonly ClaimEffect[];
+  readonly error: Error | undefined;
+  /** Call it once, when the run's commit is staged or ruled out. */
+  release(): void;
 }
 
-/** A value, with the patience of its lookups. */
-interface Wish extends Value {
-  readonly isPatient: () => boolean;
-}
-
-/** Calls `end` once, also if the term is over first. The values stay locked until its result has settled. */
+/** Resolves also if the term is over first. Never rejects. */
 export async function claimValues(
   context: TransactionContext,
-  running: Map<string, Running>,
+  indexer: Indexer,
+  indexes: IndexSet,
   run: Run,
   values: readonly Value[],
-  end: (verdict: ClaimResult) => Promise<void> | void,
-): Promise<void> {
-  const { env, type, runtime } = context.coordinator;
+): Promise<Claim> {
+  const { env, type, term } = context.coordinator;
+  assert(run.phase === 'returned' && !run.isAtomic, 'only an ordinary run that has returned claims by itself');
   const age = { since: env.now(), call: run.origin.id, root: { kind: type.name, key: run.key }, method: run.method };
   const millis = Math.max(type.limits.timeLimit, type.limits.timeout - type.limits.timeLimit);
-  const isPatient = patienceOf(context.coordinator, millis / 2);
-  const wishes = values.map((value) => ({ ...value, isPatient }));
-  const count = runtime.metrics.claim(run.method, run.origin.trace);
-  const countAndEnd: typeof end = (verdict) => {
-    count(verdict instanceof Error ? verdict : undefined);
-    return end(verdict);
-  };
-  let claim: Claim | undefined;
+  const isPatient = patienceOf(indexer, millis / 2);
+  const count = indexer.runtime.metrics.claim(run.method, run.origin.trace);
+  let latest: ClaimAttempt | undefined;
   const cancelAlarm = env.after(millis, () => {
     const why = `could not claim its unique values within ${millis} ms, and commits nothing: see explain`;
-    claim?.decide(new CallFailed('busy', `${run.title} ${why}`));
+    latest?.decide(new CallFailed('busy', `${run.title} ${why}`));
   });
-  for (let isDone = false; !isDone;) {
+  for (;;) {
     const id = context.freshId();
-    claim = new Claim(context, { ...age, id, epoch: context.coordinator.term.firstEpoch }, wishes, countAndEnd);
-    running.set(id, claim);
-    isDone = await claim.ended;
-    running.delete(id);
+    const attempt = new ClaimAttempt(context, indexer, { ...age, id, epoch: term.firstEpoch }, values, isPatient);
+    latest = attempt;
+    context.addAttempt(id, attempt);
+    const result = await attempt.decided;
+    if (!result) continue;
+    const error = result instanceof Error ? result : undefined;
+    cancelAlarm();
+    count(error);
+    return { indexes, effects: result instanceof Error ? [] : result, error, release: () => attempt.release() };
   }
-  cancelAlarm();
 }
 
-/** One attempt. */
-class Claim implements Running {
-  #resolve!: (isDone: boolean) => void;
-  /** False if it has given way. */
-  readonly ended = new Promise<boolean>((resolve) => {
-    this.#resolve = resolve;
+/** One attempt: locking, then looking, then decided, then over. A wound ends only one that is locking. */
+class ClaimAttempt implements RunningAttempt {
+  #resolveDecision!: (result: Result | undefined) => void;
+  #resolveEnd!: () => void;
+  /** Undefined if it has given way. */
+  readonly decided = new Promise<Result | undefined>((resolve) => {
+    this.#resolveDecision = resolve;
   });
-  #phase: 'locking' | 'looking' | 'over' = 'locking';
-  readonly #places: readonly ObjectId[];
+  readonly ended = new Promise<void>((resolve) => {
+    this.#resolveEnd = resolve;
+  });
+  #phase: 'locking' | 'looking' | 'decided' | 'over' = 'locking';
+  readonly #locks: readonly ObjectId[];
 
   constructor(
     private readonly context: TransactionContext,
+    private readonly indexer: Indexer,
     private readonly attempt: Attempt,
-    private readonly wishes: readonly Wish[],
-    private readonly end: (verdict: ClaimResult) => Promise<void> | void,
+    private readonly values: readonly Value[],
+    private readonly isPatient: () => boolean,
   ) {
-    this.#places = wishes.map((wish) => ({ kind: attempt.root.kind, key: lockKeyOf(wish) }));
+    this.#locks = values.map((value) => ({ kind: attempt.root.kind, key: lockKeyOf(value) }));
     this.#begin().catch((error: Error) => this.#fail(error));
   }
 
@@ -87,49 +94,48 @@ class Claim implements Running {
     if (this.#phase !== 'locking') return;
     this.#phase = 'over';
     this.#unlock();
-    this.#resolve(false);
+    this.#resolveEnd();
+    this.#resolveDecision(undefined);
   }
 
   abort(): void {
     this.decide(new CallFailed('ended', 'another coordinator runs this method again'));
   }
 
-  decide(verdict: ClaimResult): void {
-    if (this.#phase === 'over') return;
+  decide(result: Result): void {
+    if (this.#phase === 'decided' || this.#phase === 'over') return;
+    assert(this.#phase === 'looking' || result instanceof Error, 'a value is found free only under its lock');
+    this.#phase = 'decided';
+    this.#resolveDecision(result);
+  }
+
+  release(): void {
+    assert(this.#phase === 'decided', 'a claim is released once, after its decision');
     this.#phase = 'over';
-    const release = (): void => {
-      this.context.messenger.safely(() => this.#unlock());
-      this.#resolve(true);
-    };
-    const pending = this.end(verdict);
-    if (pending) void pending.then(release);
-    else release();
+    this.context.messenger.safely(() => this.#unlock());
+    this.#resolveEnd();
   }
 
   async #begin(): Promise<void> {
     if (this.context.coordinator.isOver) return this.abort();
-    await Promise.all(this.#places.map((place) => this.#lock(place)));
+    await Promise.all(this.#locks.map((object) => this.#lock(object)));
     if (this.#phase !== 'locking') return;
     this.#phase = 'looking';
-    this.decide(await Promise.all(this.wishes.map((wish) => this.#check(wish))));
+    this.decide(await Promise.all(this.values.map((value) => this.#check(value))));
   }
 
-  async #lock(place: ObjectId): Promise<void> {
-    const terms = { attempt: this.attempt, patience: Infinity, isSerial: false };
-    const reply = await this.context.messenger.request<VisitReply>(place, {
-      kind: 'visit',
-      ...terms,
-      tips: new Map(),
-      work: 'lock',
-    });
+  async #lock(object: ObjectId): Promise<void> {
+    const options = { attempt: this.attempt, patience: Infinity, isSerial: false };
+    const visit = { kind: 'visit', ...options, tips: new Map(), work: 'lock' } as const;
+    const reply = await this.context.messenger.request<VisitReply>(object, visit);
     if (reply instanceof CallFailed) throw reply;
     if ('retreat' in reply) this.onWound();
   }
 
-  async #check(wish: Wish): Promise<ClaimEffect> {
-    const { index, position, isPatient } = wish;
+  async #check(value: Value): Promise<ClaimEffect> {
+    const { index, position } = value;
     const { key } = this.attempt.root;
-    const { keys, isComplete } = await holdersOf(this.context.coordinator.runtime, wish, isPatient);
+    const { keys, isComplete } = await holdersOf(this.indexer.runtime, value, this.isPatient);
     if (keys.some((holder) => holder !== key)) throw new NotUnique(index.name, shownAt(position));
     return { kind: 'claim', key, position, stamp: isComplete ? index.stamp : undefined };
   }
@@ -148,6 +154,6 @@ class Claim implements Running {
   /** A value that does not hear this asks. */
   #unlock(): void {
     const settle = { kind: 'settle', id: this.attempt.id, tip: noIntent } as const;
-    for (const place of this.#places) void this.context.messenger.request(place, settle);
+    for (const object of this.#locks) void this.context.messenger.request(object, settle);
   }
 }

@@ -4,19 +4,21 @@
  * Invariant: rows are read between two confirmations. The first brings all that anybody has seen, and after the second no
  * crash takes back what was read.
  */
-import type { Connection } from '../../sharding/index.js';
 import { pack } from '../../common/packing.js';
+import type { Connection } from '../../sharding/index.js';
+import type { GroupQuery, IndexMessage, QueryReply } from '../client/query-wire.js';
 import { encode } from '../client/wire.js';
-import type { Coordinator, TypeRuntime } from '../coordinator/coordinator.js';
-import { holdersAmong, whyLookupWaits } from './unique-answering.js';
-import { Audit } from './unique-audit.js';
-import { drain, isBound } from './unique-binding.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
+import type { Messenger } from '../transactions/messenger.js';
 import { Builds } from './build.js';
 import { Indexer } from './indexer.js';
 import { awaitDecided } from './intents.js';
 import { LiveRange, LiveRanges } from './live-ranges.js';
 import { countAmong, failureAmong, pageAmong } from './reading.js';
-import type { QueryReply, IndexMessage, GroupQuery } from '../client/query-wire.js';
+import type { IndexRuntime } from './runtime.js';
+import { holdersAmong, whyLookupWaits } from './unique-answering.js';
+import { Audit } from './unique-audit.js';
+import { drain, isBound } from './unique-binding.js';
 
 /** A finding, and the entry behind its page. */
 type Result = QueryReply & { readonly next?: string | undefined };
@@ -58,14 +60,14 @@ export class QueryServer {
   #turn = Promise.resolve();
   #reads = 0;
 
-  constructor(private readonly runtime: TypeRuntime) {
+  constructor(private readonly runtime: IndexRuntime) {
     this.#audit = new Audit(runtime);
   }
 
   /** Makes the indexer of a term. */
-  indexerFor(coordinator: Coordinator): Indexer {
-    const { shard } = coordinator.term;
-    const indexer = new Indexer(coordinator, this.live, this.#builds, this.#audit, this.#indexers);
+  indexerFor(messenger: Messenger): Indexer {
+    const { shard } = messenger.coordinator.term;
+    const indexer = new Indexer(this.runtime, messenger, this.live, this.#builds, this.#audit, this.#indexers);
     this.#indexers.set(shard, indexer);
     return indexer;
   }

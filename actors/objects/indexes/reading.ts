@@ -5,14 +5,14 @@
  * or has a state that belongs elsewhere.
  */
 import { type Packed, sizeOf } from '../../common/packing.js';
+import type { Hit } from '../client/query-wire.js';
+import type { Index } from '../model/index-functions.js';
+import { failedTag } from '../model/listing.js';
 import { areas, under } from '../replica/rows/areas.js';
 import type { Query } from '../replica/rows/queries.js';
 import type { Later, Span } from '../replica/rows/rows.js';
-import { failedTag } from '../replica/index-entries.js';
-import type { Indexer } from './indexer.js';
 import type { IndexSet } from './index-set.js';
-import type { Index } from '../model/index-functions.js';
-import type { Hit } from '../client/query-wire.js';
+import type { Indexer } from './indexer.js';
 
 /** A count reads so many entries of all shards at once, and then so many of one shard at a time. */
 const counted = { first: 64, most: 8192 };

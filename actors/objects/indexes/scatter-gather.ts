@@ -6,14 +6,14 @@
  */
 import type { Subscriber } from 'rxjs';
 import type { Environment } from '../../api/index.js';
-import { rowsMax } from '../replica/rows/queries.js';
+import type { QueryClient } from '../client/query-client.js';
+import type { Found, IndexQuery, QueryReply } from '../client/query-wire.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
-import { tooLarge } from './query-server.js';
-import type { QueryClient } from '../client/query-client.js';
-import { areTooLarge, orderOf } from './reading.js';
+import { rowsMax } from '../replica/rows/queries.js';
 import type { IndexMetrics } from './metrics.js';
-import type { QueryReply, Found, IndexQuery } from '../client/query-wire.js';
+import { tooLarge } from './query-server.js';
+import { areTooLarge, orderOf } from './reading.js';
 
 /** The pause before a group is asked again, in milliseconds. It doubles. */
 const pause = { first: 2, most: 500 };

@@ -1,10 +1,10 @@
 /** A group's answer to a lookup. It says if it may lack entries (rules UQ2 and UQ5). */
+import type { Found, GroupQuery } from '../client/query-wire.js';
+import { entryAt } from '../model/listing.js';
+import type { Span } from '../replica/rows/rows.js';
 import type { Indexer } from './indexer.js';
-import { entryAt } from '../replica/index-entries.js';
 import { awaitDecided } from './intents.js';
 import { pageAmong } from './reading.js';
-import type { Found, GroupQuery } from '../client/query-wire.js';
-import type { Span } from '../replica/rows/rows.js';
 
 /** A lookup waits for any build until that is so many milliseconds old. Most take less. */
 const graceMillis = 1000;

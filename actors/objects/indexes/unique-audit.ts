@@ -3,11 +3,12 @@
  *
  * Invariant: a shard stays in doubt until a scan that began after its last unchecked entry has found no duplicate.
  */
-import { under } from '../replica/rows/areas.js';
-import type { Coordinator, TypeRuntime } from '../coordinator/coordinator.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed, listed } from '../model/errors.js';
-import type { IndexSet } from './index-set.js';
 import type { Index } from '../model/index-functions.js';
+import { under } from '../replica/rows/areas.js';
+import type { IndexSet } from './index-set.js';
+import type { IndexRuntime } from './runtime.js';
 import { entriesIn, holdersOf } from './unique-lookup.js';
 import { shownAt } from './unique-values.js';
 
@@ -34,7 +35,7 @@ export class Audit {
   /** The topics of its present warnings. */
   #topics: string[] = [];
 
-  constructor(private readonly runtime: TypeRuntime) {}
+  constructor(private readonly runtime: IndexRuntime) {}
 
   /** Call it whenever a shard may have got a duplicate. */
   add(indexer: Indexer): void {

@@ -2,18 +2,18 @@
  * Keeps a unique index from answering a query before it binds (rule UQ7). Once a shard has built it, each new lookup finds
  * its entries. A claim with an earlier lookup still has its lock, in any group.
  */
-import type { TypeRuntime } from '../coordinator/coordinator.js';
 import { CallFailed } from '../model/errors.js';
+import type { Index } from '../model/index-functions.js';
 import type { Indexer } from './indexer.js';
 import { locksAmong, outlast, whyHeld } from './intents.js';
-import type { Index } from '../model/index-functions.js';
+import type { IndexRuntime } from './runtime.js';
 import { lockTag } from './unique-values.js';
 
 /** A group waits so many milliseconds for its locks. A query that still waits then begins anew. */
 const drainMillis = 2000;
 
 /** True if no claim is left that has missed an entry of these shards. Otherwise it sees to that, so ask again. */
-export function isBound(runtime: TypeRuntime, indexers: readonly Indexer[], index: Index): boolean {
+export function isBound(runtime: IndexRuntime, indexers: readonly Indexer[], index: Index): boolean {
   const unbound = indexers.filter(({ catalog }) => !catalog?.bound?.includes(index.name));
   let isDrained: Promise<boolean> | undefined;
   for (const each of unbound.filter(({ bindings }) => !bindings.has(index.name))) {
@@ -25,7 +25,7 @@ export function isBound(runtime: TypeRuntime, indexers: readonly Indexer[], inde
 
 /** Waits for the locks that values have in these shards now. False if one has stayed. */
 export async function drain(
-  { env }: TypeRuntime,
+  { env }: IndexRuntime,
   indexers: readonly Indexer[],
   isWanted: () => boolean,
 ): Promise<boolean> {
@@ -44,9 +44,9 @@ async function bind(indexer: Indexer, { name }: Index, isDrained: Promise<boolea
   bindings.delete(name);
 }
 
-async function drainAll(runtime: TypeRuntime, { name, digest }: Index): Promise<boolean> {
+async function drainAll(runtime: IndexRuntime, { name, digest }: Index): Promise<boolean> {
   try {
-    return (await runtime.survey({ verb: 'drain', name, digest, from: '', to: '', limit: 1 })).count === 0;
+    return (await runtime.query({ verb: 'drain', name, digest, from: '', to: '', limit: 1 })).count === 0;
   } catch (error) {
     if (error instanceof CallFailed) return false;
     throw error;

@@ -1,9 +1,10 @@
 /** Asks all groups which objects have a value (rule UQ2). */
-import type { Coordinator, TypeRuntime } from '../coordinator/coordinator.js';
-import { behindObjects, entryAt } from '../replica/index-entries.js';
-import type { Index } from '../model/index-functions.js';
 import type { Found } from '../client/query-wire.js';
+import type { Index } from '../model/index-functions.js';
+import { behindObjects, entryAt } from '../model/listing.js';
 import type { Span } from '../replica/rows/rows.js';
+import type { IndexSet } from './index-set.js';
+import type { IndexRuntime } from './runtime.js';
 import type { Value } from './unique-values.js';
 
 /** A lookup names so many objects. Only a deploy can give one value to several. */
@@ -16,20 +17,26 @@ export interface Holders {
   readonly isComplete: boolean;
 }
 
+/** What a claim needs of its `Indexer`. */
+export interface InForce {
+  readonly runtime: IndexRuntime;
+  refresh(): IndexSet | undefined;
+}
+
 /** The first entries in a span, without states. `count` is the number of groups that may lack some. */
 export function entriesIn(
-  runtime: TypeRuntime,
+  runtime: IndexRuntime,
   index: Index,
   span: Span,
   limit: number,
   isPatient?: () => boolean,
 ): Promise<Found> {
-  return runtime.survey({ ...span, limit, isPatient, verb: 'holders', name: index.name, digest: index.stamp });
+  return runtime.query({ ...span, limit, isPatient, verb: 'holders', name: index.name, digest: index.stamp });
 }
 
 /** Rejects with `CallFailed` if a group does not answer, or puts it off after the end of its patience. */
 export async function holdersOf(
-  runtime: TypeRuntime,
+  runtime: IndexRuntime,
   { index, position }: Value,
   isPatient?: () => boolean,
 ): Promise<Holders> {
@@ -39,8 +46,9 @@ export async function holdersOf(
 }
 
 /** The patience of a claim that begins now. It ends early when other indexes come into force. */
-export function patienceOf({ env, indexer }: Coordinator, millis: number): () => boolean {
+export function patienceOf(indexer: InForce, millis: number): () => boolean {
+  const { env } = indexer.runtime;
   const until = env.elapsed() + millis;
-  const set = indexer?.refresh();
-  return () => env.elapsed() <= until && indexer?.refresh() === set;
+  const set = indexer.refresh();
+  return () => env.elapsed() <= until && indexer.refresh() === set;
 }

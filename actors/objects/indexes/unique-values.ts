@@ -1,10 +1,10 @@
 /** The values of unique indexes, and which of them a run gains: see docs/internals/unique.md. */
 import type { Packed } from '../../common/packing.js';
-import { decodeKeys } from '../model/row-keys.js';
 import type { RowKey } from '../model/collection-types.js';
-import { positionsIn } from '../replica/index-entries.js';
 import type { Index } from '../model/index-functions.js';
+import { positionsIn } from '../model/listing.js';
 import { digestOf } from '../model/origin.js';
+import { decodeKeys } from '../model/row-keys.js';
 import type { Effect } from '../replica/records/shard.js';
 import type { Run } from '../run/run.js';
 
@@ -15,7 +15,7 @@ export interface Value {
 }
 
 /** A schema, or the indexes in force. */
-interface Lister {
+interface ListingMaker {
   readonly unique: readonly Index[];
   listingOf(key: string, data: Packed | undefined): string;
 }
@@ -36,7 +36,7 @@ export function shownAt(position: string): string | number {
 }
 
 /** The values that a listing has, and an earlier one has not. */
-export function valuesIn({ unique }: Lister, listing: string, earlier = ''): Value[] {
+export function valuesIn({ unique }: ListingMaker, listing: string, earlier = ''): Value[] {
   if (unique.length === 0 || listing === earlier) return [];
   const had = positionsIn(earlier);
   return positionsIn(listing).flatMap((position) => {
@@ -45,19 +45,14 @@ export function valuesIn({ unique }: Lister, listing: string, earlier = ''): Val
   });
 }
 
-/** The state with which a run has begun. An object that is not stored has no values. */
-export function storedBefore(run: Run): Packed | undefined {
-  return run.ground.isStored(run.key) ? run.before : undefined;
-}
-
 /** The values that a run gains by storing `data`. The stored listing cannot tell, since other code may have made it. */
-export function gainedBy(set: Lister, run: Run, data: Packed): Value[] {
+export function gainedBy(set: ListingMaker, run: Run, data: Packed): Value[] {
   const after = set.listingOf(run.key, data);
-  return after === '' ? [] : valuesIn(set, after, set.listingOf(run.key, storedBefore(run)));
+  return after === '' ? [] : valuesIn(set, after, set.listingOf(run.key, run.copy.storedBefore));
 }
 
 /** True if a listing gains a value that these effects have not claimed in a complete index. */
-export function isUnchecked(set: Lister, before: string, after: string, effects: readonly Effect[]): boolean {
+export function isUnchecked(set: ListingMaker, before: string, after: string, effects: readonly Effect[]): boolean {
   return valuesIn(set, after, before).some(
     ({ index, position }) =>
       !effects.some((each) => each.kind === 'claim' && each.position === position && each.stamp === index.stamp),

@@ -5,8 +5,8 @@
  * The order only spares the run a conflict; rule I4 keeps it safe. So a run that leaves the script, as one does whose
  * cache is warm by now, gets its answers after a while all the same.
  */
-import type { Cue } from './plan.js';
 import type { Entry } from '../replica/records/journals.js';
+import type { Cue } from './plan.js';
 import type { Clock } from './replay-clock.js';
 
 /** Once a run has left its script, it is waited for only so many milliseconds at a time. */

@@ -1,42 +1,23 @@
 /** What becomes of a journal at the end of a run, and what the caller learns (rules I4, I5, I7 and I8). */
 import { InvalidOption } from '../../api/index.js';
-import { type Answer, dataIn, errorAnswer, errorIn, isError, isTransient } from '../model/answer.js';
-import { assert } from '../model/assert.js';
 import { pack, unpack } from '../../common/packing.js';
 import type { Thrown } from '../../common/thrown.js';
-import { withoutWaiting, upgradeErrors } from '../../common/upgrade-errors.js';
+import { upgradeErrors, withoutWaiting } from '../../common/upgrade-errors.js';
+import { type Answer, dataIn, errorAnswer, errorIn, isError, isTransient } from '../model/answer.js';
+import { assert } from '../model/assert.js';
 import { CallFailed, failedAfter, listed } from '../model/errors.js';
-import type { Origin } from '../model/origin.js';
-import { type Effect, ticksFor } from '../replica/records/shard.js';
-import type { Outcome } from '../run/run.js';
-import type { JournaledCalls } from './journaled-calls.js';
-import { unseenAmong } from './plan.js';
+import { causeOf, type Origin } from '../model/origin.js';
 import {
   type Entry,
   type Failure,
   isEffective,
   type JournalRecord,
+  unseenAmong,
   type Verdict,
 } from '../replica/records/journals.js';
-
-/** An outcome, with what its inner calls add. Its effects include those on the journal. */
-export interface Ending extends Outcome {
-  readonly verdict: Verdict;
-  /** True if a retry would fail in the same way. */
-  readonly isFinal?: boolean;
-  /** After a failure: the inner calls and steps whose effects stay. */
-  readonly tookEffect?: readonly string[];
-  /** Drops the memos of the inner calls. Call it when no further run can come. */
-  readonly release?: (() => void) | undefined;
-  /** The journal, if it stays. */
-  readonly kept?: JournalRecord;
-  /** True if it has failed with traces and its journal is gone, so that it must never run again. */
-  readonly isSpent?: boolean;
-  /** True if its object was removed after the call had begun. */
-  readonly hasOutlived?: boolean;
-  /** True if its letter is erased when it fails for good. */
-  readonly isUnlisted?: boolean;
-}
+import { type Effect, ticksFor } from '../replica/records/shard.js';
+import type { Ending, Outcome } from '../run/outcome.js';
+import type { JournaledCalls } from './journaled-calls.js';
 
 /** What the log says of a failure that the failed list will not show. */
 export const unlisted = 'it is not kept, since its object was removed';
@@ -99,7 +80,11 @@ function isNeededForRetry(calls: JournaledCalls, entries: readonly Entry[], { an
   const { kind } = outer.source;
   if (kind === 'letter' || kind === 'session') return kind === 'letter';
   // our client never uses a key of its own again once it has a clear answer, so a receipt does
-  const isLastTry = origin.serial !== undefined && !origin.isKeyChosen && !isTransient(coordinator.env.codec, answer);
+  const isLastTry =
+    origin.kind === 'keyed' &&
+    origin.serial !== undefined &&
+    !origin.isKeyChosen &&
+    !isTransient(coordinator.env.codec, answer);
   return !isLastTry && leavesTraces(calls, entries);
 }
 
@@ -156,7 +141,8 @@ function isFinal({ journal, run, gate, hasDiverged, lastingErrors }: JournaledCa
 }
 
 function keepForRetry({ journal }: JournaledCalls, failure: Failure): Effect[] {
-  const { id, keep, owner = '' } = journal.origin;
+  const { id, keep } = journal.origin;
+  const { owner = '' } = causeOf(journal.origin);
   if (journal.outer.source.kind !== 'key') return [{ kind: 'journal-fail', id, failure }];
   // the memos at its targets stay too
   journal.coordinator.runtime.quota.charge(owner, keep, 2 * Math.max(0, journal.bytes - journal.chargedBytes));

@@ -4,32 +4,22 @@
  * Invariants: no two entries have one id, and an id that has had an effect is never given again. Changes reach the
  * replicas in their order, so a call is never there without the answers that came before it.
  */
-import { type Packed, pack, sizeOf } from '../../common/packing.js';
+import { type Packed, sizeOf } from '../../common/packing.js';
+import type { Activation } from '../coordinator/activation.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
+import type { Invocation } from '../coordinator/invocation.js';
 import { assert } from '../model/assert.js';
-import type { Activation, Coordinator } from '../coordinator/coordinator.js';
-import { isWithheld } from '../replica/withheld.js';
-import { digestOf, type Origin, seriesId } from '../model/origin.js';
+import { type Cause, digestOf, type Origin, packOrigin, seriesId } from '../model/origin.js';
 import {
   bytesOf,
   type Entry,
-  type JournalHead,
   isEffective,
+  type JournalHead,
   type JournalRecord,
   type JournalRow,
-  type Source,
   type Subject,
 } from '../replica/records/journals.js';
-
-/** What a journal needs to know of its call. */
-export interface OuterCall {
-  readonly call: Packed;
-  readonly origin: Origin;
-  readonly source: Source;
-  /** A journal of a lower generation is void. */
-  readonly generation?: number | undefined;
-  /** Stages what has to be committed before the first inner call leaves. */
-  readonly beforeJournal?: (activation: Activation) => void;
-}
+import { isWithheld } from '../replica/withheld.js';
 
 /** Gives rising tickets. They follow the clock, so that a later journal of the same call has higher ones too. */
 export class Tickets {
@@ -54,7 +44,7 @@ export class Journal {
   resumptions = 0;
   isStrict = false;
   initial: Packed | undefined;
-  /** `Origin.attempt` of the last run, if this one is its retry. */
+  /** `Cause.attempt` of the last run, if this one is its retry. */
   endedAttempt: number | undefined;
   /** True once the replicas have it, or will. */
   isStored = false;
@@ -78,20 +68,25 @@ export class Journal {
   constructor(
     readonly coordinator: Coordinator,
     readonly activation: Activation,
-    readonly outer: OuterCall,
+    readonly outer: Invocation,
     readonly tickets: Tickets,
   ) {
     const { origin, source, generation = 0, call } = outer;
     const from = coordinator.env.now();
     const until = from + coordinator.type.limits.rememberFor;
-    this.origin = source.kind === 'key' ? { ...origin, keyUse: { from, until } } : origin;
+    this.origin = source.kind === 'key' && origin.kind === 'keyed' ? { ...origin, keyUse: { from, until } } : origin;
     this.generation = generation;
     this.bytes = sizeOf(call);
   }
 
   /** True if a retry after a throw has to continue the earlier run (rule I8). */
   get retriesStrictly(): boolean {
-    return this.isStrict || this.origin.isStrict === true || this.coordinator.type.limits.retries === 'strict';
+    const { origin } = this;
+    return (
+      this.isStrict ||
+      (origin.kind === 'inner' && origin.isStrict === true) ||
+      this.coordinator.type.limits.retries === 'strict'
+    );
   }
 
   /** The titles of the entries that have had effects, or may have. */
@@ -100,9 +95,9 @@ export class Journal {
   }
 
   /** Takes on what earlier runs have left. All of it is written again, since a failed journal may expire meanwhile. */
-  load({ head, entries, failure, hasOutlived = false }: JournalRecord, { keyUse, attempt }: Origin): void {
+  load({ head, entries, failure, hasOutlived = false }: JournalRecord, { keyUse, attempt }: Cause): void {
     if (failure && failure.next !== 'resume') this.endedAttempt = attempt;
-    this.origin = { ...this.origin, keyUse };
+    if (this.origin.kind === 'keyed' || this.origin.kind === 'inner') this.origin = { ...this.origin, keyUse };
     this.attempt = head.attempt;
     this.generation = head.generation;
     this.isStrict = head.isStrict;
@@ -181,7 +176,7 @@ export class Journal {
     if (!this.#head) {
       const { attempt, generation, resumptions, isStrict, initial } = this;
       const { call, source, beforeJournal } = this.outer;
-      const origin = pack(coordinator.env.codec, this.origin);
+      const origin = packOrigin(coordinator.env.codec, this.origin);
       this.#head = { call, origin, source, initial, attempt, generation, resumptions, isStrict };
       this.isStored = true;
       beforeJournal?.(activation);

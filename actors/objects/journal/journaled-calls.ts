@@ -6,22 +6,22 @@
  * has made them. After `seal` the journal does not change.
  */
 import { once } from 'node:events';
-import { pack } from '../../common/packing.js';
-import { type Answer, errorAnswer, errorIn, resultAnswer, unwrap } from '../model/answer.js';
-import { assert } from '../model/assert.js';
-import { Releases } from './releases.js';
 import { isDeparture } from '../client/shard-client.js';
 import type { Reply } from '../client/wire.js';
+import { type Answer, errorAnswer, errorIn, resultAnswer, unwrap } from '../model/answer.js';
+import { assert } from '../model/assert.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed, failedAfter, listed } from '../model/errors.js';
-import { addressOf } from '../model/origin.js';
-import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
+import { addressOf, causeOf, isOfLetter, packOrigin } from '../model/origin.js';
+import { type Entry, isEffective, type Straggler, type Subject } from '../replica/records/journals.js';
+import type { InnerCall, InnerCalls, InnerStep } from '../run/inner-calls.js';
+import type { Run } from '../run/run.js';
 import { AnswerOrder } from './answer-order.js';
 import type { Journal } from './journal.js';
 import { Lanes, within } from './lanes.js';
 import type { Plan } from './plan.js';
-import { type Entry, isEffective, type Straggler, type Subject } from '../replica/records/journals.js';
 import { originOf } from './recovery.js';
+import { Releases } from './releases.js';
 import { ReplayClock } from './replay-clock.js';
 import { endStraggler } from './stragglers.js';
 import { WriteGate } from './write-gate.js';
@@ -56,6 +56,7 @@ export class JournaledCalls implements InnerCalls {
   #burstAt: number | undefined;
   #unanswered = 0;
   #isSealed = false;
+  #closing: Promise<void> | undefined;
   #endClosing: (() => void) | undefined;
 
   constructor(
@@ -72,11 +73,15 @@ export class JournaledCalls implements InnerCalls {
     if (journal.isStored) this.#holdLateCalls();
   }
 
+  get closing(): Promise<void> | undefined {
+    return this.#closing;
+  }
+
   call(call: InnerCall): Promise<unknown> {
-    const { client, key, address, method, digest, origin } = call;
+    const { client, key, address, method, origin } = call;
     const place = { kind: client.env === this.journal.coordinator.env ? client.type.name : undefined, key };
     const title = `${client.type.title(key)}.${method}`;
-    const subject: Subject = { type: 'call', title, address, method, digest, place };
+    const subject: Subject = { type: 'call', title, address, method, digest: origin.digest, place };
     const entry = this.#enter(subject, origin.user?.id);
     return this.#answer(entry, client.type, () => this.#call(entry, call), call);
   }
@@ -134,7 +139,7 @@ export class JournaledCalls implements InnerCalls {
     this.#order.abandon();
     this.#reads.clear();
     // the retry of a letter comes at once, and would run a step beside its first run
-    const steps = this.run.hasFailed && this.run.origin.root ? this.#steps.all() : undefined;
+    const steps = this.run.hasFailed && isOfLetter(this.run.origin) ? this.#steps.all() : undefined;
     const calls = this.#held.all();
     if (!this.#mayGoOn || (!steps && !calls)) return undefined;
     return within(this.journal.coordinator.env, this.run.timeLimit.left, Promise.all([steps, calls]));
@@ -151,13 +156,13 @@ export class JournaledCalls implements InnerCalls {
   /** Call it when the end of the run is confirmed, or never will be. */
   closed(isSafe: boolean): void {
     if (!isSafe) this.run.replace();
-    this.run.closing = undefined;
+    this.#closing = undefined;
     this.#endClosing?.();
   }
 
   /** What a method leaves behind must not call before its end is safe, or the next run would do the same again. */
   #holdLateCalls(): void {
-    this.run.closing ??= new Promise((resolve) => {
+    this.#closing ??= new Promise((resolve) => {
       this.#endClosing = resolve;
     });
   }
@@ -251,9 +256,9 @@ export class JournaledCalls implements InnerCalls {
     const { coordinator, activation } = journal;
     if (this.#mayGoOn) this.#checkRoom();
     if (!this.#mayGoOn) throw run.refusal();
-    assert(!mayWrite || run.origin.mode === undefined, 'a probe makes only probes');
+    assert(!mayWrite || run.mode === undefined, 'a probe makes only probes');
     if (mayWrite) journal.update(entry, { verdict: 'open', sentIn: journal.attempt });
-    if (activation.stored === undefined) journal.initial = run.before;
+    if (activation.stored === undefined) journal.initial = run.copy.before;
     journal.stage();
     this.#holdLateCalls();
     if (await coordinator.confirmed()) return;
@@ -271,7 +276,7 @@ export class JournaledCalls implements InnerCalls {
     } else if (
       !journal.isStored &&
       journal.outer.source.kind === 'key' &&
-      runtime.quota.isSpentFor(run.origin.owner ?? '', journal.coordinator.rows)
+      runtime.quota.isSpentFor(causeOf(run.origin).owner ?? '', journal.coordinator.rows)
     ) {
       const remedy = 'try again later, lower rememberFor, or raise rememberBytesMax and --max-old-space-size';
       const why = `${type.title(run.key)} is busy: its process keeps the journals of too many failed calls; ${remedy}`;
@@ -291,7 +296,7 @@ export class JournaledCalls implements InnerCalls {
   }
 
   #admits(entry: Entry): boolean {
-    return this.run.origin.mode === undefined && this.gate.admits(entry);
+    return this.run.mode === undefined && this.gate.admits(entry);
   }
 
   /** Resolves with the answer of a call that only reads or is refused, and with undefined when it may write. */
@@ -305,7 +310,7 @@ export class JournaledCalls implements InnerCalls {
       if (entry.verdict !== 'held') return delivery;
       journal.update(entry, { verdict });
     }
-    if (run.origin.mode) run.hold();
+    if (run.mode) run.hold();
     else if (await gate.pass(entry)) return undefined;
     if (!run.isOpen) throw run.refusal();
     const rivals = [...gate.leftovers].filter(({ title }) => title === entry.title);
@@ -334,7 +339,7 @@ export class JournaledCalls implements InnerCalls {
     const { id, ticket, place = { kind: undefined, key } } = entry;
     const isFirst = inner.origin.isFirst && this.#fresh.has(entry);
     const mode = mayWrite ? undefined : 'probe';
-    const origin = pack(client.env.codec, { ...inner.origin, ...originOf(journal, entry), isFirst, mode });
+    const origin = packOrigin(client.env.codec, { ...inner.origin, ...originOf(journal, entry), isFirst, mode });
     const committed = this.#commit(entry, mayWrite);
     if (mayWrite && this.#mayGoOn)
       this.#underWay.set(entry, { id, ticket, journal: run.origin.id, place, call, origin });

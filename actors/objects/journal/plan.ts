@@ -6,7 +6,7 @@
  * caused it, so it stands.
  */
 import { isError } from '../model/answer.js';
-import { type Entry, isEffective } from '../replica/records/journals.js';
+import { type Entry, isEffective, lastMadeAt } from '../replica/records/journals.js';
 
 /** Something that has happened in the earlier run: the method has made a call, or has got its answer. */
 export interface Cue {
@@ -43,13 +43,6 @@ function groupsBy(entries: readonly Entry[], keyOf: (entry: Entry) => string): E
     groups.set(keyOf(entry), group);
   }
   return [...groups.values()];
-}
-
-/** The time at which the last of these entries was made, for each object. */
-function lastMadeAt(entries: readonly Entry[]): Map<string, number> {
-  const times = new Map<string, number>();
-  for (const { address, madeAt } of entries) times.set(address, Math.max(madeAt, times.get(address) ?? 0));
-  return times;
 }
 
 /** Plans a run of this attempt. The outcomes of the entries are known as far as they can be. */
@@ -95,16 +88,6 @@ export function retriedAmong(entries: readonly Entry[]): Entry[] {
         answer !== undefined && (answeredAt < lastAt || madeAt < (lastEqualAt.get(digest) ?? 0)),
     );
   });
-}
-
-/** The effects that the method cannot have undone: it has neither had their answers, nor called their objects afterwards. */
-export function unseenAmong(entries: readonly Entry[], attempt: number): Entry[] {
-  const isSeen = (entry: Entry): boolean => entry.attempt === attempt && entry.answeredAt !== undefined;
-  const lastSeenAt = lastMadeAt(entries.filter((entry) => entry.type === 'call' && isSeen(entry) && !entry.isLocal));
-  const isFollowed = ({ address, madeAt }: Entry): boolean => madeAt < (lastSeenAt.get(address) ?? 0);
-  // an error says nothing of what has taken effect behind it
-  const isKnown = (entry: Entry): boolean => isSeen(entry) && entry.verdict === 'done' && !entry.isLocal;
-  return entries.filter((entry) => isEffective(entry) && !isKnown(entry) && !isFollowed(entry));
 }
 
 /**

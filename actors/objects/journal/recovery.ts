@@ -4,24 +4,27 @@
  * Invariant: afterwards no call of an earlier run can take effect unnoticed. Each has an outcome, is fenced, or is still
  * `open` and so counts as an effect.
  */
-import { pack } from '../../common/packing.js';
 import type { ShardClient } from '../client/shard-client.js';
 import type { Reply } from '../client/wire.js';
 import { CallFailed, listed } from '../model/errors.js';
-import type { Origin } from '../model/origin.js';
+import { causeOf, type InnerOrigin, isOfLetter, packOrigin } from '../model/origin.js';
+import { type Entry, type Failure, isEffective, unseenAmong } from '../replica/records/journals.js';
 import type { Journal } from './journal.js';
 import { within } from './lanes.js';
-import { cancelledAmong, type Plan, planFor, retriedAmong, unseenAmong } from './plan.js';
-import { type Entry, type Failure, isEffective } from '../replica/records/journals.js';
+import { cancelledAmong, type Plan, planFor, retriedAmong } from './plan.js';
 
 /** What a journal adds to the origin of an entry's call. */
-export function originOf(journal: Journal, { id, ticket, place }: Entry): Pick<Origin, 'id'> & Partial<Origin> {
+export function originOf(
+  journal: Journal,
+  { id, ticket, place }: Entry,
+): Pick<InnerOrigin, 'id' | 'ticket' | 'dependents' | 'keyUse' | 'isStrict'> {
   const { origin, coordinator, activation, outer } = journal;
   const own = { ref: coordinator.refOf(activation.key), id: origin.id };
   // a letter outlasts its journal; and a ref cannot travel to another domain
-  const isCovered = (outer.source.kind === 'letter' && origin.root !== undefined) || place?.kind === undefined;
-  const dependents = isCovered ? undefined : [...(origin.dependents ?? []), own];
-  return { id, ticket, dependents, keyUse: origin.keyUse, isStrict: journal.retriesStrictly };
+  const isCovered = (outer.source.kind === 'letter' && isOfLetter(origin)) || place?.kind === undefined;
+  const above = origin.kind === 'inner' ? origin.dependents : undefined;
+  const dependents = isCovered ? undefined : [...(above ?? []), own];
+  return { id, ticket, dependents, keyUse: causeOf(origin).keyUse, isStrict: journal.retriesStrictly };
 }
 
 /** Resolves with the plan for the next run. `title` names the method. Never rejects. */
@@ -71,8 +74,10 @@ async function settle(journal: Journal): Promise<void> {
 }
 
 function fence(journal: Journal, entry: Entry, client: ShardClient): Promise<Reply | CallFailed> {
-  const { keep, attempt, root, isRepetition } = journal.origin;
-  const origin: Origin = {
+  const { keep } = journal.origin;
+  const { attempt, root, isRepetition } = causeOf(journal.origin);
+  const origin: InnerOrigin = {
+    kind: 'inner',
     ...originOf(journal, entry),
     keep: keep + journal.coordinator.type.limits.timeLimit + 2 * client.type.limits.timeout,
     digest: entry.digest,
@@ -83,7 +88,7 @@ function fence(journal: Journal, entry: Entry, client: ShardClient): Promise<Rep
     chain: [],
     mode: 'fence',
   };
-  return client.request({ key: entry.place?.key ?? '', call: '', origin: pack(client.env.codec, origin) });
+  return client.request({ key: entry.place?.key ?? '', call: '', origin: packOrigin(client.env.codec, origin) });
 }
 
 /** Lets the next run make these entries anew, under new ids. */

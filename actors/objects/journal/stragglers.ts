@@ -2,9 +2,9 @@
  * Inner calls that their method has not awaited, such as the loser of a race. The shard keeps each until it has an
  * outcome, so that no crash loses it. Its ticket keeps it from running twice.
  */
-import { errorIn } from '../model/answer.js';
 import { isDeparture } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
+import { errorIn } from '../model/answer.js';
 import { CallFailed } from '../model/errors.js';
 import type { Straggler } from '../replica/records/journals.js';
 

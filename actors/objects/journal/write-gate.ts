@@ -4,8 +4,8 @@
  * A debt holds back every write. A leftover of a lenient retry only holds back a new call of the same object and method,
  * which may be the same call with other arguments.
  */
-import type { Plan } from './plan.js';
 import type { Entry } from '../replica/records/journals.js';
+import type { Plan } from './plan.js';
 import type { Clock } from './replay-clock.js';
 
 /** The gate of one run. */

@@ -1,7 +1,7 @@
 /** `collection`, and the check of a definition's collections. */
 import { checkFunction, checkOptions, invalid } from '../../common/checks.js';
-import { checkDefaults } from './defaults.js';
 import type { CollectionDefinition, RowKey } from './collection-types.js';
+import { checkDefaults } from './defaults.js';
 
 /**
  * Declares ordered rows that each object of a kind has beside its state. A commit ships only those that have changed.

@@ -2,18 +2,17 @@
 import { type Environment, InvalidOption, NotEncodable } from '../../api/index.js';
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../../common/checks.js';
 import type { Inferred } from '../../common/inferring.js';
-import { pack, type Packed, unpack } from '../../common/packing.js';
-import { checkDefaults, withDefaults } from './defaults.js';
 import { checkFormerly, MethodNames } from '../../common/method-names.js';
-import { tryUpgrade, type Upgrade, isFailedUpgrade } from './upgrading.js';
+import { pack, type Packed, unpack } from '../../common/packing.js';
 import { checkCollections } from './collection.js';
+import { checkDefaults, withDefaults } from './defaults.js';
 import { checkErrors, ErrorCodec } from './error-codec.js';
 import { CallFailed } from './errors.js';
-import { offerOf } from '../indexes/in-force.js';
-import { checkIndexes, IndexFunctions } from './index-functions.js';
+import { checkIndexes, IndexFunctions, offerOf } from './index-functions.js';
 import type { IndexDefinition } from './index-types.js';
 import type { EarlyThis, Fitting, LateThis, Method } from './inference.js';
 import type { ObjectContext, ObjectDefinition, ObjectProps, WithDefaults } from './types.js';
+import { isFailedUpgrade, tryUpgrade, type Upgrade } from './upgrading.js';
 
 /** A definition without its user's types. */
 export type Code = ObjectDefinition<unknown, object, unknown>;

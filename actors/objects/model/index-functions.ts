@@ -5,12 +5,12 @@ import { checkCount, checkOptions, invalid } from '../../common/checks.js';
 import type { Packed } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
 import { defaultsNamedIn } from './defaults.js';
-import { isFailedUpgrade } from './upgrading.js';
-import { encodeKey } from './row-keys.js';
-import { digestOf } from './origin.js';
-import type { ObjectDefinition } from './types.js';
-import { failedTag, positionsIn, separator } from '../replica/index-entries.js';
 import type { IndexDefinition, IndexFunction } from './index-types.js';
+import { failedTag, positionsIn, separator } from './listing.js';
+import { digestOf } from './origin.js';
+import { encodeKey } from './row-keys.js';
+import type { ObjectDefinition } from './types.js';
+import { isFailedUpgrade } from './upgrading.js';
 
 const indexesMax = 32;
 /** Ends the stamp of a unique index. */
@@ -158,4 +158,17 @@ export class IndexFunctions {
   #listing(positionOf: (index: IndexCode) => string | undefined): string {
     return this.indexes.map(positionOf).filter(Boolean).join(separator);
   }
+}
+
+/** A unique index and a plain one of its name come and go by themselves, and so do those of each version. */
+export function topicOf(version: number, name: string, stamp: string): string {
+  return `${version} ${name} ${stamp.endsWith(uniqueTag) ? 'unique' : 'plain'}`;
+}
+
+/** See `ShardLayer.offer`. */
+export function offerOf(schemas: ReadonlyMap<number, IndexFunctions>): ReadonlyMap<string, string> {
+  const offer = new Map<string, string>();
+  for (const [version, { indexes }] of schemas)
+    for (const { name, stamp } of indexes) offer.set(topicOf(version, name, stamp), stamp);
+  return offer;
 }

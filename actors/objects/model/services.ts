@@ -2,8 +2,8 @@
 import type { Ref } from 'nact';
 import { environment, InvalidOption } from '../../api/index.js';
 import { checkName, invalid } from '../../common/checks.js';
-import type { Service } from './types.js';
 import { directoryOf } from './directory.js';
+import type { Service } from './types.js';
 
 /**
  * Names something that methods get by `ctx.use`, such as a payment provider or a `jobs` queue. Throws `InvalidOption`.

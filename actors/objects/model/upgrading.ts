@@ -2,8 +2,8 @@
 import { types } from 'node:util';
 import type { Packed } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
-import { CallFailed } from './errors.js';
 import { upgradeErrors } from '../../common/upgrade-errors.js';
+import { CallFailed } from './errors.js';
 
 const failures = new WeakSet<CallFailed>();
 const failuresByCause = new WeakMap<Error, CallFailed>();

@@ -1,23 +1,23 @@
 /** What every replica of a shard does with its messages and commits. It is deterministic, and no user's code runs here. */
 import { type Codec, sendTo } from '../../api/index.js';
-import type { KeyedContext } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
+import type { KeyedContext } from '../../sharding/index.js';
 import { assertNever } from '../model/assert.js';
-import { applyAtomic } from './locks.js';
-import { moveBackReference } from './rows/back-references.js';
-import { applyIndexing } from './index-entries.js';
 import { partsOf } from '../model/origin.js';
 import { expireClients, noteSerial } from './client-records.js';
-import { addReceipt, expireReceipts, putReceipt } from './receipts.js';
-import { MemoryRows } from './rows/memory.js';
-import type { Rows } from './rows/rows.js';
+import { inCopy } from './copies.js';
 import { keepEvent } from './events.js';
+import { applyIndexing } from './index-entries.js';
 import { applyErasing, endDraft, removeItems, writeItems } from './items.js';
 import { applyToJournals, dropFailedJournal, expireJournals, hasJournal } from './journals.js';
+import { applyAtomic } from './locks.js';
 import { discardFailed, endLetter, failLetter, hasLetter, removeTimers, retryFailed, setTimer } from './mailboxes.js';
 import { applyAll } from './outliving.js';
+import { addReceipt, expireReceipts, putReceipt } from './receipts.js';
 import type { Control, Effect, EffectOf, Shared } from './records/shard.js';
-import { inCopy } from './copies.js';
+import { moveBackReference } from './rows/back-references.js';
+import { MemoryRows } from './rows/memory.js';
+import type { Rows } from './rows/rows.js';
 
 /** The rows for a caller without a running system. */
 function rowsIn({ shared }: KeyedContext): Rows {

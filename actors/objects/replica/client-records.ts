@@ -5,10 +5,10 @@
  * Invariant: a record outlasts the time of each receipt that it has dropped, and never opens a call again.
  */
 import { assert } from '../model/assert.js';
-import type { Rows } from './rows/rows.js';
-import type { ClientRecord, SerialEffect } from './records/receipts.js';
-import { isClosed, merged, type ClosedCalls, type Serial } from '../model/serial.js';
+import { type ClosedCalls, isClosed, merged, type Serial } from '../model/serial.js';
 import { charge, dropReceipt } from './receipts.js';
+import type { ClientRecord, SerialEffect } from './records/receipts.js';
+import type { Rows } from './rows/rows.js';
 
 /** What a record and each call in it count, beside their user's id. */
 const weights = { record: 500, held: 150 };

@@ -1,10 +1,10 @@
 /** Effects as commits and logs hold them. Those that release 0.4.0 knows and frequent ones are tuples; others stay records. */
 import type { Codec } from '../../api/index.js';
-import type { FullTerm } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
+import type { FullTerm } from '../../sharding/index.js';
 import type { Answer } from '../model/answer.js';
 import { assertNever } from '../model/assert.js';
-import type { Dependent, Origin } from '../model/origin.js';
+import type { Dependent, InnerOrigin } from '../model/origin.js';
 import type { Receipt } from './records/receipts.js';
 import type { BoxName, Effect, EffectOf, Memo, Slot } from './records/shard.js';
 
@@ -117,7 +117,7 @@ export function decodeEffect(form: Commit[number]): Effect {
 }
 
 /** The field `root` of a call's memo: the ref and the id of each dependent, in one flat list. */
-export function packDependents(codec: Codec, { root, dependents = [] }: Origin): Packed | undefined {
+export function packDependents(codec: Codec, { root, dependents = [] }: InnerOrigin): Packed | undefined {
   const flat = [...(root ?? []), ...dependents.flatMap(({ ref, id }) => [ref, id])];
   return flat.length > 0 ? pack(codec, flat) : undefined;
 }

@@ -3,8 +3,8 @@
  * from the backup, which waits during the hold.
  */
 import type { KeyedContext } from '../../sharding/index.js';
-import type { Rows } from './rows/rows.js';
 import type { Effect } from './records/shard.js';
+import type { Rows } from './rows/rows.js';
 
 /** See `ShardLayer.commit`. */
 type CommitContext = KeyedContext & { readonly copyMark?: string; holdEffects(sends: number, stamps: number): void };

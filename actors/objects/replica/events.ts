@@ -7,10 +7,10 @@
 import type { Codec } from '../../api/index.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { must } from '../model/assert.js';
+import type { KeptEvent } from './records/shard.js';
 import { areas } from './rows/areas.js';
 import { tagOf } from './rows/back-references.js';
 import type { Rows } from './rows/rows.js';
-import type { KeptEvent } from './records/shard.js';
 
 /** A shard keeps about so many bytes of events. */
 export const eventBytesMax = 256 * 1024;

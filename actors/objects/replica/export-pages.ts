@@ -1,13 +1,13 @@
 /** Reads the committed objects of one shard in pages, from a replica or a backup. It keeps nothing between two pages. */
+import type { Codec } from '../../api/index.js';
 import { checkCount } from '../../common/checks.js';
 import type { ObjectPage, ObjectRecord, PageQuery, RowRecord, TimerRecord } from '../../common/object-records.js';
 import { bytesOf, type Packed, sizeOf } from '../../common/packing.js';
-import type { Codec } from '../../api/index.js';
 import { decodeKeys } from '../model/row-keys.js';
-import { ObjectItems } from './rows/object-items.js';
-import { type Letter, type Slot, weightOf } from './records/shard.js';
-import type { Rows } from './rows/rows.js';
 import { dueAt, sendsOf, timersOf } from './paused-letters.js';
+import { type Letter, type Slot, weightOf } from './records/shard.js';
+import { ObjectItems } from './rows/object-items.js';
+import type { Rows } from './rows/rows.js';
 
 const pageMax = { objects: 1000, bytes: 1024 * 1024 };
 /** So many objects are fetched together, once the earlier ones have proved small. */

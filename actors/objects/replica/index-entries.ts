@@ -3,16 +3,10 @@
  *
  * Invariant: an object's *listing* names exactly its entries. So they go without the code that has made them.
  */
-import { areas } from './rows/areas.js';
+import { entryAt, positionsIn } from '../model/listing.js';
 import type { EffectOf } from './records/shard.js';
+import { areas } from './rows/areas.js';
 import type { Rows } from './rows/rows.js';
-
-/** Parts the *positions* in a listing. Each is an index's encoded name and an encoded key, which never hold this. */
-export const separator = '\0;';
-/** Stands before the name in a position if the function has failed. No key follows. */
-export const failedTag = '!';
-/** After a position, it comes behind the entries of all objects there. */
-export const behindObjects = ';';
 
 /** By name: the stamp of the code that writes an index. */
 export type Stamps = readonly (readonly [name: string, stamp: string])[];
@@ -30,21 +24,6 @@ export interface Catalog {
   readonly bound?: readonly string[] | undefined;
   /** True while a unique index may have duplicates. */
   readonly isInDoubt?: boolean | undefined;
-}
-
-/** The positions in a listing. */
-export function positionsIn(listing: string): string[] {
-  return listing === '' ? [] : listing.split(separator);
-}
-
-/** The position or the mark that a listing has for an index. */
-export function positionIn({ start }: { readonly start: string }, listing: string): string | undefined {
-  return positionsIn(listing).find((position) => position.startsWith(start) || position === failedTag + start);
-}
-
-/** An object's entry at a position. Its row holds the length of the object's key. */
-export function entryAt(position: string, key: string): string {
-  return `${position}:${key}`;
 }
 
 /** The listing of an object, as the replica has it. */

@@ -5,12 +5,12 @@
 import type { Codec } from '../../api/index.js';
 import { sizeOf } from '../../common/packing.js';
 import { assertNever } from '../model/assert.js';
-import { areas, headOf, homeAt, under } from './rows/areas.js';
-import { tagOf } from './rows/back-references.js';
-import type { Rows, Span } from './rows/rows.js';
 import { eraseEvents, withholdEvents } from './events.js';
 import type { EffectOf, ErasingEffect } from './records/shard.js';
 import { eraseAnswers, eraseMemo, eraseOldLetters, followLead, forgetOthers } from './results.js';
+import { areas, headOf, homeAt, under } from './rows/areas.js';
+import { tagOf } from './rows/back-references.js';
+import type { Rows, Span } from './rows/rows.js';
 
 /** A step ends after so many rows or bytes. Logs are replayed by these numbers. */
 const step = { rows: 500, bytes: 1024 * 1024 };

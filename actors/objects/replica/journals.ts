@@ -6,11 +6,11 @@
 import type { Codec } from '../../api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import { assertNever, must } from '../model/assert.js';
-import { moveBackReference } from './rows/back-references.js';
-import { isWithheld, withholdEntry } from './withheld.js';
 import type { JournalEffect, JournalRecord, JournalRow } from './records/journals.js';
-import type { Rows } from './rows/rows.js';
 import type { EffectOf } from './records/shard.js';
+import { moveBackReference } from './rows/back-references.js';
+import type { Rows } from './rows/rows.js';
+import { isWithheld, withholdEntry } from './withheld.js';
 
 /** Applies one part of a commit. */
 export function applyToJournals(codec: Codec, rows: Rows, effect: JournalEffect, ctx: KeyedContext): void {

@@ -1,7 +1,7 @@
 /** A replica's part in transactions. It only keeps intents: their coordinator commits the effects when they count. */
 import { assertNever } from '../model/assert.js';
-import type { Rows } from './rows/rows.js';
 import type { AtomicEffect, Effect, Intent } from './records/shard.js';
+import type { Rows } from './rows/rows.js';
 
 /** Applies one part of a commit. */
 export function applyAtomic({ locks, decisions }: Rows, effect: AtomicEffect, key: string): void {

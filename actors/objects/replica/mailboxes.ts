@@ -4,10 +4,10 @@
  * Invariant: a letter that ends takes its journal along.
  */
 import type { KeyedContext } from '../../sharding/index.js';
-import { isDead, moveBackReference } from './rows/back-references.js';
-import type { Rows } from './rows/rows.js';
 import { deleteJournal } from './journals.js';
 import type { BoxName, EffectOf, FailedLetter, Letter, LetterEffect, Slot } from './records/shard.js';
+import { isDead, moveBackReference } from './rows/back-references.js';
+import type { Rows } from './rows/rows.js';
 
 function dropJournal(rows: Rows, letter: Letter | undefined): void {
   if (letter?.journal !== undefined) deleteJournal(rows, letter.journal);

@@ -2,9 +2,9 @@
 import type { Codec } from '../../api/index.js';
 import type { Packed } from '../../common/packing.js';
 import type { KeyedContext, ShardLayer } from '../../sharding/index.js';
-import type { RowStore } from './rows/rows.js';
 import { commit, receive } from './apply.js';
 import { type Commit, decodeEffect } from './codec.js';
+import type { RowStore } from './rows/rows.js';
 import { layerStoreOf } from './store.js';
 
 /** A layer that never coordinates, with the function of its keyed actors. */

@@ -8,12 +8,12 @@
 import type { Codec } from '../../api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import { isError } from '../model/answer.js';
-import { areas } from './rows/areas.js';
-import { asQuestion, isDead } from './rows/back-references.js';
-import { isWithheld, putJournalBack } from './withheld.js';
-import type { Rows } from './rows/rows.js';
 import type { Effect } from './records/shard.js';
 import { eraseCall } from './results.js';
+import { areas } from './rows/areas.js';
+import { asQuestion, isDead } from './rows/back-references.js';
+import type { Rows } from './rows/rows.js';
+import { isWithheld, putJournalBack } from './withheld.js';
 
 /** The ids of the calls in a commit that have outlived their object. Most commits have none. */
 type Outliving = Set<string> | undefined;

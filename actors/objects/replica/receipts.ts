@@ -2,11 +2,11 @@
 import { sizeOf } from '../../common/packing.js';
 import { dataIn } from '../model/answer.js';
 import { assert } from '../model/assert.js';
+import type { Receipt } from './records/receipts.js';
 import { areas } from './rows/areas.js';
 import { moveBackReference } from './rows/back-references.js';
-import { wholeReceipt, withholdReceipt } from './withheld.js';
 import type { Rows } from './rows/rows.js';
-import type { Receipt } from './records/receipts.js';
+import { wholeReceipt, withholdReceipt } from './withheld.js';
 
 /** The receipts of calls that have not committed are in an account of their own, whose name has this prefix. */
 export const uncommittedPrefix = '\0';

@@ -5,14 +5,14 @@
  */
 import type { Codec } from '../../api/index.js';
 import { erasedAnswer, hasContents } from '../model/answer.js';
+import { discardFailed } from './mailboxes.js';
+import { bytesOf } from './receipts.js';
+import type { JournalRow } from './records/journals.js';
+import { type EffectOf, type Slot, weightOf } from './records/shard.js';
 import { areas } from './rows/areas.js';
 import { asQuestion, moveBackReference, targetOf } from './rows/back-references.js';
-import { isWithheld, withholdJournal, withholdReceipt } from './withheld.js';
-import type { JournalRow } from './records/journals.js';
-import { bytesOf } from './receipts.js';
 import type { Rows } from './rows/rows.js';
-import { discardFailed } from './mailboxes.js';
-import { type EffectOf, type Slot, weightOf } from './records/shard.js';
+import { isWithheld, withholdJournal, withholdReceipt } from './withheld.js';
 
 /** Erases the row of a lead that has been deleted, and returns about its size. A trial goes on without the row. */
 export function followLead(codec: Codec, rows: Rows, lead: string, value: string): number {

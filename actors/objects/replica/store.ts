@@ -1,12 +1,12 @@
 /** Lets a shard wait for rows that are not in memory: before it applies a message, and when somebody reads a state. */
 import type { Codec } from '../../api/index.js';
-import type { KeyedContext, LayerStore } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
-import type { Later, Rows, RowStore, States } from './rows/rows.js';
-import { isStored } from './stored/data.js';
+import type { KeyedContext, LayerStore } from '../../sharding/index.js';
 import { commit, receive } from './apply.js';
 import { type Commit, decodeEffect } from './codec.js';
 import type { Effect } from './records/shard.js';
+import type { Later, Rows, RowStore, States } from './rows/rows.js';
+import { isStored } from './stored/data.js';
 
 /** These effects read no stored row, and change none that another reads. Most commits have no others. */
 const blindKinds = new Set<unknown>([

@@ -1,12 +1,12 @@
 /** What a replica gives to those who read rows without a method: watchers and operators. */
 import { unpack } from '../../common/packing.js';
 import type { ObjectType } from '../model/definition.js';
-import type { Effect } from './records/shard.js';
-import type { Later, Rows } from './rows/rows.js';
 import { decodeKeys } from '../model/row-keys.js';
+import type { Effect } from './records/shard.js';
 import { ObjectItems } from './rows/object-items.js';
 import { type Page, pageOf, type Query, queryOf } from './rows/queries.js';
 import { definitionOf } from './rows/row-codec.js';
+import type { Later, Rows } from './rows/rows.js';
 
 /** A page as the replica has applied it. Undefined if it is empty. */
 export function pageIn(type: ObjectType, rows: Rows, key: string, query: Query): Later<Page | undefined> {

@@ -7,12 +7,11 @@
 import type { Codec } from '../../api/index.js';
 import { pack, sizeOf, unpack } from '../../common/packing.js';
 import { dataIn, erasedAnswer, isError } from '../model/answer.js';
-import { areas } from './rows/areas.js';
-import { unseenAmong } from '../journal/plan.js';
-import type { Entry, JournalRecord, JournalRow } from './records/journals.js';
+import { type Entry, type JournalRecord, type JournalRow, unseenAmong } from './records/journals.js';
 import type { Receipt } from './records/receipts.js';
-import type { Rows } from './rows/rows.js';
+import { areas } from './rows/areas.js';
 import { moveBackReference, tagOf } from './rows/back-references.js';
+import type { Rows } from './rows/rows.js';
 
 /** Returns the mark to put in the receipt's place. It needs no load. */
 export function withholdReceipt(

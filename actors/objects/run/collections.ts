@@ -3,12 +3,11 @@
  * changes those meanwhile, so reads need no journal.
  */
 import { InvalidOption } from '../../api/index.js';
+import type { Collection, RowRange } from '../model/collection-types.js';
+import type { Write } from '../replica/records/shard.js';
 import type { ObjectItems } from '../replica/rows/object-items.js';
 import { overlaid, pageOf, type Query, queryOf } from '../replica/rows/queries.js';
 import { RowCodec } from '../replica/rows/row-codec.js';
-import type { Collection, RowRange } from '../model/collection-types.js';
-import type { Write } from '../replica/records/shard.js';
-import { SortedPages } from '../replica/rows/sorted-pages.js';
 import { type Run, scopes } from './run.js';
 
 /** A list may take so many bytes. */
@@ -47,17 +46,16 @@ export class RunCollections {
   }
 
   #write(write: Write): void {
-    if (this.run.isRemoved && write[1] !== null) {
+    if (this.run.copy.isRemoved && write[1] !== null) {
       const remedy = 'delete the old rows instead, or set the new ones in a later call';
       throw new InvalidOption(`${this.run.title} sets a row after ctx.remove(), which would lose it: ${remedy}`);
     }
-    this.run.writes ??= new SortedPages();
-    this.run.writes.put(write[0], write);
+    this.run.copy.write(write);
   }
 
   async #get(codec: RowCodec, given: unknown): Promise<unknown> {
     const key = codec.storedKey(given);
-    const own = this.run.writes?.get(key);
+    const own = this.run.copy.writes?.get(key);
     const data = await this.#read((items) => (own ? (own[1] ?? undefined) : items.get(key)));
     return data === undefined ? undefined : codec.rowIn([key, data])[1];
   }
@@ -74,7 +72,7 @@ export class RunCollections {
   #writesIn(query: Query): (readonly [string, Write])[] {
     const found = [];
     let sets = 0;
-    for (const each of this.run.writes?.range(query) ?? []) {
+    for (const each of this.run.copy.writes?.range(query) ?? []) {
       if (sets === query.limit) break;
       found.push(each);
       if (each[1][1] !== null) sets += 1;
@@ -100,7 +98,7 @@ export class RunCollections {
       this.#rowsRead = 0;
     }
     if (!run.isOpen) throw run.refusal();
-    const items = run.ground.itemsOf(run.key);
+    const { items } = run.copy;
     const read = (): [Result] => [f(items)];
     const found = await runner.load(read, read);
     if (!found && run.isOpen) run.replace();

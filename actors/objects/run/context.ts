@@ -6,18 +6,18 @@
  */
 import { InvalidOption } from '../../api/index.js';
 import { checkName, checkOptions, invalid } from '../../common/checks.js';
+import { type Named, namesOf } from '../../common/method-names.js';
 import { pack, type Packed } from '../../common/packing.js';
 import { assert } from '../model/assert.js';
 import { checkDefinition } from '../model/directory.js';
-import { stopFor } from '../executor/dependencies.js';
 import { nameOf } from '../model/services.js';
-import { type Named, namesOf } from '../../common/method-names.js';
-import type { Control, Effect } from '../replica/records/shard.js';
 import type { ObjectContext } from '../model/types.js';
+import type { Control, Effect } from '../replica/records/shard.js';
 import { RunCollections } from './collections.js';
-import { type Run, type Target, whyFull } from './run.js';
+import type { Run } from './run.js';
 import { Steps } from './steps.js';
 import { streamingStep } from './streaming-step.js';
+import { type Target, whyFull } from './working-copy.js';
 
 type Context = ObjectContext<unknown, unknown>;
 
@@ -47,7 +47,7 @@ export async function promiseFor<Result>(run: Run, promise: Promise<Result>): Pr
   } catch (error) {
     throw run.guard(error);
   } finally {
-    run.activity += 1;
+    run.noteActivity();
   }
 }
 
@@ -60,7 +60,7 @@ export class RunContext implements Context {
 
   constructor(run: Run) {
     this.#run = run;
-    this.exists = run.ground.isStored(run.key);
+    this.exists = run.copy.wasStored;
   }
 
   get state(): unknown {
@@ -68,14 +68,14 @@ export class RunContext implements Context {
     if (run.phase === 'returned') this.#warnOfLateUse();
     const step = this.#steps?.acting;
     if (step) return step.state();
-    run.activity += 1;
-    return run.state;
+    run.noteActivity();
+    return run.copy.state;
   }
 
   set state(state: unknown) {
     this.#mayChange();
-    this.#run.activity += 1;
-    this.#run.state = state;
+    this.#run.noteActivity();
+    this.#run.copy.replaceState(state);
   }
 
   get collections(): Context['collections'] {
@@ -92,14 +92,7 @@ export class RunContext implements Context {
   }
 
   get id(): string {
-    const run = this.#run;
-    run.hasUsedId = true;
-    // a probe that wants its id is about to act outside; a throw stops that while no callback can be the one who asks
-    if (run.origin.mode && run.isOpen) {
-      run.hold();
-      if (!run.isAsync) throw run.refusal();
-    }
-    return run.origin.id;
+    return this.#run.useId();
   }
 
   get user(): Context['user'] {
@@ -176,7 +169,7 @@ export class RunContext implements Context {
 
   get remove(): Context['remove'] {
     return () => {
-      if (this.#mayChange()) this.#run.isRemoved = true;
+      if (this.#mayChange()) this.#run.copy.remove();
     };
   }
 
@@ -198,7 +191,7 @@ export class RunContext implements Context {
 
   get afresh(): Context['afresh'] {
     return (error) => {
-      if (this.#run.isOpen) this.#run.afresh = { error };
+      this.#run.markAfresh(error);
       return error;
     };
   }
@@ -208,14 +201,14 @@ export class RunContext implements Context {
     try {
       return find() as never;
     } catch (cause) {
-      throw stopFor(this.#run, { why: (cause as Error).message, isMended: () => succeeds(find) });
+      throw this.#run.abortFor({ why: (cause as Error).message, isProvided: () => succeeds(find) });
     }
   }
 
   /** What leads to an outside action rejects in a probe, and after the end. */
   #beforeAction<Result>(begin: () => Promise<Result>): Promise<Result> {
     const run = this.#run;
-    if (run.isOpen && run.origin.mode) run.hold();
+    if (run.isOpen && run.mode) run.hold();
     return promiseFor(run, run.isOpen ? begin() : Promise.reject(run.refusal()));
   }
 
@@ -239,8 +232,7 @@ export class RunContext implements Context {
     const source = `${run.runner.type.name}/${run.key}`;
     const trace = run.runner.traceOf?.(String(call[0]));
     this.#send(to, { $object: 'send', source, call, ...(trace && { trace }) } satisfies Control);
-    run.targets ??= [];
-    run.targets.push(to);
+    run.copy.addTarget(to);
   }
 
   #send(to: unknown, given: unknown): void {
@@ -254,6 +246,6 @@ export class RunContext implements Context {
 
   #stage(effect: Effect): void {
     assert(this.#run.isOpen, 'only an open run stages effects');
-    this.#run.effects.push(effect);
+    this.#run.copy.add(effect);
   }
 }

@@ -5,8 +5,8 @@
  * An *input* is a top-level field of the state. The input `null` is the names of the fields, or a state that has none.
  */
 import { isSame, pack, type Packed, unpack } from '../../common/packing.js';
-import type { Footprint } from '../replica/records/journals.js';
 import { digestOf } from '../model/origin.js';
+import type { Footprint } from '../replica/records/journals.js';
 import type { Run } from './run.js';
 
 type Input = string | null;
@@ -32,7 +32,7 @@ function packed({ runner }: Run, value: unknown): Packed {
 /** True if an action would now read what it has read in an earlier run. */
 export function hasSameInputs(run: Run, { inputs, revision = run.revision }: Footprint): boolean {
   if (revision !== run.revision) return false;
-  return [...inputs].every(([input, digest]) => digestOf(packed(run, valueOf(run.state, input)), 12) === digest);
+  return [...inputs].every(([input, digest]) => digestOf(packed(run, valueOf(run.copy.state, input)), 12) === digest);
 }
 
 /** Watches the state from a call of `ctx.step` on. The action gets a copy as of then, so that its changes are told from other branches'. */
@@ -47,7 +47,7 @@ export class StateWatch {
   revision: string | undefined;
 
   constructor(private readonly run: Run) {
-    this.#atStart = packed(run, run.state);
+    this.#atStart = packed(run, run.copy.state);
     this.#activity = run.activity;
   }
 
@@ -76,13 +76,13 @@ export class StateWatch {
   /** True if the method's own state has changed through a variable, while the rest of the method has shown no sign of life. */
   hasChangedOriginal(): boolean {
     const { run } = this;
-    return run.activity === this.#activity && !isSame(this.#atStart, packed(run, run.state));
+    return run.activity === this.#activity && !isSame(this.#atStart, packed(run, run.copy.state));
   }
 
   #copyOf(input: Input): unknown {
     const { run } = this;
     this.#snapshot ??=
-      this.#atStart === '' ? [run.state] : (unpack(run.runner.type.env.codec, this.#atStart) as unknown[]);
+      this.#atStart === '' ? [run.copy.state] : (unpack(run.runner.type.env.codec, this.#atStart) as unknown[]);
     const value = valueOf(this.#snapshot[0], input);
     this.#found.set(input, packed(run, value));
     return value;

@@ -2,7 +2,7 @@
 import type { Environment } from '../../api/index.js';
 
 /** The unique values that a run has yet to claim. */
-interface Claims {
+export interface Claims {
   readonly isDue: boolean;
   claim(): Promise<void>;
 }

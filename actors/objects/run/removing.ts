@@ -1,10 +1,10 @@
 /** Removes an object without running any of its code. A flag of the origin asks for that, so no message can. */
 import { InvalidOption } from '../../api/index.js';
 import { pack } from '../../common/packing.js';
-import { unwrap } from '../model/answer.js';
 import type { ShardClient } from '../client/shard-client.js';
-import { scopeOfCalls } from './stub.js';
+import { unwrap } from '../model/answer.js';
 import { CallFailed } from '../model/errors.js';
+import { scopeOfCalls } from './stub.js';
 
 /** Resolves with whether the object was stored. */
 export async function removeAt(client: ShardClient, key: string): Promise<boolean> {

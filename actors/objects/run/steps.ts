@@ -13,12 +13,13 @@ import { checkFunction, checkName } from '../../common/checks.js';
 import { summaryOf } from '../../common/thrown.js';
 import { type Answer, errorAnswer, resultAnswer } from '../model/answer.js';
 import { must } from '../model/assert.js';
-import type { Footprint } from '../replica/records/journals.js';
 import { digestOf } from '../model/origin.js';
-import { isStream } from './pump.js';
+import type { Footprint } from '../replica/records/journals.js';
 import { weightOf } from '../replica/records/shard.js';
 import { hasSameInputs, StateWatch } from './footprint.js';
-import { type Run, type Scope, scopes, type Step, type StepOutcome, type Trail } from './run.js';
+import type { StepOutcome } from './inner-calls.js';
+import { isStream } from './pump.js';
+import { type Run, type Scope, scopes, type Step, type Trail } from './run.js';
 
 const useResult = 'return a value from the step, and use it afterwards';
 
@@ -37,7 +38,7 @@ export class Steps {
   readonly #blank: Footprint;
 
   constructor(private readonly run: Run) {
-    const state = digestOf(must(run.before, 'a run with a step has begun'), 12) + run.revision;
+    const state = digestOf(must(run.copy.before, 'a run with a step has begun'), 12) + run.revision;
     this.#blank = { state, inputs: new Map() };
   }
 

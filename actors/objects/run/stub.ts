@@ -1,18 +1,27 @@
 /** What a method of a ref does. That depends on who calls it: ordinary code, a run, or code that has outlived its run. */
 import { InvalidOption, NotEncodable } from '../../api/index.js';
 import { pack, type Packed, sizeOf } from '../../common/packing.js';
+import { plainUser } from '../client/plain-user.js';
+import { ProgressReader } from '../client/progress-reader.js';
+import type { ShardClient } from '../client/shard-client.js';
+import type { Reply } from '../client/wire.js';
 import { errorIn, unwrap } from '../model/answer.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
-import { addressOf, digestOf, type Origin } from '../model/origin.js';
-import { ProgressReader } from '../client/progress-reader.js';
+import {
+  addressOf,
+  causeOf,
+  type Chain,
+  chainOf,
+  digestOf,
+  type InnerOrigin,
+  isOfLetter,
+  type OriginFields,
+} from '../model/origin.js';
 import { serialIn } from '../model/serial.js';
+import type { Caller } from '../model/types.js';
 import { promiseFor } from './context.js';
 import { type Run, type Scope, scopes } from './run.js';
-import type { Caller } from '../model/types.js';
-import { plainUser } from '../client/plain-user.js';
-import type { ShardClient } from '../client/shard-client.js';
-import type { Reply } from '../client/wire.js';
 
 /** A call as its caller has made it. */
 interface Call {
@@ -32,10 +41,10 @@ export function scopeOfCalls(): Scope | undefined {
   // it may still roll back, or run again
   if (run.isAtomic) return scope;
   // no later run repeats what these have left behind
-  if (run.phase === 'returned' && !run.closing) return undefined;
+  if (run.phase === 'returned' && !run.inner?.closing) return undefined;
   if (step?.phase === 'returned' && run.phase !== 'aborted') return undefined;
   // a synchronous method has no branches, and only a letter is retried without being asked
-  if (run.phase === 'thrown' && !run.isAsync && !run.origin.root) return undefined;
+  if (run.phase === 'thrown' && !run.isAsync && !isOfLetter(run.origin)) return undefined;
   return scope;
 }
 
@@ -98,7 +107,7 @@ function packCall({ env, type }: ShardClient, key: string, method: string, args:
   return call;
 }
 
-function packOrigin({ client: { env, type }, key, call }: Call, origin: Partial<Origin>): Packed {
+function packFields({ client: { env, type }, key, call }: Call, origin: OriginFields): Packed {
   let packed: Packed;
   try {
     packed = pack(env.codec, origin);
@@ -112,7 +121,7 @@ function packOrigin({ client: { env, type }, key, call }: Call, origin: Partial<
 
 function callPlainly(made: Call, reader?: ProgressReader): Promise<unknown> {
   const { client, key, call, caller, trace } = made;
-  const origin = caller && packOrigin(made, originFor(caller, client.type, key));
+  const origin = caller && packFields(made, originFor(caller, client.type, key));
   return new Promise((resolve, reject) => {
     const settle = ({ answer, progressEnd }: Reply): void => {
       const error = errorIn(client.env.codec, answer, client.type.errors);
@@ -125,7 +134,7 @@ function callPlainly(made: Call, reader?: ProgressReader): Promise<unknown> {
 }
 
 /** The origin of a call by `callAs`. */
-function originFor(caller: Caller, { name, env, limits }: ObjectType, key: string): Partial<Origin> {
+function originFor(caller: Caller, { name, env, limits }: ObjectType, key: string): OriginFields {
   const { user, idempotencyKey, fingerprint, isRepetition, onlyRecalls } = caller;
   if (idempotencyKey === undefined) return { user };
   const serial = serialIn(caller.serial ?? '');
@@ -149,17 +158,19 @@ function callFromRun(made: Call, run: Run): Promise<unknown> {
   const { client, key, method, call, caller, trace } = made;
   if (caller?.idempotencyKey !== undefined)
     throw new InvalidOption(`the calls of ${run.title} take effect once already: leave out idempotencyKey`);
-  if (run.origin.mode === 'stray') {
+  if (run.mode === 'stray') {
     run.hold();
     throw run.refusal();
   }
   const user = plainUser(client.type, caller?.user);
   // a user that cannot travel fails here, before anything is journaled
-  if (caller) packOrigin(made, { user });
+  if (caller) packFields(made, { user });
   const address = addressOf(client.type.name, key);
   const digest = digestOf(call, 15, 'base64');
-  const { id, keep, isFirst, attempt, root, owner, isRepetition } = run.origin;
-  const origin: Origin = {
+  const { id, keep, isFirst } = run.origin;
+  const { attempt, root, owner, isRepetition } = causeOf(run.origin);
+  const origin: InnerOrigin = {
+    kind: 'inner',
     id,
     keep: keep + run.runner.type.limits.timeLimit + 2 * client.type.limits.timeout,
     isFirst,
@@ -170,12 +181,12 @@ function callFromRun(made: Call, run: Run): Promise<unknown> {
     ...(owner !== undefined && { owner, isRepetition }),
     chain: chainTo(made, address, run),
   };
-  return run.innerCalls().call({ client, key, address, method, call, digest, origin, trace });
+  return run.innerCalls().call({ client, key, address, method, call, origin, trace });
 }
 
 /** The objects that wait for a call of this run. Throws if its target is among them. */
-function chainTo({ client, key, method }: Call, address: string, run: Run): NonNullable<Origin['chain']> {
-  const chain = [...(run.origin.chain ?? []), [addressOf(run.runner.type.name, run.key), run.title] as const];
+function chainTo({ client, key, method }: Call, address: string, run: Run): Chain {
+  const chain = [...chainOf(run.origin), [addressOf(run.runner.type.name, run.key), run.title] as const];
   const first = chain.findIndex(([each]) => each === address);
   if (first < 0) return chain;
   const members = [...chain.slice(first).map(([, title]) => title), `${client.type.title(key)}.${method}`];
@@ -188,10 +199,10 @@ function chainTo({ client, key, method }: Call, address: string, run: Run): NonN
  */
 async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
   const { client, key, method, call, caller, trace } = made;
-  if (run.phase === 'returned') await run.closing;
+  if (run.phase === 'returned') await run.inner?.closing;
   if (run.phase === 'returned' && !run.isAtomic) return callPlainly(made);
-  if (run.origin.mode !== 'stray') {
-    const origin = packOrigin(made, { user: caller?.user, mode: 'stray' });
+  if (run.mode !== 'stray') {
+    const origin = packFields(made, { user: caller?.user, mode: 'stray' });
     const reply = await client.request({ key, call, origin, trace });
     if (!(reply instanceof CallFailed) && reply.verdict !== 'held')
       return unwrap(client.env.codec, reply.answer, client.type.errors);

@@ -1,86 +1,181 @@
-/** Gives a run its copy of the state, and turns that copy and its written rows into effects. */
+/** A run's private copy of its object: the state, the written rows, and the effects that the method has asked for. */
 import { isSame, type Packed, sizeOf, unpack } from '../../common/packing.js';
-import { must } from '../model/assert.js';
+import { assert, must } from '../model/assert.js';
 import { watchDefaults, withDefaults } from '../model/defaults.js';
-import { asThrown } from '../model/upgrading.js';
 import type { Code, ObjectType } from '../model/definition.js';
-import type { Origin } from '../model/origin.js';
+import { asThrown } from '../model/upgrading.js';
 import type { Effect, Write } from '../replica/records/shard.js';
+import type { ObjectItems } from '../replica/rows/object-items.js';
 import type { OrderedTable } from '../replica/rows/rows.js';
+import { SortedPages } from '../replica/rows/sorted-pages.js';
 
-/** What this uses of a `Run`. */
-export interface Staging {
-  readonly runner: { readonly type: ObjectType };
-  readonly ground: { isStored(key: string): boolean };
-  readonly code: Code;
-  readonly key: string;
-  readonly origin: Origin;
-  readonly effects: Effect[];
-  readonly writes: OrderedTable<Write> | undefined;
-  readonly isRemoved: boolean;
-  before: Packed | undefined;
-  state: unknown;
-  /** The copy and its first bytes, if defaults have filled it, and until the method assigns one of their fields. */
-  filled: { readonly state: unknown; readonly data: Packed } | undefined;
+/** Where a run finds its object. The `revision` of the rows is loaded if the code has collections. */
+export interface ObjectStorage {
+  isStored(key: string): boolean;
+  itemsOf(key: string): ObjectItems;
 }
 
-/** Throws what `state()` or `upgrade` throws. */
-export function copyState(run: Staging, stored: Packed | undefined): void {
-  const { code, key } = run;
-  const { type } = run.runner;
-  run.before = stored ?? type.stored(code, code.state({ key }));
-  try {
-    run.state = type.stateIn(run.before, key, code);
-  } catch (error) {
-    throw asThrown(error);
+/** The method by which an object's ref says that its inbox is full. */
+export const whyFull = Symbol('whyFull');
+
+/** The target of a send. */
+export type Target = { readonly key?: unknown; readonly [whyFull]?: () => string | undefined };
+
+/** The copy of one run. Nothing in it reaches the replicas unless the run commits. */
+export class WorkingCopy {
+  #before: Packed | undefined;
+  #state: unknown;
+  /** The state and its first bytes, if defaults have filled it, and until the method assigns one of their fields. */
+  #filled: { readonly state: unknown; readonly data: Packed } | undefined;
+  #writes: OrderedTable<Write> | undefined;
+  #isRemoved = false;
+  #targets: Target[] | undefined;
+  readonly #effects: Effect[] = [];
+
+  constructor(
+    private readonly type: ObjectType,
+    private readonly code: Code,
+    private readonly key: string,
+    private readonly storage: ObjectStorage,
+  ) {}
+
+  /** The bytes of the state with which the run began. For a new object they are those of `state()`. */
+  get before(): Packed | undefined {
+    return this.#before;
   }
-  if (!code.defaults) return;
-  const [version, bare] = unpack(type.env.codec, run.before) as [number, unknown];
-  if (version !== (code.version ?? 0)) return;
-  const onAssign = (): void => {
-    run.filled = undefined;
-  };
-  if (watchDefaults(run.state, bare, code.defaults, onAssign))
-    run.filled = { state: run.state, data: type.stored(code, run.state) };
-}
 
-/** Whether its object would exist if it returned now. Throws `NotEncodable`. */
-export function leavesObject(run: Staging): boolean {
-  if (run.isRemoved || run.ground.isStored(run.key)) return !run.isRemoved;
-  if (run.writes && allIn(run.writes).some(([, value]) => value !== null)) return true;
-  return run.before !== undefined && !isSame(run.runner.type.stored(run.code, run.state), unchangedOf(run));
-}
+  /** As {@link before}, but undefined for an object that is not stored. */
+  get storedBefore(): Packed | undefined {
+    return this.wasStored ? this.#before : undefined;
+  }
 
-/** Adds the last effects of a method that has returned. Throws if its state cannot be stored. */
-export function stageState(run: Staging): void {
-  if (run.isRemoved) return void run.effects.push({ kind: 'remove' });
-  const { code, key } = run;
-  const { type } = run.runner;
-  const unchanged = unchangedOf(run);
-  run.state = withDefaults(type.env.codec, run.state, code.defaults);
-  const data = type.stored(code, run.state);
-  const isCreated = run.writes !== undefined && stageWrites(run, run.writes);
-  if (isSame(data, unchanged) && !isCreated) return;
-  const remedy = 'spread it over more keys, or raise stateBytesMax';
-  type.checkSize(key, 'the state', sizeOf(data), type.limits.stateBytesMax, remedy);
-  if (code.indexes || code.unique) type.indexFunctions.get(code.version ?? 0)?.check(key, run.state, data);
-  run.effects.push({ kind: 'state', data });
-}
+  get wasStored(): boolean {
+    return this.storage.isStored(this.key);
+  }
 
-/** The bytes that need no commit. Defaults are no change unless the method has assigned one, or a new state. */
-function unchangedOf({ before, state, filled }: Staging): Packed {
-  return filled && filled.state === state ? filled.data : must(before, 'a run that returns has begun');
-}
+  /** The rows with which the run began. */
+  get items(): ObjectItems {
+    return this.storage.itemsOf(this.key);
+  }
 
-/** True if they make the object exist, so that it needs a stored state. */
-function stageWrites(run: Staging, table: OrderedTable<Write>): boolean {
-  const isStored = run.ground.isStored(run.key);
-  const writes = isStored ? allIn(table) : allIn(table).filter(([, value]) => value !== null);
-  if (writes.length === 0) return false;
-  run.effects.push({ kind: 'items', revision: run.origin.id, writes });
-  return !isStored;
-}
+  /** What the method sees as `ctx.state`. */
+  get state(): unknown {
+    return this.#state;
+  }
 
-function allIn(table: OrderedTable<Write>): Write[] {
-  return Array.from(table.range({ from: '', to: '\uffff' }), ([, write]) => write);
+  /** The last write of each row. */
+  get writes(): Pick<OrderedTable<Write>, 'get' | 'range'> | undefined {
+    return this.#writes;
+  }
+
+  get isRemoved(): boolean {
+    return this.#isRemoved;
+  }
+
+  /** Those on the state and the rows come last, with {@link finish}. */
+  get effects(): readonly Effect[] {
+    return this.#effects;
+  }
+
+  /** The objects to which the run sends. */
+  get targets(): readonly Target[] {
+    return this.#targets ?? [];
+  }
+
+  /** Whether the object would exist if the run returned now. Throws `NotEncodable`. */
+  get leavesObject(): boolean {
+    if (this.#isRemoved || this.wasStored) return !this.#isRemoved;
+    if (this.#allWrites().some(([, value]) => value !== null)) return true;
+    return this.#before !== undefined && !isSame(this.encode(), this.#unchanged);
+  }
+
+  /** Decodes the state. Throws what `state()` or `upgrade` throws. */
+  load(stored: Packed | undefined): void {
+    const { type, code, key } = this;
+    const before = stored ?? type.stored(code, code.state({ key }));
+    this.loadUndecoded(before);
+    try {
+      this.#state = type.stateIn(before, key, code);
+    } catch (error) {
+      throw asThrown(error);
+    }
+    if (code.defaults) this.#watchDefaults(before, code.defaults);
+  }
+
+  /** For a run without a method, which must also work where `upgrade` throws. */
+  loadUndecoded(stored: Packed | undefined): void {
+    assert(this.#before === undefined, 'a working copy is loaded once');
+    this.#before = stored;
+  }
+
+  /** The bytes of the present state. Throws `NotEncodable`. */
+  encode(): Packed {
+    return this.type.stored(this.code, this.#state);
+  }
+
+  replaceState(state: unknown): void {
+    this.#state = state;
+  }
+
+  write(write: Write): void {
+    this.#writes ??= new SortedPages();
+    this.#writes.put(write[0], write);
+  }
+
+  remove(): void {
+    this.#isRemoved = true;
+  }
+
+  add(effect: Effect): void {
+    this.#effects.push(effect);
+  }
+
+  addTarget(target: Target): void {
+    this.#targets ??= [];
+    this.#targets.push(target);
+  }
+
+  /** Adds the last effects of a method that has returned. `revision` names its rows. Throws if the state cannot be stored. */
+  finish(revision: string): void {
+    if (this.#isRemoved) return this.add({ kind: 'remove' });
+    const { type, code, key } = this;
+    const unchanged = this.#unchanged;
+    this.#state = withDefaults(type.env.codec, this.#state, code.defaults);
+    const data = this.encode();
+    const isCreated = this.#writes !== undefined && this.#addWrites(revision);
+    if (isSame(data, unchanged) && !isCreated) return;
+    const remedy = 'spread it over more keys, or raise stateBytesMax';
+    type.checkSize(key, 'the state', sizeOf(data), type.limits.stateBytesMax, remedy);
+    if (code.indexes || code.unique) type.indexFunctions.get(code.version ?? 0)?.check(key, this.#state, data);
+    this.add({ kind: 'state', data });
+  }
+
+  /** The bytes that need no commit. Defaults are no change unless the method has assigned one, or a new state. */
+  get #unchanged(): Packed {
+    const filled = this.#filled;
+    return filled && filled.state === this.#state ? filled.data : must(this.#before, 'a run that returns has begun');
+  }
+
+  #watchDefaults(before: Packed, defaults: object): void {
+    const [version, bare] = unpack(this.type.env.codec, before) as [number, unknown];
+    if (version !== (this.code.version ?? 0)) return;
+    const onAssign = (): void => {
+      this.#filled = undefined;
+    };
+    if (watchDefaults(this.#state, bare, defaults, onAssign))
+      this.#filled = { state: this.#state, data: this.encode() };
+  }
+
+  /** True if they make the object exist, so that it needs a stored state. */
+  #addWrites(revision: string): boolean {
+    const { wasStored } = this;
+    const writes = this.#allWrites().filter(([, value]) => wasStored || value !== null);
+    if (writes.length === 0) return false;
+    this.add({ kind: 'items', revision, writes });
+    return !wasStored;
+  }
+
+  #allWrites(): Write[] {
+    return Array.from(this.#writes?.range({ from: '', to: '\uffff' }) ?? [], ([, write]) => write);
+  }
 }

@@ -40,7 +40,7 @@ function isBefore(one: Mark, other: Mark): boolean {
 /** The admissions of one term. */
 export class Admission {
   readonly #lines = new Map<string, Line>();
-  /** See `Site.admitted`. After the term, a map that no other reads. */
+  /** By method: the keys that all terms of this process have admitted. After the term, a map that no other reads. */
   #inProcess: Map<string, number>;
   /** A moving mean. */
   #stateBytes: number | undefined;
@@ -48,10 +48,11 @@ export class Admission {
   /** `recall` looks at a key again, and admits it if its next letter is for this method. */
   constructor(
     private readonly coordinator: Coordinator,
+    inProcess: Map<string, number>,
     private readonly recall: (box: BoxName, key: string, method: string) => Later<unknown>,
   ) {
-    this.#inProcess = coordinator.runtime.admitted;
-    coordinator.term.signal.addEventListener('abort', () => {
+    this.#inProcess = inProcess;
+    coordinator.onEnd(() => {
       for (const [method, { admitted }] of this.#lines) this.#count(method, -admitted);
       this.#inProcess = new Map();
     });

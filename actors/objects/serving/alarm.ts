@@ -4,7 +4,7 @@
  * Invariant: the key of each mark before `#from` has been reported, once the index's floor is known.
  */
 import type { Coordinator } from '../coordinator/coordinator.js';
-import { type TimeIndex, type Mark, markAfter } from '../replica/rows/rows.js';
+import { type Mark, markAfter, type TimeIndex } from '../replica/rows/rows.js';
 
 /** After so many marks it lets the event loop go on, and waits for the promises that `onDue` has returned. */
 const marksMax = 128;
@@ -25,7 +25,7 @@ export class Alarm {
     private readonly index: TimeIndex,
     private readonly onDue: (key: string) => unknown,
   ) {
-    coordinator.term.signal.addEventListener('abort', () => this.#cancel?.());
+    coordinator.onEnd(() => this.#cancel?.());
   }
 
   /** As the first `ring`, but it begins behind the letters that have gone. */

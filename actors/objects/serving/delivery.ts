@@ -1,16 +1,17 @@
 /** One attempt of a send or timer. Its commit takes the letter out, postpones it, or keeps it as failed. */
 import { unpack } from '../../common/packing.js';
 import type { Thrown } from '../../common/thrown.js';
-import { dataIn, erasedAnswer, errorIn, isError } from '../model/answer.js';
 import { isOfUpgrade } from '../../common/upgrade-errors.js';
-import type { Activation } from '../coordinator/coordinator.js';
+import type { Activation } from '../coordinator/activation.js';
 import type { Executor } from '../executor/executor.js';
-import { type Ending, unlisted, whyFailed } from '../journal/ending.js';
-import type { Origin } from '../model/origin.js';
-import type { Receipts } from './receipts.js';
+import { unlisted, whyFailed } from '../journal/ending.js';
+import { dataIn, erasedAnswer, errorIn, isError } from '../model/answer.js';
+import { type Origin, unpackOrigin } from '../model/origin.js';
 import { endOf } from '../replica/mailboxes.js';
 import type { BoxName, Effect, Letter, Slot } from '../replica/records/shard.js';
+import type { Ending } from '../run/outcome.js';
 import type { Run } from '../run/run.js';
+import type { Receipts } from './receipts.js';
 
 /** The first and the longest pause after a failure, in milliseconds. */
 const pauseMillis = { first: 100, last: 60_000 };
@@ -62,7 +63,7 @@ export class Delivery {
         ? [...ending.effects, this.#failure(activation.key, found, ending, run)]
         : [endOf(box, slot, letter, coordinator.env.now()), ...ending.effects];
       const stage = (all: readonly Effect[]): void => coordinator.stage(activation, all);
-      if (hasFailed || origin.owner === undefined) stage(effects);
+      if (hasFailed || origin.kind !== 'keyed') stage(effects);
       else this.receipts.stageWithReceipt(call, origin, { answer: ending.answer, effects }, stage);
       if (!hasFailed && ending.release) coordinator.whenConfirmed(ending.release);
     };
@@ -77,10 +78,10 @@ export class Delivery {
     const id = `${type.name}:${term.shard}:${letter.id}`;
     // a call whose caller has gone keeps its id and its user
     const orphan = journal !== undefined && journal !== id && journals.get(journal);
-    if (orphan) return { ...(unpack(env.codec, orphan.head.origin) as Origin), isFirst: false };
+    if (orphan) return { ...unpackOrigin(env.codec, orphan.head.origin), isFirst: false };
     const isFirst = attempt === 0 && letter.id > this.#inherited;
     const root = [coordinator.refOf(key), letter.id] as const;
-    return { id, keep: 0, root, attempt, isFirst, isTimer: box === 'timers', trace };
+    return { kind: 'letter', id, keep: 0, root, attempt, isFirst, isTimer: box === 'timers', trace };
   }
 
   #failure(
@@ -96,7 +97,7 @@ export class Delivery {
         : '';
     const why = whyFailed(errorIn(env.codec, answer), tookEffect) + hint;
     // after ctx.afresh each attempt has new effects, and the next tick may have other objects to call
-    const mayWait = !isFinal && !run.isAfresh && !(letter.repeat && run.inner && run.state !== undefined);
+    const mayWait = !isFinal && !run.isAfresh && !(letter.repeat && run.inner && run.copy.state !== undefined);
     if (isOfUpgrade(unpack(env.codec, dataIn(answer)) as Thrown) && mayWait) {
       // it keeps its place until the object is mended, however long that takes
       const retryAt = env.now() + Math.min(pauseMillis.last, pauseMillis.first * 2 ** letter.failures);

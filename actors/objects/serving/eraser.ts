@@ -4,19 +4,19 @@
  *
  * Invariant: no answer goes while a process or a journal may be waiting for it.
  */
-import type { Connection } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
-import { hasContents } from '../model/answer.js';
-import type { KeyedCalls } from './keyed-calls.js';
+import type { Connection } from '../../sharding/index.js';
 import { type Awaiting, encode } from '../client/wire.js';
-import { areas, under } from '../replica/rows/areas.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
+import { hasContents } from '../model/answer.js';
 import { withheldCounts } from '../replica/events.js';
 import { type Effect, tickMillis } from '../replica/records/shard.js';
+import { areas, under } from '../replica/rows/areas.js';
+import { targetOf } from '../replica/rows/back-references.js';
 import type { Span } from '../replica/rows/rows.js';
-import type { Sweeper } from './sweeper.js';
 import { chore } from './chore.js';
-import { BackReferences, targetOf } from '../replica/rows/back-references.js';
+import type { KeyedCalls } from './keyed-calls.js';
+import type { Sweeper } from './sweeper.js';
 
 /** The removals of so many milliseconds share their questions. By then most callers have their answers. */
 const pauseMillis = 100;
@@ -28,7 +28,6 @@ const questionsMax = 64;
 /** That of one term. Its chores never go on after the term. */
 export class Eraser {
   readonly connections = new Set<Connection>();
-  readonly #leads: BackReferences;
   readonly #reap = chore(() => this.#reapAll());
   readonly #answers = chore(() => this.#eraseAnswers());
   readonly #memos = chore(() => this.#eraseMemos());
@@ -42,20 +41,20 @@ export class Eraser {
   constructor(
     private readonly coordinator: Coordinator,
     private readonly sweeper: Sweeper,
-    private readonly keyedCalls: KeyedCalls,
+    keyedCalls: KeyedCalls,
   ) {
-    const { env, type, term, rows } = coordinator;
-    this.#leads = new BackReferences(type);
-    // no file has objects that live in memory
-    if (type.isDurable) coordinator.amend = (key, effects) => this.#amend(key, effects);
-    coordinator.onRemoved = () => {
+    const { env, type, rows } = coordinator;
+    const onRemoved = (): void => {
       this.#isRemovalNew = true;
       this.#wake();
     };
+    coordinator.onRemoval((key) => {
+      if (type.isDurable) keyedCalls.noteRemoval(key);
+      coordinator.whenConfirmed(onRemoved);
+    });
     // nothing may begin inside the replica's function
-    rows.derived.onErased = () =>
-      env.soon(() => coordinator.isOver || coordinator.whenConfirmed(coordinator.onRemoved));
-    term.signal.addEventListener('abort', () => {
+    rows.derived.onErased = () => env.soon(() => coordinator.isOver || coordinator.whenConfirmed(onRemoved));
+    coordinator.onEnd(() => {
       rows.derived.onErased = undefined;
       this.#cancelRetry?.();
       this.#cancelEvents?.();
@@ -75,22 +74,6 @@ export class Eraser {
     this.#answers();
     this.#memos();
     this.#events();
-  }
-
-  #amend(key: string, effects: readonly Effect[]): Effect[] {
-    const amended: Effect[] = [];
-    let isRemoved = false;
-    for (const effect of effects) {
-      const led = this.#leads.attach(key, effect);
-      // the outcome of the call that removes its object
-      if (isRemoved && led !== effect && 'id' in effect) amended.push({ kind: 'outlived', id: effect.id });
-      amended.push(led);
-      if (effect.kind !== 'remove') continue;
-      amended.push({ kind: 'erase' });
-      this.keyedCalls.noteRemoval(key);
-      isRemoved = true;
-    }
-    return amended;
   }
 
   async #reapAll(): Promise<void> {

@@ -2,12 +2,12 @@
  * Brings confirmed events to their subscribers. A shard numbers its events, and its replicas keep the last ones. So a
  * subscriber resumes at the next coordinator, or learns of a gap.
  */
-import type { Connection } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
+import type { Connection } from '../../sharding/index.js';
+import { encode, type Recall, type ToFeed } from '../client/event-wire.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { keptEvents } from '../replica/events.js';
 import { RecentEvents } from './recent-events.js';
-import { encode, type Recall, type ToFeed } from '../client/event-wire.js';
 
 /** The coordinator's end. */
 export class Feed {
@@ -19,7 +19,7 @@ export class Feed {
   constructor(private readonly coordinator: Coordinator) {
     const { env, rows } = coordinator;
     this.#recent = new RecentEvents({ last: keptEvents(env.codec, rows), count: rows.counters.eventCount });
-    coordinator.onEvent = (key, event) => this.#publish(key, event);
+    coordinator.onEvent((key, event) => this.#publish(key, event));
   }
 
   /** A count is judged only after a confirmation, since a deposed coordinator would take it for a future one. */

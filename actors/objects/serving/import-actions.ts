@@ -3,15 +3,15 @@ import { serveOperators } from '../../api/index.js';
 import type { ImportBatch, ImportCheck, ImportPart, PartOutcome } from '../../common/object-records.js';
 import { pack, sizeOf } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
+import type { TypeRuntime } from '../coordinator/runtime.js';
+import { contentsOf } from '../executor/import-contents.js';
+import type { ImportCall } from '../executor/importing.js';
 import { isTransient, unwrap } from '../model/answer.js';
 import { must } from '../model/assert.js';
-import type { TypeRuntime } from '../coordinator/coordinator.js';
 import type { Code } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
-import type { Origin } from '../model/origin.js';
-import { contentsOf } from '../executor/import-contents.js';
+import type { OriginFields } from '../model/origin.js';
 import { checkFit } from './import-fitting.js';
-import type { ImportCall } from '../executor/importing.js';
 
 /** So many parts are under way at a time. One that claims a unique value may read from the disk in every shard. */
 const writesMax = 64;
@@ -82,7 +82,7 @@ async function request(runtime: TypeRuntime, key: string, given: ImportCall): Pr
     const client = must(runtime.clientAt({ kind: type.name, key }), 'a type that serves operators is spawned');
     const call = pack(env.codec, ['import', given]);
     type.checkSize(key, 'one part', sizeOf(call));
-    const origin = pack(env.codec, { isImport: true } satisfies Partial<Origin>);
+    const origin = pack(env.codec, { isImport: true } satisfies OriginFields);
     const reply = await client.request({ key, call, origin, trace: undefined });
     isPassing = reply instanceof CallFailed || isTransient(env.codec, reply.answer);
     if (reply instanceof CallFailed) throw reply;

@@ -2,20 +2,20 @@
  * The calls with an idempotency key (rule B7). The tries of one call that meet at a coordinator share a *flight*: one
  * place in the key's queue, one run and one answer.
  */
-import { type Packed, sizeOf, unpack } from '../../common/packing.js';
-import { type Answer, dataIn, errorIn, isError, isTransient } from '../model/answer.js';
-import type { Activation, Coordinator } from '../coordinator/coordinator.js';
-import { CallFailed } from '../model/errors.js';
-import type { Executor } from '../executor/executor.js';
-import { adoptionOf, type Ending } from '../journal/ending.js';
-import { unseenAmong } from '../journal/plan.js';
-import { isEffective, type JournalRecord } from '../replica/records/journals.js';
-import type { Origin } from '../model/origin.js';
-import type { Transcript } from '../run/transcript.js';
+import { type Packed, sizeOf } from '../../common/packing.js';
+import type { Activation } from '../coordinator/activation.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
 import { tooManyRemembered } from '../coordinator/quota.js';
-import { fingerprintOf, type Receipts } from './receipts.js';
+import type { Executor } from '../executor/executor.js';
+import { adoptionOf } from '../journal/ending.js';
+import { type Answer, dataIn, errorIn, isError, isTransient } from '../model/answer.js';
+import { CallFailed } from '../model/errors.js';
+import { type KeyedOrigin, unpackOrigin } from '../model/origin.js';
+import { isEffective, type JournalRecord, unseenAmong } from '../replica/records/journals.js';
 import type { Effect } from '../replica/records/shard.js';
-import { failure, type Outcome } from '../run/run.js';
+import { type Ending, failure, type Outcome } from '../run/outcome.js';
+import type { Transcript } from '../run/transcript.js';
+import { fingerprintOf, type Receipts } from './receipts.js';
 
 /**
  * A client gives up a try that takes long, and the answer may come before its next. So the answers of flights that have
@@ -26,13 +26,13 @@ const slow = { millis: 1000, bytesMax: 1024 * 1024 };
 /** One try of a call. */
 export interface Try {
   readonly call: Packed;
-  readonly origin: Origin;
+  readonly origin: KeyedOrigin;
   /** The node that waits for the answer, and its number for the try. */
   readonly client: string;
   readonly number: number;
   /** False once that node has timed out or gone. */
   readonly isWaiting: () => boolean;
-  /** See `OuterCall.beforeJournal`. */
+  /** See `Invocation.beforeJournal`. */
   readonly beforeJournal?: (activation: Activation) => void;
   /** Sends the progress of the run whose answer it will get. Undefined says that nothing is known of that run. */
   readonly follow: (transcript: Transcript | undefined) => void;
@@ -124,13 +124,13 @@ export class KeyedCalls {
     }
     const barred = this.receipts.barred(activation.key, origin);
     if (barred) return this.#answer(activation, flight, barred);
-    const full = journal ? undefined : coordinator.runtime.receiptBudget.whyFull(origin.owner ?? '');
+    const full = journal ? undefined : this.receipts.budget.whyFull(origin.owner);
     if (full === undefined) return this.#run(activation, flight);
     return this.#answer(activation, flight, this.receipts.refusal(activation.key, origin, full));
   }
 
   #fingerprintIn({ head }: JournalRecord): string {
-    return fingerprintOf(head.call, unpack(this.#coordinator.env.codec, head.origin) as Origin);
+    return fingerprintOf(head.call, unpackOrigin(this.#coordinator.env.codec, head.origin) as KeyedOrigin);
   }
 
   /** The answer of an earlier try without a receipt, for a caller who has not had it. */

@@ -6,21 +6,22 @@
  * returned with effects never runs again.
  */
 import { type Packed, sizeOf } from '../../common/packing.js';
+import type { Reply } from '../client/wire.js';
+import type { Activation } from '../coordinator/activation.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
+import { tooManyRemembered } from '../coordinator/quota.js';
+import { StagedRows } from '../coordinator/staged-rows.js';
+import type { Executor } from '../executor/executor.js';
 import { dataIn, errorAnswer, isError } from '../model/answer.js';
 import { assert, assertNever } from '../model/assert.js';
-import type { Activation, Coordinator } from '../coordinator/coordinator.js';
-import { StagedRows } from '../coordinator/staged-rows.js';
 import { CallFailed } from '../model/errors.js';
-import type { Executor } from '../executor/executor.js';
-import { hadEffects, ruleOn, type Ruling, seriesAfter } from '../replica/records/former-memos.js';
-import type { Ending } from '../journal/ending.js';
-import { type Change, isEffective, type Verdict } from '../replica/records/journals.js';
-import { digestOf, isOfEarlierUse, type Origin, partsOf } from '../model/origin.js';
-import { tooManyRemembered } from '../coordinator/quota.js';
+import { digestOf, type InnerOrigin, isOfEarlierUse, partsOf } from '../model/origin.js';
 import { packDependents } from '../replica/codec.js';
+import { hadEffects, ruleOn, type Ruling, seriesAfter } from '../replica/records/former-memos.js';
+import { type Change, isEffective, type Verdict } from '../replica/records/journals.js';
 import { type Effect, type EffectOf, type Memo, ticksFor } from '../replica/records/shard.js';
+import type { Ending } from '../run/outcome.js';
 import type { Run } from '../run/run.js';
-import type { Reply } from '../client/wire.js';
 
 /** One commit removes the memos that are released within so many milliseconds, and at most so many. */
 const dropping = { millis: 100, most: 200 };
@@ -28,8 +29,8 @@ const dropping = { millis: 100, most: 200 };
 /** A method's call at its target. */
 export interface Incoming {
   readonly call: Packed;
-  readonly origin: Origin;
-  /** See `OuterCall.beforeJournal`. */
+  readonly origin: InnerOrigin;
+  /** See `Invocation.beforeJournal`. */
   readonly beforeJournal?: (activation: Activation) => void;
   /** Stages the effects, and sends the reply when they are confirmed. */
   readonly end: (reply: Reply, effects: readonly Effect[]) => void;
@@ -65,7 +66,7 @@ export class Memos {
     return this.#withMemos(incoming.origin, () => this.#run(activation, incoming));
   }
 
-  #withMemos(origin: Origin, then: () => Promise<void> | void): Promise<void> | void {
+  #withMemos(origin: InnerOrigin, then: () => Promise<void> | void): Promise<void> | void {
     const read = (): void => {
       const { series } = partsOf(origin.id);
       // the end of the run needs these, when no draft may stand for them any more
@@ -144,12 +145,12 @@ export class Memos {
     }
   }
 
-  #memoFor(origin: Origin): Memo | undefined {
+  #memoFor(origin: InnerOrigin): Memo | undefined {
     const memo = this.#memos.get(origin.id);
     return isOfEarlierUse(memo?.keyUse, origin) ? undefined : memo;
   }
 
-  #ruleOn(origin: Origin, known: Memo | undefined): Ruling | 'fenced' {
+  #ruleOn(origin: InnerOrigin, known: Memo | undefined): Ruling | 'fenced' {
     if (known?.ticket === undefined || origin.ticket === undefined)
       return ruleOn(origin, (id) => (id === origin.id ? known : this.#memos.get(id)));
     const isSame = known.digest === origin.digest;
@@ -181,7 +182,7 @@ export class Memos {
     for (const effect of effects) if (effect.kind === 'memo') this.#memos.set(effect.id, effect.memo);
   }
 
-  #memo(origin: Origin, { answer, verdict = 'none', fence, change, isFinal }: Reply): EffectOf<'memo'> {
+  #memo(origin: InnerOrigin, { answer, verdict = 'none', fence, change, isFinal }: Reply): EffectOf<'memo'> {
     const { id, ticket, keyUse, attempt = 0 } = origin;
     const memo = { ...this.#lifeOf(origin), answer, hasEffects: isEffective({ verdict }) };
     if (ticket === undefined)
@@ -195,7 +196,7 @@ export class Memos {
     };
   }
 
-  #series(event: 'conflict' | 'effects', origin: Origin): Effect[] {
+  #series(event: 'conflict' | 'effects', origin: InnerOrigin): Effect[] {
     const { series } = partsOf(origin.id);
     // a run that a journal has replaced must not stop that journal's calls
     if (origin.ticket === undefined && this.#memos.get(`${series}.1`)?.ticket !== undefined) return [];
@@ -203,9 +204,9 @@ export class Memos {
     return fields ? [{ kind: 'memo', id: series, memo: { ...this.#lifeOf(origin), ...fields } }] : [];
   }
 
-  #lifeOf(origin: Origin): Pick<Memo, 'digest' | 'ticks' | 'root'> {
+  #lifeOf(origin: InnerOrigin): Pick<Memo, 'digest' | 'ticks' | 'root'> {
     const root = packDependents(this.#coordinator.env.codec, origin);
-    return { digest: origin.digest ?? '', ticks: ticksFor(origin.keep), root };
+    return { digest: origin.digest, ticks: ticksFor(origin.keep), root };
   }
 
   #refusal(error: CallFailed, verdict: Verdict): Reply {
@@ -230,7 +231,7 @@ function verdictIn(memo: Memo | undefined): Verdict {
 }
 
 /** Undefined unless a run has changed its state, and has done nothing else than to tell of that. */
-function changeOf({ before, hasUsedId }: Run, effects: readonly Effect[]): Change | undefined {
+function changeOf({ copy: { before }, hasUsedId }: Run, effects: readonly Effect[]): Change | undefined {
   const [only, other] = effects.filter(({ kind }) => kind !== 'emit');
   if (only?.kind !== 'state' || other || hasUsedId || before === undefined) return undefined;
   return { before: digestOf(before, 12), after: digestOf(only.data, 12) };

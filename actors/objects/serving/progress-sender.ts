@@ -1,9 +1,9 @@
 /** Sends a transcript to one caller, as fast as its connection takes it. */
 import type { Environment } from '../../api/index.js';
-import type { Connection } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
-import { type CallMessage, encode } from '../client/wire.js';
+import type { Connection } from '../../sharding/index.js';
 import { cursorIn, textOf } from '../client/progress-cursor.js';
+import { type CallMessage, encode } from '../client/wire.js';
 import type { Transcript } from '../run/transcript.js';
 
 /** The pause while a connection is full, in milliseconds. */

@@ -7,12 +7,12 @@ import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { Environment } from '../../api/index.js';
 import type { FullPort } from '../../sharding/index.js';
+import { tooManyRemembered } from '../coordinator/quota.js';
 import { assert } from '../model/assert.js';
 import type { ObjectType } from '../model/definition.js';
-import { tooManyRemembered } from '../coordinator/quota.js';
+import { heapBytesOf, heapPerByte } from '../replica/receipts.js';
 import { isBlank } from '../replica/rows/blank.js';
 import type { Rows, RowStore } from '../replica/rows/rows.js';
-import { heapBytesOf, heapPerByte } from '../replica/receipts.js';
 
 /** The rest is for states, for snapshots, and for what other coordinators let in. */
 const shareOfHeap = 1 / 4;

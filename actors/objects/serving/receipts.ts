@@ -4,17 +4,18 @@
  * whole time. So where there is no room, calls are refused.
  */
 import type { Packed } from '../../common/packing.js';
-import { isError } from '../model/answer.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { StagedRows } from '../coordinator/staged-rows.js';
+import { isError } from '../model/answer.js';
 import { CallFailed } from '../model/errors.js';
-import { digestOf, type Origin } from '../model/origin.js';
-import { type Effect, tickMillis } from '../replica/records/shard.js';
-import { failure, type Outcome } from '../run/run.js';
-import { callName, closedBy, recordId } from '../replica/client-records.js';
-import type { Receipt } from '../replica/records/receipts.js';
+import { digestOf, type KeyedOrigin } from '../model/origin.js';
 import { isClosed } from '../model/serial.js';
+import { callName, closedBy, recordId } from '../replica/client-records.js';
 import { bytesOf, receiptIn, uncommittedPrefix } from '../replica/receipts.js';
+import type { Receipt } from '../replica/records/receipts.js';
+import { type Effect, tickMillis } from '../replica/records/shard.js';
+import { failure, type Outcome } from '../run/outcome.js';
+import type { ReceiptBudget } from './receipt-budget.js';
 
 /** The receipts of calls that have not committed get only so much of the room. */
 const uncommittedShare = 1 / 8;
@@ -26,7 +27,7 @@ function ofOtherUser(title: string): CallFailed {
 }
 
 /** What a repetition must have in common with the first call. */
-export function fingerprintOf(call: Packed, origin: Origin): string {
+export function fingerprintOf(call: Packed, origin: KeyedOrigin): string {
   return origin.digest ?? digestOf(call, 12);
 }
 
@@ -38,14 +39,17 @@ export class Receipts {
   /** See `Tables.authors`. */
   readonly #authors: StagedRows<string>;
 
-  constructor(private readonly coordinator: Coordinator) {
-    const { term, rows } = coordinator;
+  constructor(
+    private readonly coordinator: Coordinator,
+    readonly budget: ReceiptBudget,
+  ) {
+    const { rows } = coordinator;
     this.#authors = new StagedRows(coordinator, (name) => rows.authors.get(name));
-    term.signal.addEventListener('abort', () => this.#draft(-this.#draftedBytes));
+    coordinator.onEnd(() => this.#draft(-this.#draftedBytes));
   }
 
   /** Reads all rows that the other methods may need for a call: see `Rows.load`. */
-  readFor({ id, owner = '', serial }: Origin): void {
+  readFor({ id, owner, serial }: KeyedOrigin): void {
     const { rows } = this.coordinator;
     receiptIn(rows, owner, id);
     if (!serial) return;
@@ -55,12 +59,12 @@ export class Receipts {
   }
 
   /** The receipt of an earlier try. */
-  find({ id, owner = '' }: Origin): Receipt | undefined {
+  find({ id, owner }: KeyedOrigin): Receipt | undefined {
     return this.#drafted.get(id) ?? receiptIn(this.coordinator.rows, owner, id);
   }
 
   /** The outcome of a try without a receipt that must never run: a late duplicate, or the call of another user. */
-  barred(key: string, { owner = '', serial, onlyRecalls }: Origin): Outcome | undefined {
+  barred(key: string, { owner, serial, onlyRecalls }: KeyedOrigin): Outcome | undefined {
     const { type, rows } = this.coordinator;
     const author = serial && this.#authors.get(callName(serial, serial.number));
     if (onlyRecalls || (author ?? owner) !== owner) return failure(type, ofOtherUser(type.title(key)));
@@ -71,7 +75,7 @@ export class Receipts {
   }
 
   /** The outcome of a call without room. It still drops what its client has closed, so the next try may find some. */
-  refusal(key: string, { owner = '', serial }: Origin, why: string): Outcome {
+  refusal(key: string, { owner, serial }: KeyedOrigin, why: string): Outcome {
     const { coordinator } = this;
     const { type, runtime, rows } = coordinator;
     runtime.notices.warn('receipts', `${type.title(key)} has refused a call: ${why}`);
@@ -85,11 +89,11 @@ export class Receipts {
    * True if a call that has not committed may have a receipt. Once the room fills, each shard has only its part of the
    * share. One large answer counts for half of that at most.
    */
-  hasRoomForUncommitted({ owner = '' }: Origin): boolean {
-    const { type, rows, runtime } = this.coordinator;
+  hasRoomForUncommitted({ owner }: KeyedOrigin): boolean {
+    const { type, rows } = this.coordinator;
     const holder = uncommittedPrefix + owner;
-    const share = uncommittedShare * runtime.receiptBudget.bytesMaxFor(rows);
-    if (runtime.receiptBudget.usageFor(holder).bytes < share) return true;
+    const share = uncommittedShare * this.budget.bytesMaxFor(rows);
+    if (this.budget.usageFor(holder).bytes < share) return true;
     const most = share / type.shards;
     let taken = 0;
     for (const [each, { bytes }] of rows.accounts.range())
@@ -100,13 +104,13 @@ export class Receipts {
   /** Gives `stage` the effects of an outcome together with its receipt. `isNew`: this task has found none. */
   stageWithReceipt(
     call: Packed,
-    origin: Origin,
+    origin: KeyedOrigin,
     { answer, effects }: Outcome,
     stage: (effects: readonly Effect[]) => void,
     { hasCommitted = true, isNew = false } = {},
   ): void {
     const { coordinator } = this;
-    const { id, owner = '', serial, isKeyChosen } = origin;
+    const { id, owner, serial, isKeyChosen } = origin;
     const until = Math.ceil(coordinator.type.limits.rememberFor / tickMillis);
     const receipt = { digest: fingerprintOf(call, origin), answer, until };
     // for an error the replicas look at the call's journal, which needs a load
@@ -126,6 +130,6 @@ export class Receipts {
 
   #draft(bytes: number): void {
     this.#draftedBytes += bytes;
-    this.coordinator.runtime.receiptBudget.draft(bytes);
+    this.budget.draft(bytes);
   }
 }

@@ -5,9 +5,9 @@
  * Invariant: it has every event of a key above `floorOf(key)`.
  */
 import type { Packed } from '../../common/packing.js';
-import { tagOf } from '../replica/rows/back-references.js';
 import { bytesOfEvent, eventBytesMax } from '../replica/events.js';
 import type { KeptEvent } from '../replica/records/shard.js';
+import { tagOf } from '../replica/rows/back-references.js';
 
 /** An event, and the shard's count with it. */
 export interface Numbered {

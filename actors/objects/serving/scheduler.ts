@@ -5,14 +5,16 @@
  * Invariant: a key has at most one *drain* at a time, which lasts until its commits are confirmed.
  */
 import { sizeOf } from '../../common/packing.js';
+import type { Activation } from '../coordinator/activation.js';
+import type { Backpressure } from '../coordinator/backpressure.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
 import { assert } from '../model/assert.js';
-import type { Activation, Coordinator } from '../coordinator/coordinator.js';
 import type { BoxName, Slot } from '../replica/records/shard.js';
-import { methodOf } from '../run/run.js';
+import { methodOf } from '../run/outcome.js';
 import { Admission } from './admission.js';
 import { Alarm } from './alarm.js';
-import type { Backpressure } from '../coordinator/backpressure.js';
 import type { Delivery, DueLetter } from './delivery.js';
+import type { Slots } from './slots.js';
 
 /** A key's letters run for a multiple of the milliseconds that they have waited behind its calls, within these bounds. */
 const slice = { factor: 4, least: 100, shareOfTimeout: 1 / 6 };
@@ -58,6 +60,8 @@ export class Scheduler {
     private readonly coordinator: Coordinator,
     private readonly delivery: Delivery,
     private readonly backpressure: Backpressure,
+    private readonly slots: Slots,
+    admitted: Map<string, number>,
     private readonly afterApplying: () => void,
   ) {
     const { term, env } = coordinator;
@@ -65,14 +69,14 @@ export class Scheduler {
     const alarmOf = (box: BoxName): Alarm =>
       new Alarm(coordinator, derived.indexes[box], (key) => this.#ripen(box, key));
     this.#alarms = { timers: alarmOf('timers'), inboxes: alarmOf('inboxes') };
-    this.#admission = new Admission(coordinator, (box, key, method) => this.#ripen(box, key, method));
+    this.#admission = new Admission(coordinator, admitted, (box, key, method) => this.#ripen(box, key, method));
     term.onApply = (key) => this.#touch(key);
     derived.onLetter = (box, key, at) => {
       if (at <= env.now()) this.#ripe[box].add(key);
       else this.#soonest[box] = Math.min(this.#soonest[box], at);
       this.#touch(key);
     };
-    term.signal.addEventListener('abort', () => {
+    coordinator.onEnd(() => {
       derived.onLetter = undefined;
       for (const drain of this.#drains.values()) this.#giveBack(drain);
     });
@@ -236,16 +240,16 @@ export class Scheduler {
         if (method === drain.method || this.#admission.hasRoom(method)) this.#queue(activation.key, method);
         return;
       }
-      activation.onStaged = (effects) => {
+      activation.watchEffects((effects) => {
         for (const effect of effects) {
           if (effect.kind === 'after') cancelled.add(effect.name);
           else if (effect.kind === 'take') cancelled.add(effect.slot);
           else if (effect.kind === 'fail') failing.add(source);
           else if (effect.kind === 'remove') isRemoved = true;
         }
-      };
+      });
       await this.delivery.run(activation, found, { onWait: () => this.#giveBack(drain), isCancelled });
-      activation.onStaged = undefined;
+      activation.watchEffects(undefined);
       if (env.elapsed() < pauseAt) continue;
       await new Promise<void>((resolve) => env.soon(resolve));
       pauseAt = env.elapsed() + turnMillis;
@@ -257,7 +261,7 @@ export class Scheduler {
     if (methods.has(method)) return;
     this.#queued.set(key, methods.add(method));
     const leave = this.#admission.admit(method);
-    this.coordinator.runtime.slots.wait(method, () => {
+    this.slots.wait(method, () => {
       leave();
       methods.delete(method);
       if (methods.size === 0) this.#queued.delete(key);
@@ -271,15 +275,15 @@ export class Scheduler {
 
   #takeSlot(drain: Drain, method: string): boolean {
     const { slots, last = method } = drain;
-    if (last !== method && slots.delete(last)) this.coordinator.runtime.slots.give(last);
+    if (last !== method && slots.delete(last)) this.slots.give(last);
     drain.last = method;
-    if (!slots.has(method) && this.coordinator.runtime.slots.take(method)) slots.add(method);
+    if (!slots.has(method) && this.slots.take(method)) slots.add(method);
     return slots.has(method);
   }
 
   #giveBack({ slots }: Drain): void {
     const methods = [...slots];
     slots.clear();
-    for (const method of methods) this.coordinator.runtime.slots.give(method);
+    for (const method of methods) this.slots.give(method);
   }
 }

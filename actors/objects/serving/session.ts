@@ -2,21 +2,23 @@
  * A coordinator's part in the calls of one process (rule B2). A caller sends its open calls again to each new
  * coordinator, so a commit holds its answer until the caller has it. A call that a method has made has a memo instead.
  */
-import type { Cells, Connection } from '../../sharding/index.js';
 import { unpack } from '../../common/packing.js';
-import type { Answer } from '../model/answer.js';
-import type { Activation, Coordinator, Task } from '../coordinator/coordinator.js';
-import type { Executor } from '../executor/executor.js';
-import { adoptionOf, type Ending } from '../journal/ending.js';
+import type { Cells, Connection } from '../../sharding/index.js';
+import { type CallMessage, encode, notToOverhear, type Reply } from '../client/wire.js';
+import type { Activation, Work } from '../coordinator/activation.js';
 import type { Backpressure } from '../coordinator/backpressure.js';
-import type { Origin } from '../model/origin.js';
-import { ProgressSender } from './progress-sender.js';
-import type { Transcript } from '../run/transcript.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
+import type { Executor } from '../executor/executor.js';
+import { adoptionOf } from '../journal/ending.js';
+import type { Answer } from '../model/answer.js';
+import { type InnerOrigin, type KeyedOrigin, type Origin, type OriginFields, originIn } from '../model/origin.js';
 import type { Effect } from '../replica/records/shard.js';
-import type { Outcome } from '../run/run.js';
+import type { Ending, Outcome } from '../run/outcome.js';
+import type { Transcript } from '../run/transcript.js';
+import type { Transactions } from '../transactions/transactions.js';
 import type { KeyedCalls, Try } from './keyed-calls.js';
 import type { Memos } from './memos.js';
-import { type CallMessage, encode, notToOverhear, type Reply } from '../client/wire.js';
+import { ProgressSender } from './progress-sender.js';
 
 /** A call that goes on from its journal, until its end is confirmed. */
 export interface Resumption {
@@ -30,6 +32,7 @@ export interface Resumption {
 export interface Services {
   readonly coordinator: Coordinator;
   readonly executor: Executor;
+  readonly transactions: Transactions;
   readonly memos: Memos;
   readonly keyedCalls: KeyedCalls;
   readonly backpressure: Backpressure;
@@ -76,32 +79,31 @@ export class Session {
 
   /** Answers a call, now or after its run. */
   take(message: CallMessage): void {
-    const { number, key, call, timesSent, trace } = message;
+    const { number, key, call, timesSent } = message;
     const { rows, env } = this.#coordinator;
     const { client } = this.connection;
     this.#lowest = message.lowest;
     if (message.had > this.#had) this.#forget(message.had);
     const until = env.elapsed() + message.timeout;
-    const given = message.origin === undefined ? undefined : (unpack(env.codec, message.origin) as Origin);
+    const origin = this.#originOf(message);
     const resumption = timesSent > 1 ? this.services.resumed.get(`${client}:${number}`) : undefined;
     const known = rows.answers.get(client, number) ?? resumption?.answer;
-    if (known) return this.#repeat(message, known, until, given);
+    if (known) return this.#repeat(message, known, until, origin);
     if (resumption) {
       resumption.waiter = this.#waiterFor(message, until);
       if (resumption.transcript) resumption.waiter.follow(resumption.transcript);
       return;
     }
     // a method's call is never refused, since that of an earlier run may commit
-    if (given?.chain)
-      return this.#takeInner(message, { ...given, isFirst: given.isFirst && timesSent === 1, trace }, until);
-    const keyed = given?.id === undefined ? undefined : this.#tryOf(message, Object.assign(given, { trace }), until);
+    if (origin.kind === 'inner') return this.#takeInner(message, origin, until);
+    const keyed = origin.kind === 'keyed' ? this.#tryOf(message, origin, until) : undefined;
     if (keyed && this.services.keyedCalls.join(keyed)) return;
     const excess = this.#whyCrowded(key) ?? this.services.backpressure.whyRefused(key, call);
-    const task: Task = (activation) => this.#run(activation, message, given, until);
+    const work: Work = (activation) => this.#run(activation, message, origin, until);
     if (excess !== undefined) this.#endUnwritten(key, number, this.#coordinator.busy(key, excess).answer);
     else if (keyed) this.services.keyedCalls.enqueue(key, keyed);
-    else if (given?.mode === 'stray') this.services.executor.enqueueFor('', key, task);
-    else this.#coordinator.enqueue(key, task);
+    else if (origin.kind === 'stray') this.services.transactions.enqueueFor('', key, work);
+    else this.#coordinator.enqueue(key, work);
   }
 
   /** The caller has `had` so many answers, waits for no number below `lowest`, and has paused. */
@@ -115,25 +117,24 @@ export class Session {
     this.#hasWritten = false;
   }
 
-  #run(activation: Activation, message: CallMessage, given: Origin | undefined, until: number): Promise<void> | void {
+  /** A call that brings no id gets one from its node and its number. */
+  #originOf({ origin, number, timeout, timesSent, trace }: CallMessage): Origin {
+    const given = origin === undefined ? undefined : (unpack(this.#coordinator.env.codec, origin) as OriginFields);
+    const isFirst = timesSent === 1;
+    const own = { id: `${this.connection.client}:${number}`, keep: 2 * timeout, isFirst, trace };
+    if (given?.id === undefined) return originIn(Object.assign(own, given));
+    return originIn(Object.assign(own, given, { isFirst: given.isFirst && isFirst, trace }));
+  }
+
+  #run(activation: Activation, message: CallMessage, origin: Origin, until: number): Promise<void> | void {
     const coordinator = this.#coordinator;
     // its caller has timed out
     if (coordinator.env.elapsed() > until) return;
-    const { number, call, timeout, timesSent, trace } = message;
+    const { number, call } = message;
     const { client } = this.connection;
-    const id = `${client}:${number}`;
     return this.services.executor.run(activation, {
       call,
-      origin: {
-        id,
-        keep: 2 * timeout,
-        isFirst: timesSent === 1,
-        trace,
-        user: given?.user,
-        mode: given?.mode,
-        isImport: given?.isImport,
-        isRemoval: given?.isRemoval,
-      },
+      origin,
       source: { kind: 'session', client, number },
       beforeJournal: this.#stageUnwritten,
       hasCaller: () => this.#isWaiting(number, until),
@@ -148,10 +149,12 @@ export class Session {
     this.#end(activation, message, ending);
   }
 
-  #repeat(message: CallMessage, answer: Answer, until: number, given: Partial<Origin> = {}): void {
+  #repeat(message: CallMessage, answer: Answer, until: number, origin: Origin): void {
     const { key, number } = message;
     const { coordinator, executor } = this.services;
-    const { id = `${this.connection.client}:${number}`, keep = 0 } = given;
+    const { id } = origin;
+    const isOwn = origin.kind !== 'keyed' && origin.kind !== 'inner';
+    const keep = isOwn ? 0 : origin.keep;
     const adoption = (): Effect[] => adoptionOf(executor.journals.get(id), { id, keep });
     // if the journal has to be fetched, the task takes its place among the key's calls now
     if (coordinator.load(adoption, () => adoption().length > 0) !== false)
@@ -160,7 +163,7 @@ export class Session {
       );
     // another try with the same key may have run since, so only this call's own run is sure to fit the answer
     const resumed = this.services.resumed.get(`${this.connection.client}:${number}`);
-    this.#follow(message, until, given.id === undefined ? executor.transcripts.get(id) : resumed?.transcript);
+    this.#follow(message, until, isOwn ? executor.transcripts.get(id) : resumed?.transcript);
     this.#reply(number, { answer });
   }
 
@@ -186,7 +189,7 @@ export class Session {
     };
   }
 
-  #tryOf(message: CallMessage, origin: Origin, until: number): Try {
+  #tryOf(message: CallMessage, origin: KeyedOrigin, until: number): Try {
     const { call, number } = message;
     const { isWaiting, follow, end } = this.#waiterFor(message, until);
     return {
@@ -201,20 +204,20 @@ export class Session {
     };
   }
 
-  #takeInner({ number, key, call }: CallMessage, origin: Origin, until: number): void {
+  #takeInner({ number, key, call }: CallMessage, origin: InnerOrigin, until: number): void {
     const coordinator = this.#coordinator;
-    const queued = this.services.executor.enqueueFor(origin.chain?.at(-1)?.[0] ?? '', key, (activation) => {
+    const work: Work = (activation) => {
       const end = (reply: Reply, effects: readonly Effect[]): void => {
-        activation.awaited -= 1;
+        activation.countCaller(-1);
         if (effects.length > 0) this.#stageUnwritten(activation);
         coordinator.stage(activation, effects);
         this.#reply(number, reply);
       };
       if (coordinator.env.elapsed() <= until)
         return this.services.memos.take(activation, { call, origin, beforeJournal: this.#stageUnwritten, end });
-      activation.awaited -= 1;
-    });
-    queued.awaited += 1;
+      activation.countCaller(-1);
+    };
+    this.services.transactions.enqueueFor(origin.chain.at(-1)?.[0] ?? '', key, work).countCaller(1);
   }
 
   #whyCrowded(key: string): string | undefined {

@@ -1,9 +1,9 @@
 /** Tells of definitions that leave stored data behind. It refuses nothing, and changes nothing. */
+import type { Coordinator } from '../coordinator/coordinator.js';
+import type { CollectionDefinition } from '../model/collection-types.js';
+import type { Code, ObjectType } from '../model/definition.js';
 import { decodeKeys, encodeKey, endOfPrefix } from '../model/row-keys.js';
 import { areas, homeIn, isDeadItem } from '../replica/rows/areas.js';
-import type { CollectionDefinition } from '../model/collection-types.js';
-import type { Coordinator } from '../coordinator/coordinator.js';
-import type { Code, ObjectType } from '../model/definition.js';
 import type { Rows } from '../replica/rows/rows.js';
 
 /** A process samples so many rows of a type in all its terms, since each may cost a read from disk. */

@@ -19,7 +19,7 @@ export class Sweeper {
       this.#nodes = nodes;
       this.wake();
     });
-    coordinator.term.signal.addEventListener('abort', () => {
+    coordinator.onEnd(() => {
       following.unsubscribe();
       this.#cancel?.();
     });

@@ -3,20 +3,21 @@
  *
  * Invariant: such a run is the first task of its key, so it finds the state with which the earlier run began.
  */
-import { type Packed, unpack } from '../../common/packing.js';
+import type { Packed } from '../../common/packing.js';
+import { notToOverhear } from '../client/wire.js';
+import type { Activation } from '../coordinator/activation.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
+import { resendStraggler } from '../journal/stragglers.js';
 import { erasedAnswer } from '../model/answer.js';
 import { assert, assertNever, must } from '../model/assert.js';
-import type { Resumption, Services } from './session.js';
-import { notToOverhear } from '../client/wire.js';
-import type { Activation, Coordinator } from '../coordinator/coordinator.js';
-import { withheldJournal } from '../replica/withheld.js';
+import { type Origin, unpackOrigin } from '../model/origin.js';
 import type { JournalRow, Source } from '../replica/records/journals.js';
-import { resendStraggler } from '../journal/stragglers.js';
-import type { Delivery } from './delivery.js';
-import type { Origin } from '../model/origin.js';
-import type { Transcript } from '../run/transcript.js';
 import { ticksFor } from '../replica/records/shard.js';
-import type { Outcome } from '../run/run.js';
+import { withheldJournal } from '../replica/withheld.js';
+import type { Outcome } from '../run/outcome.js';
+import type { Transcript } from '../run/transcript.js';
+import type { Delivery } from './delivery.js';
+import type { Resumption, Services } from './session.js';
 
 function openJournalsIn({ env, rows }: Coordinator): JournalRow[] {
   return rows.derived.indexes.openJournals.upTo(Infinity).flatMap(({ name }) => {
@@ -43,7 +44,7 @@ export function takeOver(services: Services, delivery: Delivery): void {
     assert(journal.isErased || !coordinator.activations.has(journal.key), 'a key has one open journal at most');
     resume(services, delivery, journal);
   }
-  if (rows.locks.size + rows.decisions.size > 0) services.executor.transactions.takeOver();
+  services.transactions.takeOver();
   for (const [, straggler] of rows.stragglers.range())
     if (!copy?.isHeld || !isOfBackup(straggler)) resendStraggler(coordinator, straggler.key, straggler);
   if (copy?.isHeld) return;
@@ -55,13 +56,14 @@ export function takeOver(services: Services, delivery: Delivery): void {
 function resume(services: Services, delivery: Delivery, { key, head, isErased }: JournalRow): void {
   const { coordinator, memos } = services;
   const { call, source } = head;
-  const origin = { ...(unpack(coordinator.env.codec, head.origin) as Origin), isFirst: false };
+  const origin = { ...unpackOrigin(coordinator.env.codec, head.origin), isFirst: false };
   if (isErased) return giveUp(coordinator, origin, source);
   switch (source.kind) {
     case 'session':
     case 'key':
       return resumeCall(services, key, call, origin, source);
     case 'method':
+      assert(origin.kind === 'inner', 'only a method makes such a call');
       // its caller asks again, and finds the memo
       return void coordinator.enqueue(key, (activation) =>
         memos.resume(activation, { call, origin, end: (_, effects) => coordinator.stage(activation, effects) }),
@@ -113,7 +115,7 @@ function resumeCall(
     resumption.waiter?.follow(transcript);
   };
   resumed.set(id, resumption);
-  if (source.kind === 'key') return keyedCalls.enqueue(key, { call, origin, client, number, isWaiting, follow, end });
+  if (origin.kind === 'keyed') return keyedCalls.enqueue(key, { call, origin, client, number, isWaiting, follow, end });
   coordinator.enqueue(key, (activation) =>
     executor.run(activation, {
       call,

@@ -3,39 +3,45 @@
  * The run adopts the new tips of a call that has returned. So a call that has thrown leaves only its locks.
  */
 import { InvalidOption } from '../../api/index.js';
-import { type Answer, errorAnswer, isError, resultAnswer, unwrap } from '../model/answer.js';
+import type { Packed } from '../../common/packing.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
+import { type Answer, errorAnswer, isError, resultAnswer, unwrap } from '../model/answer.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
-import { addressOf, seriesId } from '../model/origin.js';
-import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
-import type { IndexSet } from '../indexes/index-set.js';
-import { AtomicClaims } from '../indexes/atomic-claims.js';
+import { addressOf, chainOf, seriesId } from '../model/origin.js';
 import type { ClaimEffect } from '../replica/records/claims.js';
-import { LooseEnds } from '../run/loose-ends.js';
-import type { Messenger } from './messenger.js';
 import {
+  type AttemptOptions,
+  type LockedObject,
   noIntent,
   type ObjectId,
   type RestartReason,
   type Seen,
-  type AttemptOptions,
-  type LockedObject,
   type Visit,
   type VisitReply,
 } from '../replica/records/transactions.js';
+import type { InnerCall, InnerCalls, InnerStep } from '../run/inner-calls.js';
+import { type Claims, LooseEnds } from '../run/loose-ends.js';
+import type { Run } from '../run/run.js';
+import type { ObjectStorage } from '../run/working-copy.js';
+import type { Messenger } from './messenger.js';
 
 /** A transaction may lock so many objects, and its intents may have so many bytes. */
 const most = { objects: 500, bytes: 16 * 1024 * 1024 };
 
-/** What the calls need of the root or the participant whose run makes them. */
+/** One run's part in an attempt: that of the root, or of one call at a participant. */
 export interface Branch {
-  readonly terms: AttemptOptions;
+  readonly options: AttemptOptions;
   readonly messenger: Messenger;
   /** The tips with which the run begins. */
   readonly tips: ReadonlyMap<string, string>;
-  /** The attempt cannot go on. */
-  onRetreat(retreat: RestartReason): void;
+  /** The state with which it begins, and the rows if earlier calls of the attempt have changed the object. */
+  readonly stored: Packed | undefined;
+  readonly storage?: ObjectStorage | undefined;
+  /** Gets the run when that is made. */
+  attach(run: Run, calls: AtomicCalls): void;
+  /** The attempt cannot go on. This rolls the run back. */
+  abort(reason: RestartReason): void;
   /** Gets each object that may be locked, also after the run's end. */
   onLocked?(address: string, place: ObjectId): void;
   /** The method has returned, and all its calls have ended. */
@@ -45,8 +51,6 @@ export interface Branch {
 /** The calls of one run. */
 export class AtomicCalls implements InnerCalls {
   readonly looseEnds: LooseEnds;
-  /** Those in force at the run's start, by which it claims. */
-  readonly indexes: IndexSet | undefined;
   /** By address. Each base is the tip with which the run began. */
   readonly touched = new Map<string, LockedObject>();
   readonly #tips: Map<string, string>;
@@ -55,33 +59,32 @@ export class AtomicCalls implements InnerCalls {
   readonly #series = new Map<string, number>();
   #bytes = 0;
 
+  /** `claimsOf` gives the claims of unique values that have to end before the run returns. */
   constructor(
     private readonly run: Run,
-    readonly branch: Branch,
+    private readonly branch: Branch,
+    claimsOf: (calls: AtomicCalls) => Claims | undefined,
   ) {
     this.#tips = new Map(branch.tips);
-    const { coordinator } = branch.messenger;
-    this.indexes = coordinator.indexer?.refresh();
-    const claims = this.indexes?.unique.length ? new AtomicClaims(run, this, coordinator, this.indexes) : undefined;
-    this.looseEnds = new LooseEnds(run.runner.type.env, claims);
+    this.looseEnds = new LooseEnds(run.runner.type.env, claimsOf(this));
+    branch.attach(run, this);
   }
 
   call({ client, key, address, method, call, origin, trace }: InnerCall): Promise<unknown> {
     const series = seriesId(origin.id, address, method);
     const number = (this.#series.get(series) ?? 0) + 1;
     this.#series.set(series, number);
-    const { user, chain = [] } = origin;
-    const { mode } = this.run.origin;
+    const { user, chain } = origin;
     return this.#inTurn(client, key, {
       call,
-      origin: { id: `${series}.${number}`, keep: 0, user, chain, trace, mode },
+      origin: { id: `${series}.${number}`, keep: 0, user, chain, trace, mode: this.run.mode },
     });
   }
 
   /** False for an object whose ordinary method waits for the transaction. */
   canLock(type: ObjectType, key: string): boolean {
-    const { root } = this.branch.terms.attempt;
-    const callers = (this.run.origin.chain ?? []).map(([address]) => address);
+    const { root } = this.branch.options.attempt;
+    const callers = chainOf(this.run.origin).map(([address]) => address);
     const place = callers.indexOf(addressOf(type.name, key));
     return place < 0 || callers.slice(0, place + 1).includes(addressOf(root.kind, root.key));
   }
@@ -89,7 +92,7 @@ export class AtomicCalls implements InnerCalls {
   /** Locks an object, and gives its stored state with the transaction's changes. */
   stateOf(client: ShardClient, key: string, how: 'read' | 'read-rival' = 'read'): Promise<Seen> {
     const { runner, key: own, origin } = this.run;
-    const waiting = [addressOf(runner.type.name, own), ...(origin.chain ?? []).map(([address]) => address)];
+    const waiting = [addressOf(runner.type.name, own), ...chainOf(origin).map(([address]) => address)];
     const work = waiting.includes(addressOf(client.type.name, key)) ? 'read-back' : how;
     if (this.canLock(client.type, key)) return this.#inTurn(client, key, work) as Promise<Seen>;
     const why = `${this.run.title} cannot lock ${client.type.title(key)}, whose method waits for it`;
@@ -102,7 +105,7 @@ export class AtomicCalls implements InnerCalls {
   }
 
   /** Any other read takes no lock, and no later run has to repeat it. */
-  read(_kind: ObjectType, _key: string, read: () => Promise<unknown>): Promise<unknown> {
+  read(_type: ObjectType, _key: string, read: () => Promise<unknown>): Promise<unknown> {
     return read();
   }
 
@@ -117,7 +120,7 @@ export class AtomicCalls implements InnerCalls {
 
   async #inTurn(client: ShardClient, key: string, work: Visit['work']): Promise<unknown> {
     const place = { kind: client.type.name, key };
-    const lane = this.branch.terms.isSerial ? '' : addressOf(place.kind, key);
+    const lane = this.branch.options.isSerial ? '' : addressOf(place.kind, key);
     const visit = (): Promise<Answer> => this.#visit(client.type, place, work);
     const answer = this.#lanes.get(lane)?.then(visit) ?? visit();
     this.#lanes.set(lane, answer.catch(ignore));
@@ -129,7 +132,7 @@ export class AtomicCalls implements InnerCalls {
     this.#checkTarget(type, place.key);
     if (run.isOpen) this.#note(place);
     if (!run.isOpen) throw run.refusal();
-    const visit: Visit = { kind: 'visit', ...branch.terms, tips: this.#tips, work };
+    const visit: Visit = { kind: 'visit', ...branch.options, tips: this.#tips, work };
     const reply = await branch.messenger.request<VisitReply>(place, visit);
     // the term is about to end, and the next one begins afresh
     if (reply instanceof CallFailed && isDeparture(reply)) return new Promise(ignore);
@@ -140,7 +143,7 @@ export class AtomicCalls implements InnerCalls {
     for (const touch of reply.touched) this.#note(touch.place, touch.bytes);
     const retreat = 'retreat' in reply ? reply.retreat : this.#adopt(reply.touched, reply.answer);
     if (retreat?.why === 'held' && run.isOpen) run.hold();
-    if (retreat && run.isOpen) branch.onRetreat(retreat);
+    if (retreat && run.isOpen) branch.abort(retreat);
     if (!run.isOpen || 'retreat' in reply) throw run.refusal();
     return reply.answer;
   }
@@ -185,11 +188,10 @@ export class AtomicCalls implements InnerCalls {
 }
 
 /** What a read of a run's object gives while that run waits for it: the state with its changes so far. */
-export function readBack(run: Run): VisitReply {
-  const { type } = run.runner;
-  const { codec } = type.env;
+export function readBack({ runner, copy }: Run): VisitReply {
+  const { codec } = runner.type.env;
   try {
-    const seen: Seen = [run.isRemoved ? undefined : type.stored(run.code, run.state), run.leavesObject];
+    const seen: Seen = [copy.isRemoved ? undefined : copy.encode(), copy.leavesObject];
     return { answer: resultAnswer(codec, seen), touched: [] };
   } catch (error) {
     return { answer: errorAnswer(codec, error), touched: [] };

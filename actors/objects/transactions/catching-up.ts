@@ -5,9 +5,9 @@
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
 import { CallFailed } from '../model/errors.js';
 import type { Shared } from '../replica/records/shard.js';
-import { exchange, obstacleIn } from './messenger.js';
 import type { Attempt } from '../replica/records/transactions.js';
 import type { TransactionContext } from './context.js';
+import { exchange, obstacleIn } from './messenger.js';
 
 /** The locks with intents, of a key or of all. Both forms of `ctx.shared` have them in memory, so this opens no rows. */
 function writersIn({ locks }: Pick<Shared, 'locks'>, key: string | undefined): { key: string; attempt: Attempt }[] {

@@ -1,14 +1,20 @@
 /**
- * Shares one object among transactions, by wound-wait (rules Y6 and Y7). It takes the key from the ordinary queue as one
- * task, a *tenancy*. That lasts until the claims that it has found are served, and the atomic method that has begun it has ended.
+ * Shares one object among transactions, by wound-wait (rules Y6 and Y7).
  *
- * While an ordinary method has the key, the claims for which a pin will do get it in turn, by the same rule (UQ8).
+ * The lock takes the key from the ordinary queue as one task, a *batch*. That lasts until the requests that it has found
+ * are served, and until the atomic method that has begun it has ended. While that method waits for another object, the
+ * inner calls of ordinary methods may *pass* it.
  *
- * Invariant: in a tenancy at most one claim or one guest has the key.
+ * While an ordinary method has the key, the requests for which a pin will do get that in turn, by the same rule (UQ8).
+ *
+ * Invariants: the lock is only held within a batch. At most one of holder, pin and passing call is there at a time,
+ * except that a passing call may be pinned.
  */
-import type { Activation, Coordinator, Task } from '../coordinator/coordinator.js';
-import { pin } from './pins.js';
+import type { Activation, Task, Work } from '../coordinator/activation.js';
+import type { Coordinator } from '../coordinator/coordinator.js';
+import { assert } from '../model/assert.js';
 import type { Attempt } from '../replica/records/transactions.js';
+import type { Pins } from './pins.js';
 
 /** An attempt's wish for the lock. */
 export interface LockRequest {
@@ -19,23 +25,23 @@ export interface LockRequest {
   readonly mayPin?: boolean;
   /** It has the lock or the pin now. This must not call the lock. */
   onGrant(activation: Activation): void;
-  /** An older claim waits for it. This may be called again. */
+  /** An older request waits for it. This may be called again. */
   onWound(): void;
   /** Its patience with ordinary work has ended. */
   onBlocked(): void;
 }
 
-/** An atomic method of this object that is at the head of the queue. */
-export interface Host {
+/** A call of one of this object's atomic methods, which is at the head of its queue. */
+export interface Root {
   /** See `Task.awaitedBy`. */
   readonly caller: string | undefined;
-  /** While it waits for others: whose ordinary methods' inner calls may pass it as *guests*. */
-  admits: ((caller: string) => boolean) | undefined;
+  /** While it waits for others: whose ordinary methods' inner calls may pass it. */
+  readonly letsPass: ((caller: string) => boolean) | undefined;
 }
 
 interface Waiting {
-  readonly claim: LockRequest;
-  /** True if the present tenancy has to serve it. */
+  readonly request: LockRequest;
+  /** True if the present batch has to serve it. */
   isDue: boolean;
   cancelAlarm?: () => void;
 }
@@ -47,156 +53,171 @@ function isOlder({ attempt: one }: LockRequest, { attempt: other }: LockRequest)
 /** The lock of one key, while anybody wants it. */
 export class Lock {
   #holder: LockRequest | undefined;
-  #pin: { readonly claim: LockRequest; readonly end: () => void } | undefined;
-  #guest: Task | undefined;
-  /** Guests and claims take turns. */
-  #wasGuest = false;
+  #pin: { readonly request: LockRequest; readonly end: () => void } | undefined;
+  #passing: Task | undefined;
+  /** Passing calls and requests take turns. */
+  #hasLetPass = false;
   /** The oldest first. */
   readonly #waiting: Waiting[] = [];
-  readonly #hosts = new Set<Host>();
-  #tenancy: { readonly activation: Activation; readonly end: () => void } | undefined;
+  readonly #roots = new Set<Root>();
+  #batch: { readonly activation: Activation; readonly end: () => void } | undefined;
   #isQueued = false;
 
   constructor(
     private readonly coordinator: Coordinator,
+    private readonly pins: Pins,
     private readonly key: string,
     private readonly onIdle: () => void,
   ) {}
 
   /** Asks for the lock. `patience` is in milliseconds. */
-  claim(claim: LockRequest, patience: number): void {
-    const waiting: Waiting = { claim, isDue: false };
-    const place = this.#waiting.findLastIndex((each) => each.claim.isInherited === true || !isOlder(claim, each.claim));
-    this.#waiting.splice(place + 1, 0, waiting);
+  acquire(request: LockRequest, patience: number): void {
+    assert(this.#holder !== request && !this.isPinnedBy(request), 'no attempt asks for a lock that it has');
+    const waiting: Waiting = { request, isDue: false };
+    const isBefore = (each: Waiting): boolean => each.request.isInherited === true || !isOlder(request, each.request);
+    this.#waiting.splice(this.#waiting.findLastIndex(isBefore) + 1, 0, waiting);
     if (patience < Infinity) this.#watch(waiting, patience);
     this.advance();
   }
 
   /** Takes the pin that an earlier term has granted. The pinned method goes on from its journal when that has ended. */
-  inheritPin(claim: LockRequest, activation: Activation): void {
-    this.#pin = { claim, end: pin(activation) };
-    this.coordinator.enqueueFirst(this.key, () => {
-      claim.onGrant(activation);
-      return activation.pin;
+  inheritPin(request: LockRequest): void {
+    assert(!this.#batch && !this.#pin, 'a term inherits its pins before any other work');
+    this.#pin = { request, end: this.pins.pin(this.key) };
+    this.coordinator.enqueueFirst(this.key, (activation) => {
+      request.onGrant(activation);
+      return this.pins.endOf(this.key);
     });
   }
 
-  /** True if this claim has only the pin, not the lock. */
-  isPinnedBy(claim: LockRequest): boolean {
-    return this.#pin?.claim === claim;
+  /** True if this request has only the pin, not the lock. */
+  isPinnedBy(request: LockRequest): boolean {
+    return this.#pin?.request === request;
+  }
+
+  /** True if this request has the lock or the pin. */
+  isHeldBy(request: LockRequest): boolean {
+    return this.#holder === request || this.isPinnedBy(request);
   }
 
   /** Frees the lock or the pin, or takes back the wish for it. */
-  release(claim: LockRequest): void {
-    const place = this.#waiting.findIndex((each) => each.claim === claim);
-    if (place >= 0) this.#waiting.splice(place, 1)[0]?.cancelAlarm?.();
-    else if (this.#holder === claim) this.#holder = undefined;
-    else if (this.#pin?.claim === claim) {
+  release(request: LockRequest): void {
+    if (this.#holder === request) this.#holder = undefined;
+    else if (this.#pin?.request === request) {
       this.#pin.end();
       this.#pin = undefined;
-    }
+    } else this.#takeOut(request);
     this.advance();
   }
 
-  /** A task gives its key to the lock, and runs `work`, which may claim it. The task must last as long as the result. */
-  async host(activation: Activation, host: Host, work: () => Promise<void>): Promise<void> {
-    this.#hosts.add(host);
-    // within a tenancy, that task can only be the guest
-    this.#guest = undefined;
-    const tenancy = this.#tenancy ? undefined : this.#begin(activation);
-    await work();
-    this.#hosts.delete(host);
+  /** A task gives its key to the lock, until {@link removeRoot}. The task must then last as long as the result. */
+  addRoot(root: Root, activation: Activation): Promise<void> | undefined {
+    assert(!this.#batch || this.#passing !== undefined, 'within a batch, only a passing call can be a new root');
+    this.#roots.add(root);
+    this.#passing = undefined;
+    return this.#batch ? undefined : this.#beginBatch(activation);
+  }
+
+  /** Call it when the root's last attempt has ended. */
+  removeRoot(root: Root): void {
+    this.#roots.delete(root);
     this.advance();
-    return tenancy;
   }
 
   /** Gives the key to whoever comes next. */
   advance(): void {
-    const tenancy = this.#tenancy;
+    const batch = this.#batch;
     if (this.coordinator.isOver) return;
     this.offerPin();
-    if (this.#guest) return;
-    if (!tenancy) return this.#queue();
-    if (!this.#holder && this.#hosts.size === 0 && !this.#waiting.some(({ isDue }) => isDue)) {
-      this.#tenancy = undefined;
-      tenancy.end();
+    if (this.#passing) return;
+    if (!batch) return this.#queue();
+    if (!this.#holder && this.#roots.size === 0 && !this.#waiting.some(({ isDue }) => isDue)) {
+      this.#batch = undefined;
+      batch.end();
       return this.#queue();
     }
-    if (!this.#holder && !this.#admitGuest(tenancy.activation)) this.#grant(tenancy.activation);
+    if (!this.#holder && !this.#letPass(batch.activation)) this.#grant(batch.activation);
     const [next] = this.#waiting;
-    if (this.#holder && next && isOlder(next.claim, this.#holder)) this.#holder.onWound();
+    if (this.#holder && next && isOlder(next.request, this.#holder)) this.#holder.onWound();
   }
 
-  /** Gives the pin to the oldest claim for which it will do, if an ordinary method can be pinned. */
+  /** Gives the pin to the oldest request for which it will do, if an ordinary method can be pinned. */
   offerPin(): void {
-    const next = this.#waiting.find(({ claim }) => claim.mayPin);
+    if (!this.#pin && !this.pins.isPinnable(this.key)) return;
+    const next = this.#waiting.find(({ request }) => request.mayPin)?.request;
     if (!next) return;
-    if (this.#pin && isOlder(next.claim, this.#pin.claim)) return this.#pin.claim.onWound();
+    if (this.#pin) return isOlder(next, this.#pin.request) ? this.#pin.request.onWound() : undefined;
     const activation = this.coordinator.activations.get(this.key);
-    if (this.#pin || !activation?.isPinnable) return;
-    this.#waiting.splice(this.#waiting.indexOf(next), 1);
-    next.cancelAlarm?.();
-    this.#pin = { claim: next.claim, end: pin(activation) };
-    next.claim.onGrant(activation);
+    assert(activation?.isBusy === true && !this.#holder, 'only an ordinary method that has the key is pinned');
+    this.#takeOut(next);
+    this.#pin = { request: next, end: this.pins.pin(this.key) };
+    next.onGrant(activation);
+  }
+
+  #takeOut(request: LockRequest): void {
+    const place = this.#waiting.findIndex((each) => each.request === request);
+    if (place >= 0) this.#waiting.splice(place, 1)[0]?.cancelAlarm?.();
   }
 
   #queue(): void {
     if (this.#isQueued) return;
     if (this.#waiting.length === 0) return this.#pin ? undefined : this.onIdle();
     this.#isQueued = true;
-    this.coordinator.enqueue(this.key, this.#task);
+    this.coordinator.enqueue(this.key, this.#work);
   }
 
-  readonly #task: Task = (activation) => {
+  readonly #work: Work = (activation) => {
     this.#isQueued = false;
-    return this.#begin(activation);
+    return this.#beginBatch(activation);
   };
 
-  #begin(activation: Activation): Promise<void> {
+  #beginBatch(activation: Activation): Promise<void> {
+    assert(!this.#batch && !this.#holder, 'a key has one batch at a time');
     for (const waiting of this.#waiting) waiting.isDue = true;
     return new Promise((end) => {
-      this.#tenancy = { activation, end };
+      this.#batch = { activation, end };
       this.advance();
     });
   }
 
   #grant(activation: Activation): void {
+    assert(activation.isBusy && !this.#pin && !this.#passing, 'a holder has its object to itself');
     const next = this.#waiting.shift();
     next?.cancelAlarm?.();
-    this.#wasGuest = false;
-    this.#holder = next?.claim;
-    next?.claim.onGrant(activation);
+    this.#hasLetPass = false;
+    this.#holder = next?.request;
+    next?.request.onGrant(activation);
   }
 
-  #admitGuest(activation: Activation): boolean {
-    const hosts = [...this.#hosts];
-    if (!hosts.some(({ admits }) => admits) || (this.#wasGuest && this.#waiting.length > 0)) return false;
+  #letPass(activation: Activation): boolean {
+    const roots = [...this.#roots];
+    if (!roots.some(({ letsPass }) => letsPass) || (this.#hasLetPass && this.#waiting.length > 0)) return false;
     // the calls of one object keep their order
     const mayPass = ({ awaitedBy }: Task): boolean =>
       awaitedBy !== undefined &&
-      hosts.some(({ admits }) => admits?.(awaitedBy)) &&
-      hosts.every((host) => host.caller !== awaitedBy);
-    const place = activation.tasks.findIndex(mayPass);
-    const [guest] = place < 0 ? [] : activation.tasks.splice(place, 1);
-    if (!guest) return false;
-    this.#guest = guest;
-    this.#wasGuest = true;
-    this.coordinator.env.soon(() => void this.#runGuest(guest, activation));
+      roots.some(({ letsPass }) => letsPass?.(awaitedBy)) &&
+      roots.every(({ caller }) => caller !== awaitedBy);
+    const task = activation.takeFirst(mayPass);
+    if (!task) return false;
+    this.#passing = task;
+    this.#hasLetPass = true;
+    this.coordinator.env.soon(() => void this.#runPassing(task, activation));
     return true;
   }
 
-  async #runGuest(guest: Task, activation: Activation): Promise<void> {
-    if (!this.coordinator.isOver) await guest(activation);
-    if (this.#guest !== guest) return;
-    this.#guest = undefined;
+  async #runPassing(task: Task, activation: Activation): Promise<void> {
+    if (!this.coordinator.isOver) await task.work(activation);
+    // an atomic one has become a root
+    if (this.#passing !== task) return;
+    this.#passing = undefined;
     this.advance();
   }
 
   #watch(waiting: Waiting, patience: number): void {
     waiting.cancelAlarm = this.coordinator.env.after(patience, () => {
-      const rival = this.#holder ?? (waiting.claim.mayPin && this.#pin);
-      if (rival || this.coordinator.isNext(this.key, this.#task)) this.#watch(waiting, patience);
-      else waiting.claim.onBlocked();
+      const rival = this.#holder ?? (waiting.request.mayPin && this.#pin);
+      if (rival || this.coordinator.isNext(this.key, this.#work)) this.#watch(waiting, patience);
+      else waiting.request.onBlocked();
     });
   }
 }

@@ -1,11 +1,12 @@
 /** Takes the messages of transactions from one coordinator to others. Each may arrive more than once. */
-import type { Cells } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
-import { dataIn } from '../model/answer.js';
+import type { Cells } from '../../sharding/index.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
+import { dataIn } from '../model/answer.js';
 import { CallFailed } from '../model/errors.js';
 import type { Message, ObjectId } from '../replica/records/transactions.js';
+import type { TransactionReport } from './report.js';
 
 /** The pause before a message that has failed is sent again, in milliseconds. */
 const retryMillis = 250;
@@ -29,9 +30,12 @@ export async function forward(client: ShardClient, key: string, call: Packed): P
   return isDeparture(reply) ? undefined : obstacleIn(reply);
 }
 
-/** That of one term. */
+/** Sends the messages of one term, and tells `report` why they fail. */
 export class Messenger {
-  constructor(readonly coordinator: Coordinator) {}
+  constructor(
+    readonly coordinator: Coordinator,
+    readonly report: TransactionReport,
+  ) {}
 
   /** Resolves with the reply, or with the reason why none has come. */
   async request<Reply>(to: ObjectId, message: Message): Promise<Reply | CallFailed> {
@@ -51,7 +55,7 @@ export class Messenger {
     isNeeded = (): boolean => true,
   ): Promise<Reply | undefined> {
     const { coordinator } = this;
-    const { obstacles } = coordinator.runtime.report;
+    const { obstacles } = this.report;
     try {
       while (!coordinator.isOver && isNeeded()) {
         const reply = await this.request<Reply>(to, message);

@@ -1,22 +1,34 @@
 /**
- * One attempt at one object other than its root: its claim, its visits and its intents (rules Y2 to Y5).
+ * One attempt at one object other than its root: its lock request, its visits and its intents (rules Y2 to Y5).
  *
  * Invariant: once the lock is in a commit, only the root's word frees it, or a restore without the root's type.
  */
 import type { Packed } from '../../common/packing.js';
+import type { Activation } from '../coordinator/activation.js';
 import { errorAnswer, resultAnswer } from '../model/answer.js';
-import type { Activation } from '../coordinator/coordinator.js';
+import { assert } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';
 import { addressOf } from '../model/origin.js';
-import { type Effect, weightOf, type Intent } from '../replica/records/shard.js';
-import { type Ground, type Outcome, Run } from '../run/run.js';
-import type { ClaimEffect } from '../replica/records/claims.js';
-import { AtomicCalls, readBack } from './atomic-calls.js';
-import type { LockRequest, Lock } from './lock.js';
-import { inDoubt, isSameObject, noIntent } from '../replica/records/transactions.js';
-import type { Attempt, ObjectId, RestartReason, Seen, Visit, VisitReply } from '../replica/records/transactions.js';
-import type { TransactionContext } from './context.js';
 import { effectsUpTo } from '../replica/locks.js';
+import type { ClaimEffect } from '../replica/records/claims.js';
+import { type Effect, type Intent, weightOf } from '../replica/records/shard.js';
+import {
+  type Attempt,
+  inDoubt,
+  isSameObject,
+  noIntent,
+  type ObjectId,
+  type RestartReason,
+  type Seen,
+  type Visit,
+  type VisitReply,
+} from '../replica/records/transactions.js';
+import type { Outcome } from '../run/outcome.js';
+import type { ObjectStorage } from '../run/working-copy.js';
+import { readBack } from './atomic-calls.js';
+import type { TransactionContext } from './context.js';
+import type { Lock, LockRequest } from './lock.js';
+import { VisitBranch } from './visit-branch.js';
 
 /** After so many milliseconds without a word, it asks the root. */
 const inquiryMillis = 100;
@@ -41,7 +53,8 @@ export class Participant implements LockRequest {
   #isWounded = false;
   /** Why later visits are turned back. */
   #end: RestartReason | undefined;
-  readonly #runs = new Set<Run>();
+  /** Its calls that run. */
+  readonly #branches = new Set<VisitBranch>();
   readonly #cancelInquiry: () => void;
   /** Undefined if it has ended without the lock. */
   onGrant!: (activation: Activation | undefined) => void;
@@ -65,9 +78,8 @@ export class Participant implements LockRequest {
     this.mayPin = start.mayPin === true;
     this.#lock = context.lockOf(key);
     // at the start of a term, only a key with an open journal has a task
-    const resumed = start.intents?.length === 0 && activations.get(key);
-    if (resumed) this.#lock.inheritPin(this, resumed);
-    else this.#lock.claim(this, start.patience);
+    if (start.intents?.length === 0 && activations.has(key)) this.#lock.inheritPin(this);
+    else this.#lock.acquire(this, start.patience);
   }
 
   onWound(): void {
@@ -99,13 +111,14 @@ export class Participant implements LockRequest {
   /** Takes the root's word. Resolves when the effects up to that tip are staged. */
   async settle(tip: string): Promise<void> {
     const activation = this.#isStored ? await this.#granted : undefined;
-    const { coordinator } = this.context;
-    const { key } = this.#place;
+    const { coordinator, hooks } = this.context;
     const effects = this.#effectsUpTo(tip);
     const state = stateAfter(undefined, effects);
-    while (state !== undefined && !this.#end && coordinator.indexer?.canList(key, [state]) === false)
-      await coordinator.indexer.prepare(key, [state]);
+    const prepare = (): Promise<unknown> | undefined =>
+      state === undefined || this.#end ? undefined : hooks.prepareEntries(this.#place.key, state);
+    for (let prepared = prepare(); prepared; prepared = prepare()) await prepared;
     if (this.#end) return;
+    assert(effects.length === 0 || this.#lock.isHeldBy(this), 'intents commit only under their lock');
     if (activation) coordinator.stage(activation, [...effects, { kind: 'unlock' }]);
     this.leave({ why: 'unlocked' });
   }
@@ -115,7 +128,7 @@ export class Participant implements LockRequest {
     this.#end = why;
     this.#cancelInquiry();
     this.onGrant(undefined);
-    for (const run of this.#runs) run.rollBack();
+    for (const { run } of this.#branches) run.rollBack();
     this.onEnd();
     this.#lock.release(this);
   }
@@ -128,7 +141,7 @@ export class Participant implements LockRequest {
       this.isInherited && coordinator.type.isDurable && coordinator.runtime.port.isLeftBehind(root.kind, epoch);
     const tip = await (isOrphan ? Promise.resolve(inDoubt) : messenger.insist<string>(root, inquiry, () => !this.#end));
     if (tip === inDoubt && !this.#end && this.#intents.size > 0)
-      coordinator.runtime.report.noteDoubt(this.#place.key, this.attempt);
+      messenger.report.noteDoubt(this.#place.key, this.attempt);
     if (tip !== undefined) await this.settle(tip);
   }
 
@@ -138,36 +151,29 @@ export class Participant implements LockRequest {
     work: Extract<Visit['work'], { call: Packed }>,
     base: string,
   ): Promise<VisitReply> {
-    const { coordinator, executor, messenger } = this.context;
-    const { attempt, patience, isSerial, heedsInboxes = false, tips } = visit;
+    const { hooks, messenger } = this.context;
     const earlier = this.#effectsUpTo(base);
     const stored = stateAfter(activation.stored, earlier);
-    let retreat: RestartReason | undefined;
-    const onRetreat = (why: RestartReason): void => {
-      retreat = why;
-      run.rollBack();
-    };
-    const branch = { terms: { attempt, patience, isSerial, heedsInboxes }, messenger, tips, onRetreat };
-    const run = new Run(coordinator, activation.key, work.origin, (own) => new AtomicCalls(own, branch));
-    const { touched } = run.innerCalls() as AtomicCalls;
-    if (earlier.length > 0) run.ground = this.#groundOn(stored, earlier);
-    this.#runs.add(run);
+    const storage = earlier.length > 0 ? storageAfter(activation, stored, earlier) : undefined;
+    const branch = new VisitBranch(visit, messenger, stored, storage);
+    this.#branches.add(branch);
     return new Promise((resolve) => {
       const end = (outcome: Outcome): void => {
-        this.#runs.delete(run);
-        retreat ??= run.phase === 'held' ? { why: 'held' } : this.#end;
+        this.#branches.delete(branch);
+        const retreat = branch.restartReason ?? this.#end;
         const own = retreat ? { retreat, touched: [] } : this.#stage(activation, base, outcome);
         // if the run has read its own object, that entry must come first
-        resolve({ ...own, touched: [...touched.values(), ...own.touched] });
+        resolve({ ...own, touched: [...branch.touched, ...own.touched] });
       };
-      void executor.execute(activation, { ...work, source: { kind: 'method' }, end }, run, stored);
+      const origin = { ...work.origin, kind: 'visit' } as const;
+      hooks.runVisit(activation, { call: work.call, origin, source: { kind: 'method' }, end }, branch);
     });
   }
 
   /** Of several runs, nothing tells which one waits. A reader whose caller has ended is on a dead branch. */
   #readBack(): VisitReply {
-    const [run, other] = this.#runs;
-    return run && !other ? readBack(run) : { retreat: { why: 'overlap' }, touched: [] };
+    const [branch, other] = this.#branches;
+    return branch && !other ? readBack(branch.run) : { retreat: { why: 'overlap' }, touched: [] };
   }
 
   /** This key stands for a unique value. The root claims last, so nobody needs its intent. */
@@ -175,13 +181,6 @@ export class Participant implements LockRequest {
     const keys = this.#effectsUpTo(base).flatMap((effect) => (effect.kind === 'claim' ? effect.key : []));
     const effects = isSameObject(this.attempt.root, { ...this.#place, key: claim.key }) ? [] : [claim];
     return this.#stage(activation, base, { answer: resultAnswer(this.context.coordinator.env.codec, keys), effects });
-  }
-
-  /** The object with the rows that these effects leave. */
-  #groundOn(stored: Packed | undefined, effects: readonly Effect[]): Ground {
-    const items = this.context.coordinator.itemsOf(this.#place.key).fork();
-    for (const effect of effects) if (effect.kind === 'items' || effect.kind === 'remove') items.stage(effect);
-    return { isStored: () => stored !== undefined, itemsOf: () => items };
   }
 
   #stage(activation: Activation, base: string, { answer, effects }: Outcome): VisitReply {
@@ -192,6 +191,8 @@ export class Participant implements LockRequest {
       const error = new CallFailed('too-large', `${what}: each call counts its whole state, so make fewer calls`);
       return this.#stage(activation, base, { answer: errorAnswer(env.codec, error), effects: [] });
     }
+    assert(this.#lock.isHeldBy(this), 'a participant stages only under its lock');
+    assert(effects.length === 0 || !this.#lock.isPinnedBy(this), 'a pin allows no change');
     const intent = effects.length > 0 ? { id: this.context.freshId(), base, effects } : undefined;
     if (intent) this.#keep(intent);
     if (intent || !this.#isStored) coordinator.stage(activation, [{ kind: 'lock', attempt: this.attempt, intent }]);
@@ -208,6 +209,13 @@ export class Participant implements LockRequest {
   #effectsUpTo(tip: string): Effect[] {
     return effectsUpTo(this.#intents, tip);
   }
+}
+
+/** The object with the rows that these effects leave. */
+function storageAfter(activation: Activation, stored: Packed | undefined, effects: readonly Effect[]): ObjectStorage {
+  const items = activation.items.fork();
+  for (const effect of effects) if (effect.kind === 'items' || effect.kind === 'remove') items.stage(effect);
+  return { isStored: () => stored !== undefined, itemsOf: () => items };
 }
 
 function stateAfter(stored: Packed | undefined, effects: readonly Effect[]): Packed | undefined {

@@ -14,17 +14,25 @@ export class TransactionReport {
   /** The atomic calls that have ended here, and the attempts that have given way. */
   readonly ends = { committed: 0, aborted: 0 };
   readonly reruns: Partial<Record<RestartReason['why'], number>> = {};
-  /** True once a coordinator here has had to do with a transaction. */
-  isUsed = false;
   /** Why a message that is being repeated has failed last. */
   readonly obstacles = new Map<{ readonly kind: string; readonly id: string }, string>();
   readonly #doubts = new Set<string>();
+  #isUsed = false;
 
   constructor(
     private readonly type: ObjectType,
     private readonly notices: Notices,
     private readonly clientAt: (place: ObjectId) => ShardClient | undefined,
   ) {}
+
+  /** True once a coordinator here has had to do with a transaction. */
+  get isUsed(): boolean {
+    return this.#isUsed;
+  }
+
+  noteUse(): void {
+    this.#isUsed = true;
+  }
 
   /** The old locks of a replica, and the decisions that its coordinator cannot announce. */
   waiting({ locks, decisions }: Pick<Shared, 'locks' | 'decisions'>): string[] {

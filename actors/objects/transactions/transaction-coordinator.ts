@@ -1,99 +1,108 @@
 /**
- * One attempt at its root (rules Y1 and Y4). It lives in memory alone, so no later term can commit it.
+ * The coordinator of two-phase commit for one attempt, at its root (rules Y1 and Y4). It lives in memory alone, so no
+ * later term can commit the attempt.
  *
- * Invariant: it ends once, by staging the end of its call or by giving way.
+ * Invariant: it ends once, when the end of its call is staged, or by an abort.
  */
-import { isError } from '../model/answer.js';
-import type { Activation } from '../coordinator/coordinator.js';
+import type { Packed } from '../../common/packing.js';
+import type { Activation } from '../coordinator/activation.js';
+import { assert, must } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';
-import type { Invocation } from '../coordinator/invocation.js';
-import type { Ending } from '../journal/ending.js';
 import { addressOf } from '../model/origin.js';
-import { Run } from '../run/run.js';
-import { AtomicCalls, type Branch, readBack } from './atomic-calls.js';
-import type { LockRequest, Host, Lock } from './lock.js';
-import type { Messenger } from './messenger.js';
-import { isSameObject, noIntent } from '../replica/records/transactions.js';
-import type {
-  Attempt,
-  ObjectId,
-  RestartReason,
-  AttemptOptions,
-  LockedObject,
-  VisitReply,
+import {
+  type Attempt,
+  type AttemptOptions,
+  isSameObject,
+  type LockedObject,
+  noIntent,
+  type ObjectId,
+  type RestartReason,
+  type VisitReply,
 } from '../replica/records/transactions.js';
-import type { TransactionContext } from './context.js';
+import type { Run } from '../run/run.js';
+import { type Branch, readBack } from './atomic-calls.js';
+import type { RunningAttempt, TransactionContext } from './context.js';
+import type { Lock, LockRequest, Root } from './lock.js';
+import type { Messenger } from './messenger.js';
 
-/** A call of an atomic method, through all its attempts. */
-export interface RootCall extends Host {
-  readonly activation: Activation;
-  readonly lock: Lock;
-  readonly invocation: Invocation;
-  /** Why no further run may begin. */
-  refusal(): CallFailed | undefined;
-}
-
-/** After so many milliseconds, the object that it waits for may be waiting for any guest. Earlier ones would starve the queue. */
+/** After so many milliseconds, the object that it waits for may be waiting for any call of the root. Earlier ones would starve the queue. */
 const asideMillis = 500;
 
 const noTips: ReadonlyMap<string, string> = new Map();
 
 /** One attempt. */
-export class TransactionCoordinator implements LockRequest, Branch {
+export class TransactionCoordinator implements LockRequest, Branch, RunningAttempt {
   readonly attempt: Attempt;
   readonly messenger: Messenger;
   readonly tips = noTips;
-  onGrant = (): void => undefined;
-  #resolve!: (retreat: RestartReason | undefined) => void;
-  /** Undefined if no further attempt is needed. */
-  readonly ended = new Promise<RestartReason | undefined>((resolve) => {
-    this.#resolve = resolve;
+  #resolveEnd!: () => void;
+  readonly ended = new Promise<void>((resolve) => {
+    this.#resolveEnd = resolve;
   });
   #isOver = false;
+  #restartReason: RestartReason | undefined;
   /** By address: the other objects that it may have locked. */
   readonly #locked = new Map<string, ObjectId>();
-  #begun: Run | undefined;
+  #letsPass: Root['letsPass'];
+  #onGrant: (() => void) | undefined;
+  #run: Run | undefined;
 
   constructor(
     private readonly context: TransactionContext,
-    private readonly call: RootCall,
-    readonly terms: AttemptOptions,
+    private readonly activation: Activation,
+    private readonly lock: Lock,
+    readonly options: AttemptOptions,
   ) {
-    this.attempt = terms.attempt;
+    this.attempt = options.attempt;
     this.messenger = context.messenger;
   }
 
-  /** A run picks its code when it is made. So that waits for the root's lock: until then the state may get a new version. */
-  get #run(): Run {
-    if (this.#begun) return this.#begun;
-    const { activation, invocation } = this.call;
-    const callsOf = (run: Run): AtomicCalls => new AtomicCalls(run, this);
-    this.#begun = new Run(this.context.coordinator, activation.key, invocation.origin, callsOf, invocation.onStream);
-    this.#begun.method = this.attempt.method;
-    return this.#begun;
+  get isOver(): boolean {
+    return this.#isOver;
   }
 
-  /** Locks these objects in their order, among them the root, and runs the method. */
-  async begin(order: readonly ObjectId[]): Promise<void> {
-    const { activation, invocation } = this.call;
-    for (const place of order) {
-      // whoever holds nothing can close no cycle
-      const patience = place === order[0] ? Infinity : this.terms.patience;
-      await (isSameObject(place, this.attempt.root) ? this.#lockRoot(patience) : this.#lockOther(place, patience));
-      if (this.#isOver) return;
-    }
-    if (invocation.isCancelled?.()) return this.abort();
-    const run = this.#run;
-    const refusal = this.call.refusal();
-    if (refusal) return this.#decide({ ...run.abort(refusal), verdict: 'none' });
-    run.innerCalls();
-    const end = (ending: Ending): void => this.#decide(ending);
-    return this.context.executor.execute(activation, { ...invocation, end }, run, activation.stored);
+  /** Set if it was aborted, and another attempt has to follow. */
+  get restartReason(): RestartReason | undefined {
+    return this.#restartReason;
   }
 
-  /** Answers a read of the root. */
+  /** See `Root.letsPass`. */
+  get letsPass(): Root['letsPass'] {
+    return this.#letsPass;
+  }
+
+  get stored(): Packed | undefined {
+    return this.activation.stored;
+  }
+
+  /** Locks these objects in their order, among them the root. Resolves when it has them, or is over. */
+  lockAll(order: readonly ObjectId[]): Promise<void> {
+    const lockEach = async (): Promise<void> => {
+      for (const object of order) {
+        // whoever holds nothing can close no cycle
+        const patience = object === order[0] ? Infinity : this.options.patience;
+        const isRoot = isSameObject(object, this.attempt.root);
+        await (isRoot ? this.#lockRoot(patience) : this.#lockOther(object, patience));
+        if (this.#isOver) return;
+      }
+    };
+    return new Promise((resolve) => {
+      void this.ended.then(resolve);
+      void lockEach().then(resolve);
+    });
+  }
+
+  attach(run: Run): void {
+    assert(!this.#run && this.lock.isHeldBy(this), 'an attempt runs its method once, under the lock of its root');
+    this.#run = run;
+  }
+
   readBack(): VisitReply {
-    return readBack(this.#run);
+    return readBack(must(this.#run, 'only a run reads its root'));
+  }
+
+  onGrant(): void {
+    this.#onGrant?.();
   }
 
   onWound(): void {
@@ -104,79 +113,79 @@ export class TransactionCoordinator implements LockRequest, Branch {
     this.abort({ why: 'blocked', at: this.attempt.root });
   }
 
-  onRetreat(retreat: RestartReason): void {
-    this.abort(retreat);
-  }
-
-  onLocked(address: string, place: ObjectId): void {
+  onLocked(address: string, object: ObjectId): void {
     if (this.#locked.has(address)) return;
-    this.#locked.set(address, place);
-    if (this.#isOver) this.#unlock([place]);
+    this.#locked.set(address, object);
+    if (this.#isOver) this.#unlock([object]);
   }
 
-  onComplete(touched: Iterable<LockedObject>): void {
-    const tips = [...touched].filter(({ tip }) => tip !== noIntent).map(({ place, tip }) => ({ place, tip }));
-    if (tips.length > 0) this.#run.effects.push({ kind: 'decide', id: this.attempt.id, tips });
+  onComplete(locked: Iterable<LockedObject>): void {
+    const tips = [...locked].filter(({ tip }) => tip !== noIntent).map(({ place, tip }) => ({ place, tip }));
+    if (tips.length > 0) this.#run?.copy.add({ kind: 'decide', id: this.attempt.id, tips });
   }
 
-  /** Ends it without a commit, unless it has ended. No record is needed for that. */
-  abort(retreat?: RestartReason): void {
+  /** Ends it without a commit, unless it has ended. No record is needed for that. Without a reason, no attempt follows. */
+  abort(reason?: RestartReason): void {
     if (this.#isOver) return;
     this.#isOver = true;
+    this.#restartReason = reason;
     this.#unlock(this.#locked.values());
-    this.#begun?.rollBack();
-    this.call.lock.release(this);
-    this.#resolve(retreat);
+    this.#run?.rollBack();
+    this.#release();
+  }
+
+  /** Call it when the end of its call is staged, with the decision if there is one. */
+  finish(end: 'committed' | 'aborted'): void {
+    const { context, messenger } = this;
+    assert(!this.#isOver && this.lock.isHeldBy(this), 'only an attempt that has the lock of its root decides');
+    this.#isOver = true;
+    // an error also tells what the method has read, so its locks stay as long
+    messenger.safely(() => {
+      const { id } = this.attempt;
+      messenger.report.ends[end] += 1;
+      const { tips = [] } = context.coordinator.rows.decisions.get(id) ?? {};
+      const written = new Set(tips.map(({ place }) => addressOf(place.kind, place.key)));
+      if (written.size > 0) void context.announce(id, tips);
+      this.#unlock([...this.#locked].flatMap(([address, object]) => (written.has(address) ? [] : object)));
+    });
+    this.#release();
+  }
+
+  #release(): void {
+    this.lock.release(this);
+    this.#resolveEnd();
   }
 
   #lockRoot(patience: number): Promise<void> {
-    this.call.admits = undefined;
+    this.#letsPass = undefined;
     return new Promise((resolve) => {
-      this.onGrant = resolve;
-      this.call.lock.claim(this, patience);
+      this.#onGrant = resolve;
+      this.lock.acquire(this, patience);
     });
   }
 
   /** If that fails, the method meets the cause itself. */
-  async #lockOther(place: ObjectId, patience: number): Promise<void> {
-    const address = addressOf(place.kind, place.key);
-    this.onLocked(address, place);
-    const visit = { kind: 'visit', ...this.terms, patience, tips: noTips, work: 'lock' } as const;
-    const visited = this.messenger.request<VisitReply>(place, visit);
-    this.#admit((caller) => caller === address || caller === '');
-    const cancel = this.context.coordinator.env.after(asideMillis, () => this.#admit(() => true));
-    const reply = await visited;
+  async #lockOther(object: ObjectId, patience: number): Promise<void> {
+    const address = addressOf(object.kind, object.key);
+    this.onLocked(address, object);
+    const visit = { kind: 'visit', ...this.options, patience, tips: noTips, work: 'lock' } as const;
+    const replied = this.messenger.request<VisitReply>(object, visit);
+    this.#letPass((caller) => caller === address || caller === '');
+    const cancel = this.context.coordinator.env.after(asideMillis, () => this.#letPass(() => true));
+    const reply = await replied;
     cancel();
     if (!(reply instanceof CallFailed) && 'retreat' in reply) this.abort(reply.retreat);
   }
 
-  #admit(admits: Host['admits']): void {
+  #letPass(letsPass: Root['letsPass']): void {
     if (this.#isOver) return;
-    this.call.admits = admits;
-    this.call.lock.advance();
-  }
-
-  #decide(ending: Ending): void {
-    const { context } = this;
-    if (this.#isOver) return;
-    this.call.invocation.end(ending, this.#run);
-    this.#isOver = true;
-    // an error also tells what the method has read, so its locks stay as long
-    this.messenger.safely(() => {
-      const { id } = this.attempt;
-      context.coordinator.runtime.report.ends[isError(ending.answer) ? 'aborted' : 'committed'] += 1;
-      const { tips = [] } = context.coordinator.rows.decisions.get(id) ?? {};
-      const written = new Set(tips.map(({ place }) => addressOf(place.kind, place.key)));
-      if (written.size > 0) void context.announce(id, tips);
-      this.#unlock([...this.#locked].flatMap(([address, place]) => (written.has(address) ? [] : place)));
-    });
-    this.call.lock.release(this);
-    this.#resolve(undefined);
+    this.#letsPass = letsPass;
+    this.lock.advance();
   }
 
   /** An object that does not hear this asks. */
-  #unlock(places: Iterable<ObjectId>): void {
+  #unlock(objects: Iterable<ObjectId>): void {
     const settle = { kind: 'settle', id: this.attempt.id, tip: noIntent } as const;
-    for (const place of places) void this.messenger.request(place, settle);
+    for (const object of objects) void this.messenger.request(object, settle);
   }
 }

@@ -49,7 +49,7 @@ function alarmOn(index: MemoryIndex) {
     return () => (timer = undefined);
   };
   const env = { now: () => now, after, soon: (run: () => void) => run() };
-  const coordinator = { env, term: new AbortController(), load: (_: unknown, then: () => void) => then() };
+  const coordinator = { env, onEnd: () => undefined, load: (_: unknown, then: () => void) => then() };
   const due: string[] = [];
   const alarm = new Alarm(coordinator as unknown as Coordinator, index, (key) => due.push(key));
   alarm.seek();

@@ -7,7 +7,7 @@
  * attempt.
  */
 import { dataIn, isError } from '../../model/answer.js';
-import { type Origin, partsOf } from '../../model/origin.js';
+import { type InnerOrigin, partsOf } from '../../model/origin.js';
 import type { Memo } from './shard.js';
 
 /** What becomes of a call. One that is `overtaken` was never made, and its retry has committed. */
@@ -37,8 +37,8 @@ export function hadEffects(memo: Memo | undefined): boolean {
 }
 
 /** Decides about a call that has no ticket, or whose memo has none. */
-export function ruleOn(origin: Origin, memoOf: Lookup): Ruling {
-  const { id, digest = '', attempt = 0, isRepetition, ticket } = origin;
+export function ruleOn(origin: InnerOrigin, memoOf: Lookup): Ruling {
+  const { id, digest, attempt = 0, isRepetition, ticket } = origin;
   const { series, number } = partsOf(id);
   const { retried, brokenIn } = seriesIn(memoOf(series));
   const known = memoOf(id);
@@ -55,7 +55,7 @@ export function ruleOn(origin: Origin, memoOf: Lookup): Ruling {
 }
 
 /** True if an earlier run has made this call under a higher number, in place of another, and with effects. */
-function hasCommittedAsLater({ id, digest }: Origin, memoOf: Lookup): boolean {
+function hasCommittedAsLater({ id, digest }: InnerOrigin, memoOf: Lookup): boolean {
   const { series, number } = partsOf(id);
   if (!memoOf(id)) return false;
   for (let later = number + 1, gap = 0; gap < gapMax; later++) {
@@ -69,7 +69,7 @@ function hasCommittedAsLater({ id, digest }: Origin, memoOf: Lookup): boolean {
 /** The new fields of the series' memo after a conflict, or after a call with effects. Undefined if they stay. */
 export function seriesAfter(
   event: 'conflict' | 'effects',
-  { id, attempt = 0, follows = 0 }: Origin,
+  { id, attempt = 0, follows = 0 }: InnerOrigin,
   memoOf: Lookup,
 ): Pick<Memo, 'answer' | 'attempt'> | undefined {
   const { retried, brokenIn } = seriesIn(memoOf(partsOf(id).series));

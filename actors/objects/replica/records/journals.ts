@@ -55,7 +55,7 @@ export interface Entry extends Subject {
   readonly name: string;
   /** The `ctx.id` of a call, or the id of a step. */
   readonly id: string;
-  /** See `Origin.ticket`. */
+  /** See `InnerOrigin.ticket`. */
   ticket: number;
   /** The last attempt whose method has asked for it, and the last that has let it write. */
   attempt: number;
@@ -171,6 +171,23 @@ export type JournalEffect =
 /** True if an entry has had an effect, or may have. */
 export function isEffective({ verdict }: Pick<Entry, 'verdict'>): boolean {
   return verdict === 'done' || verdict === 'partial' || verdict === 'open';
+}
+
+/** The time at which the last of these entries was made, for each object. */
+export function lastMadeAt(entries: readonly Entry[]): Map<string, number> {
+  const times = new Map<string, number>();
+  for (const { address, madeAt } of entries) times.set(address, Math.max(madeAt, times.get(address) ?? 0));
+  return times;
+}
+
+/** The effects that the method cannot have undone: it has neither had their answers, nor called their objects afterwards. */
+export function unseenAmong(entries: readonly Entry[], attempt: number): Entry[] {
+  const isSeen = (entry: Entry): boolean => entry.attempt === attempt && entry.answeredAt !== undefined;
+  const lastSeenAt = lastMadeAt(entries.filter((entry) => entry.type === 'call' && isSeen(entry) && !entry.isLocal));
+  const isFollowed = ({ address, madeAt }: Entry): boolean => madeAt < (lastSeenAt.get(address) ?? 0);
+  // an error says nothing of what has taken effect behind it
+  const isKnown = (entry: Entry): boolean => isSeen(entry) && entry.verdict === 'done' && !entry.isLocal;
+  return entries.filter((entry) => isEffective(entry) && !isKnown(entry) && !isFollowed(entry));
 }
 
 /** What an entry counts towards `journalBytesMax`. */

@@ -4,11 +4,11 @@
  */
 import type { Packed } from '../../../common/packing.js';
 import type { Answer } from '../../model/answer.js';
-import type { Attempt, Decision, Tip } from './transactions.js';
-import type { Change, JournalEffect, JournalRecord, Straggler, Verdict } from './journals.js';
 import type { KeyUse } from '../../model/origin.js';
-import type { Receipt, ReceiptTable, SerialEffect } from './receipts.js';
 import type { ClaimEffect } from './claims.js';
+import type { Change, JournalEffect, JournalRecord, Straggler, Verdict } from './journals.js';
+import type { Receipt, ReceiptTable, SerialEffect } from './receipts.js';
+import type { Attempt, Decision, Tip } from './transactions.js';
 
 /** The least time between two ticks, in milliseconds. */
 export const tickMillis = 30_000;

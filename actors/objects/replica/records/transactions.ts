@@ -1,7 +1,7 @@
 /** What replicas keep of transactions, and what coordinators say of them: see docs/internals/transactions.md. */
 import type { Packed } from '../../../common/packing.js';
 import type { Answer } from '../../model/answer.js';
-import type { Origin } from '../../model/origin.js';
+import type { VisitOrigin } from '../../model/origin.js';
 import type { ClaimEffect } from './claims.js';
 
 /** An object of this domain. */
@@ -60,7 +60,7 @@ export interface Visit extends AttemptOptions {
   readonly tips: ReadonlyMap<string, string>;
   /** `read-back` reads an object whose own run waits for this visit. `read-rival` is a claim's read, for which a pin will do. */
   readonly work:
-    | { readonly call: Packed; readonly origin: Origin }
+    | { readonly call: Packed; readonly origin: Omit<VisitOrigin, 'kind'> }
     | 'read'
     | 'read-back'
     | 'read-rival'

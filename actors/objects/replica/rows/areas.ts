@@ -3,8 +3,8 @@
  *
  * An object's rows lie under a *home* that the shard gives out once. So its removal only has to mark that home as dead.
  */
-import type { OrderedTable, Span } from './rows.js';
 import { endOfPrefix } from '../../model/row-keys.js';
+import type { OrderedTable, Span } from './rows.js';
 
 /** The first character of each kind of key. */
 export const areas = {

@@ -5,10 +5,10 @@
  * Invariant: a lead is in `items` exactly while its row names it.
  */
 import { hasContents } from '../../model/answer.js';
-import { areas } from './areas.js';
 import type { ObjectType } from '../../model/definition.js';
 import { digestOf } from '../../model/origin.js';
 import { type Effect, ticksFor } from '../records/shard.js';
+import { areas } from './areas.js';
 import type { Rows, Span } from './rows.js';
 
 const timeDigits = 11;
@@ -68,8 +68,24 @@ export class BackReferences {
 
   constructor(private readonly type: ObjectType) {}
 
-  /** The effect, with a lead if it keeps anything worth erasing. */
-  attach(key: string, effect: Effect): Effect {
+  /** The effects of one commit, with their back references. A removal gets the effect that erases by them. */
+  attachTo(key: string, effects: readonly Effect[]): Effect[] {
+    const amended: Effect[] = [];
+    let isRemoved = false;
+    for (const effect of effects) {
+      const referring = this.#attach(key, effect);
+      // the outcome of the call that removes its object
+      if (isRemoved && referring !== effect && 'id' in effect) amended.push({ kind: 'outlived', id: effect.id });
+      amended.push(referring);
+      if (effect.kind !== 'remove') continue;
+      amended.push({ kind: 'erase' });
+      isRemoved = true;
+    }
+    return amended;
+  }
+
+  /** The effect, with a back reference if it keeps anything worth erasing. */
+  #attach(key: string, effect: Effect): Effect {
     if (effect.kind === 'journal-fail') return { ...effect, lead: this.#next(key, 'j', effect.id) };
     if ((effect.kind === 'receipt' || effect.kind === 'new-receipt') && hasContents(effect.receipt.answer))
       return { ...effect, receipt: { ...effect.receipt, lead: this.#next(key, 'r', effect.id) } };

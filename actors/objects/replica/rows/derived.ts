@@ -3,7 +3,7 @@ import { sizeOf } from '../../../common/packing.js';
 import { numberedCallsMark } from '../records/former-memos.js';
 import type { JournalRow } from '../records/journals.js';
 import type { BoxName, KeptMemo, Letter, Slot } from '../records/shard.js';
-import type { Derived, TimeIndex, IndexName, Totals } from './rows.js';
+import type { Derived, IndexName, TimeIndex, Totals } from './rows.js';
 
 /** Notes that a row has come, gone or been replaced. `name` is its owner, or else its id. */
 export type Rule<Row> = (

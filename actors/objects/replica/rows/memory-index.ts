@@ -4,7 +4,7 @@
  * Invariant: no page is empty.
  */
 import { assert, must } from '../../model/assert.js';
-import type { TimeIndex, Mark } from './rows.js';
+import type { Mark, TimeIndex } from './rows.js';
 
 /** A page with more marks is halved. */
 const pageMax = 256;

@@ -5,10 +5,10 @@
  */
 import type { Packed } from '../../../common/packing.js';
 import type { EffectOf, Write } from '../records/shard.js';
+import { headOf, type RowsHome } from './areas.js';
+import { type Item, overlaid } from './queries.js';
 import type { Rows, Span } from './rows.js';
 import { SortedPages } from './sorted-pages.js';
-import { type RowsHome, headOf } from './areas.js';
-import { type Item, overlaid } from './queries.js';
 
 /** Read it inside `Rows.load`. */
 export class ObjectItems {

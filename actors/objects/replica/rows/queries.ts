@@ -1,11 +1,11 @@
 /** Checks ranges, and reads a page of one. Within an object, a row's key is its collection's encoded name and its own. */
 import { checkChoice, checkOptions, invalid } from '../../../common/checks.js';
 import { type Packed, sizeOf } from '../../../common/packing.js';
-import type { Write } from '../records/shard.js';
-import type { Span } from './rows.js';
-import { encodeKey, encodePrefix } from '../../model/row-keys.js';
-import { under } from './areas.js';
 import type { RowRange } from '../../model/collection-types.js';
+import { encodeKey, encodePrefix } from '../../model/row-keys.js';
+import type { Write } from '../records/shard.js';
+import { under } from './areas.js';
+import type { Span } from './rows.js';
 
 /** One page has at most so many rows. */
 export const rowsMax = 10_000;

@@ -2,12 +2,12 @@
 import { InvalidOption } from '../../../api/index.js';
 import { invalid } from '../../../common/checks.js';
 import { type Packed, sizeOf, unpack } from '../../../common/packing.js';
+import type { CollectionDefinition, RowKey } from '../../model/collection-types.js';
 import { withDefaults } from '../../model/defaults.js';
 import type { Code, ObjectType } from '../../model/definition.js';
 import { CallFailed } from '../../model/errors.js';
 import { decodeKeys, encodeKey } from '../../model/row-keys.js';
 import type { Item, Page } from './queries.js';
-import type { CollectionDefinition, RowKey } from '../../model/collection-types.js';
 
 /** Throws `InvalidOption` if the code has no such collection. */
 export function definitionOf(type: ObjectType, name: string, code = type.versions[0] as Code): CollectionDefinition {

@@ -7,10 +7,10 @@
 import type { Packed } from '../../../common/packing.js';
 import type { ShardLayer } from '../../../sharding/index.js';
 import type { Answer } from '../../model/answer.js';
-import type { Decision } from '../records/transactions.js';
 import type { Entry, JournalRow, Straggler } from '../records/journals.js';
 import type { ClientRecord, Receipt } from '../records/receipts.js';
-import type { BoxName, FailedLetter, KeptEvent, KeptMemo, Letter, Slot, LockRow } from '../records/shard.js';
+import type { BoxName, FailedLetter, KeptEvent, KeptMemo, Letter, LockRow, Slot } from '../records/shard.js';
+import type { Decision } from '../records/transactions.js';
 
 /** A value, or its promise if rows have to be fetched first. */
 export type Later<T> = T | Promise<T>;

@@ -20,8 +20,8 @@ import {
   spanOf,
   unpackRow,
 } from './layout.js';
-import { Section, type SectionPlan } from './section.js';
 import type { Backing } from './prefetch.js';
+import { Section, type SectionPlan } from './section.js';
 
 /** A heavier row begins outside, since a head is written anew with each change of its box. */
 const weightMax = 1024;

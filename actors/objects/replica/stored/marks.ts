@@ -1,7 +1,7 @@
 /** An index as rows. Each mark names the row that it is for, so it comes and goes without a read. */
 import type { TabletRows } from '../../../store/tablet-types.js';
 import type { Slot } from '../records/shard.js';
-import type { TimeIndex, Mark } from '../rows/rows.js';
+import type { Mark, TimeIndex } from '../rows/rows.js';
 import { nameAt, nameKey, numberAt, numberChars, numberKey, slotKey, spanOf } from './layout.js';
 
 /** The rows of one page of marks have about so many bytes, if they are weighed. Logs are replayed by this number. */

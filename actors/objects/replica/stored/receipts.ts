@@ -7,8 +7,8 @@ import type { Receipt } from '../records/receipts.js';
 import type { Expiry, OwnedTable } from '../rows/rows.js';
 import type { ExpiryData } from './data.js';
 import { indexPrefixes, nameAt, nameKey, numberKey, spanOf } from './layout.js';
-import type { Section } from './section.js';
 import { type Backing, Shielded } from './prefetch.js';
+import type { Section } from './section.js';
 
 const pageKeysMax = 32;
 /** One message ends about so many bytes of receipts, or else one page. */

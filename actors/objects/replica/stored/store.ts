@@ -2,8 +2,8 @@
 import type { Codec } from '../../../api/index.js';
 import type { Packed } from '../../../common/packing.js';
 import type { TabletData, TabletRows } from '../../../store/tablet-types.js';
-import { referToOldLetters } from '../rows/back-references.js';
 import { emptyShared, type Shared } from '../records/shard.js';
+import { referToOldLetters } from '../rows/back-references.js';
 import { isBlank } from '../rows/blank.js';
 import { copyRows } from '../rows/copying.js';
 import { MemoryRows, MemoryStore } from '../rows/memory.js';

@@ -10,10 +10,10 @@ import { Boxes, type BoxPlan } from './boxes.js';
 import { type Bystanders, emptyBystanders, type SectionName, type StoredShared } from './data.js';
 import { indexPrefixes, listForm, plainForm, prefixes } from './layout.js';
 import { StoredIndex } from './marks.js';
+import { type Backing, Shielded } from './prefetch.js';
 import { StoredReceipts } from './receipts.js';
 import { Section, type SectionPlan } from './section.js';
 import { FailedTable, SectionTable, StoredItems, StoredStates } from './tables.js';
-import { type Backing, Shielded } from './prefetch.js';
 
 /** The form of sends and timers. */
 export const letterForm = listForm<Letter>('id', 'call', 'source', 'at', 'failures');

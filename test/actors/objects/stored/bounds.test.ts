@@ -27,9 +27,10 @@ async function gated(t: ExecutionContext, props: ObjectProps) {
 /** The admissions of a term among 64 shards, with no bound on concurrency. It admits all keys that have room. */
 function termAt(admitted: Map<string, number>, stateBytes?: number) {
   const term = new AbortController();
-  const kind = { shards: 64, limits: { concurrency: Infinity } };
-  const coordinator = { site: { admitted }, term, kind, rows: { states: {} } };
-  const admission = new Admission(coordinator as unknown as Coordinator, () => undefined);
+  const type = { shards: 64, limits: { concurrency: Infinity } };
+  const onEnd = (listener: () => void) => term.signal.addEventListener('abort', listener);
+  const coordinator = { onEnd, type, rows: { states: {} } };
+  const admission = new Admission(coordinator as unknown as Coordinator, admitted, () => undefined);
   if (stateBytes !== undefined) admission.noteState(stateBytes);
   const leaves: (() => void)[] = [];
   while (admission.hasRoom('slow')) leaves.push(admission.admit('slow'));

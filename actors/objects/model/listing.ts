@@ -1,0 +1,23 @@
+/** A *listing* is the text that names an object's entries in all indexes. Files hold it: see docs/internals/indexes.md. */
+
+/** Parts the *positions* in a listing. Each is an index's encoded name and an encoded key, which never hold this. */
+export const separator = '\0;';
+/** Stands before the name in a position if the function has failed. No key follows. */
+export const failedTag = '!';
+/** After a position, it comes behind the entries of all objects there. */
+export const behindObjects = ';';
+
+/** The positions in a listing. */
+export function positionsIn(listing: string): string[] {
+  return listing === '' ? [] : listing.split(separator);
+}
+
+/** The position or the mark that a listing has for an index. */
+export function positionIn({ start }: { readonly start: string }, listing: string): string | undefined {
+  return positionsIn(listing).find((position) => position.startsWith(start) || position === failedTag + start);
+}
+
+/** An object's entry at a position. Its row holds the length of the object's key. */
+export function entryAt(position: string, key: string): string {
+  return `${position}:${key}`;
+}

@@ -1,0 +1,114 @@
+/** The call of an atomic method, through all its attempts. Each abort teaches the next attempt something (rules Y3 and Y7). */
+import type { Activation } from '../coordinator/activation.js';
+import type { Invocation } from '../coordinator/invocation.js';
+import { assert } from '../model/assert.js';
+import { CallFailed } from '../model/errors.js';
+import { chainOf, isOfLetter } from '../model/origin.js';
+import { type Attempt, isSameObject, type ObjectId, type RestartReason } from '../replica/records/transactions.js';
+import type { TransactionContext } from './context.js';
+import type { Lock, Root } from './lock.js';
+import { TransactionCoordinator } from './transaction-coordinator.js';
+
+/** The first wait for a lock behind an ordinary method, in milliseconds. */
+const firstPatience = 50;
+/** The pause after an attempt that has met a full inbox, in milliseconds. */
+const fullMillis = 200;
+
+/** Make it in the task of its root. That gives the key to the root's lock until {@link end}. */
+export class Transaction implements Root {
+  readonly caller: string | undefined;
+  /** What all its attempts have in common. */
+  readonly #identity: Omit<Attempt, 'id'>;
+  readonly #begunAt: number;
+  readonly #lock: Lock;
+  readonly #batch: Promise<void> | undefined;
+  #attempt: TransactionCoordinator | undefined;
+  /** The objects that an attempt locks before its method runs. */
+  #order: readonly ObjectId[];
+  #patience = firstPatience;
+  #isSerial = false;
+
+  constructor(
+    private readonly context: TransactionContext,
+    private readonly activation: Activation,
+    private readonly invocation: Invocation,
+    method: string,
+  ) {
+    const { env, type, term } = context.coordinator;
+    const root = { kind: type.name, key: activation.key };
+    this.caller = chainOf(invocation.origin).at(-1)?.[0];
+    this.#identity = { since: env.now(), call: invocation.origin.id, root, method, epoch: term.firstEpoch };
+    this.#begunAt = env.elapsed();
+    this.#order = [root];
+    this.#lock = context.lockOf(activation.key);
+    this.#batch = this.#lock.addRoot(this, activation);
+  }
+
+  get method(): string {
+    return this.#identity.method;
+  }
+
+  /** The latest one. */
+  get attempt(): TransactionCoordinator | undefined {
+    return this.#attempt;
+  }
+
+  get letsPass(): Root['letsPass'] {
+    return this.#attempt?.letsPass;
+  }
+
+  /** Begins the next attempt. Resolves when that has its first locks, or is over. */
+  async beginAttempt(): Promise<void> {
+    const { context, activation } = this;
+    const reason = this.#attempt?.restartReason;
+    assert(!this.#attempt || reason !== undefined, 'an attempt follows only one that has given way');
+    if (reason) this.#learnFrom(reason);
+    if (reason?.why === 'full') await this.#pause();
+    if (context.coordinator.isOver) return;
+    const attempt = { id: context.freshId(), ...this.#identity };
+    const options = { attempt, patience: this.#patience, isSerial: this.#isSerial, heedsInboxes: this.#mayWait() };
+    this.#attempt = new TransactionCoordinator(context, activation, this.#lock, options);
+    context.addAttempt(attempt.id, this.#attempt);
+    await this.#attempt.lockAll(this.refusal() ? [attempt.root] : this.#order);
+  }
+
+  /** Why no further run may begin. */
+  refusal(): CallFailed | undefined {
+    const { env, type } = this.context.coordinator;
+    const { timeout, timeLimit } = type.limits;
+    const millis = Math.max(timeLimit, timeout - timeLimit);
+    if (env.elapsed() - this.#begunAt <= millis) return undefined;
+    const why = `has waited ${millis} ms for locks or full inboxes, and commits nothing: explain names them`;
+    return new CallFailed('busy', `${type.title(this.activation.key)}.${this.method} ${why}`);
+  }
+
+  /** Call it when the last attempt is over. The task must keep its key for as long as the result. */
+  end(): Promise<void> | undefined {
+    assert(this.#attempt?.isOver !== false, 'a transaction ends after its attempts');
+    this.#lock.removeRoot(this);
+    return this.#batch;
+  }
+
+  #learnFrom(reason: RestartReason): void {
+    const { reruns } = this.context.messenger.report;
+    reruns[reason.why] = (reruns[reason.why] ?? 0) + 1;
+    this.#isSerial ||= reason.why === 'overlap';
+    if (reason.why !== 'blocked') return;
+    const { at } = reason;
+    if (at) this.#order = [at, ...this.#order.filter((object) => !isSameObject(object, at))];
+    this.#patience *= 2;
+  }
+
+  #pause(): Promise<void> {
+    this.invocation.onWait?.();
+    return new Promise((resolve) => this.context.coordinator.env.after(fullMillis, resolve));
+  }
+
+  /** As in rule B6: a key that others may be waiting for does not wait for an inbox, and a letter not for long. */
+  #mayWait(): boolean {
+    const { activation, context } = this;
+    const { env, type } = context.coordinator;
+    if (activation.isAwaited || context.backpressure.holdsBackFor(activation.key)) return false;
+    return !isOfLetter(this.invocation.origin) || env.now() - this.#identity.since < type.limits.timeLimit / 2;
+  }
+}

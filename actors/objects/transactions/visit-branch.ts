@@ -1,0 +1,50 @@
+/** One call at a participant. If the attempt cannot go on, the reply to its visit tells the root why. */
+import type { Packed } from '../../common/packing.js';
+import { must } from '../model/assert.js';
+import type { AttemptOptions, LockedObject, RestartReason, Visit } from '../replica/records/transactions.js';
+import type { Run } from '../run/run.js';
+import type { ObjectStorage } from '../run/working-copy.js';
+import type { AtomicCalls, Branch } from './atomic-calls.js';
+import type { Messenger } from './messenger.js';
+
+/** The branch of one visit. */
+export class VisitBranch implements Branch {
+  readonly options: AttemptOptions;
+  readonly tips: Visit['tips'];
+  #run: Run | undefined;
+  #calls: AtomicCalls | undefined;
+  #restartReason: RestartReason | undefined;
+
+  constructor(
+    { attempt, patience, isSerial, heedsInboxes = false, tips }: Visit,
+    readonly messenger: Messenger,
+    readonly stored: Packed | undefined,
+    readonly storage: ObjectStorage | undefined,
+  ) {
+    this.options = { attempt, patience, isSerial, heedsInboxes };
+    this.tips = tips;
+  }
+
+  get run(): Run {
+    return must(this.#run, 'the run of a visit begins at once');
+  }
+
+  /** The objects that its own calls may have locked. */
+  get touched(): Iterable<LockedObject> {
+    return this.#calls?.touched.values() ?? [];
+  }
+
+  get restartReason(): RestartReason | undefined {
+    return this.#restartReason ?? (this.run.phase === 'held' ? { why: 'held' } : undefined);
+  }
+
+  attach(run: Run, calls: AtomicCalls): void {
+    this.#run = run;
+    this.#calls = calls;
+  }
+
+  abort(reason: RestartReason): void {
+    this.#restartReason = reason;
+    this.run.rollBack();
+  }
+}
