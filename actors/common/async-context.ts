@@ -8,8 +8,29 @@ export class Scope extends AsyncResource {
   }
 }
 
-/** The context in which the library was loaded. */
-const root = new Scope('nact-groups');
+/** What Deno has of the engine's async context. */
+interface DenoCore {
+  getAsyncContext?(): unknown;
+  setAsyncContext?(context: unknown): void;
+}
+
+/** The properties that Node.js needs on a resource. Any other holds values of the context in which that was made. */
+const ownOfResource = /^(async_id_symbol|trigger_async_id_symbol|destroyed)$/;
+
+/** A program may first import the library during a request. Only Bun loads modules in an empty context by itself. */
+function emptyScope(): Scope {
+  const deno = Reflect.get(globalThis, 'Deno') as ({ internal: symbol } & Record<symbol, unknown>) | undefined;
+  const { core } = (deno?.[deno.internal] ?? {}) as { core?: DenoCore };
+  const present = core?.getAsyncContext?.();
+  core?.setAsyncContext?.(undefined);
+  const scope = new Scope('nact-groups');
+  core?.setAsyncContext?.(present);
+  for (const symbol of Object.getOwnPropertySymbols(scope))
+    if (!ownOfResource.test(symbol.description ?? '')) Reflect.deleteProperty(scope, symbol);
+  return scope;
+}
+
+const root = emptyScope();
 
 /** Calls `action` in a new async context, which has no request's `AsyncLocalStorage` values. */
 export function inEmptyContext<T>(action: () => T): T {
