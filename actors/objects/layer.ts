@@ -43,7 +43,6 @@ import type { Query } from './replica/rows/queries.js';
 import type { RowStore } from './replica/rows/rows.js';
 import { layerStoreOf } from './replica/store.js';
 import { pageIn, viewsChangedBy } from './replica/views.js';
-import { promiseFor } from './run/context.js';
 import { removeAt } from './run/removing.js';
 import { callMethod, checkMessage, scopeOfCalls } from './run/stub.js';
 import { RecentTranscripts } from './run/transcript.js';
@@ -281,7 +280,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     const inner = scope.run.innerCalls();
     const locked = inner.stateOf?.(this.#clientFor(key), key);
     const reading = locked?.then((seen) => readingOf(...seen)) ?? inner.read(this.type, key, read);
-    return promiseFor(scope.run, reading);
+    return scope.run.give(reading, () => `its read of ${this.type.title(key)}`);
   }
 
   coordinate(term: ObjectTerm): void {

@@ -21,7 +21,7 @@ import { under } from '../objects/replica/rows/areas.js';
 import { MemoryRows } from '../objects/replica/rows/memory.js';
 import { ObjectItems } from '../objects/replica/rows/object-items.js';
 import { RowCodec } from '../objects/replica/rows/row-codec.js';
-import { promiseFor, RunContext } from '../objects/run/context.js';
+import { RunContext } from '../objects/run/context.js';
 import { methodOf, type Outcome } from '../objects/run/outcome.js';
 import { Run, type Runner, type Scope, scopes } from '../objects/run/run.js';
 import { scopeOfCalls } from '../objects/run/stub.js';
@@ -220,7 +220,9 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
       if (from && error instanceof CallFailed && error.code === 'ended') throw from.refusal();
       return resultOf(outcome);
     };
-    return reader.attachTo(from?.isAtomic ? promiseFor(from, start()) : start());
+    return reader.attachTo(
+      from?.isAtomic ? from.give(start(), () => `its call of ${type.title(key)}.${name}`) : start(),
+    );
   };
   const letterOf = (message: unknown) => {
     const packed = pack(codec, message);
@@ -232,16 +234,18 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
     });
     return async () => resultOf(await turns.take(undefined, (turn) => run(turn, method, begin)));
   };
+  const describeRead = (): string => `its read of ${type.title(key)}`;
   const read = async (f: (state: unknown) => unknown): Promise<unknown> => {
     const from = scopeOfCalls()?.run;
-    const effects = from?.isOpen && from.inner instanceof Branch ? await promiseFor(from, from.inner.look(party)) : [];
+    const effects =
+      from?.isOpen && from.inner instanceof Branch ? await from.give(from.inner.look(party), describeRead) : [];
     return f(type.stateIn(storedAfter(effects), key));
   };
   const exists = async (): Promise<boolean> => {
     const from = scopeOfCalls()?.run;
     if (!from) return turns.take(undefined, () => Promise.resolve(stored !== undefined));
     if (!from.isOpen || !(from.inner instanceof Branch)) return stored !== undefined;
-    const effects = await promiseFor(from, from.inner.look(party));
+    const effects = await from.give(from.inner.look(party), describeRead);
     return latest?.isOpen ? latest.copy.leavesObject : storedAfter(effects) !== undefined;
   };
   Reflect.set(ref, existence, exists);

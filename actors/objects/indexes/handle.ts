@@ -12,7 +12,6 @@ import { digestOf } from '../model/origin.js';
 import { decodeKeys } from '../model/row-keys.js';
 import { ifReadable } from '../model/upgrading.js';
 import { queryOf } from '../replica/rows/queries.js';
-import { promiseFor } from '../run/context.js';
 import { scopeOfCalls } from '../run/stub.js';
 import { type Groups, ScatterGather } from './scatter-gather.js';
 
@@ -43,7 +42,7 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
       const subject = `index ${name} ${digestOf(JSON.stringify({ ...query, digest: '', isUnique: undefined }), 12)}`;
       return show((await scope.run.innerCalls().read(type, subject, read)) as Found, query);
     };
-    return scope ? promiseFor(scope.run, ask()) : ask();
+    return scope ? scope.run.give(ask(), () => `its query of the index '${name}' of '${type.name}'`) : ask();
   };
   codeOf(type, name);
   return {

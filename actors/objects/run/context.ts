@@ -8,6 +8,7 @@ import { InvalidOption } from '../../api/index.js';
 import { checkName, checkOptions, invalid } from '../../common/checks.js';
 import { type Named, namesOf } from '../../common/method-names.js';
 import { pack, type Packed } from '../../common/packing.js';
+import { summaryOf } from '../../common/thrown.js';
 import { assert } from '../model/assert.js';
 import { checkDefinition } from '../model/directory.js';
 import { nameOf } from '../model/services.js';
@@ -36,18 +37,6 @@ function succeeds(find: () => unknown): boolean {
     return true;
   } catch {
     return false;
-  }
-}
-
-/** A promise for a method, which may await it late or never. */
-export async function promiseFor<Result>(run: Run, promise: Promise<Result>): Promise<Result> {
-  run.inner?.looseEnds?.add(promise);
-  try {
-    return await promise;
-  } catch (error) {
-    throw run.guard(error);
-  } finally {
-    run.noteActivity();
   }
 }
 
@@ -82,7 +71,7 @@ export class RunContext implements Context {
     this.#collections ??= new RunCollections(
       this.#run,
       () => this.#mayChange(),
-      (promise) => promiseFor(this.#run, promise),
+      (promise) => this.#run.give(promise, () => 'a read of its rows'),
     );
     return this.#collections.byName;
   }
@@ -174,12 +163,12 @@ export class RunContext implements Context {
   }
 
   get confirmed(): Context['confirmed'] {
-    return () => this.#beforeAction(() => this.#run.confirmed());
+    return () => this.#beforeAction('ctx.confirmed()', () => this.#run.confirmed());
   }
 
   get step(): Context['step'] {
     return (name, action) =>
-      this.#beforeAction(() => {
+      this.#beforeAction(`the step '${summaryOf(name)}'`, () => {
         this.#steps ??= new Steps(this.#run);
         return this.#steps.begin(name, action);
       }) as Promise<never>;
@@ -206,10 +195,10 @@ export class RunContext implements Context {
   }
 
   /** What leads to an outside action rejects in a probe, and after the end. */
-  #beforeAction<Result>(begin: () => Promise<Result>): Promise<Result> {
+  #beforeAction<Result>(title: string, begin: () => Promise<Result>): Promise<Result> {
     const run = this.#run;
     if (run.isOpen && run.mode) run.hold();
-    return promiseFor(run, run.isOpen ? begin() : Promise.reject(run.refusal()));
+    return run.give(run.isOpen ? begin() : Promise.reject(run.refusal()), () => title);
   }
 
   /** False if a change can have no effect. */

@@ -1,4 +1,10 @@
-/** Keeps a forgotten `await` from committing half of a transaction (rule Y3). */
+/**
+ * Keeps a forgotten `await` from committing half of a transaction (rule Y3).
+ *
+ * A run does not return while a promise that the library has given it is open. It fails by an error that nothing has
+ * handled. The library's own promises tell of those by themselves. For all others, such as that of an async helper, it
+ * needs the process's word. Where that may not come, a run fails if its method returns while any is open.
+ */
 import type { Environment } from '../../api/index.js';
 
 /** The unique values that a run has yet to claim. */

@@ -10,6 +10,7 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { types } from 'node:util';
+import { InvalidOption } from '../../api/index.js';
 import { invalid } from '../../common/checks.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { stackOf, thrownOf } from '../../common/thrown.js';
@@ -30,6 +31,8 @@ import { isStream, pump } from './pump.js';
 import { type Guarded, RejectionGuard } from './rejection-guard.js';
 import { TimeLimit } from './time-limit.js';
 import { Transcript } from './transcript.js';
+import { type Describe, type Wait, Waits } from './waits.js';
+import { type PromiseWatcher, WatchedPromise } from './watched-promise.js';
 import { type ObjectStorage, WorkingCopy } from './working-copy.js';
 
 /** What a run needs of its coordinator. */
@@ -110,6 +113,13 @@ const sampler = new AwaitSampler(() => {
   return run?.isOpen ? run.runner : undefined;
 });
 
+function unawaitedError(title: string, { describe }: Wait): Error {
+  const why = 'this process may not tell whether that fails';
+  return new InvalidOption(
+    `${title} has returned while ${describe()} is open, and ${why}: add the await that it lacks`,
+  );
+}
+
 /** A run of a method. */
 export class Run implements Guarded {
   readonly key: string;
@@ -134,6 +144,11 @@ export class Run implements Guarded {
   #hasUsedId = false;
   /** What the method has passed to `ctx.afresh`. */
   #afresh: { readonly error: unknown } | undefined;
+  #waits: Waits | undefined;
+  /** See `RejectionHook.ensure`. */
+  #hookAtStart: number | undefined;
+  /** In a transaction: what was open when the method returned. */
+  #unawaited: Wait | undefined;
   #aborting: AbortController | undefined;
   #confirmed: Promise<void> | undefined;
   #resolve: (() => void) | undefined;
@@ -255,7 +270,7 @@ export class Run implements Guarded {
   begin(stored: Packed | undefined, call: Packed, context: object): Promise<void> | void {
     const { type } = this.runner;
     assert(this.isOpen, 'a run begins once');
-    guard.install();
+    this.#hookAtStart = guard.hook.ensure();
     this.timeLimit.start();
     if (this.origin.kind === 'removal') return this.#remove(stored);
     try {
@@ -288,6 +303,14 @@ export class Run implements Guarded {
   innerCalls(): InnerCalls {
     this.#inner ??= this.options.innerCallsOf(this);
     return this.#inner;
+  }
+
+  /** Makes a promise of the library fit for the method, which may await it late or never. */
+  give<Result>(promise: Promise<Result>, describe: Describe): Promise<Result> {
+    const ends = this.#inner?.looseEnds;
+    ends?.add(promise);
+    const guarded = this.#guarded(promise, describe);
+    return ends && this.isOpen ? WatchedPromise.of(guarded, this.#watcher) : guarded;
   }
 
   /** Ends the run without a commit, also one whose method has returned. Its code may go on. */
@@ -419,6 +442,27 @@ export class Run implements Guarded {
     return this.#confirmed;
   }
 
+  async #guarded<Result>(promise: Promise<Result>, describe: Describe): Promise<Result> {
+    this.#waits ??= new Waits(this.runner.type.env);
+    const wait = this.#waits.begin(describe);
+    try {
+      return await promise;
+    } catch (error) {
+      throw this.guard(error);
+    } finally {
+      this.#waits.end(wait);
+      this.#activity += 1;
+    }
+  }
+
+  /** The caller of a run that has failed has its error already. */
+  get #watcher(): PromiseWatcher {
+    return {
+      reportHandled: (promise) => this.reportHandled(promise),
+      reportUnhandled: (error, promise) => this.hasFailed || this.reportUnhandled(error, promise),
+    };
+  }
+
   #remove(stored: Packed | undefined): void {
     this.copy.loadUndecoded(stored);
     this.copy.remove();
@@ -461,6 +505,10 @@ export class Run implements Guarded {
 
   #finish(result: unknown): void {
     const ends = this.#inner?.looseEnds;
+    // also for an ordinary method, whose code may go on
+    const isHeard = guard.hook.ensure() === (this.#hookAtStart ?? NaN);
+    if (ends) this.#unawaited ??= this.#waits?.oldest;
+    if (this.isOpen && this.#unawaited && !isHeard) this.abort(unawaitedError(this.title, this.#unawaited));
     if (this.isOpen && ends && !ends.isEmpty) this.#follow(ends.tieUp().then(() => result));
     else this.#returned(result);
   }

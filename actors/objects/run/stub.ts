@@ -20,7 +20,6 @@ import {
 } from '../model/origin.js';
 import { serialIn } from '../model/serial.js';
 import type { Caller } from '../model/types.js';
-import { promiseFor } from './context.js';
 import { type Run, type Scope, scopes } from './run.js';
 
 /** A call as its caller has made it. */
@@ -94,7 +93,7 @@ export function callMethod(
       },
     );
   }
-  return reader.attachTo(scope ? promiseFor(scope.run, result) : result);
+  return reader.attachTo(scope?.run.give(result, () => `its call of ${client.type.title(key)}.${name}`) ?? result);
 }
 
 function packCall({ env, type }: ShardClient, key: string, method: string, args: readonly unknown[]): Packed {

@@ -14,3 +14,36 @@ for (const [name, [command, ...flags]] of Object.entries(runtimes)) {
     t.true(status !== null && status > 0);
   });
 }
+
+const orders = fileURLToPath(new URL('forgetful-orders.js', import.meta.url));
+const open = (key: string, method: string): string => `its call of products.of('${key}').${method}`;
+/** Where the library hears of each unhandled error, and where it may not. */
+const ends = {
+  hears: ['refused', 'refused', 'refused', 'sold out', 'sold out', 'returns'],
+  isDeaf: [
+    open('bank', 'refuse'),
+    open('chained', 'take'),
+    'refused',
+    ...['helper', 'all', 'harmless'].map((key) => open(key, 'take')),
+  ],
+};
+
+for (const [runtime, disturbance, expected] of [
+  ['node', 'signal-exit', ends.hears],
+  ['node', 'freezing', ends.isDeaf],
+  ['node', 'redefining', ends.hears.with(0, open('bank', 'refuse')).with(3, open('helper', 'take'))],
+  ['deno', 'nothing', ends.hears],
+  ['bun', 'removing listeners', ends.isDeaf],
+] as const) {
+  const title = `${runtime}, with ${disturbance}: no transaction commits half, and no method sees a request${lack}`;
+  (lack === '' ? test : test.skip)(title, (t) => {
+    const [command, ...flags] = runtimes[runtime];
+    const options = { encoding: 'utf8', timeout: 100_000 } as const;
+    const { status, stdout, stderr } = spawnSync(command, [...flags, orders, disturbance], options);
+    const lines = ['direct', 'chained', 'earlier', 'helper', 'all', 'harmless'].map(
+      (method, at) => `${method}: ${expected[at]}, ${expected[at] === 'returns' ? 9 : 10} left`,
+    );
+    t.deepEqual(stdout.split('\n'), ['no request', ...lines, 'ordinary: returns, 10 left', ''], stderr);
+    t.is(status, 0);
+  });
+}
