@@ -7,6 +7,7 @@ import { assertNever } from '../model/assert.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import type { EffectOf } from '../replica/records/shard.js';
+import { type Delay, DelayQuestions } from './delays.js';
 import type { FromFeed } from './event-wire.js';
 import type { ProgressReader } from './progress-reader.js';
 import { QueryClient } from './query-client.js';
@@ -15,6 +16,9 @@ import { decodeToClient, encode, notToOverhear, type Reply, type ToClient } from
 
 /** The answer to a roll call covers about so many open calls. */
 const openToldMax = 100;
+
+/** When this share of a call's time is left, it asks what keeps that call, and so many of those behind it. */
+const asking = { share: 1 / 10, callsMax: 16 };
 
 /** A call to make. */
 export interface Request {
@@ -27,6 +31,8 @@ export interface Request {
   /** True if `call` is a message of a transaction. */
   readonly isOfTransaction?: boolean;
   readonly reader?: ProgressReader | undefined;
+  /** See `CallMessage.timeLeft`. */
+  readonly timeLeft?: number | undefined;
 }
 
 interface OpenCall {
@@ -41,6 +47,8 @@ interface OpenCall {
   reply: Reply | undefined;
   /** Who waits for its end, beside its caller. */
   followers?: (() => void)[];
+  /** Set once the coordinator has been asked what keeps it, and then with its answer. */
+  delay?: Partial<Delay> | undefined;
 }
 
 /** The number of a system's last call. With the node's id it makes `ctx.id`. */
@@ -60,6 +68,7 @@ export class ShardClient {
   #had = 0;
   #connection: Connection | undefined;
   #queries: QueryClient | undefined;
+  #delays: DelayQuestions | undefined;
   #cancelAlarm: (() => void) | undefined;
   #idle: { readonly last: number; readonly resolve: () => void } | undefined;
 
@@ -110,6 +119,13 @@ export class ShardClient {
   /** As {@link begin}. Never rejects. */
   request(request: Request): Promise<Reply | CallFailed> {
     return new Promise((resolve) => this.begin(request, resolve, resolve));
+  }
+
+  /** Asks what keeps the calls of a key waiting, or the visits of this attempt. Never rejects. */
+  async delayAt(key: string, attempt = ''): Promise<Delay | undefined> {
+    if (!this.#connection) return { why: `the shard of ${this.type.title(key)} has no coordinator` };
+    this.#delays ??= new DelayQuestions(this.env.codec);
+    return this.#delays.ask(this.#connection, key, attempt);
   }
 
   /** Lets the coordinator drop the memo of an inner call. If it does not hear this, the memo expires. */
@@ -164,6 +180,8 @@ export class ShardClient {
         origin,
         trace,
         progressAfter: open.request.reader?.after,
+        // an earlier coordinator may have begun it
+        timeLeft: open.timesSent === 1 ? open.request.timeLeft : undefined,
       }),
     );
   }
@@ -173,6 +191,7 @@ export class ShardClient {
     this.#had = 0;
     connection.onClose = () => {
       this.#full.clear();
+      this.#delays?.end();
       this.#connection = undefined;
       this.subscriptions.use(undefined);
       this.#queries?.use(undefined);
@@ -195,6 +214,7 @@ export class ShardClient {
         this.#had += 1;
         return this.#answer(message.number, message.reply);
       case 'transacted':
+        if (message.number < 0) return this.#delays?.take(message.number, message.data);
         return this.#answer(message.number, { answer: ['result', message.data] });
       case 'progress':
         return this.#open.get(message.number)?.request.reader?.take(message.cursor, message.value);
@@ -234,7 +254,7 @@ export class ShardClient {
     this.port.whenWatched(open.request.key, () => this.#end(number, open));
   }
 
-  #setAlarm(millis = this.type.limits.timeout): void {
+  #setAlarm(millis = (1 - asking.share) * this.type.limits.timeout): void {
     this.#cancelAlarm ??= this.env.after(millis, () => this.#expire());
   }
 
@@ -243,12 +263,33 @@ export class ShardClient {
     this.#cancelAlarm = undefined;
     for (const [number, open] of this.#open) {
       const left = open.until - this.env.elapsed();
+      const untilAsking = left - asking.share * this.type.limits.timeout;
+      if (untilAsking >= 1) return this.#setAlarm(untilAsking);
+      if (left > 0 && !open.delay) this.#askForDelays();
       if (left > 0) return this.#setAlarm(left);
       // a result would promise that the watchers have its effect
       this.#end(number, { ...open, reply: undefined });
     }
     if (!this.#connection) return this.dial();
     this.#connection.send(encode({ kind: 'rest', lowest: this.counter.last + 1, had: this.#had }));
+  }
+
+  #askForDelays(): void {
+    const asked = new Map<string, Promise<Delay | undefined>>();
+    const until = this.env.elapsed() + 2 * asking.share * this.type.limits.timeout;
+    let calls = 0;
+    for (const open of this.#open.values()) {
+      const { key, isOfTransaction } = open.request;
+      if (open.until > until || ++calls > asking.callsMax) return;
+      open.delay = {};
+      // its run asks by itself
+      if (isOfTransaction || open.reply || !this.#connection) continue;
+      const delay = asked.get(key) ?? this.delayAt(key);
+      asked.set(key, delay);
+      void delay.then((found) => {
+        open.delay = found ?? {};
+      });
+    }
   }
 
   #failAll(error: Error): void {
@@ -262,7 +303,8 @@ export class ShardClient {
   }
 
   /** Without a reply or a cause, the call has timed out. */
-  #end(number: number, { request, reply, sentBy, resolve, reject, followers }: OpenCall, cause?: Error): void {
+  #end(number: number, open: OpenCall, cause?: Error): void {
+    const { request, reply, sentBy, resolve, reject, followers, delay } = open;
     if (!this.#open.delete(number)) return;
     if (number === this.#lowest) this.#lowest = this.#open.keys().next().value ?? Infinity;
     if (this.#idle && this.#lowest > this.#idle.last) this.#idle.resolve();
@@ -270,7 +312,8 @@ export class ShardClient {
     if (reply) return resolve(reply);
     const late = this.#connection ? 'its coordinator has not answered' : 'its shard has had no coordinator';
     const remedy = request.reader?.after ? 'the whole stream counts, so raise timeout, or see explain' : 'see explain';
-    const why = cause?.message ?? `${late} within ${this.type.limits.timeout} ms: ${remedy}`;
+    const why =
+      cause?.message ?? `${late} within ${this.type.limits.timeout} ms: ${delay?.why ? `${delay.why}; ` : ''}${remedy}`;
     const isUnknown = sentBy !== undefined || request.isRepeated === true;
     const outcome = isUnknown ? 'has an unknown outcome' : 'was not made';
     const text = `a call of ${this.type.title(request.key)} ${outcome}: ${why}`;

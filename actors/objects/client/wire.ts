@@ -32,6 +32,8 @@ export interface CallMessage {
   readonly trace: Uint8Array | undefined;
   /** The caller's cursor, or ''. Without it, as from a method, the caller gets no progress. */
   readonly progressAfter: string | undefined;
+  /** Only for an inner call that may be refused: the milliseconds that are left of its caller's time limit. */
+  readonly timeLeft?: number | undefined;
 }
 
 /** The answer to a `roll-call`, which only comes after the switch: of the numbers below this one, just these have no answer. */
@@ -85,7 +87,7 @@ export function encode(message: ToCoordinator | ToClient): Cells {
   switch (message.kind) {
     case 'call': {
       const { number, lowest, had, key, call, timeout, timesSent, overhears, origin, trace } = message;
-      return [
+      const cells = [
         number,
         lowest,
         had,
@@ -98,6 +100,7 @@ export function encode(message: ToCoordinator | ToClient): Cells {
         trace,
         message.progressAfter,
       ];
+      return message.timeLeft === undefined ? cells : [...cells, message.timeLeft];
     }
     case 'reply': {
       const { answer, verdict, fence, change, isFinal = false, progressEnd } = message.reply;
@@ -161,6 +164,7 @@ export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
     origin: cells[8],
     trace: cells[9] as Uint8Array | undefined,
     progressAfter: cells[10] as string | undefined,
+    timeLeft: cells[11] as number | undefined,
   };
 }
 

@@ -1,24 +1,33 @@
 /** An object in its coordinator's memory: its queue of tasks, and its state with the commits that are not confirmed yet. */
 import type { Packed } from '../../common/packing.js';
-import { assert } from '../model/assert.js';
+import { assert, must } from '../model/assert.js';
 import type { Effect } from '../replica/records/shard.js';
 import { ObjectItems } from '../replica/rows/object-items.js';
 import type { Rows } from '../replica/rows/rows.js';
+import type { Run } from '../run/run.js';
+import { type Sheddable, Shedder, waitedFor } from './shedding.js';
 
 /** Work that has its key to itself until its result has settled. It never throws or rejects. */
 export type Work = (activation: Activation) => Promise<void> | void;
 
 /** Work in a key's queue. */
-export interface Task {
+export interface Task extends Sheddable {
   readonly work: Work;
   /** The address of the object whose ordinary method waits for it; '' if that is unknown. See rule Y7. */
   readonly awaitedBy?: string;
+  /** True for the call of another object's method. Its work has to call `Activation.endInnerCall`. */
+  readonly isInner?: boolean;
+  /** Goes with a deadline. It is called in place of `work`, without the key, and tells the caller that it is `busy`. */
+  readonly refuse?: (why: string) => void;
 }
 
 /** It exists while its object has work, or unconfirmed commits. */
 export class Activation {
   readonly #tasks: Task[] = [];
+  /** Made when tasks first wait for each other. */
+  #shedder: Shedder | undefined;
   #isBusy = true;
+  #activity: Run | string = 'the disk';
   #callers = 0;
   /** Its tasks since its last pause. */
   #streak = 0;
@@ -34,6 +43,7 @@ export class Activation {
   constructor(
     readonly key: string,
     private readonly rows: Rows,
+    private readonly onOverload: (key: string) => void,
   ) {}
 
   /** Its state, as staged. Undefined if it has none. */
@@ -77,14 +87,18 @@ export class Activation {
     return this.#tasks;
   }
 
+  /** While it is busy: the run of its task, or else what that waits for. */
+  get activity(): Run | string {
+    return this.#activity;
+  }
+
   /** True while a call of another object's method waits for it or runs. */
   get isAwaited(): boolean {
     return this.#callers > 0;
   }
 
-  /** Counts such a call, or with -1 its end. */
-  countCaller(more: 1 | -1): void {
-    this.#callers += more;
+  endInnerCall(): void {
+    this.#callers -= 1;
     assert(this.#callers >= 0, 'a call ends once');
   }
 
@@ -95,14 +109,36 @@ export class Activation {
   }
 
   add(task: Task, where: 'first' | 'last'): void {
+    if (task.isInner) this.#callers += 1;
     if (where === 'first') this.#tasks.unshift(task);
     else this.#tasks.push(task);
+    if (this.#tasks.length > 1) this.#shedder ??= new Shedder(() => this.onOverload(this.key));
   }
 
-  /** Gives the key to the next task. */
-  beginNext(): Task | undefined {
+  /** Refuses the tasks that would come too late, and the surplus of an overload (rule B12). */
+  shed(now: number): void {
+    const next = (): Task | undefined => this.#shedder?.takeRefused(this.#tasks, now);
+    for (let task = next(); task; task = next()) {
+      const waited = waitedFor(must(task.deadline, 'only a task with a deadline is refused'), now);
+      if (task.isInner) this.endInnerCall();
+      task.refuse?.(`this call has waited ${waited} ms in its queue`);
+    }
+  }
+
+  /** Gives the key to the next task that is not refused. */
+  beginNext(now: number): Task | undefined {
     this.#isBusy = true;
-    return this.#tasks.shift();
+    this.#activity = 'its turn';
+    this.#shedder?.noteEnd(now);
+    this.shed(now);
+    const task = this.#tasks.shift();
+    this.#shedder?.noteBegin(now, task?.deadline !== undefined && this.#tasks.length > 0);
+    return task;
+  }
+
+  /** See {@link activity}. */
+  noteActivity(activity: Run | string): void {
+    this.#activity = activity;
   }
 
   /** Takes a task out of the queue, to run it out of its turn. */

@@ -43,6 +43,9 @@ const tasksMax = 64;
 /** For so long after another key's call, a key with a long queue pauses after so many tasks. In milliseconds. */
 const pace = { memory: 100, tasks: 8, pause: 1 };
 
+/** A commit that has waited for so many milliseconds counts as a cause of delays. */
+const slowCommitMillis = 250;
+
 /** The coordinator of one shard. */
 export class Coordinator implements Runner {
   readonly env: FullEnvironment;
@@ -57,6 +60,8 @@ export class Coordinator implements Runner {
   #lister: Lister | undefined;
   #round: Round = { number: 1, changed: [], bytes: 0, waiting: [] };
   #unconfirmedBytes = 0;
+  /** When each round that is not confirmed yet was sealed. */
+  readonly #sealedAt: number[] = [];
   #loads = 0;
   #isDue = false;
   #isOver = false;
@@ -107,6 +112,12 @@ export class Coordinator implements Runner {
   /** True while so much is unconfirmed that further effects should wait. */
   get isCongested(): boolean {
     return this.#unconfirmedBytes > this.type.bytesMax;
+  }
+
+  get commitDelay(): string | undefined {
+    const millis = Math.round(this.env.elapsed() - (this.#sealedAt[0] ?? Infinity));
+    if (millis < slowCommitMillis) return undefined;
+    return `a commit of '${this.type.name}' has waited ${millis} ms for its replicas and their disks`;
   }
 
   get directory(): Runner['directory'] {
@@ -178,6 +189,25 @@ export class Coordinator implements Runner {
     return span?.context;
   }
 
+  /** Says what has a key, and how many wait for it. Undefined if nothing does. */
+  occupationOf(key: string): string | undefined {
+    const activation = this.#activations.get(key);
+    if (!activation?.isBusy) return undefined;
+    const { activity, tasks } = activation;
+    const what = typeof activity === 'string' ? `${this.type.title(key)} waits for ${activity}` : activity.progress;
+    return tasks.length > 0 ? `${what}, and its queue has ${tasks.length} more` : what;
+  }
+
+  /** Tells the log and `explain` that the queue of a key, or of its lock, has begun to shed its surplus. */
+  readonly noteOverload = (key: string): void => {
+    const what = `${this.type.title(key)} is overloaded, and refuses the calls that it cannot serve in time as busy`;
+    this.runtime.notices.warnOfObject(
+      'overload',
+      key,
+      `${what}: make its methods quicker, or spread the work over more keys`,
+    );
+  };
+
   /** The outcome of a call that a limit refuses. */
   busy(key: string, why: string): Outcome {
     return failure(this.type, new CallFailed('busy', `${this.type.title(key)} is busy: ${why}`));
@@ -193,8 +223,8 @@ export class Coordinator implements Runner {
   }
 
   /** Puts work behind that of its key. */
-  enqueue(key: string, work: Work, options?: Omit<Task, 'work'>): Activation {
-    return this.#add(key, { work, ...options }, 'last');
+  enqueue(key: string, work: Work, options?: Omit<Task, 'work'>): void {
+    this.#add(key, { work, ...options }, 'last');
   }
 
   /** Puts work before the tasks of its key that have not begun. */
@@ -248,19 +278,20 @@ export class Coordinator implements Runner {
     });
   }
 
-  #add(key: string, task: Task, where: 'first' | 'last'): Activation {
+  #add(key: string, task: Task, where: 'first' | 'last'): void {
     const activation = this.#activations.get(key) ?? this.#activate(key);
     if (key !== this.#lastKey) this.#sharedAt = this.env.elapsed();
     this.#lastKey = key;
     activation.add(task, where);
     if (!activation.isBusy) this.#wake(activation);
-    return activation;
+    // its present task may take long
+    else if (activation.tasks.length > 1) activation.shed(this.env.elapsed());
   }
 
   /** A key is busy until its state is there. No commit can change that meanwhile, since only its tasks make any. */
   #activate(key: string): Activation {
     const { states } = this.rows;
-    const activation = new Activation(key, this.rows);
+    const activation = new Activation(key, this.rows, this.noteOverload);
     this.#activations.set(key, activation);
     // a catalog may begin during the load, but no listing of this key
     const hasEntries = this.#lister?.hasEntries;
@@ -318,23 +349,23 @@ export class Coordinator implements Runner {
   /** False if the turn's time is up. */
   #work(activation: Activation, until: number): boolean {
     const { tasks } = activation;
-    let hasTime = this.env.elapsed() < until;
-    for (let done = 0; done < tasksMax && hasTime && tasks.length > 0 && !this.#isOver; done++) {
+    let now = this.env.elapsed();
+    for (let done = 0; done < tasksMax && now < until && tasks.length > 0 && !this.#isOver; done++) {
       if (activation.pausesAfter(pace.tasks, until - this.#sharedAt < pace.memory)) {
         this.env.after(pace.pause, () => this.#wake(activation));
         return true;
       }
-      const pending = activation.beginNext()?.work(activation);
-      hasTime = this.env.elapsed() < until;
+      const pending = activation.beginNext(now)?.work(activation);
+      now = this.env.elapsed();
       if (!pending) continue;
       // a method that awaits no I/O need not wait for the next turn
       void pending.then(() => this.#work(activation, until - turnMillis / tasksMax));
-      return hasTime;
+      return now < until;
     }
     activation.vacate();
     if (tasks.length > 0) this.#wake(activation);
     else if (activation.isIdle) this.#activations.delete(activation.key);
-    return hasTime;
+    return now < until;
   }
 
   #seal(): void {
@@ -348,7 +379,9 @@ export class Coordinator implements Runner {
       for (const effect of effects) if (effect.kind === 'emit') events.push({ key, event: effect.event });
       this.term.commit(key, effects.map(encodeEffect));
     }
+    this.#sealedAt.push(this.env.elapsed());
     void this.term.confirmed().then((isSafe) => {
+      this.#sealedAt.shift();
       if (!isSafe || this.#isOver) return;
       this.#unconfirmedBytes -= bytes;
       assert(this.#unconfirmedBytes >= 0, 'a round is confirmed once');

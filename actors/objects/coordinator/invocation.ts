@@ -6,6 +6,7 @@ import type { Ending } from '../run/outcome.js';
 import type { Run } from '../run/run.js';
 import type { Transcript } from '../run/transcript.js';
 import type { Activation } from './activation.js';
+import type { Deadline } from './shedding.js';
 
 /** A method to run, and where its ending goes. */
 export interface Invocation {
@@ -14,6 +15,8 @@ export interface Invocation {
   readonly origin: Origin;
   /** Who gets its ending if the next coordinator goes on from its journal. */
   readonly source: Source;
+  /** Given if an overloaded lock may refuse its transaction. */
+  readonly deadline?: Deadline | undefined;
   /** A journal of a lower generation is void. */
   readonly generation?: number | undefined;
   /** Stages what has to be committed before the first inner call leaves. */

@@ -29,13 +29,19 @@ export function awaitIndexKeys({ shard: { indexer }, run }: Execution): Next {
   if (state === undefined) return go;
   const states = [state, run.copy.storedBefore];
   if (indexer.canList(run.key, states)) return go;
-  return waitFor(indexer.prepare(run.key, states).then((error) => (error ? fail(error) : go)));
+  return waitFor(
+    'a process with the function of an index',
+    indexer.prepare(run.key, states).then((error) => (error ? fail(error) : go)),
+  );
 }
 
 /** Bounds the bytes that the replicas have yet to confirm. */
 export function awaitReplicas({ shard: { coordinator }, run }: Execution): Next {
   if (!coordinator.isCongested || run.outcome.effects.length === 0) return go;
-  return waitFor(coordinator.confirmed().then(() => go));
+  return waitFor(
+    'its replicas',
+    coordinator.confirmed().then(() => go),
+  );
 }
 
 /** A run that sends to a full inbox waits for room, unless another object may be waiting for its key (rule B6). */
@@ -54,7 +60,7 @@ export function awaitInboxes(execution: Execution): Next {
   execution.releaseClaim();
   invocation.onWait?.();
   execution.waited += pollMillis;
-  return waitFor(new Promise<void>((resolve) => env.after(pollMillis, resolve)));
+  return waitFor('room for its sends', new Promise<void>((resolve) => env.after(pollMillis, resolve)));
 }
 
 /** An ordinary run locks the unique values that it gains, and finds them free (rule UQ3). A transaction has done so. */
@@ -72,7 +78,7 @@ export function claimUniqueValues(execution: Execution): Next {
     const { error } = execution.claim;
     return error && indexer.refresh() === indexes ? fail(error) : go;
   };
-  return waitFor(claim());
+  return waitFor('its unique values', claim());
 }
 
 function newStateOf({ outcome }: Run): Packed | undefined {

@@ -37,13 +37,16 @@ export function commit(execution: Execution): Next {
 export function releaseLocks(execution: Execution): Next {
   execution.releaseClaim();
   const batch = execution.transaction?.end();
-  return batch ? waitFor(batch) : go;
+  return batch ? waitFor('other transactions', batch) : go;
 }
 
 /** An import keeps its key until the replica has its commit, since only that shows the rows of a draft. */
 export function awaitImport({ shard: { coordinator }, activation, invocation }: Execution): Next {
   if (invocation.origin.kind !== 'import' || !activation.hasUnconfirmed) return go;
-  return waitFor(coordinator.confirmed().then(() => go));
+  return waitFor(
+    'its replicas',
+    coordinator.confirmed().then(() => go),
+  );
 }
 
 /** Ends a call of which nobody is told. */

@@ -51,7 +51,7 @@ interface Failure {
 /** What a step answers. */
 export type Next =
   | { readonly kind: 'go' }
-  | { readonly kind: 'wait'; readonly until: (resume: Resume) => Promise<void> | void }
+  | { readonly kind: 'wait'; readonly what: Run | string; readonly until: (resume: Resume) => Promise<void> | void }
   | { readonly kind: 'restart' }
   | ({ readonly kind: 'fail' } & Failure);
 
@@ -69,14 +69,17 @@ export function fail(error: Error, ending?: Partial<Ending>): Next {
 /** As {@link fail}, where nobody is to be told: the term is over, or the call has been cancelled. */
 export const drop: Next = { kind: 'fail', isSilent: true };
 
-/** Keep the key, and go on when `until` calls `resume`. It need not do so once the term is over. */
-export function wait(until: (resume: Resume) => Promise<void> | void): Next {
-  return { kind: 'wait', until };
+/**
+ * Keep the key, and go on when `until` calls `resume`. It need not do so once the term is over. `what` is awaited, as the
+ * errors of the calls behind it will say.
+ */
+export function wait(what: Run | string, until: (resume: Resume) => Promise<void> | void): Next {
+  return { kind: 'wait', what, until };
 }
 
 /** As {@link wait}, for a promise of the step's final word. */
-export function waitFor(promise: Promise<Next | void>): Next {
-  return wait((resume) => promise.then((next) => resume(next ?? go)));
+export function waitFor(what: string, promise: Promise<Next | void>): Next {
+  return wait(what, (resume) => promise.then((next) => resume(next ?? go)));
 }
 
 /** One invocation on its way through the steps. Only they use it. */

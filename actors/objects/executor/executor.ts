@@ -87,6 +87,7 @@ function proceed(execution: Execution, place: number, next: Next = go): Promise<
         break;
       case 'wait': {
         const afterWait = place > firstCheck && place <= firstOfEnd ? firstCheck : place;
+        execution.activation.noteActivity(next.what);
         return next.until((answer) => proceed(execution, afterWait, answer));
       }
       case 'restart':

@@ -16,7 +16,7 @@ export function loadRows({ shard: { coordinator, journals }, activation, invocat
     journals.get(invocation.origin.id);
     return coordinator.type.hasCollections && activation.items.revision;
   };
-  return wait((resume) => coordinator.load(prefetch, resume));
+  return wait('the disk', (resume) => coordinator.load(prefetch, resume));
 }
 
 /** Notes that the call runs anew. Its object is at hand, so the check of the indexes gets it for free. */
@@ -49,7 +49,7 @@ export function recoverJournal(execution: Execution): Next {
   if (!record.failure) journal.resumptions = record.head.resumptions + 1;
   const title = `${type.title(activation.key)}.${methodOf(env.codec, invocation.call)}`;
   const planned = recover(journal, isVoid ? undefined : record.failure, title);
-  return wait((resume) =>
+  return wait('the targets of an interrupted run', (resume) =>
     shard.transactionContext.pins.after(activation.key, planned, (plan) => {
       execution.recovered = { journal, plan };
       return resume();
@@ -66,13 +66,13 @@ export function reopenJournal({ shard: { coordinator }, recovered }: Execution):
     if (coordinator.type.isDurable) await recovered.journal.readBack();
     return coordinator.isOver ? drop : go;
   };
-  return waitFor(reopen());
+  return waitFor('its replicas', reopen());
 }
 
 /** For an atomic method: begins an attempt, which locks the object, and first those that have blocked an earlier one. */
 export function takeLocks(execution: Execution): Next {
   execution.transaction ??= transactionOf(execution);
-  return execution.transaction ? waitFor(execution.transaction.beginAttempt()) : go;
+  return execution.transaction ? waitFor('the locks of its transaction', execution.transaction.beginAttempt()) : go;
 }
 
 /** Lets an attempt run its method, unless it was aborted while it took its locks, or its time is up. */

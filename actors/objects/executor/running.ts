@@ -26,7 +26,8 @@ export function runMethod(execution: Execution): Next {
   const { coordinator } = shard;
   const { env, port } = coordinator.runtime;
   const { call, origin } = invocation;
-  if (origin.kind === 'import') return waitFor(runImport(coordinator, activation, execution.makeRun('import'), call));
+  if (origin.kind === 'import')
+    return waitFor('an import', runImport(coordinator, activation, execution.makeRun('import'), call));
   const run = execution.makeRun();
   const stored = branch ? branch.stored : (activation.stored ?? recovered?.journal.initial);
   const span = origin.trace && port.span(methodOf(env.codec, call), origin.trace);
@@ -40,7 +41,7 @@ export function runMethod(execution: Execution): Next {
   if (!ended) return record();
   port.timeRun(run, false);
   const { pins } = shard.transactionContext;
-  return wait((resume) => {
+  return wait(run, (resume) => {
     const then = (): Promise<void> | void => resume(record());
     return branch ? ended.then(then) : pins.after(run.key, ended, then);
   });
@@ -51,19 +52,26 @@ export function awaitDependency(execution: Execution): Next {
   const { missing } = execution.run;
   if (!missing) return go;
   const provided = execution.shard.dependencies.untilProvided(missing);
-  return waitFor(provided.then((isProvided) => (isProvided ? runAgain(execution) : go)));
+  return waitFor(
+    'a type or a service that this process lacks',
+    provided.then((isProvided) => (isProvided ? runAgain(execution) : go)),
+  );
 }
 
 /** Lets the inner calls leave that an ordinary method has made and not awaited. One of them may yet fail the run. */
 export function drainInnerCalls({ shard, run, journaled }: Execution): Next {
   const drained = journaled?.drain();
-  return drained ? wait((resume) => shard.transactionContext.pins.after(run.key, drained, () => resume())) : go;
+  return drained
+    ? wait('calls that its method has not awaited', (resume) =>
+        shard.transactionContext.pins.after(run.key, drained, () => resume()),
+      )
+    : go;
 }
 
 /** Fetches the timers that `awaitInboxes` counts. No other check needs rows that may be on disk. */
 export function loadTimers({ shard: { coordinator, backpressure }, run }: Execution): Next {
   if (!run.outcome.effects.some(({ kind }) => kind === 'after')) return go;
-  return wait((resume) => coordinator.rows.load(() => backpressure.hasTooManyTimers(run), resume));
+  return wait('the disk', (resume) => coordinator.rows.load(() => backpressure.hasTooManyTimers(run), resume));
 }
 
 /** Goes on from an aborted run as the next coordinator would. */

@@ -19,6 +19,7 @@ import type { Run } from '../run/run.js';
 import { AnswerOrder } from './answer-order.js';
 import type { Journal } from './journal.js';
 import { Lanes, within } from './lanes.js';
+import { OpenCalls } from './open-calls.js';
 import type { Plan } from './plan.js';
 import { originOf } from './recovery.js';
 import { Releases } from './releases.js';
@@ -51,6 +52,7 @@ export class JournaledCalls implements InnerCalls {
   readonly #steps = new Lanes();
   /** The calls that may write, and have no outcome yet. */
   readonly #underWay = new Map<Entry, Straggler>();
+  readonly #open = new OpenCalls();
   /** The entries that no earlier run has had. */
   readonly #fresh = new Set<Entry>();
   #burstAt: number | undefined;
@@ -115,6 +117,10 @@ export class JournaledCalls implements InnerCalls {
       throw run.refusal();
     }
     return this.#answer(entry, journal.coordinator.type, () => this.#steps.add('', this.#step(entry, step)));
+  }
+
+  inquire(): Promise<string | undefined> {
+    return this.#open.inquire();
   }
 
   checkComplete(): void {
@@ -343,8 +349,8 @@ export class JournaledCalls implements InnerCalls {
     const committed = this.#commit(entry, mayWrite);
     if (mayWrite && this.#mayGoOn)
       this.#underWay.set(entry, { id, ticket, journal: run.origin.id, place, call, origin });
-    await committed;
-    const reply = await client.request({ key, call, origin, trace, isRepeated: !isFirst });
+    const request = { key, call, origin, trace, isRepeated: !isFirst };
+    const reply = await this.#open.send(inner, committed, request, run, mayWrite && this.#isSole(entry, inner));
     if (isDeparture(reply) && place.kind !== undefined) {
       // the next coordinator goes on with the run, or with the straggler
       if (run.isOpen) await once(run.signal, 'abort');
@@ -354,13 +360,18 @@ export class JournaledCalls implements InnerCalls {
     return reply;
   }
 
+  /** True if no other run can have sent this call. */
+  #isSole(entry: Entry, { origin }: InnerCall): boolean {
+    const followsNumberedCalls = !origin.isFirst && this.journal.coordinator.rows.derived.totals.hasNumberedCalls;
+    return this.#fresh.has(entry) && !followsNumberedCalls;
+  }
+
   /** A memo may go early only if no copy of its call can still be under way (rule B5). */
   #arrived(entry: Entry, inner: InnerCall, reply: Reply | CallFailed): void {
-    const { client, origin } = inner;
+    const { client } = inner;
     const { coordinator } = this.journal;
     const { id, ticket } = entry;
-    const followsNumberedCalls = !origin.isFirst && coordinator.rows.derived.totals.hasNumberedCalls;
-    const isSole = this.#fresh.has(entry) && !followsNumberedCalls && !(reply instanceof CallFailed);
+    const isSole = this.#isSole(entry, inner) && !(reply instanceof CallFailed);
     const release = (): void => {
       if (isSole) this.releases.add(() => client.release(id, ticket));
     };

@@ -46,6 +46,8 @@ export interface InnerCalls {
   step(step: InnerStep): Promise<unknown>;
   /** Called when the method has returned. Throws if the run must not commit. */
   checkComplete(): void;
+  /** Asks the targets of its open calls what keeps them. Never rejects. */
+  inquire?(): Promise<string | undefined>;
   /** Only in a transaction: locks an object, and gives its state with the transaction's changes. */
   stateOf?(client: ShardClient, key: string): Promise<Seen>;
   /** Only in a transaction, where a run does not return while it has any. */

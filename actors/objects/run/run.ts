@@ -19,6 +19,7 @@ import { resultAnswer } from '../model/answer.js';
 import { assert, must } from '../model/assert.js';
 import { lackingIn } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';
+import { forUser } from '../model/describing.js';
 import type { Directory } from '../model/directory.js';
 import { CallFailed } from '../model/errors.js';
 import { type Mode, modeOf, type Origin } from '../model/origin.js';
@@ -26,6 +27,7 @@ import { weightOf } from '../replica/records/shard.js';
 import type { Later } from '../replica/rows/rows.js';
 import { AwaitSampler, type Spender } from './await-sampler.js';
 import type { InnerCalls } from './inner-calls.js';
+import { tooLate } from './lateness.js';
 import { failure, type Outcome } from './outcome.js';
 import { isStream, pump } from './pump.js';
 import { type Guarded, RejectionGuard } from './rejection-guard.js';
@@ -50,6 +52,8 @@ export interface Runner extends Spender, ObjectStorage, Pick<Term<never, never, 
   warn(topic: string, text: string): void;
   /** Describes the node's recent pauses for checkpoints, if they explain a delay. */
   readonly pauses?: { within(millis: number): string | undefined } | undefined;
+  /** Says so if a commit has waited long for its confirmation. */
+  readonly commitDelay?: string | undefined;
   /** The context for the span of a send, if spans are recorded. */
   traceOf?(method: string): Uint8Array | undefined;
 }
@@ -145,6 +149,8 @@ export class Run implements Guarded {
   /** What the method has passed to `ctx.afresh`. */
   #afresh: { readonly error: unknown } | undefined;
   #waits: Waits | undefined;
+  /** What the targets of its calls have last said of their delays. */
+  #delay: string | undefined;
   /** See `RejectionHook.ensure`. */
   #hookAtStart: number | undefined;
   /** In a transaction: what was open when the method returned. */
@@ -175,6 +181,17 @@ export class Run implements Guarded {
   /** The object and the method, as logs and errors show them. */
   get title(): string {
     return `${this.runner.type.title(this.key)}.${Buffer.from(this.#method.slice(0, 80)).toString()}`;
+  }
+
+  get titleWithUser(): string {
+    return this.title + forUser(this.origin.user);
+  }
+
+  /** Says for how long it has run, and what it waits for. */
+  get progress(): string {
+    const wait = this.#waits?.oldest;
+    const millis = Math.round(this.runner.type.env.elapsed() - this.since);
+    return `${this.title} has run for ${millis} ms${wait ? ` and waits for ${wait.describe()}` : ''}`;
   }
 
   get since(): number {
@@ -421,7 +438,7 @@ export class Run implements Guarded {
     if (this.isAtomic && this.isOpen) return void this.#inner?.looseEnds?.unhandled.set(promise, error);
     env.warn(
       `unawaited ${name}`,
-      `${this.title} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
+      `${this.titleWithUser} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
     );
   }
 
@@ -492,7 +509,7 @@ export class Run implements Guarded {
       this.#follow(result);
       if (!this.isOpen) return resolve();
       this.runner.noteRun?.(this, false);
-      this.timeLimit.setAlarm(() => this.abort(this.#tooLate()));
+      this.timeLimit.setAlarm({ remind: () => void this.#inquire(), ring: () => this.abort(this.#tooLate()) });
     });
   }
 
@@ -524,18 +541,22 @@ export class Run implements Guarded {
     this.#follow(pump(this.runner.type.env, this, stream));
   }
 
+  async #inquire(): Promise<void> {
+    this.#delay = (await this.#inner?.inquire?.()) ?? this.#delay;
+  }
+
   #tooLate(): Error {
-    const { timeLimit } = this.runner.type.limits;
-    const usual =
-      this.#resumes > 0
-        ? 'the whole stream counts, so raise timeLimit in the options of spawnObjects'
-        : 'raise timeLimit, or use a jobs queue';
-    const pauses = this.runner.pauses?.within(timeLimit);
-    const remedy = pauses === undefined ? usual : `at its node, ${pauses}; if the method itself is slow, ${usual}`;
-    return new CallFailed(
-      'time-limit',
-      `${this.title} has taken more than ${timeLimit} ms, and commits nothing: ${remedy}`,
-    );
+    const { type, pauses, commitDelay } = this.runner;
+    const { timeLimit } = type.limits;
+    return tooLate({
+      title: this.titleWithUser,
+      timeLimit,
+      millis: type.env.elapsed() - this.since,
+      waits: this.#waits,
+      isStream: this.#resumes > 0,
+      causes: [this.#delay, commitDelay],
+      pauses: pauses?.within(timeLimit),
+    });
   }
 
   #returned(result: unknown): void {

@@ -3,9 +3,10 @@
  * place in the key's queue, one run and one answer.
  */
 import { type Packed, sizeOf } from '../../common/packing.js';
-import type { Activation } from '../coordinator/activation.js';
+import type { Activation, Work } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { tooManyRemembered } from '../coordinator/quota.js';
+import type { Deadline } from '../coordinator/shedding.js';
 import type { Executor } from '../executor/executor.js';
 import { adoptionOf } from '../journal/ending.js';
 import { type Answer, dataIn, errorIn, isError, isTransient } from '../model/answer.js';
@@ -30,6 +31,9 @@ export interface Try {
   /** The node that waits for the answer, and its number for the try. */
   readonly client: string;
   readonly number: number;
+  /** Both are missing for a call that goes on from its journal. See `Task.refuse`. */
+  readonly deadline?: Deadline;
+  readonly refuse?: (why: string) => void;
   /** False once that node has timed out or gone. */
   readonly isWaiting: () => boolean;
   /** See `Invocation.beforeJournal`. */
@@ -85,13 +89,18 @@ export class KeyedCalls {
   /** Begins a flight. */
   enqueue(key: string, first: Try): void {
     const fingerprint = fingerprintOf(first.call, first.origin);
-    const flight = { first, tries: [first], fingerprint, since: this.#coordinator.env.elapsed() };
+    const flight: Flight = { first, tries: [first], fingerprint, since: this.#coordinator.env.elapsed() };
     if (!this.#flights.has(first.origin.id)) this.#flights.set(first.origin.id, flight);
     const read = (): void => {
       this.executor.journals.get(first.origin.id);
       this.receipts.readFor(first.origin);
     };
-    this.#coordinator.enqueue(key, (activation) => this.#coordinator.load(read, () => this.#begin(activation, flight)));
+    const work: Work = (activation) => this.#coordinator.load(read, () => this.#begin(activation, flight));
+    const refuse = (why: string): void => {
+      this.#forget(flight);
+      for (const each of flight.tries) each.refuse?.(why);
+    };
+    this.#coordinator.enqueue(key, work, { deadline: first.deadline, refuse });
   }
 
   /** Call it when the removal of an object is staged. The replicas know nothing of the slow answers. */
@@ -149,10 +158,11 @@ export class KeyedCalls {
   }
 
   #run(activation: Activation, flight: Flight): Promise<void> | void {
-    const { call, origin, client, number } = flight.first;
+    const { call, origin, client, number, deadline } = flight.first;
     return this.executor.run(activation, {
       call,
       origin,
+      deadline,
       source: { kind: 'key', client, number },
       beforeJournal: () => flight.tries.forEach((each) => each.beforeJournal?.(activation)),
       hasCaller: () => flight.tries.some(({ isWaiting }) => isWaiting()),

@@ -10,6 +10,7 @@ import type { Reply } from '../client/wire.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { tooManyRemembered } from '../coordinator/quota.js';
+import type { Deadline } from '../coordinator/shedding.js';
 import { StagedRows } from '../coordinator/staged-rows.js';
 import type { Executor } from '../executor/executor.js';
 import { dataIn, errorAnswer, isError } from '../model/answer.js';
@@ -30,6 +31,7 @@ const dropping = { millis: 100, most: 200 };
 export interface Incoming {
   readonly call: Packed;
   readonly origin: InnerOrigin;
+  readonly deadline?: Deadline | undefined;
   /** See `Invocation.beforeJournal`. */
   readonly beforeJournal?: (activation: Activation) => void;
   /** Stages the effects, and sends the reply when they are confirmed. */
@@ -59,6 +61,14 @@ export class Memos {
   /** Answers a call from its memo, or runs it. */
   take(activation: Activation, incoming: Incoming): Promise<void> | void {
     return this.#withMemos(incoming.origin, () => this.#answer(activation, incoming));
+  }
+
+  /** Answers a call that its queue has shed. It can have a memo only if its caller's shard was lost with its journal. */
+  refuse(origin: InnerOrigin, why: string, reply: (reply: Reply) => void): void {
+    const read = (): Verdict => verdictIn(this.#memoFor(origin));
+    void this.#coordinator.load(read, () =>
+      reply(this.#refusal(new CallFailed('busy', why, isEffective({ verdict: read() })), read())),
+    );
   }
 
   /** Goes on with a call whose journal is open. */

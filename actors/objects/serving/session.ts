@@ -8,9 +8,11 @@ import { type CallMessage, encode, notToOverhear, type Reply } from '../client/w
 import type { Activation, Work } from '../coordinator/activation.js';
 import type { Backpressure } from '../coordinator/backpressure.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
+import type { Deadline } from '../coordinator/shedding.js';
 import type { Executor } from '../executor/executor.js';
 import { adoptionOf } from '../journal/ending.js';
-import type { Answer } from '../model/answer.js';
+import { type Answer, errorAnswer } from '../model/answer.js';
+import { CallFailed } from '../model/errors.js';
 import { type InnerOrigin, type KeyedOrigin, type Origin, type OriginFields, originIn } from '../model/origin.js';
 import type { Effect } from '../replica/records/shard.js';
 import type { Ending, Outcome } from '../run/outcome.js';
@@ -84,7 +86,8 @@ export class Session {
     const { client } = this.connection;
     this.#lowest = message.lowest;
     if (message.had > this.#had) this.#forget(message.had);
-    const until = env.elapsed() + message.timeout;
+    const now = env.elapsed();
+    const until = now + message.timeout;
     const origin = this.#originOf(message);
     const resumption = timesSent > 1 ? this.services.resumed.get(`${client}:${number}`) : undefined;
     const known = rows.answers.get(client, number) ?? resumption?.answer;
@@ -94,16 +97,26 @@ export class Session {
       if (resumption.transcript) resumption.waiter.follow(resumption.transcript);
       return;
     }
-    // a method's call is never refused, since that of an earlier run may commit
-    if (origin.kind === 'inner') return this.#takeInner(message, origin, until);
-    const keyed = origin.kind === 'keyed' ? this.#tryOf(message, origin, until) : undefined;
+    if (origin.kind === 'inner') {
+      const { timeLeft } = message;
+      const millis = Math.min(timeLeft ?? 0, message.timeout);
+      return this.#takeInner(
+        message,
+        origin,
+        until,
+        timeLeft === undefined ? undefined : { until: now + millis, millis },
+      );
+    }
+    const deadline = { until, millis: message.timeout };
+    const refuse = (why: string): void => this.#endUnwritten(key, number, this.#busy(key, why));
+    const keyed = origin.kind === 'keyed' ? this.#tryOf(message, origin, deadline, refuse) : undefined;
     if (keyed && this.services.keyedCalls.join(keyed)) return;
     const excess = this.#whyCrowded(key) ?? this.services.backpressure.whyRefused(key, call);
-    const work: Work = (activation) => this.#run(activation, message, origin, until);
+    const work: Work = (activation) => this.#run(activation, message, origin, deadline);
     if (excess !== undefined) this.#endUnwritten(key, number, this.#coordinator.busy(key, excess).answer);
     else if (keyed) this.services.keyedCalls.enqueue(key, keyed);
-    else if (origin.kind === 'stray') this.services.transactions.enqueueFor('', key, work);
-    else this.#coordinator.enqueue(key, work);
+    else if (origin.kind === 'stray') this.services.transactions.enqueueFor('', key, work, { deadline, refuse });
+    else this.#coordinator.enqueue(key, work, { deadline, refuse });
   }
 
   /** The caller has `had` so many answers, waits for no number below `lowest`, and has paused. */
@@ -126,7 +139,8 @@ export class Session {
     return originIn(Object.assign(own, given, { isFirst: given.isFirst && isFirst, trace }));
   }
 
-  #run(activation: Activation, message: CallMessage, origin: Origin, until: number): Promise<void> | void {
+  #run(activation: Activation, message: CallMessage, origin: Origin, deadline: Deadline): Promise<void> | void {
+    const { until } = deadline;
     const coordinator = this.#coordinator;
     // its caller has timed out
     if (coordinator.env.elapsed() > until) return;
@@ -135,6 +149,7 @@ export class Session {
     return this.services.executor.run(activation, {
       call,
       origin,
+      deadline,
       source: { kind: 'session', client, number },
       beforeJournal: this.#stageUnwritten,
       hasCaller: () => this.#isWaiting(number, until),
@@ -189,14 +204,16 @@ export class Session {
     };
   }
 
-  #tryOf(message: CallMessage, origin: KeyedOrigin, until: number): Try {
+  #tryOf(message: CallMessage, origin: KeyedOrigin, deadline: Deadline, refuse: (why: string) => void): Try {
     const { call, number } = message;
-    const { isWaiting, follow, end } = this.#waiterFor(message, until);
+    const { isWaiting, follow, end } = this.#waiterFor(message, deadline.until);
     return {
       call,
       origin,
       client: this.connection.client,
       number,
+      deadline,
+      refuse,
       isWaiting,
       follow,
       beforeJournal: this.#stageUnwritten,
@@ -204,20 +221,34 @@ export class Session {
     };
   }
 
-  #takeInner({ number, key, call }: CallMessage, origin: InnerOrigin, until: number): void {
-    const coordinator = this.#coordinator;
+  /** Only a call with a deadline may be refused. Of any other, an earlier run may have sent a copy that commits. */
+  #takeInner(message: CallMessage, origin: InnerOrigin, until: number, deadline: Deadline | undefined): void {
+    const { number, key, call } = message;
+    const { coordinator, transactions, memos } = this.services;
     const work: Work = (activation) => {
       const end = (reply: Reply, effects: readonly Effect[]): void => {
-        activation.countCaller(-1);
+        activation.endInnerCall();
         if (effects.length > 0) this.#stageUnwritten(activation);
         coordinator.stage(activation, effects);
         this.#reply(number, reply);
       };
       if (coordinator.env.elapsed() <= until)
-        return this.services.memos.take(activation, { call, origin, beforeJournal: this.#stageUnwritten, end });
-      activation.countCaller(-1);
+        return memos.take(activation, { call, origin, deadline, beforeJournal: this.#stageUnwritten, end });
+      activation.endInnerCall();
     };
-    this.services.transactions.enqueueFor(origin.chain.at(-1)?.[0] ?? '', key, work).countCaller(1);
+    const refuse = (why: string): void => {
+      memos.refuse(origin, this.#whyBusy(key, why), (reply) => this.#reply(number, reply));
+    };
+    transactions.enqueueFor(origin.chain.at(-1)?.[0] ?? '', key, work, { deadline, refuse, isInner: true });
+  }
+
+  #whyBusy(key: string, why: string): string {
+    const cause = this.services.executor.transactionContext.causeOfDelayAt(key);
+    return `${this.#coordinator.type.title(key)} is busy: ${why}${cause ? `; ${cause}` : ''}`;
+  }
+
+  #busy(key: string, why: string): Answer {
+    return errorAnswer(this.#coordinator.env.codec, new CallFailed('busy', this.#whyBusy(key, why)));
   }
 
   #whyCrowded(key: string): string | undefined {

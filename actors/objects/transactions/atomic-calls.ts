@@ -5,6 +5,7 @@
 import { InvalidOption } from '../../api/index.js';
 import type { Packed } from '../../common/packing.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
+import type { Deadline } from '../coordinator/shedding.js';
 import { type Answer, errorAnswer, isError, resultAnswer, unwrap } from '../model/answer.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
@@ -24,6 +25,7 @@ import type { InnerCall, InnerCalls, InnerStep } from '../run/inner-calls.js';
 import { type Claims, LooseEnds } from '../run/loose-ends.js';
 import type { Run } from '../run/run.js';
 import type { ObjectStorage } from '../run/working-copy.js';
+import { LockWaits } from './lock-waits.js';
 import type { Messenger } from './messenger.js';
 
 /** A transaction may lock so many objects, and its intents may have so many bytes. */
@@ -33,6 +35,8 @@ const most = { objects: 500, bytes: 16 * 1024 * 1024 };
 export interface Branch {
   readonly options: AttemptOptions;
   readonly messenger: Messenger;
+  /** That of the root's caller, if a lock may refuse the attempt. */
+  readonly deadline: Deadline | undefined;
   /** The tips with which the run begins. */
   readonly tips: ReadonlyMap<string, string>;
   /** The state with which it begins, and the rows if earlier calls of the attempt have changed the object. */
@@ -44,6 +48,8 @@ export interface Branch {
   abort(reason: RestartReason): void;
   /** Gets each object that may be locked, also after the run's end. */
   onLocked?(address: string, place: ObjectId): void;
+  /** So many milliseconds in the queue of a lock have not counted. */
+  onQueued?(millis: number): void;
   /** The method has returned, and all its calls have ended. */
   onComplete?(touched: Iterable<LockedObject>): void;
 }
@@ -51,6 +57,7 @@ export interface Branch {
 /** The calls of one run. */
 export class AtomicCalls implements InnerCalls {
   readonly looseEnds: LooseEnds;
+  readonly lockWaits: LockWaits;
   /** By address. Each base is the tip with which the run began. */
   readonly touched = new Map<string, LockedObject>();
   readonly #tips: Map<string, string>;
@@ -66,6 +73,10 @@ export class AtomicCalls implements InnerCalls {
     claimsOf: (calls: AtomicCalls) => Claims | undefined,
   ) {
     this.#tips = new Map(branch.tips);
+    this.lockWaits = new LockWaits(run.runner.type.env, branch.options.attempt.id, (millis) => {
+      run.timeLimit.extend(millis);
+      branch.onQueued?.(millis);
+    });
     this.looseEnds = new LooseEnds(run.runner.type.env, claimsOf(this));
     branch.attach(run, this);
   }
@@ -114,6 +125,10 @@ export class AtomicCalls implements InnerCalls {
     throw new InvalidOption(`${why}: move the step '${name}' into a method of its own, and call that by ctx.send`);
   }
 
+  inquire(): Promise<string | undefined> {
+    return this.lockWaits.inquire();
+  }
+
   checkComplete(): void {
     this.branch.onComplete?.(this.touched.values());
   }
@@ -121,22 +136,25 @@ export class AtomicCalls implements InnerCalls {
   async #inTurn(client: ShardClient, key: string, work: Visit['work']): Promise<unknown> {
     const place = { kind: client.type.name, key };
     const lane = this.branch.options.isSerial ? '' : addressOf(place.kind, key);
-    const visit = (): Promise<Answer> => this.#visit(client.type, place, work);
+    const visit = (): Promise<Answer> => this.#visit(client, place, work);
     const answer = this.#lanes.get(lane)?.then(visit) ?? visit();
     this.#lanes.set(lane, answer.catch(ignore));
     return unwrap(client.env.codec, await answer, client.type.errors);
   }
 
-  async #visit(type: ObjectType, place: ObjectId, work: Visit['work']): Promise<Answer> {
+  async #visit(client: ShardClient, place: ObjectId, work: Visit['work']): Promise<Answer> {
     const { run, branch } = this;
-    this.#checkTarget(type, place.key);
+    this.#checkTarget(client.type, place.key);
     if (run.isOpen) this.#note(place);
     if (!run.isOpen) throw run.refusal();
-    const visit: Visit = { kind: 'visit', ...branch.options, tips: this.#tips, work };
-    const reply = await branch.messenger.request<VisitReply>(place, visit);
+    const open = this.lockWaits.begin(client, place.key);
+    const reply = await branch.messenger.request<VisitReply>(place, visitOf(branch, this.#tips, work));
+    this.lockWaits.end(open, reply instanceof CallFailed ? undefined : reply.queuedAgo);
     // the term is about to end, and the next one begins afresh
     if (reply instanceof CallFailed && isDeparture(reply)) return new Promise(ignore);
     if (reply instanceof CallFailed) {
+      // the queue is longer than a request may last. The next attempt has the same age, and so gets the same place
+      if (reply.code === 'timeout' && this.lockWaits.queuedUntil > open.since) branch.abort({ why: 'blocked' });
       const why = reply.message.replace('has an unknown outcome', 'has no effect');
       throw new CallFailed(reply.code, why, false, { cause: reply.cause });
     }
@@ -185,6 +203,13 @@ export class AtomicCalls implements InnerCalls {
     }
     return undefined;
   }
+}
+
+/** The message by which a branch locks another object, and has this work done there. */
+export function visitOf({ options, deadline, messenger }: Branch, tips: Visit['tips'], work: Visit['work']): Visit {
+  const now = messenger.coordinator.env.elapsed();
+  const callerTime = deadline && { left: Math.round(deadline.until - now), millis: deadline.millis };
+  return { kind: 'visit', ...options, tips, work, callerTime };
 }
 
 /** What a read of a run's object gives while that run waits for it: the state with its changes so far. */

@@ -68,6 +68,15 @@ export class TransactionContext {
     return lock;
   }
 
+  /** Says what keeps the calls and the visits of a key waiting. Undefined if nothing is known to. */
+  causeOfDelayAt(key: string): string | undefined {
+    const { coordinator, messenger } = this;
+    const { holder, length = 0 } = this.#locks.get(key) ?? {};
+    const queue = length > 0 ? `, and the queue of that lock has ${length} more` : '';
+    const occupation = holder ? messenger.report.describeLock(key, holder) + queue : coordinator.occupationOf(key);
+    return [occupation, coordinator.commitDelay].filter(Boolean).join('; ') || undefined;
+  }
+
   /** Answers for an attempt until it has ended. */
   addAttempt(id: string, attempt: RunningAttempt): void {
     this.#attempts.set(id, attempt);

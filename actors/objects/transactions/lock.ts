@@ -12,7 +12,8 @@
  */
 import type { Activation, Task, Work } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
-import { assert } from '../model/assert.js';
+import { type Deadline, type Sheddable, Shedder, waitedFor } from '../coordinator/shedding.js';
+import { assert, must } from '../model/assert.js';
 import type { Attempt } from '../replica/records/transactions.js';
 import type { Pins } from './pins.js';
 
@@ -29,6 +30,8 @@ export interface LockRequest {
   onWound(): void;
   /** Its patience with ordinary work has ended. */
   onBlocked(): void;
+  /** The queue has shed it, and does not have it any more. This must not call the lock. */
+  onRefused?(why: string): void;
 }
 
 /** A call of one of this object's atomic methods, which is at the head of its queue. */
@@ -39,7 +42,7 @@ export interface Root {
   readonly letsPass: ((caller: string) => boolean) | undefined;
 }
 
-interface Waiting {
+interface Waiting extends Sheddable {
   readonly request: LockRequest;
   /** True if the present batch has to serve it. */
   isDue: boolean;
@@ -62,6 +65,8 @@ export class Lock {
   readonly #roots = new Set<Root>();
   #batch: { readonly activation: Activation; readonly end: () => void } | undefined;
   #isQueued = false;
+  #grantedAt = -Infinity;
+  readonly #shedder = new Shedder(() => this.coordinator.noteOverload(this.key));
 
   constructor(
     private readonly coordinator: Coordinator,
@@ -70,13 +75,29 @@ export class Lock {
     private readonly onIdle: () => void,
   ) {}
 
-  /** Asks for the lock. `patience` is in milliseconds. */
-  acquire(request: LockRequest, patience: number): void {
+  /** The attempt that has the lock or the pin. */
+  get holder(): Attempt | undefined {
+    return (this.#holder ?? this.#pin?.request)?.attempt;
+  }
+
+  /** The number of requests that wait. */
+  get length(): number {
+    return this.#waiting.length;
+  }
+
+  /** When its queue has last moved, by `Environment.elapsed`. */
+  get grantedAt(): number {
+    return this.#grantedAt;
+  }
+
+  /** Asks for the lock. `patience` is in milliseconds. With a deadline, the request may be refused. */
+  acquire(request: LockRequest, patience: number, deadline?: Deadline): void {
     assert(this.#holder !== request && !this.isPinnedBy(request), 'no attempt asks for a lock that it has');
-    const waiting: Waiting = { request, isDue: false };
+    const waiting: Waiting = { request, deadline, isDue: false };
     const isBefore = (each: Waiting): boolean => each.request.isInherited === true || !isOlder(request, each.request);
     this.#waiting.splice(this.#waiting.findLastIndex(isBefore) + 1, 0, waiting);
     if (patience < Infinity) this.#watch(waiting, patience);
+    if (this.#waiting.length > 1) this.#shed(deadline && request);
     this.advance();
   }
 
@@ -102,8 +123,10 @@ export class Lock {
 
   /** Frees the lock or the pin, or takes back the wish for it. */
   release(request: LockRequest): void {
-    if (this.#holder === request) this.#holder = undefined;
-    else if (this.#pin?.request === request) {
+    if (this.#holder === request) {
+      this.#holder = undefined;
+      this.#shedder.noteEnd(this.coordinator.env.elapsed());
+    } else if (this.#pin?.request === request) {
       this.#pin.end();
       this.#pin = undefined;
     } else this.#takeOut(request);
@@ -131,6 +154,7 @@ export class Lock {
     this.offerPin();
     if (this.#passing) return;
     if (!batch) return this.#queue();
+    if (!this.#holder) this.#shed();
     if (!this.#holder && this.#roots.size === 0 && !this.#waiting.some(({ isDue }) => isDue)) {
       this.#batch = undefined;
       batch.end();
@@ -157,6 +181,21 @@ export class Lock {
   #takeOut(request: LockRequest): void {
     const place = this.#waiting.findIndex((each) => each.request === request);
     if (place >= 0) this.#waiting.splice(place, 1)[0]?.cancelAlarm?.();
+  }
+
+  /** Refuses those that would come too late, and the surplus of an overload. So it does a new one beyond `callsMax`. */
+  #shed(added?: LockRequest): void {
+    const { env, type } = this.coordinator;
+    const now = env.elapsed();
+    const next = (): Waiting | undefined => this.#shedder.takeRefused(this.#waiting, now);
+    for (let waiting = next(); waiting; waiting = next()) {
+      const waited = waitedFor(must(waiting.deadline, 'only a request with a deadline is refused'), now);
+      waiting.cancelAlarm?.();
+      waiting.request.onRefused?.(`this call has waited ${waited} ms, last for its lock`);
+    }
+    if (!added || this.#waiting.length <= type.limits.callsMax) return;
+    this.#takeOut(added);
+    added.onRefused?.(`${type.limits.callsMax} transactions wait for its lock; raise callsMax`);
   }
 
   #queue(): void {
@@ -186,7 +225,10 @@ export class Lock {
     next?.cancelAlarm?.();
     this.#hasLetPass = false;
     this.#holder = next?.request;
-    next?.request.onGrant(activation);
+    if (!next) return;
+    this.#grantedAt = this.coordinator.env.elapsed();
+    this.#shedder.noteBegin(this.#grantedAt, true);
+    next.request.onGrant(activation);
   }
 
   #letPass(activation: Activation): boolean {

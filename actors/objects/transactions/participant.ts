@@ -5,6 +5,7 @@
  */
 import type { Packed } from '../../common/packing.js';
 import type { Activation } from '../coordinator/activation.js';
+import type { Deadline } from '../coordinator/shedding.js';
 import { errorAnswer, resultAnswer } from '../model/answer.js';
 import { assert } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';
@@ -33,17 +34,24 @@ import { VisitBranch } from './visit-branch.js';
 /** After so many milliseconds without a word, it asks the root. */
 const inquiryMillis = 100;
 
+/** A wait for the lock of fewer milliseconds is not worth telling. */
+const queuedMillisLeast = 10;
+
 /** How it gets its lock. It has `intents` if an earlier term has granted that. */
 export interface Start {
   readonly patience: number;
   readonly intents?: readonly Intent[];
   readonly mayPin?: boolean;
+  readonly deadline?: Deadline | undefined;
 }
 
 /** It lasts from its first visit, or from the start of a term, until the root's word. */
 export class Participant implements LockRequest {
   readonly isInherited: boolean;
   readonly mayPin: boolean;
+  readonly #joinedAt: number;
+  /** When it has got its lock, or one of its calls has last moved up in the queue of another. */
+  #queuedUntil: number | undefined;
   readonly #place: ObjectId;
   readonly #lock: Lock;
   readonly #intents = new Map<string, Intent>();
@@ -56,10 +64,10 @@ export class Participant implements LockRequest {
   /** Its calls that run. */
   readonly #branches = new Set<VisitBranch>();
   readonly #cancelInquiry: () => void;
+  #resolveGrant!: (activation: Activation | undefined) => void;
   /** Undefined if it has ended without the lock. */
-  onGrant!: (activation: Activation | undefined) => void;
   readonly #granted = new Promise<Activation | undefined>((resolve) => {
-    this.onGrant = resolve;
+    this.#resolveGrant = resolve;
   });
 
   constructor(
@@ -69,21 +77,52 @@ export class Participant implements LockRequest {
     start: Start,
     private readonly onEnd: () => void,
   ) {
-    const { env, type, activations } = context.coordinator;
+    const { env, type } = context.coordinator;
     this.#place = { kind: type.name, key };
     this.isInherited = start.intents !== undefined;
     this.#isStored = this.isInherited;
     for (const intent of start.intents ?? []) this.#keep(intent);
-    this.#cancelInquiry = env.after(this.isInherited ? 0 : inquiryMillis, () => void this.#inquire(false));
+    this.#cancelInquiry = env.after(this.isInherited ? 0 : inquiryMillis, () => void this.#askRoot(false));
     this.mayPin = start.mayPin === true;
+    this.#joinedAt = env.elapsed();
     this.#lock = context.lockOf(key);
+  }
+
+  /** Asks for its lock. It may end at once. */
+  acquire({ intents, patience, deadline }: Start): void {
     // at the start of a term, only a key with an open journal has a task
-    if (start.intents?.length === 0 && activations.has(key)) this.#lock.inheritPin(this);
-    else this.#lock.acquire(this, start.patience);
+    if (intents?.length === 0 && this.context.coordinator.activations.has(this.#place.key)) this.#lock.inheritPin(this);
+    else this.#lock.acquire(this, patience, deadline);
+  }
+
+  /** See `Delay.queuedAgo`. */
+  get queuedAgo(): number | undefined {
+    const running = Array.from(this.#branches, ({ queuedUntil }) => queuedUntil);
+    const until = Math.max(this.#queuedUntil ?? this.#lock.grantedAt, ...running);
+    return until - this.#joinedAt < queuedMillisLeast ? undefined : this.context.coordinator.env.elapsed() - until;
+  }
+
+  /** Says what keeps its call that runs. Undefined if none does. */
+  async inquire(): Promise<string | undefined> {
+    const [branch] = this.#branches;
+    return branch && ((await branch.run.inner?.inquire?.()) ?? branch.run.progress);
+  }
+
+  onGrant(activation: Activation): void {
+    this.#queuedUntil = this.context.coordinator.env.elapsed();
+    this.#resolveGrant(activation);
+  }
+
+  onRefused(why: string): void {
+    const { key } = this.#place;
+    const { context } = this;
+    const cause = context.causeOfDelayAt(key);
+    const text = `${context.messenger.report.titleOfLock(key)} is busy: ${why}${cause ? `; ${cause}` : ''}`;
+    this.#stop({ why: 'busy', text });
   }
 
   onWound(): void {
-    if (!this.#isWounded) void this.#inquire(true);
+    if (!this.#isWounded) void this.#askRoot(true);
     this.#isWounded = true;
   }
 
@@ -92,7 +131,13 @@ export class Participant implements LockRequest {
   }
 
   /** Resolves when the lock and the intent are staged. */
-  async visit(visit: Visit): Promise<VisitReply> {
+  async visit(visit: Visit, deadline: Deadline | undefined): Promise<VisitReply> {
+    const reply = await this.#serve(visit, deadline);
+    const { queuedAgo } = this;
+    return queuedAgo === undefined ? reply : { ...reply, queuedAgo };
+  }
+
+  async #serve(visit: Visit, deadline: Deadline | undefined): Promise<VisitReply> {
     const { work, tips } = visit;
     const activation = await this.#granted;
     const base = tips.get(addressOf(this.#place.kind, this.#place.key)) ?? noIntent;
@@ -101,7 +146,7 @@ export class Participant implements LockRequest {
     if (this.#lock.isPinnedBy(this) && work !== 'read-rival')
       return { retreat: { why: 'blocked', at: this.#place }, touched: [] };
     if (typeof work === 'object')
-      return 'call' in work ? this.#call(activation, visit, work, base) : this.#claim(activation, work, base);
+      return 'call' in work ? this.#call(activation, visit, work, base, deadline) : this.#claim(activation, work, base);
     if (work === 'read-back') return this.#readBack();
     const state = work !== 'lock' ? stateAfter(activation.stored, this.#effectsUpTo(base)) : undefined;
     const answer = resultAnswer(this.context.coordinator.env.codec, [state, state !== undefined] satisfies Seen);
@@ -125,15 +170,19 @@ export class Participant implements LockRequest {
 
   /** Ends it in this term. */
   leave(why: RestartReason): void {
-    this.#end = why;
-    this.#cancelInquiry();
-    this.onGrant(undefined);
-    for (const { run } of this.#branches) run.rollBack();
-    this.onEnd();
+    this.#stop(why);
     this.#lock.release(this);
   }
 
-  async #inquire(wounds: boolean): Promise<void> {
+  #stop(why: RestartReason): void {
+    this.#end = why;
+    this.#cancelInquiry();
+    this.#resolveGrant(undefined);
+    for (const { run } of this.#branches) run.rollBack();
+    this.onEnd();
+  }
+
+  async #askRoot(wounds: boolean): Promise<void> {
     const { id, root, epoch } = this.attempt;
     const inquiry = { kind: 'inquiry', id, epoch, about: this.#place, wounds } as const;
     const { coordinator, messenger } = this.context;
@@ -150,16 +199,18 @@ export class Participant implements LockRequest {
     visit: Visit,
     work: Extract<Visit['work'], { call: Packed }>,
     base: string,
+    deadline: Deadline | undefined,
   ): Promise<VisitReply> {
     const { hooks, messenger } = this.context;
     const earlier = this.#effectsUpTo(base);
     const stored = stateAfter(activation.stored, earlier);
     const storage = earlier.length > 0 ? storageAfter(activation, stored, earlier) : undefined;
-    const branch = new VisitBranch(visit, messenger, stored, storage);
+    const branch = new VisitBranch(visit, deadline, messenger, stored, storage);
     this.#branches.add(branch);
     return new Promise((resolve) => {
       const end = (outcome: Outcome): void => {
         this.#branches.delete(branch);
+        this.#queuedUntil = Math.max(this.#queuedUntil ?? 0, branch.queuedUntil);
         const retreat = branch.restartReason ?? this.#end;
         const own = retreat ? { retreat, touched: [] } : this.#stage(activation, base, outcome);
         // if the run has read its own object, that entry must come first

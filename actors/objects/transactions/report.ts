@@ -44,8 +44,7 @@ export class TransactionReport {
       const age = type.env.now() - attempt.since;
       if (age < millis.old) continue;
       const why = obstacles.get(`inquiry ${attempt.id}`);
-      const what = key.startsWith('\0unique ') ? `a unique value of '${type.name}'` : type.title(key);
-      const lock = `${what} is locked by ${this.#titleOf(attempt)}, which began ${Math.floor(age / 1000)} s ago`;
+      const lock = this.describeLock(key, attempt);
       lines.push(why === undefined ? lock : `${lock}; its outcome is unknown: ${why}`);
     }
     for (const [id, { tips }] of decisions ?? []) {
@@ -55,6 +54,17 @@ export class TransactionReport {
       lines.push(`a committed transaction has not reached all of ${objects}: ${why}`);
     }
     return lines;
+  }
+
+  /** Names a lock and its holder. */
+  describeLock(key: string, holder: Attempt): string {
+    const seconds = Math.floor((this.type.env.now() - holder.since) / 1000);
+    return `${this.titleOfLock(key)} is locked by ${this.#titleOf(holder)}, which began ${seconds} s ago`;
+  }
+
+  /** What the lock of this key stands for. */
+  titleOfLock(key: string): string {
+    return key.startsWith('\0unique ') ? `a unique value of '${this.type.name}'` : this.type.title(key);
   }
 
   /** Logs that an object drops intents which a lost shard may have committed. */

@@ -6,6 +6,7 @@
  */
 import type { Packed } from '../../common/packing.js';
 import type { Activation } from '../coordinator/activation.js';
+import type { Deadline } from '../coordinator/shedding.js';
 import { assert, must } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';
 import { addressOf } from '../model/origin.js';
@@ -20,7 +21,7 @@ import {
   type VisitReply,
 } from '../replica/records/transactions.js';
 import type { Run } from '../run/run.js';
-import { type Branch, readBack } from './atomic-calls.js';
+import { type Branch, readBack, visitOf } from './atomic-calls.js';
 import type { RunningAttempt, TransactionContext } from './context.js';
 import type { Lock, LockRequest, Root } from './lock.js';
 import type { Messenger } from './messenger.js';
@@ -46,12 +47,14 @@ export class TransactionCoordinator implements LockRequest, Branch, RunningAttem
   #letsPass: Root['letsPass'];
   #onGrant: (() => void) | undefined;
   #run: Run | undefined;
+  #queuedMillis = 0;
 
   constructor(
     private readonly context: TransactionContext,
     private readonly activation: Activation,
     private readonly lock: Lock,
     readonly options: AttemptOptions,
+    readonly deadline: Deadline | undefined,
   ) {
     this.attempt = options.attempt;
     this.messenger = context.messenger;
@@ -64,6 +67,11 @@ export class TransactionCoordinator implements LockRequest, Branch, RunningAttem
   /** Set if it was aborted, and another attempt has to follow. */
   get restartReason(): RestartReason | undefined {
     return this.#restartReason;
+  }
+
+  /** The time that it has spent in the moving queues of locks. */
+  get queuedMillis(): number {
+    return this.#queuedMillis;
   }
 
   /** See `Root.letsPass`. */
@@ -111,6 +119,10 @@ export class TransactionCoordinator implements LockRequest, Branch, RunningAttem
 
   onBlocked(): void {
     this.abort({ why: 'blocked', at: this.attempt.root });
+  }
+
+  onQueued(millis: number): void {
+    this.#queuedMillis += millis;
   }
 
   onLocked(address: string, object: ObjectId): void {
@@ -168,13 +180,16 @@ export class TransactionCoordinator implements LockRequest, Branch, RunningAttem
   async #lockOther(object: ObjectId, patience: number): Promise<void> {
     const address = addressOf(object.kind, object.key);
     this.onLocked(address, object);
-    const visit = { kind: 'visit', ...this.options, patience, tips: noTips, work: 'lock' } as const;
-    const replied = this.messenger.request<VisitReply>(object, visit);
+    const { env } = this.context.coordinator;
+    const since = env.elapsed();
+    const replied = this.messenger.request<VisitReply>(object, { ...visitOf(this, noTips, 'lock'), patience });
     this.#letPass((caller) => caller === address || caller === '');
-    const cancel = this.context.coordinator.env.after(asideMillis, () => this.#letPass(() => true));
+    const cancel = env.after(asideMillis, () => this.#letPass(() => true));
     const reply = await replied;
     cancel();
-    if (!(reply instanceof CallFailed) && 'retreat' in reply) this.abort(reply.retreat);
+    if (reply instanceof CallFailed) return;
+    if ('retreat' in reply) this.abort(reply.retreat);
+    else if (reply.queuedAgo !== undefined) this.onQueued(env.elapsed() - since);
   }
 
   #letPass(letsPass: Root['letsPass']): void {

@@ -27,6 +27,10 @@ export class Transaction implements Root {
   #order: readonly ObjectId[];
   #patience = firstPatience;
   #isSerial = false;
+  /** The time that its earlier attempts have spent in the moving queues of locks. */
+  #queuedMillis = 0;
+  /** Set once a lock has refused it. */
+  #busy: CallFailed | undefined;
 
   constructor(
     private readonly context: TransactionContext,
@@ -62,12 +66,13 @@ export class Transaction implements Root {
     const { context, activation } = this;
     const reason = this.#attempt?.restartReason;
     assert(!this.#attempt || reason !== undefined, 'an attempt follows only one that has given way');
+    this.#queuedMillis += this.#attempt?.queuedMillis ?? 0;
     if (reason) this.#learnFrom(reason);
     if (reason?.why === 'full') await this.#pause();
     if (context.coordinator.isOver) return;
     const attempt = { id: context.freshId(), ...this.#identity };
     const options = { attempt, patience: this.#patience, isSerial: this.#isSerial, heedsInboxes: this.#mayWait() };
-    this.#attempt = new TransactionCoordinator(context, activation, this.#lock, options);
+    this.#attempt = new TransactionCoordinator(context, activation, this.#lock, options, this.invocation.deadline);
     context.addAttempt(attempt.id, this.#attempt);
     await this.#attempt.lockAll(this.refusal() ? [attempt.root] : this.#order);
   }
@@ -77,7 +82,9 @@ export class Transaction implements Root {
     const { env, type } = this.context.coordinator;
     const { timeout, timeLimit } = type.limits;
     const millis = Math.max(timeLimit, timeout - timeLimit);
-    if (env.elapsed() - this.#begunAt <= millis) return undefined;
+    const now = env.elapsed();
+    const counted = now - this.#begunAt - this.#queuedMillis - (this.#attempt?.queuedMillis ?? 0);
+    if (this.#busy || (counted <= millis && now <= (this.invocation.deadline?.until ?? now))) return this.#busy;
     const why = `has waited ${millis} ms for locks or full inboxes, and commits nothing: explain names them`;
     return new CallFailed('busy', `${type.title(this.activation.key)}.${this.method} ${why}`);
   }
@@ -91,6 +98,11 @@ export class Transaction implements Root {
 
   #learnFrom(reason: RestartReason): void {
     const { reruns } = this.context.messenger.report;
+    if (reason.why === 'busy') {
+      const title = `${this.context.coordinator.type.title(this.activation.key)}.${this.method}`;
+      this.#busy = new CallFailed('busy', `${title} commits nothing, since ${reason.text}`);
+      return;
+    }
     reruns[reason.why] = (reruns[reason.why] ?? 0) + 1;
     this.#isSerial ||= reason.why === 'overlap';
     if (reason.why !== 'blocked') return;

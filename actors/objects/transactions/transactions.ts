@@ -1,9 +1,11 @@
 /** Serves the messages of other coordinators' transactions, and keeps the participants that their visits leave. */
 import { pack, unpack } from '../../common/packing.js';
 import type { Connection } from '../../sharding/index.js';
+import type { Delay } from '../client/delays.js';
 import { encode, type TransactMessage } from '../client/wire.js';
-import type { Activation, Work } from '../coordinator/activation.js';
+import type { Task, Work } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
+import type { Deadline } from '../coordinator/shedding.js';
 import { assertNever } from '../model/assert.js';
 import {
   type Attempt,
@@ -18,6 +20,10 @@ import {
 import { Readers } from './catching-up.js';
 import type { TransactionContext } from './context.js';
 import { Participant, type Start } from './participant.js';
+
+function deadlineIn({ callerTime }: Visit, now: number): Deadline | undefined {
+  return callerTime && { until: now + callerTime.left, millis: callerTime.millis };
+}
 
 /** A coordinator's part in the transactions of others, during one term. */
 export class Transactions {
@@ -46,20 +52,27 @@ export class Transactions {
   }
 
   /** Queues work for which the ordinary method of `caller` waits. It may pass a root that waits for that object (rule Y7). */
-  enqueueFor(caller: string, key: string, work: Work): Activation {
-    const activation = this.#coordinator.enqueue(key, work, { awaitedBy: caller });
+  enqueueFor(caller: string, key: string, work: Work, options: Omit<Task, 'work'>): void {
+    this.#coordinator.enqueue(key, work, { ...options, awaitedBy: caller });
     this.context.locks.get(key)?.advance();
-    return activation;
   }
 
   /** Answers another coordinator. */
   async take(connection: Connection, { number, key, data }: TransactMessage): Promise<void> {
     const { codec } = this.#coordinator.env;
-    const reply = await this.#serve(key, unpack(codec, data) as Message);
-    if (this.#coordinator.isOver) return;
-    this.context.messenger.safely(() =>
-      connection.send(encode({ kind: 'transacted', number, data: pack(codec, reply()) })),
-    );
+    const message = unpack(codec, data) as Message;
+    const send = (reply: unknown): void =>
+      connection.send(encode({ kind: 'transacted', number, data: pack(codec, reply) }));
+    // nothing relies on this answer, and the cause may be that nothing is confirmed
+    if (message.kind === 'peek' && message.isForDelay) return send(await this.#delayAt(key, message.id));
+    const reply = await this.#serve(key, message);
+    if (!this.#coordinator.isOver) this.context.messenger.safely(() => send(reply()));
+  }
+
+  async #delayAt(key: string, attempt: string): Promise<Delay> {
+    const participant = this.#participants.get(`${attempt} ${key}`);
+    const why = (await participant?.inquire()) ?? this.context.causeOfDelayAt(key);
+    return { why, queuedAgo: participant?.queuedAgo };
   }
 
   /** The result gives the reply, once all so far is confirmed. */
@@ -94,9 +107,12 @@ export class Transactions {
 
   #visit(key: string, visit: Visit): Promise<VisitReply> | VisitReply {
     const { attempt, patience, work } = visit;
-    const start = { patience, mayPin: work === 'read-rival' };
-    if (!isSameObject(attempt.root, { kind: this.#coordinator.type.name, key }))
-      return (this.#participants.get(`${attempt.id} ${key}`) ?? this.#join(key, attempt, start)).visit(visit);
+    const deadline = deadlineIn(visit, this.#coordinator.env.elapsed());
+    const start = { patience, deadline, mayPin: work === 'read-rival' };
+    if (!isSameObject(attempt.root, { kind: this.#coordinator.type.name, key })) {
+      const participant = this.#participants.get(`${attempt.id} ${key}`) ?? this.#join(key, attempt, start);
+      return participant.visit(visit, deadline);
+    }
     // only a read comes back to the root, since a call would be a cycle
     return this.context.attempts.get(attempt.id)?.readBack?.() ?? { retreat: { why: 'unlocked' }, touched: [] };
   }
@@ -108,6 +124,7 @@ export class Transactions {
       this.#readers.noteEnd(name);
     });
     this.#participants.set(name, participant);
+    participant.acquire(start);
     return participant;
   }
 

@@ -1,5 +1,6 @@
 /** One call at a participant. If the attempt cannot go on, the reply to its visit tells the root why. */
 import type { Packed } from '../../common/packing.js';
+import type { Deadline } from '../coordinator/shedding.js';
 import { must } from '../model/assert.js';
 import type { AttemptOptions, LockedObject, RestartReason, Visit } from '../replica/records/transactions.js';
 import type { Run } from '../run/run.js';
@@ -17,6 +18,7 @@ export class VisitBranch implements Branch {
 
   constructor(
     { attempt, patience, isSerial, heedsInboxes = false, tips }: Visit,
+    readonly deadline: Deadline | undefined,
     readonly messenger: Messenger,
     readonly stored: Packed | undefined,
     readonly storage: ObjectStorage | undefined,
@@ -32,6 +34,11 @@ export class VisitBranch implements Branch {
   /** The objects that its own calls may have locked. */
   get touched(): Iterable<LockedObject> {
     return this.#calls?.touched.values() ?? [];
+  }
+
+  /** See `LockWaits.queuedUntil`. */
+  get queuedUntil(): number {
+    return this.#calls?.lockWaits.queuedUntil ?? -Infinity;
   }
 
   get restartReason(): RestartReason | undefined {

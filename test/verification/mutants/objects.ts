@@ -113,6 +113,16 @@ export const mutants: readonly Mutant[] = [
     title: 'a holder that is cut off gives no stale answer',
   },
   {
+    rule: 'B12',
+    name: 'a call that is refused stays in its queue',
+    why: 'It takes effect after its caller has been told that it is busy.',
+    file: 'actors/objects/coordinator/activation.ts',
+    find: 'if (task.isInner) this.endInnerCall();',
+    replace: 'this.#tasks.push({ work: task.work });',
+    test: 'test/actors/objects/atomic/overload.test.ts',
+    title: 'calls at 2 times the capacity*',
+  },
+  {
     rule: 'NM2',
     name: 'a run that has waited for a service forgets its journal',
     why: 'Its steps run twice.',

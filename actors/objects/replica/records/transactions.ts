@@ -58,6 +58,8 @@ export interface AttemptOptions {
 export interface Visit extends AttemptOptions {
   readonly kind: 'visit';
   readonly tips: ReadonlyMap<string, string>;
+  /** The root's caller waits for `millis` in all, and has so many `left`. Without this, no lock refuses the visit. */
+  readonly callerTime?: { readonly left: number; readonly millis: number } | undefined;
   /** `read-back` reads an object whose own run waits for this visit. `read-rival` is a claim's read, for which a pin will do. */
   readonly work:
     | { readonly call: Packed; readonly origin: Omit<VisitOrigin, 'kind'> }
@@ -78,10 +80,12 @@ export interface LockedObject extends Tip {
 export type RestartReason =
   | { readonly why: 'wounded' | 'overlap' | 'unlocked' | 'full' | 'held' }
   /** The next attempt locks `at` first. A claim's rival is not named. */
-  | { readonly why: 'blocked'; readonly at?: ObjectId };
+  | { readonly why: 'blocked'; readonly at?: ObjectId }
+  /** An overloaded lock has refused it. The call fails with this text. */
+  | { readonly why: 'busy'; readonly text: string };
 
-/** The reply to a visit. */
-export type VisitReply = { readonly touched: readonly LockedObject[] } & (
+/** The reply to a visit. For `queuedAgo` see `Delay`. */
+export type VisitReply = { readonly touched: readonly LockedObject[]; readonly queuedAgo?: number } & (
   | { readonly answer: Answer }
   | { readonly retreat: RestartReason }
 );
@@ -104,9 +108,11 @@ export interface Inquiry {
 }
 
 /** Asks the root whether an attempt still runs. The reply does not wait for its end. */
-interface Peek {
+export interface Peek {
   readonly kind: 'peek';
   readonly id: string;
+  /** Asks any coordinator for the `Delay` at a key instead. The id may then be ''. */
+  readonly isForDelay?: true;
 }
 
 /** Comes from a reader that has found an intent, at the key or anywhere in the shard: see transactions/catching-up.ts. */

@@ -1,0 +1,114 @@
+/** Overload slows a hot object, and never stops it. All limits have their defaults. */
+import test, { type ExecutionContext } from 'ava';
+import { CallFailed, callAs } from '../../../../actors/objects/index.js';
+import { secondTier, sweep } from '../../../harness/tiers.js';
+import { upTo } from '../scripted.js';
+import { script, type Script, started } from './bank.js';
+
+type Bank = Awaited<ReturnType<typeof started>>;
+
+/** One call of the hot object takes so many milliseconds. The default `timeout` is 30 seconds. */
+const serviceMillis = 500;
+const timeout = 30_000;
+
+const take = script((ctx, { sleep }) => sleep(serviceMillis).then(() => ++ctx.state));
+const order: Script = (_, { of }) => of('yhot').plain(take);
+const orderThrough = script((_, { of }) => of('yhot').plain(take));
+
+/** Each way in which calls can queue for one object. `n` numbers the calls. */
+const ways: Record<string, (bank: Bank, n: number) => Promise<unknown>> = {
+  transactions: ({ atomic }, n) => atomic(`x${n}`, order),
+  calls: ({ of }) => of('yhot').plain(take),
+  'inner calls': ({ plain }, n) => plain(`x${n}`, order),
+  'calls with idempotency keys': ({ of }, n) => callAs(of('yhot'), { idempotencyKey: `${n}` }).plain(take),
+  'transactions of one root': ({ of }) => of('yhot').atomic(take),
+  'nested transactions': ({ atomic }, n) => atomic(`x${n}`, (_, { of }) => of(`y${n}`).plain(orderThrough)),
+  'transactions and calls': (bank, n) => (n % 2 ? bank.atomic(`x${n}`, order) : bank.of('yhot').plain(take)),
+};
+
+const bankOf = (t: ExecutionContext): Promise<Bank> => started(t, { shards: 1 }, { nodes: ['a', 'z'] });
+
+/** Makes calls in the background, and notes how and when each ends. */
+function caller(bank: Bank, way: string) {
+  const ends: { readonly end: string; readonly at: number; readonly millis: number }[] = [];
+  const open: Promise<unknown>[] = [];
+  const call = (): void => {
+    const since = bank.domain.now;
+    const note = (end: string) => ends.push({ end, at: bank.domain.now, millis: bank.domain.now - since });
+    const failed = (error: CallFailed) => note(error.mayHaveTakenEffect ? `${error.code}, unknown` : error.code);
+    open.push(ways[way]!(bank, open.length).then(() => note('done'), failed));
+  };
+  return {
+    ends,
+    call,
+    settled: () => bank.domain.until(Promise.all(open), 2 * timeout),
+    /** Offers a multiple of the object's capacity for a time. */
+    async offer(load: number, millis: number) {
+      for (let calls = (load * millis) / serviceMillis; calls > 0; calls--) {
+        call();
+        await bank.domain.advance(serviceMillis / load);
+      }
+    },
+  };
+}
+
+for (const way of Object.keys(ways)) {
+  const declare = ['transactions', 'calls', 'inner calls'].includes(way) ? test : secondTier;
+  for (const load of sweep([2, 10, 1.35])) {
+    declare(`${way} at ${load} times the capacity go on, and the surplus is refused without effect`, async (t) => {
+      const bank = await bankOf(t);
+      const { ends, offer, settled } = caller(bank, way);
+      const from = bank.domain.now;
+      const millis = load < 2 ? 150_000 : 80_000;
+      await offer(load, millis);
+      for (let at = from; at < from + millis; at += 20_000) {
+        const span = Math.min(20_000, from + millis - at);
+        const done = ends.filter((each) => each.end === 'done' && each.at >= at && each.at < at + span);
+        t.true(done.length >= (0.8 * span) / serviceMillis, `${done.length} done after ${at - from} ms`);
+      }
+      await offer(0.5, timeout);
+      await settled();
+      t.deepEqual([...new Set(ends.map(({ end }) => end))], ['done', 'busy']);
+      t.like(ends.at(-1), { end: 'done' });
+      t.true(ends.at(-1)!.millis < 2 * serviceMillis);
+      t.deepEqual(await bank.balances('yhot'), [100 + ends.filter(({ end }) => end === 'done').length]);
+      t.regex(bank.domain.log.join('\n'), /ys\.of\('yhot'\) is overloaded/);
+      await bank.expectRest();
+    });
+  }
+
+  declare(`a burst of ${way} succeeds if it can be worked off in time`, async (t) => {
+    const bank = await bankOf(t);
+    const { ends, call, settled } = caller(bank, way);
+    // the time limit of an ordinary method covers its inner calls
+    const calls = (0.9 * (way === 'inner calls' ? 10_000 : timeout)) / serviceMillis;
+    upTo(calls).forEach(call);
+    await settled();
+    t.deepEqual([...new Set(ends.map(({ end }) => end))], ['done']);
+  });
+}
+
+test('a few slow calls do not get a quick one behind them refused', async (t) => {
+  const { domain, plain } = await bankOf(t);
+  const calls = [9000, 9000, 9000, 1].map((millis) => plain('x', (_, { sleep }) => sleep(millis)));
+  await t.notThrowsAsync(domain.until(Promise.all(calls), timeout));
+});
+
+test('calls that no method awaits are not refused, however long they queue', async (t) => {
+  const { domain, plain, balances } = await bankOf(t);
+  const forgetful: Script = (_, { of, sleep }) => {
+    void of('yhot').plain(take);
+    return sleep(100);
+  };
+  await domain.until(Promise.all(upTo(40).map((n) => plain(`x${n}`, forgetful))));
+  await domain.advance(25_000);
+  t.deepEqual(await balances('yhot'), [140]);
+});
+
+secondTier('transactions that sends begin wait for a hot object, and none fails', async (t) => {
+  const { domain, plain, balances } = await bankOf(t);
+  await domain.until(plain('x', (ctx, { of }) => upTo(200).forEach((n) => ctx.send(of(`x${n}`)).atomic(orderThrough))));
+  await domain.advance(1.2 * 200 * serviceMillis);
+  t.deepEqual(await balances('yhot'), [300]);
+  t.notRegex(domain.log.join('\n'), /has failed/);
+});
