@@ -18,11 +18,11 @@ import { type Held, locksAmong, outlast } from './intents.js';
 
 /** A step takes so many objects at first and at most, and aims at so many bytes of states. */
 const step = { first: 8, most: 256, bytes: 1024 * 1024 };
-/** So many steps of one kind of objects are under way in a process. */
+/** So many steps of one type of objects are under way in a process. */
 const stepsMax = 4;
-/** A process takes a step of a patrol once in so many milliseconds, for each kind. */
+/** A process takes a step of a scrub once in so many milliseconds, for each type. */
 const patrolMillis = 250;
-/** A shard remembers so many keys that it has compared ahead of its patrol. */
+/** A shard remembers so many keys that it has compared ahead of its scrub. */
 const comparedMax = 256;
 
 /** Lets the builds of one kind take turns. */
@@ -54,33 +54,33 @@ interface BuildOwner {
   readonly coordinator: Coordinator;
   readonly messenger: Messenger;
   readonly catalog: Catalog | undefined;
-  follow(activation: Activation, effects: readonly Effect[], lent: string): Effect | undefined;
+  follow(activation: Activation, effects: readonly Effect[], remotePositions: string): Effect | undefined;
   stateOf(key: string): Packed | undefined;
   suspect(index: Index): void;
   record(catalog: Catalog | undefined): void;
 }
 
 /** An object whose listing is not what the set gives. */
-interface Misfit {
+interface Mismatch {
   readonly key: string;
   readonly data: Packed | undefined;
   readonly found: string;
   readonly wanted: string;
 }
 
-function differsIn(index: Index, { found, wanted }: Misfit): boolean {
+function differsIn(index: Index, { found, wanted }: Mismatch): boolean {
   return positionIn(index, found) !== positionIn(index, wanted);
 }
 
-/** The build for one set in one term. */
+/** The work of one term for one set of indexes: a sample, then the walk that mends listings, then a scrub. */
 export class Build {
   /** True once a few objects have been compared. */
   hasSampled = false;
   /** Other code may have claimed for these, so they keep the unbuilt indexes waiting. Known before the sample. */
   earlierIntents: readonly Held[] = [];
   #isStopped = false;
-  /** The key from which on the patrol has yet to compare, while it lasts. */
-  #patrolFrom: string | undefined;
+  /** The key from which on the scrub has yet to compare, while it lasts. */
+  #scrubFrom: string | undefined;
   readonly #compared = new Set<string>();
   #endStep: (() => void) | undefined;
   #size = step.first;
@@ -106,9 +106,9 @@ export class Build {
     this.#endStep?.();
   }
 
-  /** Compares an object ahead of the patrol. */
+  /** Compares an object ahead of the scrub. */
   compare({ key, stored, listing: found }: Activation): void {
-    if (this.#patrolFrom === undefined || key < this.#patrolFrom || this.#compared.has(key)) return;
+    if (this.#scrubFrom === undefined || key < this.#scrubFrom || this.#compared.has(key)) return;
     if (this.#compared.size === comparedMax) this.#compared.clear();
     this.#compared.add(key);
     const wanted = this.set.listingOf(key, stored, found, found);
@@ -135,7 +135,7 @@ export class Build {
     await outlast(this.earlierIntents, () => !this.#isStopped);
     this.earlierIntents = [];
     while (!this.#isStopped && indexer.catalog?.from !== undefined) await this.#inTurn(() => this.#advance());
-    if (!hasSeenAll) await this.#patrol();
+    if (!hasSeenAll) await this.#scrub();
   }
 
   #complete(): void {
@@ -145,18 +145,18 @@ export class Build {
   }
 
   /** Compares all listings, since no stamp shows a change in the code that a function calls (rule IX9). */
-  async #patrol(): Promise<void> {
+  async #scrub(): Promise<void> {
     const { env } = this.indexer.coordinator;
     this.#keys = undefined;
-    this.#patrolFrom = '';
-    while (!this.#isStopped && this.#patrolFrom !== undefined) {
-      const from = this.#patrolFrom;
+    this.#scrubFrom = '';
+    while (!this.#isStopped && this.#scrubFrom !== undefined) {
+      const from = this.#scrubFrom;
       // a stop drops the rest
       await new Promise<void>((resolve) => {
         this.#endStep = env.after(this.builds.book(env.elapsed()), resolve);
       });
       await this.#inTurn(async () => {
-        this.#patrolFrom = (await this.#compareFrom(from)).next;
+        this.#scrubFrom = (await this.#compareFrom(from)).next;
       });
     }
     this.#compared.clear();
@@ -174,29 +174,29 @@ export class Build {
     );
   }
 
-  /** Gives the number of its objects. */
+  /** Compares the first few objects, and gives their number. */
   async #sample(): Promise<number> {
     const { rows, term } = this.indexer.coordinator;
     const keys = rows.states ? await this.#keysFrom('') : [];
     for (const key of term.keys()) if (keys.push(key) >= step.first) break;
-    this.#report(await this.#misfitsAmong(keys));
+    this.#report(await this.#mismatchesAmong(keys));
     this.hasSampled = true;
     return keys.length;
   }
 
-  /** Tells of those that the catalog does not explain. Another build then takes the place of this one. */
-  #report(misfits: readonly Misfit[]): void {
+  /** Warns of mismatches that the catalog does not explain. Another build then takes the place of this one. */
+  #report(mismatches: readonly Mismatch[]): void {
     const { indexer, set } = this;
     const { type } = indexer.coordinator;
     if (this.#isStopped) return;
-    for (const index of set.unique) this.#noteShift(index, misfits);
+    for (const index of set.unique) this.#noteShift(index, mismatches);
     for (const index of set.indexes) {
       const { unbuilt, from = '' } = this.#catalog;
-      const misfit = misfits.find(
+      const mismatch = mismatches.find(
         (each) => differsIn(index, each) && (each.key < from || !unbuilt.includes(index.name)),
       );
-      if (!misfit) continue;
-      const what = `the index '${index.name}' now gives ${type.title(misfit.key)} another key, and is built again`;
+      if (!mismatch) continue;
+      const what = `the index '${index.name}' now gives ${type.title(mismatch.key)} another key, and is built again`;
       const suspects = type.versions[0]?.upgrade ? 'both its function and upgrade' : 'its function';
       const remedy = `let ${suspects} depend on the state alone, and raise its revision whenever a key changes`;
       indexer.coordinator.warn(`index ${index.name}`, `${what}: ${remedy}`);
@@ -205,10 +205,10 @@ export class Build {
   }
 
   /** Once one value has changed, no lookup can go by the old entries. */
-  #noteShift(index: Index, misfits: readonly Misfit[]): void {
+  #noteShift(index: Index, mismatches: readonly Mismatch[]): void {
     const { unbuilt, shifted = [] } = this.#catalog;
     if (!unbuilt.includes(index.name) || shifted.includes(index.name)) return;
-    if (misfits.some((each) => positionIn(index, each.found) !== undefined && differsIn(index, each)))
+    if (mismatches.some((each) => positionIn(index, each.found) !== undefined && differsIn(index, each)))
       this.indexer.record({ ...this.#catalog, shifted: [...shifted, index.name] });
   }
 
@@ -216,17 +216,17 @@ export class Build {
   async #compareFrom(from: string) {
     const size = this.#size;
     const keys = await this.#keysFrom(from);
-    const misfits = await this.#misfitsAmong(keys);
-    this.#report(misfits);
-    return { keys, misfits, next: keys.length === size ? `${keys.at(-1) as string}\0` : undefined };
+    const mismatches = await this.#mismatchesAmong(keys);
+    this.#report(mismatches);
+    return { keys, mismatches, next: keys.length === size ? `${keys.at(-1) as string}\0` : undefined };
   }
 
   async #advance(): Promise<void> {
     const { indexer } = this;
     const { from = '' } = this.#catalog;
-    const { keys, misfits, next } = await this.#compareFrom(from);
+    const { keys, mismatches, next } = await this.#compareFrom(from);
     if (this.#isStopped) return;
-    await Promise.all(misfits.map((misfit) => this.#mend(misfit)));
+    await Promise.all(mismatches.map((mismatch) => this.#mend(mismatch)));
     if (keys.length > 0 && !(await indexer.coordinator.confirmed())) return;
     if (this.#isStopped) return;
     if (next === undefined) this.#complete();
@@ -250,7 +250,7 @@ export class Build {
     }
   }
 
-  async #misfitsAmong(keys: readonly string[]): Promise<Misfit[]> {
+  async #mismatchesAmong(keys: readonly string[]): Promise<Mismatch[]> {
     const { indexer, set } = this;
     const read = () =>
       keys.map((key) => ({ key, data: indexer.stateOf(key), found: listingIn(indexer.coordinator.rows, key) }));
@@ -258,8 +258,8 @@ export class Build {
     const bytes = objects.reduce((sum, { data = '' }) => sum + sizeOf(data), 1);
     this.#size = Math.min(step.most, 4 * this.#size, 1 + Math.floor((objects.length * step.bytes) / bytes));
     // only a coordinator with its function compares an index that is built
-    const borrows = set.borrowed.some(({ name }) => indexer.catalog?.unbuilt.includes(name));
-    const lent = borrows
+    const needsRemote = set.remote.some(({ name }) => indexer.catalog?.unbuilt.includes(name));
+    const remotePositions = needsRemote
       ? await Promise.all(objects.map(({ key, data, found }) => set.insist(key, data, () => !this.#isStopped, found)))
       : [];
     return objects
@@ -267,13 +267,13 @@ export class Build {
         key,
         data,
         found,
-        wanted: set.listingOf(key, data, lent[at] ?? found, found),
+        wanted: set.listingOf(key, data, remotePositions[at] ?? found, found),
       }))
       .filter(({ found, wanted }) => found !== wanted);
   }
 
   /** It goes by the activation, which may be ahead of the rows. No run reads a listing, so one may be open. */
-  #mend({ key, data = '', wanted }: Misfit): Promise<void> {
+  #mend({ key, data = '', wanted }: Mismatch): Promise<void> {
     const { indexer } = this;
     return new Promise((resolve) =>
       indexer.coordinator.interpose(key, (activation: Activation) => {

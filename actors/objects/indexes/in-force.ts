@@ -4,7 +4,7 @@ import { type Index, topicOf, uniqueTag } from '../model/index-functions.js';
 import type { Stamps } from '../replica/index-entries.js';
 
 /** The holders that have the function of an index. */
-export function lendersOf({ offers }: Agreement, version: number, { name, stamp }: Index): string[] {
+export function holdersWith({ offers }: Agreement, version: number, { name, stamp }: Index): string[] {
   return [...offers].flatMap(([node, offer]) => (offer.get(topicOf(version, name, stamp)) === stamp ? node : []));
 }
 

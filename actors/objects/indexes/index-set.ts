@@ -1,4 +1,7 @@
-/** The indexes in force at a shard. For one whose function this process lacks, it borrows positions from a holder (rule IX11). */
+/**
+ * The indexes in force at a shard. One whose function this process lacks is *remote*: a holder that has the function evaluates
+ * it for each state (rule IX11).
+ */
 import { isSame, type Packed } from '../../common/packing.js';
 import type { Cells, FullPort } from '../../sharding/index.js';
 import type { ObjectType } from '../model/definition.js';
@@ -6,12 +9,12 @@ import { type Index, type IndexFunctions, uniqueTag } from '../model/index-funct
 import { positionIn, separator } from '../model/listing.js';
 import { encodeKey } from '../model/row-keys.js';
 import type { Stamps } from '../replica/index-entries.js';
-import { lendersOf } from './in-force.js';
+import { holdersWith } from './in-force.js';
 
-/** A lender gets so long to answer, and the next is asked after a pause. In milliseconds. */
-const loan = { timeout: 2000, pause: 20 };
-/** An object with work keeps the loans for so many states. A run needs two. */
-const loansMax = 4;
+/** A holder gets so long to answer, and the next is asked after a pause. In milliseconds. */
+const evaluation = { timeout: 2000, pause: 20 };
+/** An object with work keeps the remote positions of so many states. A run needs two. */
+const cachedMax = 4;
 
 /** What it needs of its coordinator. */
 interface Owner {
@@ -44,20 +47,21 @@ export function lend(type: ObjectType, [key, data, version, name, stamp, present
     : undefined;
 }
 
-/** A term makes a new one whenever its stamps or its code change. */
+/** Makes the listings for one list of stamps. A term makes a new one whenever its stamps or its code change. */
 export class IndexSet {
   /** In the order of their names. */
   readonly indexes: readonly Index[];
-  /** Some of those. */
+  /** The unique ones among them. */
   readonly unique: readonly Index[];
-  readonly borrowed: readonly Index[];
-  /** By activation, the latest first. */
-  readonly #loans = new WeakMap<object, { readonly data: Packed; readonly lent: string }[]>();
+  /** Those whose functions this process lacks. */
+  readonly remote: readonly Index[];
+  /** The results of remote evaluations by activation, the latest first. */
+  readonly #cache = new WeakMap<object, { readonly data: Packed; readonly remotePositions: string }[]>();
   #turn = 0;
 
   constructor(
     private readonly owner: Owner,
-    /** What this process has. */
+    /** The functions that this process has. */
     readonly functions: IndexFunctions,
     readonly stamps: Stamps,
   ) {
@@ -68,56 +72,67 @@ export class IndexSet {
       digest: stamp.slice(0, stamp.indexOf(' ')),
     }));
     this.unique = this.indexes.filter(({ stamp }) => stamp.endsWith(uniqueTag));
-    this.borrowed = this.indexes.filter(({ name, stamp }) => functions.find(name)?.stamp !== stamp);
+    this.remote = this.indexes.filter(({ name, stamp }) => functions.find(name)?.stamp !== stamp);
   }
 
   find(name: string): Index | undefined {
     return this.indexes.find((index) => index.name === name);
   }
 
-  /** The listing for a stored state. `lent` has the positions in the borrowed indexes. For `present` see `Schema`. */
-  listingOf(key: string, data: Packed | undefined, lent = this.lentFor(key, data) ?? '', present?: string): string {
-    const { functions, indexes, borrowed } = this;
+  /** The listing for a stored state. For `present` see `IndexFunctions.listingOf`. */
+  listingOf(
+    key: string,
+    data: Packed | undefined,
+    remotePositions = this.lentFor(key, data) ?? '',
+    present?: string,
+  ): string {
+    const { functions, indexes, remote } = this;
     if (data === undefined) return '';
-    const own = borrowed.length < indexes.length ? functions.listingOf(key, data, present) : '';
-    if (borrowed.length === 0 && indexes.length === functions.indexes.length) return own;
-    return indexes.flatMap((index) => positionIn(index, borrowed.includes(index) ? lent : own) ?? []).join(separator);
+    const own = remote.length < indexes.length ? functions.listingOf(key, data, present) : '';
+    if (remote.length === 0 && indexes.length === functions.indexes.length) return own;
+    return indexes
+      .flatMap((index) => positionIn(index, remote.includes(index) ? remotePositions : own) ?? [])
+      .join(separator);
   }
 
-  /** Undefined until it has learnt this state. */
+  /** The positions of a state in the remote indexes. Undefined until `learn` has cached them. */
   lentFor(key: string, data: Packed | undefined): string | undefined {
-    if (data === undefined || this.borrowed.length === 0) return '';
+    if (data === undefined || this.remote.length === 0) return '';
     const activation = this.owner.activations.get(key);
-    return activation && this.#loans.get(activation)?.find((each) => isSame(each.data, data))?.lent;
+    return activation && this.#cache.get(activation)?.find((each) => isSame(each.data, data))?.remotePositions;
   }
 
-  /** Tries to borrow for a state, and keeps the result while the object has work. */
+  /** Tries once to evaluate the remote indexes for a state, and caches the result while the object has work. */
   async learn(key: string, data: Packed | undefined): Promise<void> {
     const activation = this.owner.activations.get(key);
-    const lent = this.lentFor(key, data) ?? (await this.#borrow(key, data));
-    if (!activation || lent === undefined || data === undefined) return;
-    this.#loans.set(activation, [{ data, lent }, ...(this.#loans.get(activation) ?? [])].slice(0, loansMax));
+    const remotePositions = this.lentFor(key, data) ?? (await this.#evaluateRemotely(key, data));
+    if (!activation || remotePositions === undefined || data === undefined) return;
+    this.#cache.set(
+      activation,
+      [{ data, remotePositions }, ...(this.#cache.get(activation) ?? [])].slice(0, cachedMax),
+    );
   }
 
-  /** Borrows for any state. Undefined if the wish ends first. */
+  /** Evaluates the remote indexes for any state, with retries. Undefined if that is no longer wanted. */
   async insist(
     key: string,
     data: Packed | undefined,
     isWanted: () => boolean,
     present?: string,
   ): Promise<string | undefined> {
-    let lent: string | undefined;
-    while (lent === undefined && isWanted()) lent = await this.#borrow(key, data, present);
-    return lent;
+    let remotePositions: string | undefined;
+    while (remotePositions === undefined && isWanted())
+      remotePositions = await this.#evaluateRemotely(key, data, present);
+    return remotePositions;
   }
 
-  /** The positions of a state in the borrowed indexes. Undefined, after a pause, if some holder has not told. */
-  async #borrow(key: string, data: Packed | undefined, present?: string): Promise<string | undefined> {
+  /** The positions of a state in the remote indexes. Undefined, after a pause, if some holder has not told. */
+  async #evaluateRemotely(key: string, data: Packed | undefined, present?: string): Promise<string | undefined> {
     if (data === undefined) return '';
     const turn = this.#turn++;
-    const positions = await Promise.all(this.borrowed.map((index) => this.#ask(index, key, data, present, turn)));
+    const positions = await Promise.all(this.remote.map((index) => this.#ask(index, key, data, present, turn)));
     if (!positions.includes(undefined)) return positions.filter(Boolean).join(separator);
-    await new Promise<void>((resolve) => this.owner.type.env.after(loan.pause, resolve));
+    await new Promise<void>((resolve) => this.owner.type.env.after(evaluation.pause, resolve));
     return undefined;
   }
 
@@ -138,10 +153,10 @@ export class IndexSet {
     const { port } = this.owner.runtime;
     const { version = 0 } = this.functions.code;
     const agreement = port.agreement();
-    const lenders = agreement ? lendersOf(agreement, version, index) : [];
-    const lender = lenders[turn % lenders.length];
+    const holders = agreement ? holdersWith(agreement, version, index) : [];
+    const holder = holders[turn % holders.length];
     const request: LoanRequest = [key, data, version, index.name, index.stamp, present];
-    const reply = lender && (await port.askHolder(lender, request, loan.timeout));
+    const reply = holder && (await port.askHolder(holder, request, evaluation.timeout));
     return typeof reply === 'object' ? String(reply[0]) : undefined;
   }
 }

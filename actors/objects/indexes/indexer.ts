@@ -15,7 +15,7 @@ import { type Catalog, catalogIn } from '../replica/index-entries.js';
 import type { Effect } from '../replica/records/shard.js';
 import type { Messenger } from '../transactions/messenger.js';
 import { Build, type Builds } from './build.js';
-import { lendersOf, stampsInForce } from './in-force.js';
+import { holdersWith, stampsInForce } from './in-force.js';
 import { IndexSet } from './index-set.js';
 import { whyHeld } from './intents.js';
 import type { LiveRanges } from './live-ranges.js';
@@ -28,7 +28,7 @@ const pollMillis = 1000;
 /** A write looks for the holders' agreement again after so many milliseconds. */
 const agreementMillis = 5;
 
-/** That of one term. Make it inside a load of the catalog, before the term has any activation. */
+/** Keeps the indexes of one shard during one term. Make it inside a load of the catalog, before any activation. */
 export class Indexer implements Lister {
   /** As last committed. */
   catalog: Catalog | undefined;
@@ -57,7 +57,7 @@ export class Indexer implements Lister {
     private readonly live: LiveRanges,
     private readonly builds: Builds,
     private readonly audit: Audit,
-    /** Those of its kind in this process, by shard. */
+    /** The indexers of its type in this process, by shard. */
     private readonly all: Map<number, Indexer>,
   ) {
     this.coordinator = messenger.coordinator;
@@ -94,7 +94,7 @@ export class Indexer implements Lister {
     return this.#build && whyHeld(this.#build.earlierIntents);
   }
 
-  /** Call it for an object that is loaded anyway. */
+  /** Compares an object's listing with its state, ahead of the scrub. Call it for one that is loaded anyway. */
   compare(activation: Activation): void {
     this.#build?.compare(activation);
   }
@@ -116,7 +116,7 @@ export class Indexer implements Lister {
     this.#agreement = agreement;
     const known = catalog?.stamps ?? [];
     const stamps = agreement
-      ? stampsInForce(agreement, coordinator.term.version, known, set?.borrowed.length !== 0)
+      ? stampsInForce(agreement, coordinator.term.version, known, set?.remote.length !== 0)
       : known;
     if (functions === set?.functions && [known, set.stamps].every((each) => each.join() === stamps.join())) return set;
     this.set = new IndexSet(coordinator, functions, stamps);
@@ -131,7 +131,7 @@ export class Indexer implements Lister {
     return !set || states.every((data) => set.lentFor(key, data) !== undefined);
   }
 
-  /** Sees to that, for an object with work. Ask again afterwards. It gives an error after `timeLimit`. */
+  /** Waits for `canList`, for an object with work. Ask again afterwards. It gives an error after `timeLimit`. */
   async prepare(key: string, states: readonly (Packed | undefined)[]): Promise<CallFailed | undefined> {
     const { coordinator } = this;
     const { env, type } = coordinator;
@@ -168,7 +168,7 @@ export class Indexer implements Lister {
     const index = unique.find((each) => each.name === name);
     if (!index) return true;
     return (
-      this.#agreement !== undefined && lendersOf(this.#agreement, this.coordinator.term.version, index).length === 0
+      this.#agreement !== undefined && holdersWith(this.#agreement, this.coordinator.term.version, index).length === 0
     );
   }
 
@@ -226,21 +226,21 @@ export class Indexer implements Lister {
     term.commit(`\0shard ${term.shard}`, [{ kind: 'catalog', text: catalog && JSON.stringify(catalog) }]);
   }
 
-  /** As far as the replica has applied it. It needs a load. */
+  /** An object's state, as far as the replica has applied it. It needs a load. */
   stateOf(key: string): Packed | undefined {
     const { rows, term } = this.coordinator;
     return rows.states ? rows.states.get(key) : term.stateOf(key);
   }
 
   /** The effect that brings an object's entries up to the state that it has staged, if they differ. It must be staged. */
-  follow(activation: Activation, effects: readonly Effect[] = [], lent?: string): Effect | undefined {
+  follow(activation: Activation, effects: readonly Effect[] = [], remotePositions?: string): Effect | undefined {
     const { coordinator, live, set } = this;
     if (!this.catalog || !set) return undefined;
     const { key, stored, listing: before } = activation;
     const after = set.listingOf(
       key,
       stored,
-      must(lent ?? set.lentFor(key, stored), 'a state is prepared before it is staged'),
+      must(remotePositions ?? set.lentFor(key, stored), 'a state is prepared before it is staged'),
       before,
     );
     if (before === '' && after === '') return undefined;

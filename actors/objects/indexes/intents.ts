@@ -22,7 +22,7 @@ export interface Held {
 
 type Shards = readonly Pick<Held, 'coordinator' | 'messenger'>[];
 
-/** Those that they have now. */
+/** The locks that these shards have now. */
 export function locksAmong(shards: Shards): Held[] {
   const held: Held[] = [];
   for (const { coordinator, messenger } of shards)

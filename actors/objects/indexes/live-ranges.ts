@@ -7,7 +7,7 @@ import type { GroupQuery } from '../client/query-wire.js';
 import { entryAt, positionsIn } from '../model/listing.js';
 import { SpanTree } from './span-tree.js';
 
-/** What one answer depends on. */
+/** The span of entries on which a group's reply to a live page depends. */
 export class LiveRange {
   /** While the page is read: the first entry that was written. */
   #written: string | undefined;
@@ -17,17 +17,17 @@ export class LiveRange {
 
   constructor(
     private readonly ranges: LiveRanges,
-    private readonly question: GroupQuery,
+    private readonly query: GroupQuery,
   ) {
     ranges.all.add(this);
-    this.#remove = ranges.tree.add(question, this);
+    this.#remove = ranges.tree.add(query, this);
   }
 
   /** Call it when the page is sent. Writes behind the entry that follows the page do not concern it. */
   narrow(next: string | undefined, onStale: () => void): void {
-    const { question, ranges } = this;
-    let { from, to } = question;
-    if (next !== undefined && question.reverse) from = next;
+    const { query, ranges } = this;
+    let { from, to } = query;
+    if (next !== undefined && query.reverse) from = next;
     else if (next !== undefined) to = `${next}\0`;
     this.#remove();
     this.#remove = ranges.tree.add({ from, to }, this);
@@ -37,7 +37,7 @@ export class LiveRange {
 
   /** Notes a write to an entry in the range, or without one that anything may have changed. */
   touch(shard: number, entry?: string): void {
-    const { first, end, reverse } = this.question;
+    const { first, end, reverse } = this.query;
     if (shard < first || shard >= end) return;
     if (this.#onStale) this.#onStale();
     else if (entry === undefined) this.#isStale = true;
@@ -50,7 +50,7 @@ export class LiveRange {
   }
 }
 
-/** Those of one kind of objects in one process. */
+/** The live ranges of one type of objects in one process, in a tree that finds them by entry. */
 export class LiveRanges {
   readonly all = new Set<LiveRange>();
   readonly tree = new SpanTree<LiveRange>();

@@ -2,7 +2,7 @@
 import type { FullPort } from '../../sharding/index.js';
 import { NotUnique } from '../model/not-unique.js';
 
-/** That of one kind of objects in this process. */
+/** Counts the queries and claims of one type of objects in this process. */
 export class IndexMetrics {
   readonly queries = { answered: 0, failed: 0 };
   readonly claims = { granted: 0, refused: 0, failed: 0 };
@@ -30,7 +30,7 @@ export class IndexMetrics {
     }
   }
 
-  /** The same for the claim of a run. Call the result at its end. */
+  /** Counts the claim of a run, and gives it a span if the run has one. Call the result at its end. */
   claim(method: string, trace: Uint8Array | undefined): (error?: unknown) => void {
     const span = trace && this.runtime.port.span(`${method}.claim`, trace);
     return (error) => {

@@ -1,5 +1,5 @@
 /**
- * Answers the questions about indexes for the groups that this process coordinates.
+ * Answers the queries of indexes for the groups that this process coordinates.
  *
  * Invariant: rows are read between two confirmations. The first brings all that anybody has seen, and after the second no
  * crash takes back what was read.
@@ -16,11 +16,11 @@ import { awaitDecided } from './intents.js';
 import { LiveRange, LiveRanges } from './live-ranges.js';
 import { countAmong, failureAmong, pageAmong } from './reading.js';
 import type { IndexRuntime } from './runtime.js';
-import { holdersAmong, whyLookupWaits } from './unique-answering.js';
+import { ownersAmong, whyLookupWaits } from './unique-answering.js';
 import { Audit } from './unique-audit.js';
 import { drain, isBound } from './unique-binding.js';
 
-/** A finding, and the entry behind its page. */
+/** A reply, and the entry behind its page. */
 type Result = QueryReply & { readonly next?: string | undefined };
 
 /** So many reads begin in one turn of the event loop. After a takeover, all live pages ask at once. */
@@ -47,14 +47,14 @@ export const tooLarge = {
   why: 'has more in this range than fits at a time: give a lower limit, and read on with the cursor',
 } as const;
 
-/** That of one kind of objects. */
+/** Serves the queries of one type of objects, and makes the indexer of each term. */
 export class QueryServer {
   readonly live = new LiveRanges();
   readonly #builds = new Builds();
   readonly #audit: Audit;
   /** By shard. */
   readonly #indexers = new Map<number, Indexer>();
-  /** By their numbers: the questions that are being answered, or whose answers are live. */
+  /** By their numbers: the queries that are being answered, or whose replies are live. */
   readonly #open = new Map<Connection, Map<number, LiveRange | undefined>>();
   /** The turn in which the next read may begin, and the number of those that have it. */
   #turn = Promise.resolve();
@@ -77,7 +77,7 @@ export class QueryServer {
     for (const indexer of this.#indexers.values()) indexer.refresh();
   }
 
-  async take(head: Coordinator, connection: Connection, { number, data }: IndexMessage): Promise<void> {
+  async take(coordinator: Coordinator, connection: Connection, { number, data }: IndexMessage): Promise<void> {
     const open = this.#open.get(connection) ?? new Map<number, LiveRange | undefined>();
     this.#open.set(connection, open);
     const close = (): void => {
@@ -85,13 +85,13 @@ export class QueryServer {
       open.delete(number);
     };
     if (data === undefined) return close();
-    const question = JSON.parse(data as string) as GroupQuery;
-    const range = question.verb === 'watch' ? new LiveRange(this.live, question) : undefined;
+    const query = JSON.parse(data as string) as GroupQuery;
+    const range = query.verb === 'watch' ? new LiveRange(this.live, query) : undefined;
     open.set(number, range);
-    const { next, ...finding } = await this.#answer(head, question, () => open.has(number));
+    const { next, ...reply } = await this.#answer(coordinator, query, () => open.has(number));
     if (!open.has(number)) return;
-    connection.send(encode({ kind: 'index', number, data: pack(head.env.codec, finding) }));
-    if (!range || finding.kind !== 'found') return close();
+    connection.send(encode({ kind: 'index', number, data: pack(coordinator.env.codec, reply) }));
+    if (!range || reply.kind !== 'found') return close();
     range.narrow(next, () => {
       close();
       connection.send(encode({ kind: 'index', number, data: undefined }));
@@ -106,21 +106,21 @@ export class QueryServer {
     this.#open.delete(connection);
   }
 
-  async #answer({ term }: Coordinator, question: GroupQuery, isWanted: () => boolean): Promise<Result> {
-    const { first, end, name } = question;
+  async #answer({ term }: Coordinator, query: GroupQuery, isWanted: () => boolean): Promise<Result> {
+    const { first, end, name } = query;
     if (term.groupEnd < end) return term.groupEnd > first ? { kind: 'split', at: term.groupEnd } : moving;
-    const indexers = this.#indexersOf(question);
+    const indexers = this.#indexersOf(query);
     const sets = indexers.map(({ set }) => set);
     const [set] = sets;
     if (indexers.length < end - first || !set) return moving;
     const holds = (): boolean =>
       term.groupEnd >= end && indexers.every((each, at) => each.set === sets[at] && !each.coordinator.isOver);
-    if (question.verb === 'holders') return this.#lookUp(term, indexers, question, () => isWanted() && holds());
-    if (question.verb === 'drain') return this.#drain(term, indexers, () => isWanted() && holds());
+    if (query.verb === 'holders') return this.#lookUp(term, indexers, query, () => isWanted() && holds());
+    if (query.verb === 'drain') return this.#drain(term, indexers, () => isWanted() && holds());
     const index = set.find(name);
     if (!index || sets.some((each) => each?.find(name)?.stamp !== index.stamp)) return lacking;
-    if (index.digest !== question.digest) return differing;
-    if (question.isUnique && !set.unique.includes(index)) return plain;
+    if (index.digest !== query.digest) return differing;
+    if (query.isUnique && !set.unique.includes(index)) return plain;
     if (!indexers.every((indexer) => indexer.isBuilt(name)))
       return { ...unbuilt, why: indexers.find(({ obstacle }) => obstacle)?.obstacle ?? unbuilt.why };
     if (set.unique.includes(index) && !isBound(this.runtime, indexers, index)) return unbound;
@@ -132,7 +132,7 @@ export class QueryServer {
     await this.#nextTurn();
     if (!isWanted() || !holds()) return moving;
     if (obstacles[0]) return { kind: 'unavailable', why: obstacles[0] };
-    const result = await this.#read(indexers, question, index.stamp, isWanted);
+    const result = await this.#read(indexers, query, index.stamp, isWanted);
     const failure = await failureAmong(indexers, set, index);
     if (!(await term.confirmed()) || !holds()) return moving;
     return failure === undefined
@@ -143,18 +143,18 @@ export class QueryServer {
   async #lookUp(
     term: Coordinator['term'],
     indexers: readonly Indexer[],
-    question: GroupQuery,
+    query: GroupQuery,
     holds: () => boolean,
   ): Promise<Result> {
-    const why = whyLookupWaits(indexers, question);
+    const why = whyLookupWaits(indexers, query);
     if (why !== undefined) return { kind: 'later', why };
     const hasAll = await term.confirmed();
     await this.#nextTurn();
     if (!hasAll || !holds()) return moving;
-    const found = await holdersAmong(indexers, question, this.runtime.type.bytesMax, holds);
+    const found = await ownersAmong(indexers, query, this.runtime.type.bytesMax, holds);
     const isSafe = await term.confirmed();
     if (!isSafe || !holds()) return moving;
-    if (whyLookupWaits(indexers, question) !== undefined) return unbuilt;
+    if (whyLookupWaits(indexers, query) !== undefined) return unbuilt;
     return found ? { kind: 'found', stamp: '', ...found } : tooLarge;
   }
 
@@ -169,7 +169,7 @@ export class QueryServer {
     return this.#turn;
   }
 
-  /** Those whose terms have begun, and who know the indexes in force. */
+  /** The indexers of its shards whose terms have begun, and which know the indexes in force. */
   #indexersOf({ first, end }: GroupQuery): Indexer[] {
     const found: Indexer[] = [];
     for (let shard = first; shard < end; shard++) {
@@ -183,19 +183,19 @@ export class QueryServer {
 
   async #read(
     indexers: readonly Indexer[],
-    question: GroupQuery,
+    query: GroupQuery,
     stamp: string,
     isWanted: () => boolean,
   ): Promise<Result> {
-    if (question.verb === 'count')
+    if (query.verb === 'count')
       return {
         kind: 'found',
         stamp,
         hits: [],
         hasMore: false,
-        count: await countAmong(indexers, question, isWanted),
+        count: await countAmong(indexers, query, isWanted),
       };
-    const page = await pageAmong(indexers, question, this.runtime.type.bytesMax);
+    const page = await pageAmong(indexers, query, this.runtime.type.bytesMax);
     return page ? { kind: 'found', stamp, ...page, hasMore: page.next !== undefined, count: 0 } : tooLarge;
   }
 }

@@ -23,7 +23,7 @@ const statesFirst = 64;
 type Candidate = readonly [entry: string, key: string, state: Packed | undefined];
 
 /** The first entries of one shard. `most` were wanted, and `states` of them with states. */
-interface Front {
+interface MergeInput {
   readonly indexer: Indexer;
   most: number;
   states: number;
@@ -42,7 +42,7 @@ export function areTooLarge(candidates: readonly Candidate[], bytesMax: number):
   return candidates.length > 1 && bytes > bytesMax;
 }
 
-/** Undefined if the term is over. */
+/** Reads a shard's first entries in a span, and the first `states` of their states. Undefined if the term is over. */
 function readSome(
   indexer: Indexer,
   { from, to, reverse }: Span,
@@ -62,12 +62,12 @@ function readSome(
   return coordinator.isOver ? undefined : coordinator.load(read, read);
 }
 
-async function fill(fronts: readonly Front[], span: Span): Promise<void> {
+async function fill(inputs: readonly MergeInput[], span: Span): Promise<void> {
   const loads: Promise<unknown>[] = [];
-  for (const front of fronts) {
-    const found = readSome(front.indexer, span, front.most, front.states);
+  for (const input of inputs) {
+    const found = readSome(input.indexer, span, input.most, input.states);
     const keep = (candidates: Candidate[] = []): void => {
-      front.candidates = candidates;
+      input.candidates = candidates;
     };
     if (found instanceof Promise) loads.push(found.then(keep));
     else keep(found);
@@ -83,23 +83,23 @@ export async function pageAmong(indexers: readonly Indexer[], query: Query, byte
   const { limit } = query;
   const order = orderOf(query);
   const most = Math.ceil(limit / indexers.length) + 2;
-  const fronts = indexers.map((indexer): Front => ({ indexer, most, states: 0, candidates: [] }));
-  for (let due = fronts; ;) {
+  const inputs = indexers.map((indexer): MergeInput => ({ indexer, most, states: 0, candidates: [] }));
+  for (let due = inputs; ;) {
     await fill(due, query);
-    const merged = ([] as Candidate[]).concat(...fronts.map(({ candidates }) => candidates)).sort(order);
+    const merged = ([] as Candidate[]).concat(...inputs.map(({ candidates }) => candidates)).sort(order);
     const next = merged[limit];
-    const shareOf = ({ candidates }: Front): number =>
+    const shareOf = ({ candidates }: MergeInput): number =>
       candidates.findLastIndex((each) => !next || order(each, next) < 0) + 1;
-    due = fronts.filter((front) => shareOf(front) === front.most);
-    for (const front of due) front.most = Math.min(limit + 1, 4 * front.most);
+    due = inputs.filter((input) => shareOf(input) === input.most);
+    for (const input of due) input.most = Math.min(limit + 1, 4 * input.most);
     if (due.length > 0) continue;
     const hits = merged.slice(0, limit);
     if (areTooLarge(hits, bytesMax)) return undefined;
-    due = fronts.filter((front) => hasStates && shareOf(front) > front.states);
+    due = inputs.filter((input) => hasStates && shareOf(input) > input.states);
     let room = statesFirst + 3 * hits.filter(([, , state]) => state !== undefined).length;
-    due = due.filter((front) => {
-      const more = Math.min(room, shareOf(front) - front.states);
-      front.states += more;
+    due = due.filter((input) => {
+      const more = Math.min(room, shareOf(input) - input.states);
+      input.states += more;
       room -= more;
       return more > 0;
     });
@@ -109,10 +109,10 @@ export async function pageAmong(indexers: readonly Indexer[], query: Query, byte
 
 /** The number of entries in a span. It ends early once nobody wants it. */
 export async function countAmong(indexers: readonly Indexer[], span: Span, isWanted: () => boolean): Promise<number> {
-  const fronts = indexers.map((indexer): Front => ({ indexer, most: counted.first, states: 0, candidates: [] }));
-  await fill(fronts, span);
+  const inputs = indexers.map((indexer): MergeInput => ({ indexer, most: counted.first, states: 0, candidates: [] }));
+  await fill(inputs, span);
   let count = 0;
-  for (const { indexer, candidates } of fronts) {
+  for (const { indexer, candidates } of inputs) {
     let isDone = candidates.length < counted.first;
     if (isDone) count += candidates.length;
     for (let { from } = span; !isDone && isWanted();) {
@@ -132,10 +132,10 @@ export async function failureAmong(
   set: IndexSet,
   index: Index,
 ): Promise<string | undefined> {
-  const doubtful = indexers.filter(({ sound }) => !sound?.has(index.name));
-  const fronts = doubtful.map((indexer): Front => ({ indexer, most: 1, states: 1, candidates: [] }));
-  await fill(fronts, under(failedTag + index.start));
-  for (const { indexer, candidates } of fronts) {
+  const unread = indexers.filter(({ sound }) => !sound?.has(index.name));
+  const inputs = unread.map((indexer): MergeInput => ({ indexer, most: 1, states: 1, candidates: [] }));
+  await fill(inputs, under(failedTag + index.start));
+  for (const { indexer, candidates } of inputs) {
     if (candidates[0]) return set.whyFailed(index, candidates[0][1], candidates[0][2]);
     indexer.sound?.add(index.name);
   }

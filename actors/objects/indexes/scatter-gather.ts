@@ -1,5 +1,5 @@
 /**
- * Asks each group once, and merges the findings. A live page then goes on in rounds, which ask the groups whose findings
+ * Asks each group once, and merges the replies. A live page then goes on in rounds, which ask the groups whose replies
  * are stale.
  *
  * Invariant: the parts cover each shard once.
@@ -18,7 +18,7 @@ import { areTooLarge, orderOf } from './reading.js';
 /** The pause before a group is asked again, in milliseconds. It doubles. */
 const pause = { first: 2, most: 500 };
 
-/** What the queries of one kind share in a process. */
+/** What the queries of one type of objects share in a process. */
 export interface Groups {
   readonly env: Environment;
   readonly type: ObjectType;
@@ -35,7 +35,7 @@ interface Part {
   /** True once its share of the limit was too little. */
   needsAll?: boolean;
   found?: Extract<QueryReply, { kind: 'found' }> | undefined;
-  /** Why it has put the question off, and for how long. */
+  /** Why it has put the query off, and for how long. */
   delay?: { readonly why: string; readonly millis: number } | undefined;
   isStale?: boolean;
   cancel?: () => void;
@@ -95,7 +95,7 @@ export class ScatterGather {
     part.isStale = false;
     part.cancel = groups.queryClientOf(first).ask({
       question: { ...query, first, end, limit },
-      onReply: (finding) => this.#take(part, finding),
+      onReply: (reply) => this.#take(part, reply),
       onStale: () => {
         part.isStale = true;
         this.#beginRound();
@@ -107,20 +107,20 @@ export class ScatterGather {
     });
   }
 
-  #take(part: Part, finding: QueryReply): void {
-    if (finding.kind === 'found') {
+  #take(part: Part, reply: QueryReply): void {
+    if (reply.kind === 'found') {
       part.delay = undefined;
-      part.found = finding;
+      part.found = reply;
       this.#merge();
-    } else if (finding.kind === 'split') {
-      const rest = { first: finding.at, end: part.end };
-      part.end = finding.at;
-      this.groups.firsts.add(finding.at);
+    } else if (reply.kind === 'split') {
+      const rest = { first: reply.at, end: part.end };
+      part.end = reply.at;
+      this.groups.firsts.add(reply.at);
       this.#parts.push(rest);
       for (const half of [part, rest]) this.#ask(half);
-    } else if (finding.kind === 'later' || (finding.kind === 'unavailable' && this.#hasShown))
-      this.#putOff(part, finding.why, part.delay ? 2 * part.delay.millis : pause.first);
-    else this.#fail(finding.kind, finding.why);
+    } else if (reply.kind === 'later' || (reply.kind === 'unavailable' && this.#hasShown))
+      this.#putOff(part, reply.why, part.delay ? 2 * part.delay.millis : pause.first);
+    else this.#fail(reply.kind, reply.why);
   }
 
   #putOff(part: Part, why: string, millis: number): void {

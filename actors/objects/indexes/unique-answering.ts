@@ -1,4 +1,4 @@
-/** A group's answer to a lookup. It says if it may lack entries (rules UQ2 and UQ5). */
+/** A group's reply to a lookup. It says if it may lack entries (rules UQ2 and UQ5). */
 import type { Found, GroupQuery } from '../client/query-wire.js';
 import { entryAt } from '../model/listing.js';
 import type { Span } from '../replica/rows/rows.js';
@@ -25,25 +25,25 @@ export function whyLookupWaits(indexers: readonly Indexer[], { name, digest }: G
   return undefined;
 }
 
-/** Call it between two confirmations. Undefined if the entries are too large. */
-export async function holdersAmong(
+/** The entries that a lookup asks for. Call it between two confirmations. Undefined if the entries are too large. */
+export async function ownersAmong(
   indexers: readonly Indexer[],
-  question: GroupQuery,
+  query: GroupQuery,
   bytesMax: number,
   isWanted: () => boolean,
 ): Promise<Found | undefined> {
-  const { name, digest } = question;
+  const { name, digest } = query;
   // the entries of a plain index of this name are no values
   const keepers = indexers.filter(({ set }) => set?.find(name)?.stamp === digest);
   const isComplete = (): boolean => keepers.length === indexers.length && keepers.every((each) => each.isBuilt(name));
   const wasComplete = isComplete();
-  const { changing, keys } = intentsAmong(keepers, question);
-  let page = await pageAmong(keepers, question, bytesMax, false);
+  const { changing, keys } = intentsAmong(keepers, query);
+  let page = await pageAmong(keepers, query, bytesMax, false);
   for (const [, key] of page?.hits ?? []) if (changing.has(key)) keys.add(key);
   if (keys.size > 0) {
     // other transactions cannot change the answer, and need not delay it
     await awaitDecided(keepers, isWanted, { keys });
-    page = await pageAmong(keepers, question, bytesMax, false);
+    page = await pageAmong(keepers, query, bytesMax, false);
   }
   return page && { hits: page.hits, hasMore: page.next !== undefined, count: wasComplete && isComplete() ? 0 : 1 };
 }

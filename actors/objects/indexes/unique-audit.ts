@@ -24,7 +24,7 @@ interface Indexer {
   setDoubt(isInDoubt: boolean): void;
 }
 
-/** That of one kind of objects. */
+/** Scans the unique indexes of one type of objects while any shard of this process is in doubt. */
 export class Audit {
   /** The shards in doubt, each with the number of the first scan that can clear it. */
   readonly #doubts = new Map<Indexer, number>();

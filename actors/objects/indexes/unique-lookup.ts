@@ -8,10 +8,10 @@ import type { IndexRuntime } from './runtime.js';
 import type { Value } from './unique-values.js';
 
 /** A lookup names so many objects. Only a deploy can give one value to several. */
-const holdersMax = 16;
+const ownersMax = 16;
 
 /** The objects that have a value. Unless it `isComplete`, some shard has not built the index, and may have more. */
-export interface Holders {
+export interface Owners {
   readonly keys: readonly string[];
   readonly hasMore: boolean;
   readonly isComplete: boolean;
@@ -39,9 +39,9 @@ export async function holdersOf(
   runtime: IndexRuntime,
   { index, position }: Value,
   isPatient?: () => boolean,
-): Promise<Holders> {
+): Promise<Owners> {
   const span = { from: entryAt(position, ''), to: position + behindObjects };
-  const { hits, hasMore, count } = await entriesIn(runtime, index, span, holdersMax, isPatient);
+  const { hits, hasMore, count } = await entriesIn(runtime, index, span, ownersMax, isPatient);
   return { keys: hits.map(([, key]) => key), hasMore, isComplete: count === 0 };
 }
 

@@ -14,7 +14,7 @@ export interface Value {
   readonly position: string;
 }
 
-/** A schema, or the indexes in force. */
+/** The index functions of a program, or the indexes in force. */
 interface ListingMaker {
   readonly unique: readonly Index[];
   listingOf(key: string, data: Packed | undefined): string;

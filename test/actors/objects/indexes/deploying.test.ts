@@ -127,7 +127,7 @@ test.serial('a sample finds a function that has changed behind its text', async 
   t.regex(domain.log.join('\n'), /index 'x' now gives cards.of.* another key/);
 });
 
-for (const finder of ['a patrol', 'a call'])
+for (const finder of ['a scrub', 'a call'])
   test.serial(`${finder} finds a changed helper that concerns one object`, async (t) => {
     const props = { shards: 1, durable: true };
     const calling = (helper: typeof byA): Variant => ({ indexes: { x: (card) => helper(card) } });

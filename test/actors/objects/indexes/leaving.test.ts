@@ -4,7 +4,7 @@ import { leaveDomain, read } from '../../../../actors/index.js';
 import { exists } from '../../../../actors/objects/index.js';
 import { type Cards, keysOf, started } from './kit.js';
 
-const questions: Record<string, (cards: Cards) => Promise<boolean>> = {
+const queries: Record<string, (cards: Cards) => Promise<boolean>> = {
   list: async (cards) => keysOf(await cards.index('x').list()) === 'k1 k2 k3',
   count: async (cards) => (await cards.index('x').count()) === 3,
   get: async (cards) => (await cards.index('x').get(2))?.key === 'k2',
@@ -13,7 +13,7 @@ const questions: Record<string, (cards: Cards) => Promise<boolean>> = {
   'leased read': (cards) => read(cards.of('k1'), ({ a }) => a === 1, { lease: true }),
 };
 
-for (const [what, ask] of Object.entries(questions)) {
+for (const [what, ask] of Object.entries(queries)) {
   for (const who of ['caller', 'holder']) {
     test(`leaveDomain of a ${who} finishes its open ${what}`, async (t) => {
       const { domain, fill, coordinator } = await started(t, {}, { nodes: ['a', 'b', 'c', 'z'] });

@@ -35,7 +35,7 @@ test.serial('an index comes with its last holder, goes with its last, and is bui
   t.is(await listed(), 'idle:i ann:x k0:y0 k1:y1 k2:y2');
   t.is(looks, 0);
   domain.crash(last);
-  t.is(await set('bob', 'x'), 'ok', 'a write outlasts its last lender');
+  t.is(await set('bob', 'x'), 'ok', 'a write outlasts the last holder with the function');
 });
 
 test.serial('a coordinator builds an index whose function it lacks', async (t) => {
@@ -77,7 +77,7 @@ test.serial('a claim waits for a group that still has the old function', async (
   const [holder, claimant] = [await findAt('b'), await findAt('a')];
   await set(holder, 'x');
   program(usual, props)(domain.node('b').system, 'b');
-  // b has borrowed the old function, and so keeps it while holders are starting
+  // the old function is remote at b, which therefore keeps it while holders are starting
   const joined = await domain.join('c');
   program(usual, props)(joined.system, 'c');
   await domain.advance(100);
