@@ -9,26 +9,47 @@ export function holdersWith({ offers }: Agreement, version: number, { name, stam
 }
 
 /**
- * The indexes that a shard has to keep, in the order of their names. The agreement begins anew after a stop of all, and for
- * each version. So it recalls those of the catalog (rule IX12). `isWary`: this term may not have seen their holders yet.
+ * The indexes that a shard has to keep, in the order of their names: those on which the holders agree, and those of its catalog
+ * that outlast a new agreement. `mayLackHolders`: this term may not yet have seen a holder of each stored stamp.
  */
-export function stampsInForce(agreement: Agreement, version: number, known: Stamps, isWary: boolean): Stamps {
-  const { agreed, offers, isGathering, recall } = agreement;
-  const stamps = new Map<string, string>();
-  const keep = (name: string, stamp: string): void => {
-    if (stamp.endsWith(uniqueTag) || !stamps.get(name)?.endsWith(uniqueTag)) stamps.set(name, stamp);
-  };
-  for (const [topic, stamp] of agreed) {
+export function stampsInForce(agreement: Agreement, version: number, stored: Stamps, mayLackHolders: boolean): Stamps {
+  const restored = stored.flatMap(([name, stamp]) => {
+    const successor = restore(agreement, topicOf(version, name, stamp), stamp, mayLackHolders);
+    return successor === undefined ? [] : [[name, successor] as const];
+  });
+  return oneForEachName([...agreedStamps(agreement, version), ...restored]);
+}
+
+function agreedStamps({ agreed }: Agreement, version: number): Stamps {
+  return [...agreed].flatMap(([topic, stamp]) => {
     const [, name = ''] = topic.split(' ');
-    if (topic === topicOf(version, name, stamp)) keep(name, stamp);
-  }
-  for (const [name, stamp] of known) {
-    const topic = topicOf(version, name, stamp);
-    const offered = [...offers.values()].flatMap((offer) => offer.get(topic) ?? []);
-    const heir = offered.includes(stamp) ? stamp : (agreed.get(topic) ?? offered.at(-1));
-    if (heir !== stamp && isWary && isGathering && stamp.endsWith(uniqueTag)) keep(name, stamp);
-    else if (heir !== undefined && heir !== agreed.get(topic) && recall(topic, heir)) keep(name, heir);
-  }
+    return topic === topicOf(version, name, stamp) ? [[name, stamp] as const] : [];
+  });
+}
+
+/**
+ * The agreement begins anew after a stop of all, and for each version. So a shard recalls its stored indexes to the holders (rule
+ * IX12). Gives the stamp that counts meanwhile, or undefined if the agreement alone decides.
+ */
+function restore(agreement: Agreement, topic: string, stored: string, mayLackHolders: boolean): string | undefined {
+  const agreed = agreement.agreed.get(topic);
+  const offered = [...agreement.offers.values()].flatMap((offer) => offer.get(topic) ?? []);
+  const youngest = offered.at(-1);
+  const successor = offered.includes(stored) ? stored : (agreed ?? youngest);
+  // its holder may still be starting, and duplicates would get in if the index ended or changed before that
+  const awaitsHolder = successor !== stored && stored.endsWith(uniqueTag) && mayLackHolders && agreement.isGathering;
+  if (awaitsHolder) return stored;
+  if (successor === undefined || successor === agreed) return undefined;
+  // only the first recall of an index counts
+  const isRecalled = agreement.recall(topic, successor);
+  return isRecalled ? successor : undefined;
+}
+
+/** A unique index takes the place of a plain one of its name. Otherwise the later stamp wins. */
+function oneForEachName(candidates: Stamps): Stamps {
+  const stamps = new Map<string, string>();
+  for (const [name, stamp] of candidates)
+    if (stamp.endsWith(uniqueTag) || !stamps.get(name)?.endsWith(uniqueTag)) stamps.set(name, stamp);
   return [...stamps].sort(([one], [other]) => (one < other ? -1 : 1));
 }
 
