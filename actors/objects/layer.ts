@@ -19,7 +19,8 @@ import { Quota } from './coordinator/quota.js';
 import type { TypeRuntime } from './coordinator/runtime.js';
 import { Turns } from './coordinator/turns.js';
 import { Executor } from './executor/executor.js';
-import { isLoanRequest, lend } from './indexes/index-set.js';
+import { decodeForwarded } from './indexes/forwarded-request.js';
+import { evaluate } from './indexes/index-set.js';
 import { IndexMetrics } from './indexes/metrics.js';
 import { QueryServer } from './indexes/query-server.js';
 import type { IndexRuntime } from './indexes/runtime.js';
@@ -255,9 +256,9 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
   }
 
   runErrand(cells: Cells): ReturnType<typeof forward> {
-    if (isLoanRequest(cells)) return Promise.resolve(lend(this.type, cells));
-    const [key, message] = cells;
-    return forward(this.#clientFor(String(key)), String(key), message as Packed);
+    const request = decodeForwarded(cells);
+    if (request.kind === 'evaluation') return Promise.resolve(evaluate(this.type, request));
+    return forward(this.#clientFor(request.key), request.key, request.message);
   }
 
   present(state: Stored, key: string): unknown {

@@ -9,6 +9,7 @@ import { type Index, type IndexFunctions, uniqueTag } from '../model/index-funct
 import { positionIn, separator } from '../model/listing.js';
 import { encodeKey } from '../model/row-keys.js';
 import type { Stamps } from '../replica/index-entries.js';
+import { encodeEvaluation, type EvaluationRequest } from './forwarded-request.js';
 import { holdersWith } from './in-force.js';
 
 /** A holder gets so long to answer, and the next is asked after a pause. In milliseconds. */
@@ -23,23 +24,9 @@ interface Owner {
   readonly activations: ReadonlyMap<string, object>;
 }
 
-/** The errand that asks for a position. */
-type LoanRequest = readonly [
-  key: string,
-  data: Packed,
-  version: number,
-  name: string,
-  stamp: string,
-  present: string | undefined,
-];
-
-/** Tells such an errand from that of a transaction. */
-export function isLoanRequest(cells: Cells): cells is LoanRequest {
-  return cells.length > 2;
-}
-
-/** Answers it, unless a reload has taken the function away. */
-export function lend(type: ObjectType, [key, data, version, name, stamp, present]: LoanRequest): Cells | undefined {
+/** Replies to another holder with the position of a state, unless a reload has taken the function away. */
+export function evaluate(type: ObjectType, request: EvaluationRequest): Cells | undefined {
+  const { key, data, version, name, stamp, present } = request;
   const functions = type.indexFunctions.get(version);
   const index = functions?.find(name);
   return functions && index?.stamp === stamp
@@ -107,10 +94,8 @@ export class IndexSet {
     const activation = this.owner.activations.get(key);
     const remotePositions = this.lentFor(key, data) ?? (await this.#evaluateRemotely(key, data));
     if (!activation || remotePositions === undefined || data === undefined) return;
-    this.#cache.set(
-      activation,
-      [{ data, remotePositions }, ...(this.#cache.get(activation) ?? [])].slice(0, cachedMax),
-    );
+    const cached = [{ data, remotePositions }, ...(this.#cache.get(activation) ?? [])];
+    this.#cache.set(activation, cached.slice(0, cachedMax));
   }
 
   /** Evaluates the remote indexes for any state, with retries. Undefined if that is no longer wanted. */
@@ -120,10 +105,9 @@ export class IndexSet {
     isWanted: () => boolean,
     present?: string,
   ): Promise<string | undefined> {
-    let remotePositions: string | undefined;
-    while (remotePositions === undefined && isWanted())
-      remotePositions = await this.#evaluateRemotely(key, data, present);
-    return remotePositions;
+    let positions: string | undefined;
+    while (positions === undefined && isWanted()) positions = await this.#evaluateRemotely(key, data, present);
+    return positions;
   }
 
   /** The positions of a state in the remote indexes. Undefined, after a pause, if some holder has not told. */
@@ -155,7 +139,7 @@ export class IndexSet {
     const agreement = port.agreement();
     const holders = agreement ? holdersWith(agreement, version, index) : [];
     const holder = holders[turn % holders.length];
-    const request: LoanRequest = [key, data, version, index.name, index.stamp, present];
+    const request = encodeEvaluation({ key, data, version, name: index.name, stamp: index.stamp, present });
     const reply = holder && (await port.askHolder(holder, request, evaluation.timeout));
     return typeof reply === 'object' ? String(reply[0]) : undefined;
   }
