@@ -108,7 +108,7 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   indexes(): ReturnType<NonNullable<LayerMonitor['indexes']>> {
     if (!this.runtime?.type.versions.some(({ indexes, unique }) => indexes ?? unique)) return undefined;
     const { queries, claims } = this.runtime.metrics;
-    const building = [...this.#terms.values()].filter((each) => each.indexer.catalog?.from !== undefined);
+    const building = [...this.#terms.values()].filter((each) => each.indexer.catalog.isBuilding);
     return { queries, claims, builds: building.length };
   }
 
@@ -133,7 +133,7 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
     if (decisions?.size) return 'has a committed transaction to announce';
     if (coordinator?.activations.size) return 'has calls, sends or timers to commit';
     if (coordinator?.isLoading) return 'waits for rows';
-    if (this.#terms.get(shard)?.indexer.catalog?.from !== undefined) return 'builds its indexes';
+    if (this.#terms.get(shard)?.indexer.catalog.isBuilding) return 'builds its indexes';
     if (this.clients[shard]?.queries.isWaiting) return 'has not answered a query of an index';
     const key = this.clients[shard]?.oldestKey;
     return key === undefined ? undefined : `has not answered a call of '${key}'`;

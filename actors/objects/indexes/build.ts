@@ -7,14 +7,15 @@
 import { isSame, type Packed, sizeOf } from '../../common/packing.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
-import { must } from '../model/assert.js';
 import type { Index } from '../model/index-functions.js';
 import { positionIn } from '../model/listing.js';
-import { type Catalog, listingIn } from '../replica/index-entries.js';
+import { listingIn } from '../replica/index-entries.js';
 import type { Effect } from '../replica/records/shard.js';
 import type { Messenger } from '../transactions/messenger.js';
+import type { ShardCatalog } from './catalog.js';
 import type { IndexSet } from './index-set.js';
 import { type Held, locksAmong, outlast } from './intents.js';
+import { isUnbuilt } from './phases.js';
 
 /** A step takes so many objects at first and at most, and aims at so many bytes of states. */
 const step = { first: 8, most: 256, bytes: 1024 * 1024 };
@@ -53,11 +54,10 @@ export class Builds {
 interface BuildOwner {
   readonly coordinator: Coordinator;
   readonly messenger: Messenger;
-  readonly catalog: Catalog | undefined;
+  readonly catalog: ShardCatalog;
   follow(activation: Activation, effects: readonly Effect[], remotePositions: string): Effect | undefined;
   stateOf(key: string): Packed | undefined;
   suspect(index: Index): void;
-  record(catalog: Catalog | undefined): void;
 }
 
 /** An object whose listing is not what the set gives. */
@@ -74,10 +74,7 @@ function differsIn(index: Index, { found, wanted }: Mismatch): boolean {
 
 /** The work of one term for one set of indexes: a sample, then the walk that mends listings, then a scrub. */
 export class Build {
-  /** True once a few objects have been compared. */
-  hasSampled = false;
-  /** Other code may have claimed for these, so they keep the unbuilt indexes waiting. Known before the sample. */
-  earlierIntents: readonly Held[] = [];
+  #earlierIntents: readonly Held[] = [];
   #isStopped = false;
   /** The key from which on the scrub has yet to compare, while it lasts. */
   #scrubFrom: string | undefined;
@@ -97,8 +94,9 @@ export class Build {
     void this.#run();
   }
 
-  get #catalog(): Catalog {
-    return must(this.indexer.catalog, 'a build has a catalog until its end');
+  /** Other code may have claimed for these, so they keep the unbuilt indexes waiting. Known before the sample. */
+  get earlierIntents(): readonly Held[] {
+    return this.#earlierIntents;
   }
 
   stop(): void {
@@ -117,31 +115,28 @@ export class Build {
 
   async #run(): Promise<void> {
     const { indexer, set } = this;
-    const { coordinator } = indexer;
-    const { unbuilt, from } = this.#catalog;
+    const { coordinator, catalog } = indexer;
     const mayHaveIntents = coordinator.rows.locks.size + coordinator.activations.size > 0;
     const [anyKey] = coordinator.term.keys();
     const isEmpty = !mayHaveIntents && anyKey === undefined && !coordinator.rows.states?.size;
     // what an earlier set has staged must be in the rows
     if (!(await coordinator.confirmed()) || this.#isStopped) return;
     // later objects have their listings from the start, and a walk might never catch up with them
-    if (isEmpty) return this.#complete();
-    if (mayHaveIntents && set.unique.some(({ name }) => unbuilt.includes(name)))
-      this.earlierIntents = locksAmong([indexer]).filter(({ hasIntents }) => hasIntents);
-    let hasSeenAll = from === '' || set.indexes.length === 0;
+    if (isEmpty) {
+      catalog.noteSample();
+      if (catalog.isBuilding) catalog.completeBuild();
+      return;
+    }
+    if (mayHaveIntents && set.unique.some((index) => this.#isUnbuilt(index)))
+      this.#earlierIntents = locksAmong([indexer]).filter(({ hasIntents }) => hasIntents);
+    let hasSeenAll = catalog.nextKey === '' || set.indexes.length === 0;
     await this.#inTurn(async () => {
       if ((await this.#sample()) < step.first) hasSeenAll = true;
     });
-    await outlast(this.earlierIntents, () => !this.#isStopped);
-    this.earlierIntents = [];
-    while (!this.#isStopped && indexer.catalog?.from !== undefined) await this.#inTurn(() => this.#advance());
+    await outlast(this.#earlierIntents, () => !this.#isStopped);
+    this.#earlierIntents = [];
+    while (!this.#isStopped && catalog.isBuilding) await this.#inTurn(() => this.#advance());
     if (!hasSeenAll) await this.#scrub();
-  }
-
-  #complete(): void {
-    const { stamps, from } = this.#catalog;
-    this.hasSampled = true;
-    if (from !== undefined) this.indexer.record(stamps.length > 0 ? { stamps, unbuilt: [] } : undefined);
   }
 
   /** Compares all listings, since no stamp shows a change in the code that a function calls (rule IX9). */
@@ -177,10 +172,10 @@ export class Build {
   /** Compares the first few objects, and gives their number. */
   async #sample(): Promise<number> {
     const { rows, term } = this.indexer.coordinator;
-    const keys = rows.states ? await this.#keysFrom('') : [];
+    const keys = rows.states ? await this.#keysFrom('', 'sample') : [];
     for (const key of term.keys()) if (keys.push(key) >= step.first) break;
     this.#report(await this.#mismatchesAmong(keys));
-    this.hasSampled = true;
+    if (!this.#isStopped) this.indexer.catalog.noteSample();
     return keys.length;
   }
 
@@ -191,9 +186,9 @@ export class Build {
     if (this.#isStopped) return;
     for (const index of set.unique) this.#noteShift(index, mismatches);
     for (const index of set.indexes) {
-      const { unbuilt, from = '' } = this.#catalog;
+      const { nextKey = '' } = indexer.catalog;
       const mismatch = mismatches.find(
-        (each) => differsIn(index, each) && (each.key < from || !unbuilt.includes(index.name)),
+        (each) => differsIn(index, each) && (each.key < nextKey || !this.#isUnbuilt(index)),
       );
       if (!mismatch) continue;
       const what = `the index '${index.name}' now gives ${type.title(mismatch.key)} another key, and is built again`;
@@ -206,34 +201,38 @@ export class Build {
 
   /** Once one value has changed, no lookup can go by the old entries. */
   #noteShift(index: Index, mismatches: readonly Mismatch[]): void {
-    const { unbuilt, shifted = [] } = this.#catalog;
-    if (!unbuilt.includes(index.name) || shifted.includes(index.name)) return;
+    const { catalog } = this.indexer;
+    const phase = catalog.phaseOf(index.name);
+    if (phase !== 'building' && phase !== 'overdue') return;
     if (mismatches.some((each) => positionIn(index, each.found) !== undefined && differsIn(index, each)))
-      this.indexer.record({ ...this.#catalog, shifted: [...shifted, index.name] });
+      catalog.shift(index.name);
+  }
+
+  #isUnbuilt({ name }: Index): boolean {
+    return isUnbuilt(this.indexer.catalog.phaseOf(name));
   }
 
   /** Compares the objects of one step. The next begins at `next`, if there is one. */
   async #compareFrom(from: string) {
     const size = this.#size;
-    const keys = await this.#keysFrom(from);
+    const keys = await this.#keysFrom(from, 'walk');
     const mismatches = await this.#mismatchesAmong(keys);
     this.#report(mismatches);
     return { keys, mismatches, next: keys.length === size ? `${keys.at(-1) as string}\0` : undefined };
   }
 
   async #advance(): Promise<void> {
-    const { indexer } = this;
-    const { from = '' } = this.#catalog;
-    const { keys, mismatches, next } = await this.#compareFrom(from);
+    const { coordinator, catalog } = this.indexer;
+    const { keys, mismatches, next } = await this.#compareFrom(catalog.nextKey ?? '');
     if (this.#isStopped) return;
     await Promise.all(mismatches.map((mismatch) => this.#mend(mismatch)));
-    if (keys.length > 0 && !(await indexer.coordinator.confirmed())) return;
+    if (keys.length > 0 && !(await coordinator.confirmed())) return;
     if (this.#isStopped) return;
-    if (next === undefined) this.#complete();
-    else indexer.record({ ...this.#catalog, from: next });
+    if (next === undefined) catalog.completeBuild();
+    else catalog.advance(next);
   }
 
-  async #keysFrom(from: string): Promise<string[]> {
+  async #keysFrom(from: string, purpose: 'sample' | 'walk'): Promise<string[]> {
     const { rows, term } = this.indexer.coordinator;
     if (!rows.states) {
       this.#keys ??= [...term.keys()].filter((key) => key >= from).sort();
@@ -241,7 +240,7 @@ export class Build {
     }
     try {
       const keys = await rows.states.keys(from, this.#size);
-      if (this.hasSampled && keys.length === this.#size) this.#lastKey ??= await rows.states.lastKey();
+      if (purpose === 'walk' && keys.length === this.#size) this.#lastKey ??= await rows.states.lastKey();
       return keys.filter((key) => key <= (this.#lastKey ?? key));
     } catch {
       // a failed read ends the replica, and another goes on
@@ -258,7 +257,7 @@ export class Build {
     const bytes = objects.reduce((sum, { data = '' }) => sum + sizeOf(data), 1);
     this.#size = Math.min(step.most, 4 * this.#size, 1 + Math.floor((objects.length * step.bytes) / bytes));
     // only a coordinator with its function compares an index that is built
-    const needsRemote = set.remote.some(({ name }) => indexer.catalog?.unbuilt.includes(name));
+    const needsRemote = set.remote.some((index) => this.#isUnbuilt(index));
     const remotePositions = needsRemote
       ? await Promise.all(objects.map(({ key, data, found }) => set.insist(key, data, () => !this.#isStopped, found)))
       : [];

@@ -7,14 +7,14 @@ import type { Packed } from '../../common/packing.js';
 import type { Agreement } from '../../sharding/index.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator, Lister } from '../coordinator/coordinator.js';
-import { must } from '../model/assert.js';
+import { assert, must } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';
 import { type Index, uniqueTag } from '../model/index-functions.js';
 import { failedTag, separator } from '../model/listing.js';
-import { type Catalog, catalogIn } from '../replica/index-entries.js';
 import type { Effect } from '../replica/records/shard.js';
 import type { Messenger } from '../transactions/messenger.js';
 import { Build, type Builds } from './build.js';
+import { type Invalidation, ShardCatalog } from './catalog.js';
 import { holdersWith, stampsInForce } from './in-force.js';
 import { IndexSet } from './index-set.js';
 import { whyHeld } from './intents.js';
@@ -30,26 +30,18 @@ const agreementMillis = 5;
 
 /** Keeps the indexes of one shard during one term. Make it inside a load of the catalog, before any activation. */
 export class Indexer implements Lister {
-  /** As last committed. */
-  catalog: Catalog | undefined;
-  /** The indexes in force. Before the domain's switch they are those of the code, and have no entries. */
-  set: IndexSet | undefined;
-  /** False while the holders' agreement is not known. */
-  isCurrent = false;
-  /** The indexes that are known to have no failed object. Undefined once this term has marked one. */
-  sound: Set<string> | undefined = new Set<string>();
-  /** When its last build has begun. */
-  since = 0;
-  /** The indexes whose bindings have begun since then, and still last. */
-  bindings = new Set<string>();
+  readonly coordinator: Coordinator;
+  readonly catalog: ShardCatalog;
+  #set: IndexSet | undefined;
+  #knowsAgreement = false;
+  /** The indexes in which a read has found no mark of a failure. Undefined once this term has made such a mark. */
+  #unmarked: Set<string> | undefined = new Set<string>();
   /** A function that reads a clock must not be built for ever. */
   readonly #suspected = new WeakSet<Index>();
   /** What `set` follows from. */
   #agreement: Agreement | undefined;
   #build: Build | undefined;
   #cancelPoll: (() => void) | undefined;
-
-  readonly coordinator: Coordinator;
 
   constructor(
     readonly runtime: IndexRuntime,
@@ -61,14 +53,24 @@ export class Indexer implements Lister {
     private readonly all: Map<number, Indexer>,
   ) {
     this.coordinator = messenger.coordinator;
-    this.catalog = catalogIn(this.coordinator.rows);
+    this.catalog = new ShardCatalog(this.coordinator, () => this.obstacle !== undefined);
     this.coordinator.keepEntries(this);
     this.coordinator.onEnd(() => this.#end());
     this.#poll();
   }
 
+  /** The indexes in force, as of the last `refresh`. */
+  get set(): IndexSet | undefined {
+    return this.#set;
+  }
+
+  /** False while the holders' agreement is not known. Writes and queries then wait. */
+  get knowsAgreement(): boolean {
+    return this.#knowsAgreement;
+  }
+
   get hasEntries(): boolean {
-    return this.catalog !== undefined;
+    return this.catalog.exists;
   }
 
   /** False if neither the shard nor the code has any index. */
@@ -84,11 +86,6 @@ export class Indexer implements Lister {
     this.all.delete(this.coordinator.term.shard);
   }
 
-  /** See `Build.hasSampled`. */
-  get hasSampled(): boolean {
-    return this.#build?.hasSampled === true;
-  }
-
   /** Why the build cannot go on, if an intent keeps it waiting. */
   get obstacle(): string | undefined {
     return this.#build && whyHeld(this.#build.earlierIntents);
@@ -99,9 +96,14 @@ export class Indexer implements Lister {
     this.#build?.compare(activation);
   }
 
-  /** True if an index in force has the entries of all objects. */
-  isBuilt(name: string): boolean {
-    return this.hasSampled && this.catalog?.unbuilt.includes(name) === false;
+  /** False if it is known that no object has the mark of a failure in this index (rule IX4). */
+  mayHaveMarks(name: string): boolean {
+    return !this.#unmarked?.has(name);
+  }
+
+  /** Spares later queries the read that has found no such mark. */
+  noteUnmarked(name: string): void {
+    this.#unmarked?.add(name);
   }
 
   /** Follows the holders' agreement and the code that the shard runs. Both may change within a term. */
@@ -111,23 +113,22 @@ export class Indexer implements Lister {
     const functions = type.indexFunctions.get(term.version);
     if (!functions || isOver) return set;
     const agreement = runtime.port.agreement();
-    this.isCurrent = agreement !== undefined;
-    if (set && (!this.isCurrent || (functions === set.functions && agreement === this.#agreement))) return set;
+    this.#knowsAgreement = agreement !== undefined;
+    if (set && (!agreement || (functions === set.functions && agreement === this.#agreement))) return set;
     this.#agreement = agreement;
-    const known = catalog?.stamps ?? [];
-    const stamps = agreement
-      ? stampsInForce(agreement, coordinator.term.version, known, set?.remote.length !== 0)
-      : known;
-    if (functions === set?.functions && [known, set.stamps].every((each) => each.join() === stamps.join())) return set;
-    this.set = new IndexSet(coordinator, functions, stamps);
-    if (catalog || (agreement && stamps.length > 0)) this.#adopt(this.set);
-    return this.set;
+    const stored = catalog.stamps;
+    const mayLackHolders = !set || set.remote.length > 0;
+    const stamps = agreement ? stampsInForce(agreement, term.version, stored, mayLackHolders) : stored;
+    if (functions === set?.functions && [stored, set.stamps].every((each) => each.join() === stamps.join())) return set;
+    this.#set = new IndexSet(coordinator, functions, stamps);
+    if (catalog.exists || stamps.length > 0) this.#adopt(this.#set);
+    return this.#set;
   }
 
   /** True if the listings of these states of an object are known. Only then may one of them be staged. */
   canList(key: string, states: readonly (Packed | undefined)[]): boolean {
     const set = this.refresh();
-    if (!this.isCurrent) return !this.catalog && this.coordinator.type.offer.size === 0;
+    if (!this.#knowsAgreement) return !this.isInUse;
     return !set || states.every((data) => set.lentFor(key, data) !== undefined);
   }
 
@@ -142,15 +143,16 @@ export class Indexer implements Lister {
         const why = 'no holder has told its keys in the indexes that this process lacks; finish the deploy';
         return new CallFailed('unavailable', `${type.title(key)} commits nothing: ${why}`);
       }
-      if (set && this.isCurrent) await Promise.all(states.map((data) => set.learn(key, data)));
+      if (set && this.#knowsAgreement) await Promise.all(states.map((data) => set.learn(key, data)));
       else await new Promise<void>((resolve) => env.after(agreementMillis, resolve));
     }
     return undefined;
   }
 
+  /** Brings the catalog and the build up to a new set. */
   #adopt(set: IndexSet): void {
-    if (this.catalog?.isInDoubt) this.audit.add(this);
-    const known = new Map(this.catalog?.stamps);
+    if (this.catalog.isInDoubt) this.audit.add(this);
+    const known = new Map(this.catalog.stamps);
     const changed = set.indexes.filter(({ name, stamp }) => known.get(name) !== stamp).map(({ name }) => name);
     // a new one may be the one that ends, under another name
     const mayBeRenamed = [...known].some(([name, stamp]) => stamp.endsWith(uniqueTag) && this.#isEnding(set, name));
@@ -159,8 +161,10 @@ export class Indexer implements Lister {
         known.get(name)?.endsWith(uniqueTag) ? !known.get(name)?.startsWith(digest) : mayBeRenamed,
       )
       .map(({ name }) => name);
-    if (changed.length > 0 || known.size > set.indexes.length) this.#distrust(set, changed, shifted);
-    this.#rebuild(set);
+    if (changed.length > 0 || known.size > set.indexes.length)
+      return this.#invalidate(set, { unbuilt: changed, shifted });
+    this.catalog.resumeBuild();
+    this.#replaceBuild(set);
   }
 
   /** True if a unique index is out of force, or stays only because its holder may yet come (rule IX12). */
@@ -178,52 +182,31 @@ export class Indexer implements Lister {
       const index = each.set?.find(name);
       if (!each.set || index?.stamp !== stamp || each.#suspected.has(index)) continue;
       each.#suspected.add(index);
-      each.#distrust(each.set, [name], [name]);
-      each.#rebuild(each.set);
+      each.#invalidate(each.set, { unbuilt: [name], shifted: [name] });
     }
   }
 
-  #rebuild(set: IndexSet): void {
-    this.since = this.coordinator.env.elapsed();
-    this.bindings = new Set();
+  /** Begins a build that looks at all objects again. The invalid indexes answer no query until it is complete. */
+  #invalidate(set: IndexSet, invalid: Invalidation): void {
+    this.catalog.restartBuild(set, invalid);
+    if (set.unique.some(({ name }) => invalid.unbuilt.includes(name))) this.audit.add(this);
+    this.live.touchAll(this.coordinator.term.shard);
+    this.#replaceBuild(set);
+  }
+
+  #replaceBuild(set: IndexSet): void {
+    const stored = new Map(this.catalog.stamps);
+    const isNamed =
+      stored.size === set.stamps.length && set.stamps.every(([name, stamp]) => stored.get(name) === stamp);
+    assert(isNamed, 'the catalog names the indexes in force');
     this.#build?.stop();
     this.#build = new Build(this, set, this.builds);
   }
 
-  /** Records that all objects have to be looked at, and that these indexes answer no query until then. */
-  #distrust({ indexes, unique, stamps }: IndexSet, names: readonly string[], shifted: readonly string[]): void {
-    const unbuilt = indexes
-      .map(({ name }) => name)
-      .filter((name) => names.includes(name) || this.catalog?.unbuilt.includes(name));
-    const isInDoubt = unique.some(({ name }) => names.includes(name));
-    this.record({
-      stamps,
-      unbuilt,
-      shifted: unique
-        .map(({ name }) => name)
-        .filter((name) => shifted.includes(name) || this.catalog?.shifted?.includes(name)),
-      bound: this.catalog?.bound?.filter(
-        (name) => !unbuilt.includes(name) && unique.some((each) => each.name === name),
-      ),
-      from: '',
-      ...(isInDoubt && { isInDoubt }),
-    });
-    if (isInDoubt) this.audit.add(this);
-    this.live.touchAll(this.coordinator.term.shard);
-  }
-
-  /** Records whether a unique index may have duplicates (rule UQ6). */
-  setDoubt(isInDoubt: boolean): void {
-    if (this.catalog && isInDoubt !== Boolean(this.catalog.isInDoubt)) this.record({ ...this.catalog, isInDoubt });
-    if (isInDoubt) this.audit.add(this);
-  }
-
-  /** Commits a catalog ahead of the open round. `isInDoubt` and `bound` stay unless it says otherwise. */
-  record(catalog: Catalog | undefined): void {
-    const { term } = this.coordinator;
-    catalog &&= { isInDoubt: this.catalog?.isInDoubt, bound: this.catalog?.bound, ...catalog };
-    this.catalog = catalog;
-    term.commit(`\0shard ${term.shard}`, [{ kind: 'catalog', text: catalog && JSON.stringify(catalog) }]);
+  /** A unique index may have got a duplicate (rule UQ6). */
+  #raiseDoubt(): void {
+    this.catalog.setDoubt(true);
+    this.audit.add(this);
   }
 
   /** An object's state, as far as the replica has applied it. It needs a load. */
@@ -235,7 +218,7 @@ export class Indexer implements Lister {
   /** The effect that brings an object's entries up to the state that it has staged, if they differ. It must be staged. */
   follow(activation: Activation, effects: readonly Effect[] = [], remotePositions?: string): Effect | undefined {
     const { coordinator, live, set } = this;
-    if (!this.catalog || !set) return undefined;
+    if (!this.hasEntries || !set) return undefined;
     const { key, stored, listing: before } = activation;
     const after = set.listingOf(
       key,
@@ -244,9 +227,9 @@ export class Indexer implements Lister {
       before,
     );
     if (before === '' && after === '') return undefined;
-    if (set.unique.length > 0 && isUnchecked(set, before, after, effects)) this.setDoubt(true);
+    if (set.unique.length > 0 && isUnchecked(set, before, after, effects)) this.#raiseDoubt();
     if (after.startsWith(failedTag) || after.includes(separator + failedTag)) {
-      this.sound = undefined;
+      this.#unmarked = undefined;
       coordinator.whenConfirmed(() => live.touchAll(coordinator.term.shard));
     }
     coordinator.whenConfirmed(() => live.touch(coordinator.term.shard, key, before, after));

@@ -14,11 +14,12 @@ import { Builds } from './build.js';
 import { Indexer } from './indexer.js';
 import { awaitDecided } from './intents.js';
 import { LiveRange, LiveRanges } from './live-ranges.js';
+import { hasAllEntries } from './phases.js';
 import { countAmong, failureAmong, pageAmong } from './reading.js';
 import type { IndexRuntime } from './runtime.js';
 import { ownersAmong, whyLookupWaits } from './unique-answering.js';
 import { Audit } from './unique-audit.js';
-import { drain, isBound } from './unique-binding.js';
+import { bindAmong, drain } from './unique-binding.js';
 
 /** A reply, and the entry behind its page. */
 type Result = QueryReply & { readonly next?: string | undefined };
@@ -121,9 +122,11 @@ export class QueryServer {
     if (!index || sets.some((each) => each?.find(name)?.stamp !== index.stamp)) return lacking;
     if (index.digest !== query.digest) return differing;
     if (query.isUnique && !set.unique.includes(index)) return plain;
-    if (!indexers.every((indexer) => indexer.isBuilt(name)))
+    const phases = indexers.map(({ catalog }) => catalog.phaseOf(name));
+    if (!phases.every(hasAllEntries))
       return { ...unbuilt, why: indexers.find(({ obstacle }) => obstacle)?.obstacle ?? unbuilt.why };
-    if (set.unique.includes(index) && !isBound(this.runtime, indexers, index)) return unbound;
+    if (phases.includes('unbound')) bindAmong(this.runtime, indexers, index);
+    if (phases.some((phase) => phase !== 'ready')) return unbound;
     if (!(await term.confirmed())) return moving;
     const obstacles: string[] = [];
     await awaitDecided(indexers, () => obstacles.length === 0 && isWanted() && holds(), {
@@ -176,7 +179,7 @@ export class QueryServer {
       if (!this.#indexers.has(shard)) this.runtime.port.wake(shard);
       const indexer = this.#indexers.get(shard);
       indexer?.refresh();
-      if (indexer?.isCurrent) found.push(indexer);
+      if (indexer?.knowsAgreement) found.push(indexer);
     }
     return found;
   }

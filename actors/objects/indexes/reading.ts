@@ -132,12 +132,12 @@ export async function failureAmong(
   set: IndexSet,
   index: Index,
 ): Promise<string | undefined> {
-  const unread = indexers.filter(({ sound }) => !sound?.has(index.name));
+  const unread = indexers.filter((indexer) => indexer.mayHaveMarks(index.name));
   const inputs = unread.map((indexer): MergeInput => ({ indexer, most: 1, states: 1, candidates: [] }));
   await fill(inputs, under(failedTag + index.start));
   for (const { indexer, candidates } of inputs) {
     if (candidates[0]) return set.whyFailed(index, candidates[0][1], candidates[0][2]);
-    indexer.sound?.add(index.name);
+    indexer.noteUnmarked(index.name);
   }
   return undefined;
 }

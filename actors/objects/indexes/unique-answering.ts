@@ -1,28 +1,43 @@
 /** A group's reply to a lookup. It says if it may lack entries (rules UQ2 and UQ5). */
 import type { Found, GroupQuery } from '../client/query-wire.js';
+import { assertNever } from '../model/assert.js';
 import { entryAt } from '../model/listing.js';
 import type { Span } from '../replica/rows/rows.js';
 import type { Indexer } from './indexer.js';
 import { awaitDecided } from './intents.js';
+import { hasAllEntries } from './phases.js';
 import { pageAmong } from './reading.js';
 
-/** A lookup waits for any build until that is so many milliseconds old. Most take less. */
-const graceMillis = 1000;
-
 /** Why a lookup has to come again, if it has to. That follows the index's title. */
-export function whyLookupWaits(indexers: readonly Indexer[], { name, digest }: GroupQuery): string | undefined {
-  for (const each of indexers) {
-    const { env } = each.coordinator;
-    const index = each.set?.unique.find((own) => own.name === name);
-    if (!index) return 'is not in force in all groups: try again later';
-    if (index.stamp !== digest) return 'has a group that has yet to change its function: try again later';
-    if (each.isBuilt(name)) continue;
-    const { obstacle } = each;
-    if (obstacle !== undefined) return obstacle;
-    if (each.catalog?.shifted?.includes(name)) return 'is being built for a changed function or name: try again later';
-    if (!each.hasSampled || env.elapsed() < each.since + graceMillis) return 'is still being built: try again later';
+export function whyLookupWaits(indexers: readonly Indexer[], query: GroupQuery): string | undefined {
+  for (const indexer of indexers) {
+    const why = whyShardWaits(indexer, query);
+    if (why !== undefined) return why;
   }
   return undefined;
+}
+
+function whyShardWaits(indexer: Indexer, { name, digest }: GroupQuery): string | undefined {
+  const index = indexer.set?.unique.find((own) => own.name === name);
+  if (index && index.stamp !== digest) return 'has a group that has yet to change its function: try again later';
+  // a plain index of this name has no values
+  const phase = index ? indexer.catalog.phaseOf(name) : 'absent';
+  switch (phase) {
+    case 'absent':
+      return 'is not in force in all groups: try again later';
+    case 'sampling':
+    case 'building':
+      return indexer.obstacle ?? 'is still being built: try again later';
+    case 'shifted':
+      return indexer.obstacle ?? 'is being built for a changed function or name: try again later';
+    case 'overdue':
+    case 'unbound':
+    case 'binding':
+    case 'ready':
+      return undefined;
+    default:
+      return assertNever(phase);
+  }
 }
 
 /** The entries that a lookup asks for. Call it between two confirmations. Undefined if the entries are too large. */
@@ -35,7 +50,8 @@ export async function ownersAmong(
   const { name, digest } = query;
   // the entries of a plain index of this name are no values
   const keepers = indexers.filter(({ set }) => set?.find(name)?.stamp === digest);
-  const isComplete = (): boolean => keepers.length === indexers.length && keepers.every((each) => each.isBuilt(name));
+  const isComplete = (): boolean =>
+    keepers.length === indexers.length && keepers.every(({ catalog }) => hasAllEntries(catalog.phaseOf(name)));
   const wasComplete = isComplete();
   const { changing, keys } = intentsAmong(keepers, query);
   let page = await pageAmong(keepers, query, bytesMax, false);

@@ -7,6 +7,7 @@ import type { Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed, listed } from '../model/errors.js';
 import type { Index } from '../model/index-functions.js';
 import { under } from '../replica/rows/areas.js';
+import type { ShardCatalog } from './catalog.js';
 import type { IndexSet } from './index-set.js';
 import type { IndexRuntime } from './runtime.js';
 import { entriesIn, holdersOf } from './unique-lookup.js';
@@ -21,7 +22,7 @@ const most = { entries: 1000, values: 20 };
 interface Indexer {
   readonly coordinator: Coordinator;
   readonly set: IndexSet | undefined;
-  setDoubt(isInDoubt: boolean): void;
+  readonly catalog: ShardCatalog;
 }
 
 /** Scans the unique indexes of one type of objects while any shard of this process is in doubt. */
@@ -83,7 +84,7 @@ export class Audit {
     for (const [indexer, needed] of isComplete && found.size === 0 ? this.#doubts : []) {
       if (needed > number) continue;
       this.#doubts.delete(indexer);
-      indexer.setDoubt(false);
+      indexer.catalog.setDoubt(false);
     }
     this.#plan();
   }

@@ -12,15 +12,11 @@ import { lockTag } from './unique-values.js';
 /** A group waits so many milliseconds for its locks. A query that still waits then begins anew. */
 const drainMillis = 2000;
 
-/** True if no claim is left that has missed an entry of these shards. Otherwise it sees to that, so ask again. */
-export function isBound(runtime: IndexRuntime, indexers: readonly Indexer[], index: Index): boolean {
-  const unbound = indexers.filter(({ catalog }) => !catalog?.bound?.includes(index.name));
-  let isDrained: Promise<boolean> | undefined;
-  for (const each of unbound.filter(({ bindings }) => !bindings.has(index.name))) {
-    isDrained ??= drainAll(runtime, index);
-    void bind(each, index, isDrained);
-  }
-  return unbound.length === 0;
+/** Begins to bind an index in those of these shards where it is unbound. One drain of all groups serves them all. */
+export function bindAmong(runtime: IndexRuntime, indexers: readonly Indexer[], index: Index): void {
+  const unbound = indexers.filter(({ catalog }) => catalog.phaseOf(index.name) === 'unbound');
+  const isDrained = drainAll(runtime, index);
+  for (const { catalog } of unbound) void catalog.bind(index.name, isDrained);
 }
 
 /** Waits for the locks that values have in these shards now. False if one has stayed. */
@@ -33,15 +29,6 @@ export async function drain(
   const until = env.elapsed() + drainMillis;
   await outlast(locks, () => isWanted() && env.elapsed() < until);
   return whyHeld(locks) === undefined;
-}
-
-async function bind(indexer: Indexer, { name }: Index, isDrained: Promise<boolean>): Promise<void> {
-  const { bindings, coordinator } = indexer;
-  bindings.add(name);
-  // a new build has other bindings
-  if ((await isDrained) && indexer.bindings === bindings && indexer.catalog && !coordinator.isOver)
-    indexer.record({ ...indexer.catalog, bound: [...(indexer.catalog.bound ?? []), name] });
-  bindings.delete(name);
 }
 
 async function drainAll(runtime: IndexRuntime, { name, digest }: Index): Promise<boolean> {
