@@ -29,6 +29,9 @@ const upwards = (folder, layers) =>
 
 const within = (folder, layer) => (layer === '.' ? `^${folder}/[^/]+$` : `^${folder}/${layer}/`);
 
+/** Arithmetic and containers that know nothing of nodes. What is built on the public API alone may use them too. */
+const plainHelpers = '^lib/backoff\\.ts$';
+
 module.exports = {
   forbidden: [
     ...upwards('actors', [
@@ -120,7 +123,7 @@ module.exports = {
       ...only(
         'toolkit',
         { path: '^actors/toolkit/' },
-        ['^actors/(toolkit/|common/|(api|sharding)/index)', packages('nact', 'rxjs', 'croner')],
+        ['^actors/(toolkit/|common/|(api|sharding)/index)', plainHelpers, packages('nact', 'rxjs', 'croner')],
         {
           builtins: true,
         },
@@ -140,7 +143,11 @@ module.exports = {
       ...only(
         'objects',
         { path: '^actors/(objects|common)/' },
-        ['^actors/(objects/|common/|(api|sharding)/index|api/tablets|store/tablet-types)', packages('nact', 'rxjs')],
+        [
+          '^actors/(objects/|common/|(api|sharding)/index|api/tablets|store/tablet-types)',
+          plainHelpers,
+          packages('nact', 'rxjs'),
+        ],
         { builtins: true },
       ),
       comment: 'objects use the public API and tablets alone, and so does what they share with the toolkit',
@@ -151,6 +158,7 @@ module.exports = {
         { path: '^actors/gateway/' },
         [
           '^actors/(gateway/|common/|(objects/|sharding/|toolkit/)?index)',
+          plainHelpers,
           packages('nact', 'rxjs', '@standard-schema/spec'),
         ],
         { builtins: true },

@@ -1,5 +1,5 @@
 /**
- * Timeouts that tolerate stalls of this process, and exponential back-off.
+ * Timeouts that tolerate stalls of this process.
  *
  * After a stall the overdue timers fire before the process reads what arrived meanwhile. A plain timeout would then
  * give up on a peer whose answer lies unread. So these timeouts count turns of the event loop as well.
@@ -60,24 +60,4 @@ export function startTicks(tick: (weight: number) => void): NodeJS.Timeout {
     last = now;
     tick(isLate ? lateWeight : 1);
   }, tickMillis).unref();
-}
-
-/** Exponential back-off: each wait is twice as long as the one before, up to a limit. */
-export class Backoff {
-  #failures = 0;
-
-  constructor(
-    private readonly millisMin: number,
-    private readonly millisMax: number,
-  ) {}
-
-  /** The next wait, in milliseconds. */
-  next(): number {
-    return Math.min(this.millisMax, this.millisMin * 2 ** this.#failures++);
-  }
-
-  /** It worked: the next wait is the shortest again. */
-  reset(): void {
-    this.#failures = 0;
-  }
 }

@@ -2,6 +2,7 @@
  * Retries file operations that hit a sharing violation. On Windows they fail while a virus scanner, an indexer or
  * another node has the file open for a moment.
  */
+import { doubled } from '../../lib/backoff.js';
 import { codeOf } from './failures.js';
 
 /** Longer than a scanner usually keeps a file. The process stalls meanwhile, but the failure would stop its node. */
@@ -20,7 +21,7 @@ export function mayBeBusy(error: unknown): boolean {
 
 /** Repeats a call while its file may be busy, for at most `patience` milliseconds. Then it throws the last error. */
 export function patiently<T>(call: () => T, patience = patienceMillis): T {
-  for (let waited = 0, millis = 1; ; waited += millis, millis = Math.min(2 * millis, pauseMillisMax)) {
+  for (let waited = 0, millis = 1; ; waited += millis, millis = doubled(millis, pauseMillisMax)) {
     try {
       return call();
     } catch (error) {

@@ -4,6 +4,7 @@
  * their own files, and removes the shared one. For what a crash leaves, see redo.ts and retired.ts.
  */
 import { join } from 'node:path';
+import { doubled } from '../../lib/backoff.js';
 import { sharedFormat } from './format.js';
 import type { SharedTail } from './log-reader.js';
 import { LogWriter, type Home, type SyncSharing } from './log-writer.js';
@@ -117,7 +118,7 @@ export class SharedLog implements SyncSharing {
 
   #sweepLater(path: string, millis = sweepMillis.min): void {
     if (!this.#retired.keys.has(path)) return;
-    const again = (): void => this.#sweepLater(path, Math.min(2 * millis, sweepMillis.max));
+    const again = (): void => this.#sweepLater(path, doubled(millis, sweepMillis.max));
     this.node?.after(millis, () => this.node && void this.#queue.take(() => this.#retired.sweep([path])).then(again));
   }
 

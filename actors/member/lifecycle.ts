@@ -6,6 +6,7 @@
  * stop, with `afterStop`, follows when the member has left. Only a member that gives way keeps its place, since it may stay.
  */
 import { assertNever } from '../../lib/assert.js';
+import { backoff } from '../../lib/backoff.js';
 import { groupsLeftMax } from '../../lib/limits.js';
 import { setRecent } from '../../lib/lists.js';
 import { faultOf, isCurrent, isSending, type MemberEffect, type MemberEvent } from '../../lib/member/phase.js';
@@ -158,7 +159,7 @@ function backOff(member: LocalMember): void {
   const { runtime } = member.host;
   const rejoins = (member.rejoins ??= { count: 0, last: 0, timer: undefined });
   if (runtime.now() - rejoins.last > calmMillis) rejoins.count = 0;
-  const pause = rejoins.count === 0 ? 0 : Math.min(pauseMillisMax, pauseMillisMin * 2 ** (rejoins.count - 1));
+  const pause = rejoins.count === 0 ? 0 : backoff(pauseMillisMin, pauseMillisMax, rejoins.count - 1);
   rejoins.count += 1;
   rejoins.last = runtime.now() + pause;
   runtime.cancel(rejoins.timer);

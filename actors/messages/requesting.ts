@@ -4,6 +4,7 @@
  * The node sends its message to one member, the contact. The contact multicasts the message in total order, uniform. If the contact fails
  * or leaves, the core sends the message to another member. The message takes effect once, however often the core sends it.
  */
+import { doubled } from '../../lib/backoff.js';
 import { mayBeDone, type OpenRequests } from '../../lib/state/asks.js';
 import type { Effect, Wanted } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
@@ -133,7 +134,7 @@ function urge(outside: OutsideGroup, pending: PendingRequest, pause: number): vo
     const { passage } = pending;
     const event = passage ? passage.blocker() : pending.event;
     const { core, requests } = host.incarnation;
-    const end = () => urge(outside, pending, Math.min(2 * pause, urgeMillisMax));
+    const end = () => urge(outside, pending, doubled(pause, urgeMillisMax));
     // the next group may hold it back too
     if (!event || core?.asks.open.get(event.number)?.expected) return passage && end();
     const { group, number } = event;

@@ -1,4 +1,5 @@
 /** The client end of the admin RPC (`lib/inspection/admin-rpc.ts`): an operator's session with one node. */
+import { doubled } from '../../lib/backoff.js';
 import type { Said } from '../../lib/inspection/admin-rpc.js';
 import { drawShare } from '../../transport/encryption/key-agreement.js';
 import type { Runtime } from '../host/runtime/runtime.js';
@@ -92,7 +93,7 @@ export class AdminSession {
         void ((heard.kind === 'gone' || heard.kind === 'refused' || isNews(heard)) && resolve(heard));
       const repeat = (pause: number): void => {
         if (this.isOver || clock.now() >= end) return resolve(undefined);
-        timer = clock.after(Math.min(pause, end - clock.now()), () => repeat(Math.min(2 * pause, repeatMillis.most)));
+        timer = clock.after(Math.min(pause, end - clock.now()), () => repeat(doubled(pause, repeatMillis.most)));
         this.send(message);
       };
       repeat(repeatMillis.least);

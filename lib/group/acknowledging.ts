@@ -7,6 +7,7 @@
  * members that lag. Once everything is stable and everybody knows it, the group is silent. In a large view most vectors
  * go to the sequencer alone (`ack-aggregation.ts`).
  */
+import { doubled } from '../backoff.js';
 import { type Millis, type Rank, incarnationOf } from '../ids.js';
 import { must } from '../assert.js';
 import { ackDelay, ackDelayMax, repeatDelay, repeatDelayMax, repeatEveryWay, ackVectorsAskedFor } from '../limits.js';
@@ -202,7 +203,7 @@ export function remind(node: Node, group: Group, state: ViewState): void {
       doubtRoute(node, state.view, state.sequencer);
       sendToSequencer(node, group, state, [state.sequencer], 0);
     } else remindAll(node, group, state, behind);
-    state.repeatDelay = Math.min(state.repeatDelay * 2, repeatDelayMax);
+    state.repeatDelay = doubled(state.repeatDelay, repeatDelayMax);
     state.repeatAt = node.now + state.repeatDelay + reminderDelay(node, state) + node.distances.longest / 2;
   }
 }

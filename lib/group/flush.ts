@@ -20,6 +20,7 @@
  * - A member says `have-all` only if it has every multicast of the cut.
  * - An install counts only at members whose view is the one that the flush started from.
  */
+import { doubled } from '../backoff.js';
 import { sendTo, sendToAll } from './flush-sending.js';
 import { type Reports, checkReport, holderOf, isNewer, participants, wasIn } from './reports.js';
 import { type Node, trace } from '../state/node.js';
@@ -98,7 +99,7 @@ export function continueFlush(node: Node, group: Group): void {
   const { flush } = group;
   if (!flush || node.now < flush.repeatAt) return;
   flush.repeatAt = node.now + flush.repeatDelay + loadDelay(node, flush.target);
-  flush.repeatDelay = Math.min(flush.repeatDelay * 2, flushRepeatMax);
+  flush.repeatDelay = doubled(flush.repeatDelay, flushRepeatMax);
   if (holdersOf(node.domain).length > 0) updateStatus(node, group);
   if (flush.cut && !holdsCut(group)) fetchCut(node, group);
   else if (flush.cut) sayHaveAll(node, group);

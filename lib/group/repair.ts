@@ -2,6 +2,7 @@
  * Retransmission by negative acknowledgements (NAKs): a member requests the frames that it lacks, and any member that
  * has them answers. The timers here only cause retransmissions, so safety does not depend on them.
  */
+import { backoff, doubled } from '../backoff.js';
 import { type Millis, type NodeId, type Rank, type Seqno, type ViewId, incarnationOf } from '../ids.js';
 import { must } from '../assert.js';
 import {
@@ -44,7 +45,7 @@ export function askForGaps(node: Node, group: Group, state: ViewState): void {
       if (from !== undefined) requestFrom(node, group, state, from, rank, wanted, 0);
       if (stream.nakTries > 1) measureAgain(node.distances, must(state.view.members[rank], 'member').node);
       stream.nakTries++;
-      stream.nakDelay = Math.min(stream.nakDelay * 2, nakDelayMax);
+      stream.nakDelay = doubled(stream.nakDelay, nakDelayMax);
       stream.nakAt = node.now + stream.nakDelay;
     }
   }
@@ -62,8 +63,8 @@ function askFarSender(node: Node, group: Group, state: ViewState, rank: Rank): v
   for (const span of dueSpans(stream, state.stability.received(rank, rank), roundTrip, node.now)) {
     const from = whoHas(node, state, rank, span.from, span.tries);
     if (from !== undefined) requestFrom(node, group, state, from, rank, span, 0);
-    const backoff = Math.min(nakDelay * 2 ** ++span.tries, nakDelayMax);
-    span.askAt = node.now + answerRoundTrips * Math.max(roundTrip, roundTripOf(node, state, from ?? rank)) + backoff;
+    const pause = backoff(nakDelay, nakDelayMax, ++span.tries);
+    span.askAt = node.now + answerRoundTrips * Math.max(roundTrip, roundTripOf(node, state, from ?? rank)) + pause;
     stream.nakTries = Math.max(stream.nakTries, span.tries);
   }
 }

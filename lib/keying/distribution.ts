@@ -2,6 +2,7 @@
  * Distributes the group key. The oldest node draws it and sends it to each other node, encrypted for that node alone. A
  * node that lacks the key asks the oldest for it, with exponential back-off.
  */
+import { backoff } from '../backoff.js';
 import { incarnationOf, type Millis } from '../ids.js';
 import { groupKeyAskDelay, groupKeyAskDelayMax, groupKeyAsksByUnicast, groupKeyAsksToWarn } from '../limits.js';
 import type { Config, NodeInfo } from '../membership/configuration.js';
@@ -40,7 +41,7 @@ export function give(keying: Keying, config: Config, to: NodeInfo, again: boolea
 /** Schedules the next request for the key. Each waits twice as long as the one before. */
 export function askLater(keying: Keying, now: Millis): void {
   if (keying.askAt !== Infinity) return;
-  keying.askAt = now + Math.min(groupKeyAskDelay * 2 ** keying.asks, groupKeyAskDelayMax);
+  keying.askAt = now + backoff(groupKeyAskDelay, groupKeyAskDelayMax, keying.asks);
 }
 
 /** Asks the oldest node for the key, if it is time. */

@@ -5,6 +5,7 @@
  * sends no copy to a node that has answered lately. So a channel that does not work costs only its probes. A node
  * unsubscribes when the probes have stopped.
  */
+import { doubled } from '../backoff.js';
 import type { Incarnation, Millis } from '../ids.js';
 import { channelConfirmedFor, channelProbeEvery, channelSubscribedFor, channelsMax, repeatDelay } from '../limits.js';
 import { routingMessage } from '../wire/routing-messages.js';
@@ -38,7 +39,7 @@ function probe(out: PacketOutbox, number: number, channel: Channel, now: Millis)
   }
   publishAlone(out, number, Section.routing, encode(routingMessage, { kind: 'probe', channel: number }));
   channel.isUsed = false;
-  channel.probeDelay = Math.min(Math.max(2 * channel.probeDelay, repeatDelay), channelProbeEvery);
+  channel.probeDelay = Math.max(repeatDelay, doubled(channel.probeDelay, channelProbeEvery));
   channel.probeAt = now + channel.probeDelay;
 }
 

@@ -7,6 +7,7 @@
  * keeps a route that works for a while, with a small window. A receiver that gets a duplicate acknowledges on all
  * routes.
  */
+import { doubled } from '../backoff.js';
 import { type Millis, type NodeId, incarnationOf } from '../ids.js';
 import { must } from '../assert.js';
 import { P2pQueues } from './p2p-queues.js';
@@ -232,7 +233,7 @@ function repeat(link: Link, now: Millis): void {
     const way = must(ways[(ways.indexOf(link.way) + 1) % ways.length], 'way');
     if (link.way === 'stream') {
       link.streamAt = now + link.streamAfter;
-      link.streamAfter = Math.min(2 * link.streamAfter, smallDatagramsForMax);
+      link.streamAfter = doubled(link.streamAfter, smallDatagramsForMax);
     }
     link.repeats = 0;
     beginAnew(link, way);

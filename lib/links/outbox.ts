@@ -1,4 +1,5 @@
 /** Coalesces the sections that a batch of steps makes for one destination into shared packets. */
+import { doubled } from '../backoff.js';
 import { type NodeId, type ConfigNumber, type Incarnation, type Millis, incarnationOf } from '../ids.js';
 import type { Effect } from '../events.js';
 import {
@@ -107,7 +108,7 @@ export function shrinkDatagrams(out: PacketOutbox, now: Millis): boolean {
   out.datagramBytesMax = safeDatagramBytes;
   out.all.bytesMax = out.some.bytesMax = safeDatagramBytes;
   out.smallUntil = now + out.smallFor;
-  out.smallFor = Math.min(2 * out.smallFor, smallDatagramsForMax);
+  out.smallFor = doubled(out.smallFor, smallDatagramsForMax);
   return true;
 }
 

@@ -6,6 +6,7 @@
  * *detour*, until a unicast ping is answered again. A node that is dead, stalled or slow answers both kinds or neither,
  * so it causes no detour.
  */
+import { backoff } from '../backoff.js';
 import { type Millis, type NodeId, incarnationOf } from '../ids.js';
 import { pingDelayMax, pingsBeforeDetour, repeatDelay } from '../limits.js';
 import { Section } from '../wire/packet.js';
@@ -70,7 +71,7 @@ export function ping(
     addRouting(out, toNode(out, incarnationOf(peer), address), { kind: 'ping' });
     if (each.pings >= pingsBeforeDetour && !detours.has(peer))
       addRouting(out, byMulticast(out, incarnationOf(peer)), { kind: 'detour-ping' });
-    each.pingAt = now + roundTrip + Math.min(repeatDelay * 2 ** each.pings++, pingDelayMax);
+    each.pingAt = now + roundTrip + backoff(repeatDelay, pingDelayMax, each.pings++);
   }
   return begun;
 }

@@ -1,12 +1,13 @@
 /**
  * Backoff: when this node may begin or repeat a ballot. Pauses grow and are jittered, so that proposers do not duel.
  */
+import { backoff } from '../backoff.js';
 import type { Millis } from '../ids.js';
 import { jittered, wake, type Control } from './control.js';
 
 function pauseOf(m: Control): Millis {
   const { heartbeat, timeout } = m.options;
-  return jittered(m, Math.min((heartbeat / 2) * 2 ** Math.min(m.backoff.attempts, 10), timeout));
+  return jittered(m, backoff(heartbeat / 2, timeout, Math.min(m.backoff.attempts, 10)));
 }
 
 /** A ballot has failed, so the next pause is longer. */

@@ -20,6 +20,7 @@
  * This node may read the last packets of a dead one after the probe. So for a timeout no packet from the dead node
  * counts as a sign of life.
  */
+import { backoff } from '../backoff.js';
 import { incarnationOf, type Millis } from '../ids.js';
 import { isMember, peerOf, wake, type Control } from './control.js';
 import { hear, roundTripOf } from './detector.js';
@@ -195,7 +196,7 @@ export function noteReach(m: Control, address: string, found: Found, now: Millis
       if (peer.reached) peer.goneAt ??= now;
       wake(m, now);
     } else if (peer.probes > 0) {
-      const pause = Math.min(1, 2 ** (probesMax - 1 - peer.probes) / pausesPerHeartbeat);
+      const pause = backoff(1 / pausesPerHeartbeat, 1, probesMax - 1 - peer.probes);
       peer.probeAt = now + pause * m.options.heartbeat;
       wake(m, peer.probeAt);
     }

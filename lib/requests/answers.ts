@@ -4,6 +4,7 @@
  * The members of the view in which a request is delivered are expected to reply. The node stops waiting for a member
  * that fails or leaves. A request ends when it has enough replies, when nobody is left to wait for, or at its deadline.
  */
+import { backoff } from '../backoff.js';
 import type { Ask, Deliveries, Effect, Missing, RequestHead, ViewInfo } from '../events.js';
 import type { Group } from '../state/group.js';
 import type { MessageNumber, NodeId } from '../ids.js';
@@ -75,7 +76,7 @@ export function openAsk(
  */
 export function dropContact(node: Node, contact: Contact): void {
   contact.member = null;
-  contact.againAt = node.now + Math.min(askAgainDelay, 2 ** contact.refusals++);
+  contact.againAt = node.now + backoff(1, askAgainDelay, contact.refusals++);
   node.asks.due = Math.min(node.asks.due, contact.againAt);
 }
 

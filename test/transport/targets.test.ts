@@ -3,7 +3,6 @@ import test from 'ava';
 import { seedDialsMax } from '../../lib/limits.js';
 import { parseAddress } from '../../transport/addresses.js';
 import { Targets } from '../../transport/mesh/targets.js';
-import { Backoff } from '../../transport/waiting.js';
 
 const self = '10.0.0.1:7000';
 const [one, two] = ['10.0.0.2:7000', '10.0.0.3:7000'];
@@ -12,16 +11,6 @@ const [one, two] = ['10.0.0.2:7000', '10.0.0.3:7000'];
 function due(targets: Targets, now: number, ...linked: string[]): string[] {
   return targets.due(now, (peer) => linked.includes(peer)).map(({ key }) => key);
 }
-
-test('the waits between attempts double up to a limit, and begin anew after a success', (t) => {
-  const backoff = new Backoff(100, 1000);
-  t.deepEqual(
-    Array.from({ length: 6 }, () => backoff.next()),
-    [100, 200, 400, 800, 1000, 1000],
-  );
-  backoff.reset();
-  t.is(backoff.next(), 100);
-});
 
 test('a node connects to seeds, nodes and liveness connections, but never to itself or twice', (t) => {
   const targets = new Targets(self);

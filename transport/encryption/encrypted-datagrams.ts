@@ -20,6 +20,7 @@
  * challenges to a silent one back off.
  */
 import { randomBytes } from 'node:crypto';
+import { backoff } from '../../lib/backoff.js';
 import { challengesPerSecondMax, challengesToAllPerSecondMax } from '../../lib/limits.js';
 import { type HostPort, domainTag } from '../addresses.js';
 import type { Keyring } from '../keyring.js';
@@ -162,7 +163,7 @@ export class EncryptedDatagrams {
 
   /** Challenges a sender, unless the back-off forbids it or the sender's frame is smaller than the challenge. */
   #challenge(sender: KnownSender, frameLength: number): void {
-    const millis = Math.min(challengeMillis * 2 ** Math.max(0, sender.challenges - 1), challengeMillisMax);
+    const millis = backoff(challengeMillis, challengeMillisMax, Math.max(0, sender.challenges - 1));
     if (this.#now() < sender.challengedAt + millis || frameLength < encryptedBytes + challengeBytes) return;
     const toAll = sender.challenges >= challengesInVain && sender.challenges % 2 === 1;
     const { strangers, late } = this.#budgets;

@@ -5,10 +5,10 @@
  * An address is not a node. A seed may lead to a node that advertises another address (a name, a forwarded port), to
  * this node itself, or to another node each time (a load balancer). So a target remembers who answered there last.
  */
+import { Backoff } from '../../lib/backoff.js';
 import { seedDialsMax } from '../../lib/limits.js';
 import { entryOf } from '../../lib/lists.js';
 import { addressFault, canonicalAddress, parseAddress, type HostPort } from '../addresses.js';
-import { Backoff } from '../waiting.js';
 
 /** A target that cannot be connected to is tried again after 100 ms, then after twice as long each time, up to a second. */
 const retryMillisMin = 100;

@@ -9,10 +9,11 @@
  * - A liveness connection is a stream without messages. Its break says that the peer is out of reach, not that it is
  *   dead.
  */
+import { Backoff } from '../../lib/backoff.js';
 import { guestsMax, silentMillisMax, streamBacklogBytesMax } from '../../lib/limits.js';
 import { entryOf } from '../../lib/lists.js';
 import { MessageReader } from '../connections/messages.js';
-import { Backoff, pollUntil, silentTicksMax, startTicks, tickMillis } from '../waiting.js';
+import { pollUntil, silentTicksMax, startTicks, tickMillis } from '../waiting.js';
 import type { TransportHandlers } from '../transport.js';
 import { PacketKind, type Signal, type Signalling } from './signals.js';
 import { StreamWriter } from './stream-writer.js';

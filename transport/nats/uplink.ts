@@ -9,9 +9,10 @@
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Backoff } from '../../lib/backoff.js';
 import { TransportError } from '../errors.js';
 import type { Keyring } from '../keyring.js';
-import { Backoff, within } from '../waiting.js';
+import { within } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
 import { explain, hintFor, logIn, type NatsClient } from './client.js';
 import type { NatsSettings, NatsServer } from './nats-options.js';

@@ -4,10 +4,11 @@
  * On ENOBUFS sending backs off. Datagrams then queue here and in Node up to a limit, beyond which the newest are dropped.
  */
 import type { Socket } from 'node:dgram';
+import { Backoff } from '../../lib/backoff.js';
 import { datagramBacklogBytesMax } from '../../lib/limits.js';
 import type { HostPort } from '../addresses.js';
 import { codeOf } from '../errors.js';
-import { Backoff, pollUntil } from '../waiting.js';
+import { pollUntil } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
 
 /**

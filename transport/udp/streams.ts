@@ -17,6 +17,7 @@
  *   dropped too, so nothing that follows a lost message arrives before the loss is reported.
  */
 import type { Socket } from 'node:net';
+import { Backoff } from '../../lib/backoff.js';
 import { streamBacklogBytesMax, streamMessageBytesMax } from '../../lib/limits.js';
 import { parseAddress, type HostPort, addressFault, endpointOf } from '../addresses.js';
 import { brokenProtocol, Connection, type ConnectionEvents } from '../connections/connection.js';
@@ -25,7 +26,6 @@ import { type ConnectionsOptions, Listener } from '../connections/listener.js';
 import type { RecordChannel } from '../connections/handshake.js';
 import { messageHeaderBytes, MessageKind } from '../connections/messages.js';
 import { checkSize } from '../errors.js';
-import { Backoff } from '../waiting.js';
 
 /** A liveness connection that could not be opened is tried again after 100 ms, then after twice as long each time, up to 5 s. */
 const livenessConnectionMillisMin = 100;

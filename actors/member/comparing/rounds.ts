@@ -6,6 +6,7 @@
  * of those parts, and its results since the last round. The parts are those that have probably changed, and the next
  * ones of a sweep through the whole state.
  */
+import { doubled } from '../../../lib/backoff.js';
 import type { GroupItem, ViewInfo } from '../../../lib/events.js';
 import { incarnationOf, nameOf, type NodeId } from '../../../lib/ids.js';
 import { isSettled } from '../../../lib/member/phase.js';
@@ -185,7 +186,7 @@ class Leader {
     if (isWhole) this.#restUntil = now + Math.max(snapshotRest.millis, snapshotRest.factor * (now - began));
     if (isDone && isWhole) this.#suspect = undefined;
     else if (isDone) this.#prints = [];
-    this.#lead = isDone ? Math.max(leadMillis.least, 0.9 * this.#lead) : Math.min(leadMillis.most, 2 * this.#lead);
+    this.#lead = isDone ? Math.max(leadMillis.least, 0.9 * this.#lead) : doubled(this.#lead, leadMillis.most);
     this.request();
   }
 

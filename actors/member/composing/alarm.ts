@@ -5,6 +5,7 @@
  * The alarm only makes messages. The replicas decide from the time of a message what is due, so a message too many or
  * too early does no harm, and a successor needs nothing from the last oldest member.
  */
+import { backoff } from '../../../lib/backoff.js';
 import type { Delivery } from '../../../lib/events.js';
 import { hasState, isSending, isSettled } from '../../../lib/member/phase.js';
 import { messageOf } from '../../../transport/errors.js';
@@ -66,7 +67,7 @@ export function delayDeadline(member: LocalMember, { from, message }: Delivery):
   const { alarm } = member.membership;
   if (alarm?.attempt !== message || from.id !== member.outbox.node) return;
   alarm.attempt = 0;
-  alarm.retryAt = groupTimeOf(member) + Math.min(backOffMillisMax, retryMillis * 2 ** alarm.failures++);
+  alarm.retryAt = groupTimeOf(member) + backoff(retryMillis, backOffMillisMax, alarm.failures++);
 }
 
 function sendDeadline(member: LocalMember, alarm: Alarm, { message }: Deadline<unknown>): void {

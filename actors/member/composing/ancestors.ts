@@ -4,6 +4,7 @@
  *
  * It asks even if it has nothing to send, so that a later loss of the ancestor holds nothing up.
  */
+import { Backoff } from '../../../lib/backoff.js';
 import { isGone } from '../../../lib/member/phase.js';
 import { partIn } from '../../../lib/shard-names.js';
 import { internal, kindProbe } from '../../codec/internal.js';
@@ -26,7 +27,7 @@ interface Asking {
   readonly state: Relay;
   readonly ancestor: string;
   readonly wake: () => void;
-  pause: number;
+  readonly backoff: Backoff;
 }
 
 /** Begins to ask the ancestors, once. Calls `wake` when one has confirmed something. */
@@ -34,7 +35,7 @@ export function askAncestors(member: LocalMember, { precedents }: SystemState, s
   if (state.isAsking) return;
   state.isAsking = true;
   for (const ancestor of new Set([...precedents.values()].flat().map(([, source]) => source)))
-    beginRound({ member, state, ancestor, wake, pause: pauseMillisMin });
+    beginRound({ member, state, ancestor, wake, backoff: new Backoff(pauseMillisMin, pauseMillisMax) });
 }
 
 /** The targets whose precedents a marker may drop. */
@@ -55,8 +56,7 @@ function ask(asking: Asking, rest: readonly Precedent[]): void {
   const { host, group } = member;
   if (member.membership.relay !== state || isGone(member) || host.phase !== 'running') return;
   if (rest.length === 0 || isAbsent(host, ancestor) || host.routes.get(ancestor)?.refusal()) {
-    host.runtime.after(asking.pause, () => beginRound(asking), 'background');
-    asking.pause = Math.min(2 * asking.pause, pauseMillisMax);
+    host.runtime.after(asking.backoff.next(), () => beginRound(asking), 'background');
     return;
   }
   const precedents = firstOf(rest, host.options.messageBytesMax / 2);

@@ -3,6 +3,7 @@
  * down. The relay then probes that group until it says no. Only that group's own word counts, so no cycle can keep an
  * outdated report alive.
  */
+import { doubled } from '../../../lib/backoff.js';
 import { isGone } from '../../../lib/member/phase.js';
 import { internal, kindProbe } from '../../codec/internal.js';
 import { probeAnswers } from '../../codec/send-batch.js';
@@ -22,7 +23,7 @@ export function probe(member: LocalMember, state: Relay, wake: () => void, pause
     if (member.membership.relay !== state || isGone(member)) return;
     if (why === probeAnswers.backlogged) state.heldBy = suspect;
     else if (outcome !== 'timeout' || isAbsent(member.host, suspect)) state.heldBy = state.suspect = undefined;
-    const again = () => probe(member, state, wake, Math.min(2 * pause, pauseMillisMax));
+    const again = () => probe(member, state, wake, doubled(pause, pauseMillisMax));
     if (state.suspect !== undefined) member.host.runtime.after(pause, again, 'background');
     wake();
   });

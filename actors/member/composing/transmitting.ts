@@ -5,6 +5,7 @@
  * The target replies with the number up to which it has applied the sends. Requests are uniform, and a durable target
  * replies only when its disks have them, so one reply is enough.
  */
+import { backoff } from '../../../lib/backoff.js';
 import { requestsMax } from '../../../lib/limits.js';
 import { partIn } from '../../../lib/shard-names.js';
 import { forkMark } from '../../../lib/trace/format.js';
@@ -285,5 +286,5 @@ function goBack({ member, membership, target, log, link, wake }: Channel, why: s
     link.isPaused = false;
     if (member.membership === membership) wake(member, [{ target, log }]);
   };
-  runtime.after(Math.min(pauseMillisMax, pauseMillisMin * 2 ** link.failures++), resume, 'background');
+  runtime.after(backoff(pauseMillisMin, pauseMillisMax, link.failures++), resume, 'background');
 }

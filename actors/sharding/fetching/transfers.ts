@@ -4,6 +4,7 @@
  *
  * Invariant: while a donor exists, a member is in its group without the rows only if it lacks little: see pace.ts.
  */
+import { Backoff } from '../../../lib/backoff.js';
 import type { NodeId } from '../../../lib/ids.js';
 import { isCurrent, isJoined } from '../../../lib/member/phase.js';
 import { beginRejoin } from '../../member/lifecycle.js';
@@ -53,7 +54,7 @@ class Transfers implements RowTransfers {
   /** When a prefetch has first met the current split. */
   #partingSince: number | undefined;
   #pace = new Pace();
-  #backOffMillis = backOffMillis.first;
+  readonly #backoff = new Backoff(backOffMillis.first, backOffMillis.most);
 
   constructor(
     private readonly sharding: Sharding,
@@ -94,7 +95,7 @@ class Transfers implements RowTransfers {
       const what = `${before} bytes of rows before it joined, and ${fetch.bytes - before} since`;
       placement.log.info(`this replica of '${this.shard.group}' has fetched ${what}`);
       this.#taken.add(fetch);
-      this.#backOffMillis = backOffMillis.first;
+      this.#backoff.reset();
       return { tablets, release: () => this.#release(fetch) };
     };
     return { take };
@@ -243,9 +244,8 @@ class Transfers implements RowTransfers {
   /** This node cannot take the rows now. It waits, and the placement prefers other hosts meanwhile. */
   #standBack(): Promise<void> {
     const { sharding, shard } = this;
-    const millis = this.#backOffMillis;
+    const millis = this.#backoff.next();
     this.#forgetDonor();
-    this.#backOffMillis = Math.min(2 * millis, backOffMillis.most);
     shard.avoidedUntil = sharding.host.runtime.now() + millis;
     sharding.wake();
     // the next try opens the stores of old logs again

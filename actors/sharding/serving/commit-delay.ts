@@ -4,6 +4,7 @@
  *
  * Invariant: a round waits no longer than the last one took. That is what a caller would lose by missing it.
  */
+import { Backoff } from '../../../lib/backoff.js';
 import type { Runtime, Timer } from '../../host/runtime/runtime.js';
 
 /** No round waits after one with fewer commits. */
@@ -21,7 +22,7 @@ export class CommitDelay {
   #worthwhile = 0;
   #commits = 0;
   #timer: Timer | undefined;
-  #pause = pauseRounds.least;
+  readonly #backoff = new Backoff(pauseRounds.least, pauseRounds.most);
   #pausedFor = 0;
 
   constructor(
@@ -53,8 +54,8 @@ export class CommitDelay {
     const isInVain = this.#commits < this.#worthwhile;
     this.runtime.cancel(this.#timer);
     this.#timer = undefined;
-    if (isInVain) this.#pausedFor = this.#pause;
-    this.#pause = isInVain ? Math.min(2 * this.#pause, pauseRounds.most) : pauseRounds.least;
+    if (isInVain) this.#pausedFor = this.#backoff.next();
+    else this.#backoff.reset();
   }
 
   #giveUp(): void {

@@ -1,4 +1,5 @@
 /** A queue's data, and the transitions of a job between stages. state.ts decides when to make them. */
+import { backoff } from '../../../lib/backoff.js';
 import { Heap, place } from '../base/heap.js';
 import { type Packed, sizeOf } from '../../common/packing.js';
 import { type Full, nameOf, secondsSince } from '../link/machine.js';
@@ -286,8 +287,8 @@ export class JobTable {
   /** Schedules a retry after a throw, or fails the job. `failures` already includes that throw. */
   retryOrFail(loose: JobRecord, outcome: Packed, details: Packed, turn: JobTurn): void {
     if (loose.failures >= loose.attempts) return this.finish(loose, 'failed', outcome, details, turn);
-    const pause = loose.backoff * 2 ** Math.min(loose.failures - 1, 32);
-    loose.dueAt = turn.time + Math.min(pause, Math.max(backoffMax, loose.backoff));
+    const most = Math.max(backoffMax, loose.backoff);
+    loose.dueAt = turn.time + backoff(loose.backoff, most, Math.min(loose.failures - 1, 32));
     this.#conclude(loose, 'retrying', outcome, details, turn);
     this.#stageIndex.put(loose, 'delayed');
   }
