@@ -2,6 +2,7 @@
  * The grace period of `leaveDomain`: the node works as usual while the toolkit's leaders, lock holders and jobs end,
  * and while targets confirm what its groups have sent. Beyond it, the node stays only to hand over a last copy.
  */
+import { sleep } from '../common/sleep.js';
 import { isSource } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { delayMax, type Timer } from '../host/runtime/runtime.js';
@@ -80,7 +81,7 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
       // the process may be killed before it can say more
       if (!isTold && (isTold = runtime.now() >= since + grace + answerMillis))
         host.log.warn(`this node stays to hand over the last copy of '${groups.join("', '")}': do not kill it`);
-      await new Promise<void>((resolve) => runtime.after(pollMillis, resolve));
+      await sleep(runtime, pollMillis);
     }
   }
   watchLeave(host, handOvers, members);

@@ -9,6 +9,7 @@ import { deletedGroupOf, deletionMarkerOf, isBefore, markedBy, momentOf } from '
 import { holdersOf } from '../../lib/membership/roster.js';
 import { isPartitionable } from '../../lib/wire/capabilities.js';
 import { type Config, type GroupSettings, membershipIn } from '../../lib/membership/configuration.js';
+import { sleep } from '../common/sleep.js';
 import { type Host, tell } from '../host/host.js';
 import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
 import { beginLeave } from '../member/lifecycle.js';
@@ -101,7 +102,7 @@ async function until(host: Host, holds: () => boolean): Promise<boolean> {
   const { incarnation, runtime } = host;
   for (const end = runtime.now() + patienceMillis; !holds();) {
     if (runtime.now() >= end || incarnation.core === undefined) return false;
-    await new Promise<void>((resolve) => runtime.after(pollMillis, resolve));
+    await sleep(runtime, pollMillis);
   }
   return true;
 }

@@ -7,6 +7,7 @@
 import type { Incarnation } from '../../lib/ids.js';
 import type { AdminRpc } from '../../lib/inspection/admin-rpc.js';
 import { type Config, type NodeInfo, nodeOf } from '../../lib/membership/configuration.js';
+import { sleep } from '../common/sleep.js';
 import {
   type Action,
   type AdminAnswer,
@@ -117,7 +118,7 @@ export class Operator {
   }
 
   #pause(): Promise<void> {
-    return new Promise((resolve) => this.channel.clock.after(pollMillis, resolve));
+    return sleep(this.channel.clock, pollMillis);
   }
 
   /** The nodes that may take a request, the best first. Throws if there are none. */

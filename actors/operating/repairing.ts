@@ -1,6 +1,7 @@
 /** Makes the replicas of a group equal again, for an operator: see member/comparing/digests.ts. */
 import { isSettled } from '../../lib/member/phase.js';
 import { kindRepair } from '../codec/internal.js';
+import { sleep } from '../common/sleep.js';
 import type { LocalMember } from '../host/host.js';
 import { checkReady, sendInternal } from '../messages/sending.js';
 import { RequestFailed } from './requests.js';
@@ -18,7 +19,7 @@ export async function repairGroup(member: LocalMember, keep = ''): Promise<reado
   sendInternal(member, kindRepair, Buffer.from(keep), true);
   const [id, until] = [`${outbox.node}:${outbox.last}`, host.runtime.now() + repairMillisMax];
   for (;;) {
-    await new Promise<void>((resolve) => host.runtime.after(pollMillis, resolve));
+    await sleep(host.runtime, pollMillis);
     const end = membership.comparing.repairs?.find((repair) => repair.id === id)?.end;
     if (typeof end === 'string') throw new RequestFailed('failed', `'${group}' is not repaired: ${end}`);
     if (end) return end;

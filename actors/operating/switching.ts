@@ -2,6 +2,7 @@
 import type { Config } from '../../lib/membership/configuration.js';
 import { obstaclesIn } from '../../lib/membership/switching.js';
 import { predatesSwitch } from '../../lib/wire/capabilities.js';
+import { sleep } from '../common/sleep.js';
 import type { Host } from '../host/host.js';
 import { InvalidOption, NotInDomain } from '../types/errors.js';
 import type { AdminActions } from './requests.js';
@@ -27,7 +28,7 @@ export async function orderSwitch(host: Host): Promise<void> {
       if (host.phase !== 'opening' && host.phase !== 'running')
         throw new NotInDomain('the node has left its domain before the switch; order it at another node');
       refuseFormerNodes(host.domain.value);
-      await new Promise<void>((resolve) => host.runtime.after(pollMillis, resolve));
+      await sleep(host.runtime, pollMillis);
     }
   } finally {
     switching.orders -= 1;

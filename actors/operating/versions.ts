@@ -1,5 +1,6 @@
 /** Shows and switches versions, for a program or an operator. */
 import { isGone } from '../../lib/member/phase.js';
+import { sleep } from '../common/sleep.js';
 import type { LocalMember } from '../host/host.js';
 import { rollouts } from '../member/versions/rollout.js';
 import { InvalidOption, NotAMember } from '../types/errors.js';
@@ -29,7 +30,7 @@ export async function switchNow(member: LocalMember): Promise<number> {
       rollout.allow(0);
       throw new InvalidOption(`'${member.group}' cannot switch: ${refusal}`);
     }
-    await new Promise<void>((resolve) => member.host.runtime.after(pollMillis, resolve));
+    await sleep(member.host.runtime, pollMillis);
   }
   throw new NotAMember(member.group, 'it has left');
 }

@@ -1,6 +1,7 @@
 /** The simulated disk of a machine, with its faults. The library's real store runs on it. */
 import { basename, dirname, join, normalize, sep } from 'node:path';
 import { chance, integer, type SimulationRandom } from '../../transport/simulation/random.js';
+import { sleep } from '../common/sleep.js';
 import type { Engine } from '../disk/engine.js';
 import type { FileSystem, FileLock, OpenFile } from '../disk/file-system.js';
 import { FileContents, Tree } from './disk-contents.js';
@@ -328,7 +329,7 @@ export class Mount implements FileSystem {
   }
 
   sleep(millis: number): Promise<void> {
-    return new Promise((resolve) => this.after(millis, resolve));
+    return sleep({ after: this.after }, millis);
   }
 
   salt(): number {

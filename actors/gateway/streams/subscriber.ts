@@ -1,4 +1,5 @@
 /** Admits the paths of streams, and begins their subscriptions. */
+import { sleep } from '../../common/sleep.js';
 import type { Share } from '../budget.js';
 import type { Entry } from '../peers/board.js';
 import { peersOf } from '../peers/peers.js';
@@ -67,7 +68,7 @@ export class Subscriber {
         if (!mayPass || !mayWait) return stream.fail(path.path, problem);
         stream.tell('delayed', { watch: path.path, tries, ...problem.toJSON() });
       }
-      await new Promise<void>((resolve) => this.host.env.after(millis, resolve));
+      await sleep(this.host.env, millis);
     }
   }
 

@@ -2,6 +2,7 @@
 import { decodeValue, encodeValue } from '../../codec/values.js';
 import { type LayerBrowser, layerBrowser } from '../../common/browsing.js';
 import { isHeldTime, timeUnder } from '../../common/held.js';
+import { sleep } from '../../common/sleep.js';
 import type { LocalMember } from '../../host/host.js';
 import { isHeld } from '../../member/composing/hold.js';
 import {
@@ -67,7 +68,7 @@ export class Browsing {
     if (!this.#browser) throw new RequestFailed('failed', `'${settings.name}' are no objects, so they have no indexes`);
     const page = await Promise.race([
       this.#browser.list(index, { ...(decodeValue(range, host.refs) as object), limit: listedMax }),
-      new Promise<void>((resolve) => host.runtime.after(indexMillis, resolve, 'background')),
+      sleep(host.runtime, indexMillis, 'background'),
     ]);
     if (!page)
       throw new RequestFailed('failed', `the index '${index}' does not answer: it may be being built; try later`);

@@ -5,6 +5,7 @@
 import type { NodeId } from '../../../lib/ids.js';
 import { groupsMax } from '../../../lib/limits.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
+import { sleep } from '../../common/sleep.js';
 import { objectionTo } from '../../host/callbacks/authorizing.js';
 import type { Host } from '../../host/host.js';
 import { postToLayer } from '../../messages/remote.js';
@@ -66,8 +67,7 @@ export async function sendErrand(
     if (typeof outcome === 'object') return outcome;
     if (outcome !== undefined) obstacles.add(outcome);
     if (obstacles.size > 0 && turn + 1 >= members.length) break;
-    if (outcome === undefined)
-      await new Promise<void>((resolve) => host.runtime.after(retryMillis, resolve, 'background'));
+    if (outcome === undefined) await sleep(host.runtime, retryMillis, 'background');
   }
   return [...obstacles].join('; ') || `no process that has spawned '${name}' has answered within ${millis} ms`;
 }

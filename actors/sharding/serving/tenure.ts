@@ -7,6 +7,7 @@
  * last *round* is confirmed, and then leave together.
  */
 import { Queue } from '../../../lib/queue.js';
+import { sleep } from '../../common/sleep.js';
 import { send } from '../../messages/sending.js';
 import { type Deferred, deferred } from '../../queues/deferred.js';
 import { queuedBytes, receiptFor } from '../../queues/receipts.js';
@@ -117,7 +118,7 @@ export class Tenure extends Service {
   #braked(now: number): Promise<void> | undefined {
     const brake = this.#shard?.brake;
     if (!brake || now >= brake.until) return undefined;
-    return new Promise((resolve) => this.member.host.runtime.after(brake.millis, resolve));
+    return sleep(this.member.host.runtime, brake.millis);
   }
 
   /** Sends the commits up to this one. One that leaves now proves the tenure. Without one, a lease or a round trip has to. */

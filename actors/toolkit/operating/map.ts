@@ -1,6 +1,7 @@
 /** An operator's actions on a map. They use an object that the program has opened, and so change no setting. */
 import { domain, NotAMember, type OperatorAction, serveOperators } from '../../api/index.js';
 import { checkCount, checkKey, checkMillis } from '../../common/checks.js';
+import { nextTurn } from '../../common/sleep.js';
 import { nextNumber } from '../base/one-per.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { type Full, timeOf } from '../link/machine.js';
@@ -138,7 +139,7 @@ async function keysOf(
   const found: string[] = [];
   let [bound, seen]: [string | undefined, number] = [undefined, 0];
   for (const key of stateOf(map).entries.keys()) {
-    if (++seen % stride === 0) await new Promise<void>(map.env.soon);
+    if (++seen % stride === 0) await nextTurn(map.env);
     if ((after !== null && key <= after) || (bound !== undefined && key >= bound) || !key.startsWith(prefix)) continue;
     if (found.push(key) > 2 * wanted) bound = found.sort().splice(wanted)[0];
   }

@@ -8,6 +8,7 @@
  */
 import { inspect } from 'node:util';
 import { type Environment, InvalidOption, type View } from '../../../api/index.js';
+import { nextTurn } from '../../../common/sleep.js';
 import { nextNumber } from '../../base/one-per.js';
 import type { ToolStatus } from '../../base/types.js';
 import { ReplicaLink } from '../../link/replica.js';
@@ -121,7 +122,7 @@ class MergingLink extends ReplicaLink<PartitionableMap> {
 
 /** Merges in steps, between which the process does its other work. */
 async function mergeStates(
-  { soon }: Environment,
+  env: Environment,
   { machine, clients }: ToolState<PartitionableMap>,
   other: PartitionableMap,
   step: () => ToolReducer,
@@ -130,5 +131,5 @@ async function mergeStates(
   const ahead = [...clients].filter(([session]) => other.applied(session) > machine.applied(session));
   for (const [session, { ref }] of ahead) step().dismiss(session, ref);
   const steps = machine.merge(other, step)[Symbol.iterator]();
-  while (!steps.next().done) await new Promise<void>(soon);
+  while (!steps.next().done) await nextTurn(env);
 }
