@@ -170,6 +170,13 @@ module.exports = {
       comment: 'the client runs in browsers, and imports only itself',
     },
     {
+      name: 'waiting-below-layers',
+      comment: 'every layer of actors may sleep and take turns, so these two import none',
+      severity: 'error',
+      from: { path: '^actors/common/(sleep|semaphore)\\.ts$' },
+      to: { path: '^actors/' },
+    },
+    {
       name: 'nodes-do-not-use-the-gateway',
       comment: 'a process without a gateway loads nothing of it',
       severity: 'error',

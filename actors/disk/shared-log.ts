@@ -5,13 +5,13 @@
  */
 import { join } from 'node:path';
 import { doubled } from '../../lib/backoff.js';
+import { Semaphore } from '../common/semaphore.js';
 import { sharedFormat } from './format.js';
 import type { SharedTail } from './log-reader.js';
 import { LogWriter, type Home, type SyncSharing } from './log-writer.js';
 import { freeName, sharedName } from './names.js';
 import { sharedIdentity, SharedReader } from './redo.js';
 import { Retired } from './retired.js';
-import { TaskQueue } from './task-queue.js';
 
 /** Fewer logs sync faster side by side than in turns. */
 const logsMin = 3;
@@ -42,7 +42,7 @@ export class SharedLog implements SyncSharing {
   readonly #path: string;
   readonly #reader: SharedReader;
   readonly #retired: Retired;
-  readonly #queue = new TaskQueue();
+  readonly #queue = new Semaphore(1);
 
   constructor(
     private readonly home: Home,
@@ -60,7 +60,7 @@ export class SharedLog implements SyncSharing {
     this.#crowdedSyncs.set(log, syncs);
     // with a key in two files, the older could pass for the newer if that is lost
     if (syncs < crowdedSyncsMin || this.#retired.keys.has(this.#path)) return false;
-    if (!this.#isInUse) void this.#queue.take(() => this.#create()).catch(() => this.#watch(undefined));
+    if (!this.#isInUse) void this.#queue.run(() => this.#create()).catch(() => this.#watch(undefined));
     this.#isInUse = true;
     return this.#writer !== undefined;
   }
@@ -119,13 +119,13 @@ export class SharedLog implements SyncSharing {
   #sweepLater(path: string, millis = sweepMillis.min): void {
     if (!this.#retired.keys.has(path)) return;
     const again = (): void => this.#sweepLater(path, doubled(millis, sweepMillis.max));
-    this.node?.after(millis, () => this.node && void this.#queue.take(() => this.#retired.sweep([path])).then(again));
+    this.node?.after(millis, () => this.node && void this.#queue.run(() => this.#retired.sweep([path])).then(again));
   }
 
   /** Detaches all logs and retires the file. Never rejects. */
   #checkpoint(): Promise<void> {
     this.#writer = undefined;
-    return this.#queue.take(async () => {
+    return this.#queue.run(async () => {
       if (!this.#isInUse) return;
       await Promise.all([...this.#attached].map((log) => log.detach()));
       for (const writer of this.home.writers) await writer.close();

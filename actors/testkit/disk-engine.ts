@@ -4,10 +4,10 @@
  */
 import { dirname, join } from 'node:path';
 import { crc32 } from '../../transport/encryption/crc32.js';
+import { Semaphore } from '../common/semaphore.js';
 import { damagedCode, engineError, scanBytesMax } from '../disk/engine.js';
 import type { Batch, Database, DatabaseReader, Engine, OpenMode, Scan, Scanned } from '../disk/engine.js';
 import { bytesAt, type FileSystem, type OpenFile } from '../disk/file-system.js';
-import { TaskQueue } from '../disk/task-queue.js';
 
 const headBytes = 512;
 /** An entry begins with the lengths of its key and its value. A deletion has the length -1. */
@@ -122,7 +122,7 @@ function checksumOf(bytes: Buffer, start: number): number {
 
 async function openDatabase(files: FileSystem, path: string, mode: OpenMode): Promise<Database> {
   if (mode !== 'create' && !files.exists(path)) throw engineError(damagedCode, 'its file is missing');
-  const writes = new TaskQueue();
+  const writes = new Semaphore(1);
   let current = new BatchFile(files.open(path, mode));
   if (mode === 'create') await current.append({ keys: [], values: [] });
   else current.index(current.confirmed());
@@ -130,7 +130,7 @@ async function openDatabase(files: FileSystem, path: string, mode: OpenMode): Pr
   if (mode === 'write') await Promise.all([current.file.sync(), files.syncDirectory(dirname(path))]);
 
   const snapshot = (): DatabaseReader => {
-    const made = writes.take(() => new BatchFile(current.file, new Map(current.places)));
+    const made = writes.run(() => new BatchFile(current.file, new Map(current.places)));
     return {
       get: async (keys, lengthMax) => (await made).get(keys, lengthMax),
       scan: async (scans, lengthMax) => (await made).scan(scans, lengthMax),
@@ -150,12 +150,12 @@ async function openDatabase(files: FileSystem, path: string, mode: OpenMode): Pr
   return {
     get: (keys, lengthMax) => current.get(keys, lengthMax),
     scan: (scans, lengthMax) => current.scan(scans, lengthMax),
-    write: (batch) => writes.take(() => current.append(batch)),
+    write: (batch) => writes.run(() => current.append(batch)),
     snapshot,
-    compact: () => writes.take(rewrite),
+    compact: () => writes.run(rewrite),
     bytes: async () => current.file.size(),
     verify: async () => void current.confirmed(),
-    close: () => writes.take(() => current.file.close()),
+    close: () => writes.run(() => current.file.close()),
   };
 }
 

@@ -1,7 +1,7 @@
 /** The borrower's side, for one group: a *fetch* has its copies, from the first loan until a member has them. */
 import { must } from '../../../lib/assert.js';
+import { Semaphore } from '../../common/semaphore.js';
 import type { TabletData } from '../../store/tablet-types.js';
-import { Gate } from '../../store/tablets/gate.js';
 import { emptyTablet } from '../../store/tablets/tablets.js';
 import { rowSize } from '../../store/tablets/weights.js';
 import { knownPlacement, type LocalShard, type Sharding, until } from '../node/sharding.js';
@@ -29,7 +29,7 @@ export class Fetch implements CopyOwner {
   /** By shard, the best first. */
   readonly #copies = new Map<number, Copy[]>();
   /** Its steps run one after the other. */
-  readonly #steps = new Gate(1);
+  readonly #steps = new Semaphore(1);
   /** The children for which it has last rested, and until when it may. */
   #rest = { children: '', end: 0 };
 
@@ -43,12 +43,12 @@ export class Fetch implements CopyOwner {
 
   /** Brings its copies to the heads of a loan, and resolves with them. After a rejection another loan can go on. */
   catchUp(asker: Asker, offer: Offer, onStep: (bytes: number) => void): Promise<TabletData[]> {
-    return this.#steps.pass(async () => {
+    return this.#steps.run(async () => {
       this.#running = { asker, onStep };
-      const gate = new Gate(tabletsMax);
+      const permits = new Semaphore(tabletsMax);
       const fail = (error: Error): void => asker.fail(error);
       await this.#prepare(offer).catch(fail);
-      await Promise.all(offer.heads.map((head) => gate.pass(() => this.#reach(asker, offer, head).catch(fail))));
+      await Promise.all(offer.heads.map((head) => permits.run(() => this.#reach(asker, offer, head).catch(fail))));
       if (!offer.heads.every((head) => this.#copies.get(head.shard)?.[0]?.canReach(head)))
         fail(new Error('a store has failed under rows that had arrived'));
       if (asker.failure) throw asker.failure;
@@ -64,23 +64,23 @@ export class Fetch implements CopyOwner {
   }
 
   inTurn<Result>(job: () => Promise<Result>): Promise<Result> {
-    const gate = this.sharding.host.tablets.fetchRoom.gates[this.isUrgent ? 'urgent' : 'prefetch'];
+    const permits = this.sharding.host.tablets.fetchRoom.permits[this.isUrgent ? 'urgent' : 'prefetch'];
     const run = (): Promise<Result> => {
       this.advance(0);
       return job();
     };
-    return gate.pass(run, must(this.#running, 'a catch-up').asker.signal);
+    return permits.run(run, must(this.#running, 'a catch-up').asker.signal);
   }
 
   /** See `Copy.settle`. */
   settle(): Promise<void> {
-    return this.#steps.pass(async () => {
+    return this.#steps.run(async () => {
       for (const [copy] of this.#copies.values()) await copy?.settle();
     });
   }
 
   close(): void {
-    void this.#steps.pass(async () => this.#keep([]));
+    void this.#steps.run(async () => this.#keep([]));
   }
 
   /** Drops the copies of all other shards. */

@@ -4,9 +4,9 @@ import { access, copyFile, readdir, rm, stat, symlink, writeFile } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Semaphore } from '../../common/semaphore.js';
 import { batchBytes, engineError, scanBytesMax, staleCode } from '../../disk/engine.js';
 import type { Batch, OpenMode, Scan, Scanned } from '../../disk/engine.js';
-import { TaskQueue } from '../../disk/task-queue.js';
 import { chainRoot, checkChain, writeChained, type Level } from './level-chain.js';
 import { tablesOf, unlessRemoved, verifyTables } from './level-files.js';
 import { Getter, type Snapshot } from './level-gets.js';
@@ -36,7 +36,7 @@ export class LevelDatabase {
   #reopening: Promise<void> | undefined;
   readonly #steps = new Steps();
   readonly #getter = new Getter();
-  readonly #writes = new TaskQueue();
+  readonly #writes = new Semaphore(1);
   readonly #reads = new Set<Promise<unknown>>();
   readonly #snapshots = new Map<number, Snapshot>();
 
@@ -102,14 +102,14 @@ export class LevelDatabase {
   }
 
   write(batches: readonly Batch[]): Promise<void> {
-    return this.#writes.take(async () => {
+    return this.#writes.run(async () => {
       await this.#steps.admit(batches.reduce((sum, batch) => sum + batchBytes(batch), 0));
       await writeChained(this.#level, ++this.#lastBatch, batches);
     });
   }
 
   snapshot(number: number): Promise<void> {
-    return this.#writes.take(() => void this.#snapshots.set(number, this.#level.snapshot()));
+    return this.#writes.run(() => void this.#snapshots.set(number, this.#level.snapshot()));
   }
 
   async release(number: number): Promise<void> {
@@ -129,13 +129,13 @@ export class LevelDatabase {
     const next = starts.length > stepTables ? between(starts[stepTables - 1]!, starts[stepTables]!) : undefined;
     await this.#touch(starts.slice(0, stepTables).filter((key) => key < chainRoot));
     await this.#steps.take(level, cursor, next ?? '\uffff');
-    if (next === undefined) await this.#writes.take(() => this.#reopen());
+    if (next === undefined) await this.#writes.run(() => this.#reopen());
     return next;
   }
 
   /** Writes keys as they are. LevelDB rewrites a table of its last level only for a newer key within it. */
   #touch(keys: string[]): Promise<void> {
-    return this.#writes.take(async () => {
+    return this.#writes.run(async () => {
       const values = (await this.get(0, keys)).map((value) => value ?? null);
       await writeChained(this.#level, ++this.#lastBatch, [{ keys, values }]);
     });
@@ -167,7 +167,7 @@ export class LevelDatabase {
   }
 
   async close(): Promise<void> {
-    await this.#writes.take(() => this.#level?.close()).finally(() => this.removeCopy());
+    await this.#writes.run(() => this.#level?.close()).finally(() => this.removeCopy());
   }
 
   removeCopy(): void {

@@ -4,10 +4,10 @@
  */
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Semaphore } from '../../common/semaphore.js';
 import { batchBytes } from '../../disk/engine.js';
 import type { Batch, Database, DatabaseReader, Engine, OpenMode, Scan, Scanned } from '../../disk/engine.js';
 import { codeOf } from '../../disk/failures.js';
-import { TaskQueue } from '../../disk/task-queue.js';
 import { endedCode, EngineProcess, isShortage } from './engine-process.js';
 import type { LevelDatabase } from './level-database.js';
 import type { Method } from './requests.js';
@@ -46,7 +46,7 @@ class RemoteDatabase implements Database {
   #lastSnapshot = 0;
   #gathering: Gathering | undefined;
   /** One at a time, so that a repeated write never follows a later one. */
-  readonly #writes = new TaskQueue();
+  readonly #writes = new Semaphore(1);
 
   constructor(
     private readonly running: () => EngineProcess,
@@ -99,7 +99,7 @@ class RemoteDatabase implements Database {
 
   #gather(): Gathering {
     const batches: Batch[] = [];
-    const written = this.#writes.take(() => {
+    const written = this.#writes.run(() => {
       if (this.#gathering?.batches === batches) this.#gathering = undefined;
       return this.#ask('write', batches);
     });
@@ -109,7 +109,7 @@ class RemoteDatabase implements Database {
   snapshot(): DatabaseReader {
     this.#gathering = undefined;
     const number = ++this.#lastSnapshot;
-    const made = this.#writes.take(() => this.#ask('snapshot', number));
+    const made = this.#writes.run(() => this.#ask('snapshot', number));
     return {
       get: (keys, lengthMax) => made.then(() => this.#ask('get', number, keys, lengthMax)),
       scan: (scans, lengthMax) => made.then(() => this.#ask('scan', number, scans, lengthMax)),

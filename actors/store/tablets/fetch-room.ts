@@ -1,5 +1,5 @@
 /** What all fetches of rows in one process share: see docs/internals/store/transfers.md. */
-import { Gate } from './gate.js';
+import { Semaphore } from '../../common/semaphore.js';
 
 /** The fetched changes take up to half of the cache's bound, and may always take this much. */
 const bytesMin = 8 * 1024 * 1024;
@@ -12,7 +12,7 @@ export class FetchRoom {
   bytes = 0;
   readonly bytesMax: number;
   /** For filling new volumes. An urgent fetch never waits for a prefetch. */
-  readonly gates = { prefetch: new Gate(2), urgent: new Gate(4) };
+  readonly permits = { prefetch: new Semaphore(2), urgent: new Semaphore(4) };
   /** Each open question hears which donor has answered another, and when that was asked. */
   readonly waits = new Set<(donor: string, askedAt: number) => void>();
 

@@ -1,6 +1,6 @@
 /** What trials have missed, and the one read of a volume that fetches it. */
+import { Semaphore } from '../../common/semaphore.js';
 import type { Change, Packed, Page, Row, VolumeReader } from '../volume.js';
-import { Gate } from './gate.js';
 import type { KnownRows, Span } from './known-rows.js';
 import { restOf } from './pages.js';
 import { detached } from './weights.js';
@@ -45,8 +45,8 @@ async function pagesOfMany(volume: VolumeReader, known: KnownRows, spans: readon
   if (first.isLast) return [first];
   const [last] = first.items.at(-1) as Row;
   const beyond = spans.filter(({ high }) => high === undefined || high > last);
-  const gate = new Gate(spansMax);
-  return [first, ...(await Promise.all(beyond.map((span) => gate.pass(() => pageOf(volume, known, span)))))];
+  const permits = new Semaphore(spansMax);
+  return [first, ...(await Promise.all(beyond.map((span) => permits.run(() => pageOf(volume, known, span)))))];
 }
 
 /** The misses of one tablet since its last read began. */

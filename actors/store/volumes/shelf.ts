@@ -1,7 +1,7 @@
 /** The database that a store's volumes share. After its first failure, every call rejects. */
+import { Semaphore } from '../../common/semaphore.js';
 import { staleCode, type Database } from '../../disk/engine.js';
 import { codeOf } from '../../disk/failures.js';
-import { TaskQueue } from '../../disk/task-queue.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { Compaction } from './compaction.js';
 import { storeFailure } from './directory.js';
@@ -22,7 +22,7 @@ export class Shelf {
   readonly reader: RowReader;
   readonly compaction: Compaction;
   /** Volumes build their long batches in turn, so that many together do not block the event loop. */
-  readonly building = new TaskQueue();
+  readonly building = new Semaphore(1);
   /** Why calls reject. */
   #end: DiskFailed | undefined;
   #closed: Promise<void> | undefined;

@@ -1,9 +1,9 @@
 /** Opens a store, and keeps the list of its volumes. */
 import { dirname } from 'node:path';
 import { assert } from '../../../lib/assert.js';
+import { Semaphore } from '../../common/semaphore.js';
 import { damagedCode, engineError, type Database, type Engine, type OpenMode } from '../../disk/engine.js';
 import type { FileSystem } from '../../disk/file-system.js';
-import { TaskQueue } from '../../disk/task-queue.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import type { Store, Volume } from '../volume.js';
 import { isDamage, isMarkedDamaged, markDamaged, randomId, storeFailure } from './directory.js';
@@ -37,7 +37,7 @@ class OpenStore implements Store {
   readonly path: string;
   readonly volumes = new Map<string, StoredVolume>();
   readonly #shelf: Shelf;
-  readonly #clearings = new TaskQueue();
+  readonly #clearings = new Semaphore(1);
   #upkeep: Upkeep | undefined;
   #isLoaded = false;
   #lastSlot = 0;
@@ -91,7 +91,7 @@ class OpenStore implements Store {
   }
 
   #clear(volume: StoredVolume): void {
-    this.#clearings.take(() => volume.clear()).catch((error: unknown) => this.#shelf.fail(error));
+    this.#clearings.run(() => volume.clear()).catch((error: unknown) => this.#shelf.fail(error));
   }
 
   async create(version: number, id = randomId(this.options.files)): Promise<Volume> {

@@ -1,7 +1,7 @@
 /** A volume in a store. Invariant: after each batch, the stored head has the summary of the stored rows. */
 import { assert } from '../../../lib/assert.js';
+import { Semaphore } from '../../common/semaphore.js';
 import { damagedCode, engineError } from '../../disk/engine.js';
-import { TaskQueue } from '../../disk/task-queue.js';
 import type { Change, FrozenVolume, KeyRange, Packed, Page, Row, Summary, Volume, VolumeName } from '../volume.js';
 import { addList, dropLists, hasTooManyLists, listedSince } from './change-lists.js';
 import { encodeValue, sizeIn } from './encoding.js';
@@ -58,7 +58,7 @@ export class StoredVolume implements Volume {
   /** The sweep has counted the rows below `cursor`. Writes keep that count true, so it needs no snapshot. */
   #swept = { cursor: '', tally: new Tally() };
   readonly #space: string;
-  readonly #turns = new TaskQueue();
+  readonly #turns = new Semaphore(1);
 
   constructor(
     private readonly shelf: Shelf,
@@ -149,12 +149,12 @@ export class StoredVolume implements Volume {
   }
 
   write(changes: ReadonlyMap<string, Change>, version: number): Promise<void> {
-    return this.#turns.take(() => this.#write(changes, version));
+    return this.#turns.run(() => this.#write(changes, version));
   }
 
   fill(rows: readonly Row[]): Promise<void> {
     const changes = rows.map(([key, value]) => [key, [value, 0]] as const);
-    return this.#turns.take(() => this.#write(changes, this.version));
+    return this.#turns.run(() => this.#write(changes, this.version));
   }
 
   async #write(all: Changes, version: number): Promise<void> {
@@ -164,7 +164,7 @@ export class StoredVolume implements Volume {
       const old = this.#unlessRemoved(this.#head);
       const batch = new RowBatch();
       const build = (): Promise<Summary> => this.#addRows(batch, keys, changes);
-      const summary = await (keys.length > fewRows ? this.shelf.building.take(build) : build());
+      const summary = await (keys.length > fewRows ? this.shelf.building.run(build) : build());
       const lists = hasTooManyLists(old) ? await this.#dropLists(batch) : old.lists;
       const written = keys.map((key, i) => [key, changes[i]![1]] as const).filter(([, each]) => each > lists.since);
       await this.commit(batch, {
@@ -202,7 +202,7 @@ export class StoredVolume implements Volume {
   }
 
   remove(): Promise<void> {
-    const marked = this.#turns.take(async () => {
+    const marked = this.#turns.run(async () => {
       if (!this.#head.isRemoved) await this.commit(new RowBatch(), { isRemoved: true });
     });
     this.onRemove(this);
@@ -211,7 +211,7 @@ export class StoredVolume implements Volume {
 
   /** Deletes all rows of a removed volume, and then its head. */
   clear(): Promise<void> {
-    return this.#turns.take(async () => {
+    return this.#turns.run(async () => {
       assert(this.#head.isRemoved === true, 'only a removed volume is cleared');
       await this.#clear(this.#space);
       await this.#clear(listSpace(this.#head));
@@ -241,7 +241,7 @@ export class StoredVolume implements Volume {
 
   /** Forgets old changes. */
   expire(): Promise<void> {
-    return this.#turns.take(async () => {
+    return this.#turns.run(async () => {
       if (this.#head.isRemoved) return;
       const batch = new RowBatch();
       const lists = await this.#dropLists(batch);
@@ -251,7 +251,7 @@ export class StoredVolume implements Volume {
 
   /** Checks the next page of rows, or the first. After the last one it checks the summary, and gives true. */
   sweep(from: 'start' | 'cursor'): Promise<boolean> {
-    return this.#turns.take(async () => {
+    return this.#turns.run(async () => {
       if (this.#head.isRemoved) return true;
       const start = { cursor: '', tally: new Tally() };
       const { cursor, tally } = from === 'start' ? start : this.#swept;

@@ -203,8 +203,8 @@ secondTier.serial('a prefetch that waits for its turn ends when it is not wanted
   const { domain, host } = kit;
   await domain.leave('c');
   domain.start('d');
-  const { prefetch } = host('d').tablets.fetchRoom.gates;
-  for (let i = 0; i < 2; i++) void prefetch.pass(() => new Promise(() => {}));
+  const { prefetch } = host('d').tablets.fetchRoom.permits;
+  for (let i = 0; i < 2; i++) void prefetch.run(() => new Promise(() => {}));
   await domain.advance(5000);
   const ended = must(host('d').routes.get(group)?.rows?.prefetch(), 'a prefetch');
   await domain.leave('d');
