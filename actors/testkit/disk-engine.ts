@@ -3,6 +3,7 @@
  * end. As in the real engine, a read takes its value from the file and checks nothing.
  */
 import { dirname, join } from 'node:path';
+import { bisect } from '../../lib/sorted-list.js';
 import { crc32 } from '../../transport/encryption/crc32.js';
 import { Semaphore } from '../common/semaphore.js';
 import { damagedCode, engineError, scanBytesMax } from '../disk/engine.js';
@@ -25,14 +26,7 @@ function encode({ keys, values }: Batch): Buffer {
 
 /** The position of the first key that is not below this one. */
 function positionOf(sorted: readonly string[], key: string): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (sorted[middle]! < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return bisect(sorted.length, (at) => sorted[at]! < key);
 }
 
 /** A file of batches, and where its values are. */

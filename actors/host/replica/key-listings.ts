@@ -3,6 +3,7 @@
  *
  * Invariant: a page is the same with any index and with none, since replicas compare their replies.
  */
+import { bisect } from '../../../lib/sorted-list.js';
 
 type Actors = ReadonlyMap<string, unknown>;
 
@@ -34,12 +35,7 @@ export class KeyListings {
     }
     const { sorted, added } = index;
     const isAhead = (key: string): boolean => key >= prefix && (after === null || key > after);
-    let at = 0;
-    for (let end = sorted.length; at < end;) {
-      const middle = (at + end) >> 1;
-      if (isAhead(sorted[middle] as string)) end = middle;
-      else at = middle + 1;
-    }
+    let at = bisect(sorted.length, (place) => !isAhead(sorted[place] as string));
     const found = new Set(added.filter((key) => isAhead(key) && key.startsWith(prefix) && actors.has(key)));
     for (let room = pageCharsMax; room >= 0 && sorted[at]?.startsWith(prefix); at++) {
       const key = sorted[at] as string;

@@ -1,13 +1,13 @@
 /** A volume in a backup: a file with the frames of a log, whose records are pages of rows in their order. It needs no engine. */
 import { ProtocolBug } from '../../../lib/assert.js';
 import { setRecent } from '../../../lib/lists.js';
+import { bisect } from '../../../lib/sorted-list.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
 import { damage, guarded } from '../../disk/failures.js';
 import { bytesAt, withFile } from '../../disk/file-system.js';
 import { frameBytes, recordsOffset } from '../../disk/format.js';
 import { readStart, wholeRecords } from '../../disk/log-reader.js';
 import { systemFiles as files } from '../../disk/system-files.js';
-import { bisect } from '../../store/tablets/sorted-list.js';
 import type { KeyRange, Packed, Page, Row, Summary, Volume, VolumeName } from '../../store/volume.js';
 import { type Entry, type ListedFile, recordsIn, rowFileOf, type VolumeEntry } from './manifest.js';
 import { decodeRows } from './row-pages.js';

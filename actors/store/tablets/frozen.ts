@@ -1,9 +1,9 @@
 /** A tablet as it was at one moment: a copy of its changes over a frozen volume. */
+import { bisect } from '../../../lib/sorted-list.js';
 import type { FrozenTablet, TabletData } from '../tablet-types.js';
 import type { Change, FrozenVolume, KeyRange, Packed, Page, Row, Summary } from '../volume.js';
 import { summaryOf } from '../volumes/summary.js';
 import { type Layers, mergedPage } from './pages.js';
-import { bisect } from './sorted-list.js';
 import { rowSize } from './weights.js';
 
 /** A page ends with the row that takes it beyond this size. */

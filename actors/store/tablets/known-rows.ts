@@ -4,8 +4,8 @@
  * Invariants: all that it knows is true of the tablet now. No absent key lies between two known gaps, so a range never
  * walks over deleted rows.
  */
+import { type Ordering, SortedList } from '../../../lib/sorted-list.js';
 import type { KeyRange, Packed, Row } from '../volume.js';
-import { SortedList } from './sorted-list.js';
 import { rowWeight, weightOf } from './weights.js';
 
 interface Entry {
@@ -17,6 +17,12 @@ interface Entry {
   /** True if it was used since the last sweep. */
   isUsed: boolean;
 }
+
+const byKey: Ordering<Entry, string> = {
+  keyOf: (entry) => entry.key,
+  hasKey: (entry, key) => entry.key === key,
+  isAfter: (entry, key) => entry.key > key,
+};
 
 /** The keys from `low` to `high`, both included. Without `high` there is no end. */
 export interface Span {
@@ -37,7 +43,7 @@ export class KnownRows {
   /** True if nothing is unknown. */
   isWhole = false;
   readonly #entries = new Map<string, Entry>();
-  readonly #sorted = new SortedList<Entry>();
+  readonly #sorted = new SortedList(byKey);
   /** The key at which the next sweep begins. */
   #hand = '';
 

@@ -1,8 +1,11 @@
 /**
  * An ordered table in memory: a sorted list in pages, so that a change moves the rows of one page only.
  *
+ * The pages are a stored form, as plain data. So this is no `SortedList`, which hides its own.
+ *
  * Invariants: no page is empty. The same writes lead to the same pages.
  */
+import { bisect } from '../../../../lib/sorted-list.js';
 import type { SortedPage } from '../records/shard.js';
 import type { OrderedTable, Span } from './rows.js';
 
@@ -11,13 +14,7 @@ const pageMax = 512;
 
 /** The number of keys that come before this one. */
 function placeIn(keys: readonly string[], key: string): number {
-  let low = 0;
-  for (let high = keys.length; low < high;) {
-    const middle = (low + high) >> 1;
-    if ((keys[middle] as string) < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return bisect(keys.length, (at) => (keys[at] as string) < key);
 }
 
 /** A view of plain data. Its owner has the field `items` only while there are rows. */
@@ -87,12 +84,6 @@ export class SortedPages<Value> implements OrderedTable<Value> {
   /** The first page that does not end before this key, or else the last. */
   #pageFor(key: string): number {
     const { items = [] } = this.owner;
-    let low = 0;
-    for (let high = items.length - 1; low < high;) {
-      const middle = (low + high) >> 1;
-      if ((items[middle]?.keys.at(-1) as string) < key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return bisect(items.length - 1, (at) => (items[at]?.keys.at(-1) as string) < key);
   }
 }

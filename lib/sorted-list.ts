@@ -18,32 +18,53 @@ export function bisect(length: number, isBefore: (index: number) => boolean): nu
   return low;
 }
 
+/** How a list sorts its items. A key must never change. */
+export interface Ordering<Item, Key> {
+  keyOf(item: Item): Key;
+  hasKey(item: Item, key: Key): boolean;
+  /** True if the item's key comes later than this one. */
+  isAfter(item: Item, key: Key): boolean;
+}
+
 /** A list with at most one item for each key. */
-export class SortedList<Item extends { readonly key: string }> {
+export class SortedList<Item extends object, Key> {
   readonly #pages: Item[][] = [];
   /** Where the last search has ended, and for which key that holds. So a step to a neighbour needs no search. */
   #page = 0;
   #place = -1;
-  #sought: string | undefined;
+  #sought: Key | undefined;
+
+  constructor(private readonly ordering: Ordering<Item, Key>) {}
+
+  get first(): Item | undefined {
+    return this.#pages[0]?.[0];
+  }
 
   get last(): Item | undefined {
     return this.#pages.at(-1)?.at(-1);
   }
 
   /** The item with this key, or else the one before. */
-  floor(key: string): Item | undefined {
+  floor(key: Key): Item | undefined {
     if (key !== this.#sought) this.#seek(key);
     return this.#place < 0 ? undefined : this.#pages[this.#page]?.[this.#place];
   }
 
-  after(key: string): Item | undefined {
+  /** The item with this key. */
+  get(key: Key): Item | undefined {
+    const floor = this.floor(key);
+    return floor && this.ordering.hasKey(floor, key) ? floor : undefined;
+  }
+
+  /** The first item with a later key. */
+  after(key: Key): Item | undefined {
     this.floor(key);
     return this.#moveTo(this.#page, this.#place + 1) ?? this.#moveTo(this.#page + 1, 0);
   }
 
-  before(key: string): Item | undefined {
-    const floor = this.floor(key);
-    if (floor?.key !== key) return floor;
+  /** The last item with an earlier key. */
+  before(key: Key): Item | undefined {
+    if (!this.get(key)) return this.floor(key);
     if (this.#place > 0) return this.#moveTo(this.#page, this.#place - 1);
     const earlier = this.#pages[this.#page - 1];
     return earlier && this.#moveTo(this.#page - 1, earlier.length - 1);
@@ -51,7 +72,7 @@ export class SortedList<Item extends { readonly key: string }> {
 
   /** Its key must be new. */
   add(item: Item): void {
-    this.floor(item.key);
+    this.floor(this.ordering.keyOf(item));
     this.#sought = undefined;
     const page = this.#pages[this.#page];
     if (!page) return void this.#pages.push([item]);
@@ -60,7 +81,7 @@ export class SortedList<Item extends { readonly key: string }> {
   }
 
   /** An item must have this key. */
-  remove(key: string): void {
+  remove(key: Key): void {
     this.floor(key);
     const page = this.#pages[this.#page] as Item[];
     page.splice(this.#place, 1);
@@ -69,11 +90,12 @@ export class SortedList<Item extends { readonly key: string }> {
     if (page.length === 0) this.#pages.splice(this.#page, 1);
   }
 
-  #seek(key: string): void {
+  #seek(key: Key): void {
+    const { ordering } = this;
     const pages = this.#pages;
-    this.#page = Math.max(0, bisect(pages.length, (at) => ((pages[at] as Item[])[0] as Item).key <= key) - 1);
+    this.#page = Math.max(0, bisect(pages.length, (at) => !ordering.isAfter(pages[at]?.[0] as Item, key)) - 1);
     const page = pages[this.#page] ?? [];
-    this.#place = bisect(page.length, (at) => (page[at] as Item).key <= key) - 1;
+    this.#place = bisect(page.length, (at) => !ordering.isAfter(page[at] as Item, key)) - 1;
     this.#sought = key;
   }
 
@@ -82,7 +104,7 @@ export class SortedList<Item extends { readonly key: string }> {
     if (!item) return undefined;
     this.#page = page;
     this.#place = place;
-    this.#sought = item.key;
+    this.#sought = this.ordering.keyOf(item);
     return item;
   }
 }
