@@ -15,29 +15,37 @@ export class Semaphore {
   }
 
   /**
-   * Runs a job when a permit is free, but never within this call, and settles as the job does. A failed job does not
-   * stop the next, and only who awaits the result learns of the failure.
+   * Runs a job as soon as a permit is free, which may be within this call, and settles as the job does.
    *
    * A job that still waits when the signal aborts never runs, and the result rejects at once.
    */
-  run<T>(job: () => T | Promise<T>, signal?: AbortSignal): Promise<T> {
-    if (signal?.aborted) return Promise.reject(signal.reason as Error);
-    let hasPermit = false;
-    const result = this.#acquire(signal).then(() => {
-      hasPermit = true;
-      return job();
-    });
-    const end = (): void => {
-      if (hasPermit) this.#release();
-    };
-    result.then(end, end);
+  async run<T>(job: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    signal?.throwIfAborted();
+    const turn = this.#acquire(signal);
+    if (turn) await turn;
+    try {
+      return await job();
+    } finally {
+      this.#release();
+    }
+  }
+
+  /**
+   * Like {@link run}, but the job never begins within this call, and who awaits its result goes on before the next job
+   * begins. A failure that nobody awaits is no unhandled rejection.
+   */
+  enqueue<T>(job: () => T | Promise<T>): Promise<T> {
+    const result = (this.#acquire() ?? Promise.resolve()).then(job);
+    const release = (): void => this.#release();
+    result.then(release, release);
     return result;
   }
 
-  #acquire(signal: AbortSignal | undefined): Promise<void> {
+  /** Takes a permit. Gives a promise only if it has to wait for one. */
+  #acquire(signal?: AbortSignal): Promise<void> | undefined {
     if (this.#free > 0) {
       this.#free -= 1;
-      return Promise.resolve();
+      return undefined;
     }
     return new Promise((resolve, reject) => {
       const giveUp = (): void => {

@@ -60,7 +60,7 @@ export class SharedLog implements SyncSharing {
     this.#crowdedSyncs.set(log, syncs);
     // with a key in two files, the older could pass for the newer if that is lost
     if (syncs < crowdedSyncsMin || this.#retired.keys.has(this.#path)) return false;
-    if (!this.#isInUse) void this.#queue.run(() => this.#create()).catch(() => this.#watch(undefined));
+    if (!this.#isInUse) void this.#queue.enqueue(() => this.#create()).catch(() => this.#watch(undefined));
     this.#isInUse = true;
     return this.#writer !== undefined;
   }
@@ -119,13 +119,16 @@ export class SharedLog implements SyncSharing {
   #sweepLater(path: string, millis = sweepMillis.min): void {
     if (!this.#retired.keys.has(path)) return;
     const again = (): void => this.#sweepLater(path, doubled(millis, sweepMillis.max));
-    this.node?.after(millis, () => this.node && void this.#queue.run(() => this.#retired.sweep([path])).then(again));
+    this.node?.after(
+      millis,
+      () => this.node && void this.#queue.enqueue(() => this.#retired.sweep([path])).then(again),
+    );
   }
 
   /** Detaches all logs and retires the file. Never rejects. */
   #checkpoint(): Promise<void> {
     this.#writer = undefined;
-    return this.#queue.run(async () => {
+    return this.#queue.enqueue(async () => {
       if (!this.#isInUse) return;
       await Promise.all([...this.#attached].map((log) => log.detach()));
       for (const writer of this.home.writers) await writer.close();

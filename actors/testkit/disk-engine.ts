@@ -124,7 +124,7 @@ async function openDatabase(files: FileSystem, path: string, mode: OpenMode): Pr
   if (mode === 'write') await Promise.all([current.file.sync(), files.syncDirectory(dirname(path))]);
 
   const snapshot = (): DatabaseReader => {
-    const made = writes.run(() => new BatchFile(current.file, new Map(current.places)));
+    const made = writes.enqueue(() => new BatchFile(current.file, new Map(current.places)));
     return {
       get: async (keys, lengthMax) => (await made).get(keys, lengthMax),
       scan: async (scans, lengthMax) => (await made).scan(scans, lengthMax),
@@ -144,12 +144,12 @@ async function openDatabase(files: FileSystem, path: string, mode: OpenMode): Pr
   return {
     get: (keys, lengthMax) => current.get(keys, lengthMax),
     scan: (scans, lengthMax) => current.scan(scans, lengthMax),
-    write: (batch) => writes.run(() => current.append(batch)),
+    write: (batch) => writes.enqueue(() => current.append(batch)),
     snapshot,
-    compact: () => writes.run(rewrite),
+    compact: () => writes.enqueue(rewrite),
     bytes: async () => current.file.size(),
     verify: async () => void current.confirmed(),
-    close: () => writes.run(() => current.file.close()),
+    close: () => writes.enqueue(() => current.file.close()),
   };
 }
 

@@ -102,14 +102,14 @@ export class LevelDatabase {
   }
 
   write(batches: readonly Batch[]): Promise<void> {
-    return this.#writes.run(async () => {
+    return this.#writes.enqueue(async () => {
       await this.#steps.admit(batches.reduce((sum, batch) => sum + batchBytes(batch), 0));
       await writeChained(this.#level, ++this.#lastBatch, batches);
     });
   }
 
   snapshot(number: number): Promise<void> {
-    return this.#writes.run(() => void this.#snapshots.set(number, this.#level.snapshot()));
+    return this.#writes.enqueue(() => void this.#snapshots.set(number, this.#level.snapshot()));
   }
 
   async release(number: number): Promise<void> {
@@ -129,13 +129,13 @@ export class LevelDatabase {
     const next = starts.length > stepTables ? between(starts[stepTables - 1]!, starts[stepTables]!) : undefined;
     await this.#touch(starts.slice(0, stepTables).filter((key) => key < chainRoot));
     await this.#steps.take(level, cursor, next ?? '\uffff');
-    if (next === undefined) await this.#writes.run(() => this.#reopen());
+    if (next === undefined) await this.#writes.enqueue(() => this.#reopen());
     return next;
   }
 
   /** Writes keys as they are. LevelDB rewrites a table of its last level only for a newer key within it. */
   #touch(keys: string[]): Promise<void> {
-    return this.#writes.run(async () => {
+    return this.#writes.enqueue(async () => {
       const values = (await this.get(0, keys)).map((value) => value ?? null);
       await writeChained(this.#level, ++this.#lastBatch, [{ keys, values }]);
     });
@@ -167,7 +167,7 @@ export class LevelDatabase {
   }
 
   async close(): Promise<void> {
-    await this.#writes.run(() => this.#level?.close()).finally(() => this.removeCopy());
+    await this.#writes.enqueue(() => this.#level?.close()).finally(() => this.removeCopy());
   }
 
   removeCopy(): void {

@@ -99,7 +99,7 @@ class RemoteDatabase implements Database {
 
   #gather(): Gathering {
     const batches: Batch[] = [];
-    const written = this.#writes.run(() => {
+    const written = this.#writes.enqueue(() => {
       if (this.#gathering?.batches === batches) this.#gathering = undefined;
       return this.#ask('write', batches);
     });
@@ -109,7 +109,7 @@ class RemoteDatabase implements Database {
   snapshot(): DatabaseReader {
     this.#gathering = undefined;
     const number = ++this.#lastSnapshot;
-    const made = this.#writes.run(() => this.#ask('snapshot', number));
+    const made = this.#writes.enqueue(() => this.#ask('snapshot', number));
     return {
       get: (keys, lengthMax) => made.then(() => this.#ask('get', number, keys, lengthMax)),
       scan: (scans, lengthMax) => made.then(() => this.#ask('scan', number, scans, lengthMax)),

@@ -91,7 +91,7 @@ class OpenStore implements Store {
   }
 
   #clear(volume: StoredVolume): void {
-    this.#clearings.run(() => volume.clear()).catch((error: unknown) => this.#shelf.fail(error));
+    this.#clearings.enqueue(() => volume.clear()).catch((error: unknown) => this.#shelf.fail(error));
   }
 
   async create(version: number, id = randomId(this.options.files)): Promise<Volume> {

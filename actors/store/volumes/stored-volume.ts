@@ -149,12 +149,12 @@ export class StoredVolume implements Volume {
   }
 
   write(changes: ReadonlyMap<string, Change>, version: number): Promise<void> {
-    return this.#turns.run(() => this.#write(changes, version));
+    return this.#turns.enqueue(() => this.#write(changes, version));
   }
 
   fill(rows: readonly Row[]): Promise<void> {
     const changes = rows.map(([key, value]) => [key, [value, 0]] as const);
-    return this.#turns.run(() => this.#write(changes, this.version));
+    return this.#turns.enqueue(() => this.#write(changes, this.version));
   }
 
   async #write(all: Changes, version: number): Promise<void> {
@@ -164,7 +164,7 @@ export class StoredVolume implements Volume {
       const old = this.#unlessRemoved(this.#head);
       const batch = new RowBatch();
       const build = (): Promise<Summary> => this.#addRows(batch, keys, changes);
-      const summary = await (keys.length > fewRows ? this.shelf.building.run(build) : build());
+      const summary = await (keys.length > fewRows ? this.shelf.building.enqueue(build) : build());
       const lists = hasTooManyLists(old) ? await this.#dropLists(batch) : old.lists;
       const written = keys.map((key, i) => [key, changes[i]![1]] as const).filter(([, each]) => each > lists.since);
       await this.commit(batch, {
@@ -202,7 +202,7 @@ export class StoredVolume implements Volume {
   }
 
   remove(): Promise<void> {
-    const marked = this.#turns.run(async () => {
+    const marked = this.#turns.enqueue(async () => {
       if (!this.#head.isRemoved) await this.commit(new RowBatch(), { isRemoved: true });
     });
     this.onRemove(this);
@@ -211,7 +211,7 @@ export class StoredVolume implements Volume {
 
   /** Deletes all rows of a removed volume, and then its head. */
   clear(): Promise<void> {
-    return this.#turns.run(async () => {
+    return this.#turns.enqueue(async () => {
       assert(this.#head.isRemoved === true, 'only a removed volume is cleared');
       await this.#clear(this.#space);
       await this.#clear(listSpace(this.#head));
@@ -241,7 +241,7 @@ export class StoredVolume implements Volume {
 
   /** Forgets old changes. */
   expire(): Promise<void> {
-    return this.#turns.run(async () => {
+    return this.#turns.enqueue(async () => {
       if (this.#head.isRemoved) return;
       const batch = new RowBatch();
       const lists = await this.#dropLists(batch);
@@ -251,7 +251,7 @@ export class StoredVolume implements Volume {
 
   /** Checks the next page of rows, or the first. After the last one it checks the summary, and gives true. */
   sweep(from: 'start' | 'cursor'): Promise<boolean> {
-    return this.#turns.run(async () => {
+    return this.#turns.enqueue(async () => {
       if (this.#head.isRemoved) return true;
       const start = { cursor: '', tally: new Tally() };
       const { cursor, tally } = from === 'start' ? start : this.#swept;

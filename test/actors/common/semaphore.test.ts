@@ -27,11 +27,11 @@ test('so many jobs run at a time, and the others begin in their order', async (t
   t.is(await begun(), 'abcd');
 });
 
-test('a job never begins within the call, and its caller goes on before the next job', async (t) => {
+test('an enqueued job never begins within the call, and its caller goes on before the next job', async (t) => {
   const semaphore = new Semaphore(1);
   const events: string[] = [];
-  const first = semaphore.run(() => events.push('first')).then(() => events.push('caller'));
-  const second = semaphore.run(() => events.push('second'));
+  const first = semaphore.enqueue(() => events.push('first')).then(() => events.push('caller'));
+  const second = semaphore.enqueue(() => events.push('second'));
   t.deepEqual(events, []);
   await Promise.all([first, second]);
   t.deepEqual(events, ['first', 'caller', 'second']);
@@ -40,8 +40,9 @@ test('a job never begins within the call, and its caller goes on before the next
 test('a job that fails gives its permit back', async (t) => {
   const semaphore = new Semaphore(1);
   const failed = semaphore.run(() => Promise.reject(new Error('no luck')));
-  t.is(await semaphore.run(() => 'next'), 'next');
   await t.throwsAsync(failed, { message: 'no luck' });
+  void semaphore.enqueue(() => Promise.reject(new Error('nobody awaits this')));
+  t.is(await semaphore.enqueue(() => 'next'), 'next');
 });
 
 test('an aborted job never runs, and neither takes nor frees a permit', async (t) => {
