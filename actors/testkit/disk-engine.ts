@@ -3,11 +3,12 @@
  * end. As in the real engine, a read takes its value from the file and checks nothing.
  */
 import { dirname, join } from 'node:path';
+import { bisect } from '../../lib/sorted-list.js';
 import { crc32 } from '../../transport/encryption/crc32.js';
+import { Semaphore } from '../common/semaphore.js';
 import { damagedCode, engineError, scanBytesMax } from '../disk/engine.js';
 import type { Batch, Database, DatabaseReader, Engine, OpenMode, Scan, Scanned } from '../disk/engine.js';
 import { bytesAt, type FileSystem, type OpenFile } from '../disk/file-system.js';
-import { TaskQueue } from '../disk/task-queue.js';
 
 const headBytes = 512;
 /** An entry begins with the lengths of its key and its value. A deletion has the length -1. */
@@ -25,14 +26,7 @@ function encode({ keys, values }: Batch): Buffer {
 
 /** The position of the first key that is not below this one. */
 function positionOf(sorted: readonly string[], key: string): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (sorted[middle]! < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return bisect(sorted.length, (at) => sorted[at]! < key);
 }
 
 /** A file of batches, and where its values are. */
@@ -122,7 +116,7 @@ function checksumOf(bytes: Buffer, start: number): number {
 
 async function openDatabase(files: FileSystem, path: string, mode: OpenMode): Promise<Database> {
   if (mode !== 'create' && !files.exists(path)) throw engineError(damagedCode, 'its file is missing');
-  const writes = new TaskQueue();
+  const writes = new Semaphore(1);
   let current = new BatchFile(files.open(path, mode));
   if (mode === 'create') await current.append({ keys: [], values: [] });
   else current.index(current.confirmed());
@@ -130,7 +124,7 @@ async function openDatabase(files: FileSystem, path: string, mode: OpenMode): Pr
   if (mode === 'write') await Promise.all([current.file.sync(), files.syncDirectory(dirname(path))]);
 
   const snapshot = (): DatabaseReader => {
-    const made = writes.take(() => new BatchFile(current.file, new Map(current.places)));
+    const made = writes.enqueue(() => new BatchFile(current.file, new Map(current.places)));
     return {
       get: async (keys, lengthMax) => (await made).get(keys, lengthMax),
       scan: async (scans, lengthMax) => (await made).scan(scans, lengthMax),
@@ -150,12 +144,12 @@ async function openDatabase(files: FileSystem, path: string, mode: OpenMode): Pr
   return {
     get: (keys, lengthMax) => current.get(keys, lengthMax),
     scan: (scans, lengthMax) => current.scan(scans, lengthMax),
-    write: (batch) => writes.take(() => current.append(batch)),
+    write: (batch) => writes.enqueue(() => current.append(batch)),
     snapshot,
-    compact: () => writes.take(rewrite),
+    compact: () => writes.enqueue(rewrite),
     bytes: async () => current.file.size(),
     verify: async () => void current.confirmed(),
-    close: () => writes.take(() => current.file.close()),
+    close: () => writes.enqueue(() => current.file.close()),
   };
 }
 
