@@ -21,11 +21,15 @@ export class Retired {
   constructor(
     private readonly home: Home,
     private readonly reader: SharedReader,
+    private readonly warn: (text: string) => void,
   ) {}
 
   /** Removes the files that no log needs. One that fails stays for a later try. Never rejects. */
   async sweep(paths = [...this.keys.keys()]): Promise<void> {
-    for (const path of paths) if (this.keys.has(path)) await this.#removeIfUnused(path).catch(() => undefined);
+    for (const path of paths) {
+      const report = (error: unknown): void => this.warn(`this node cannot remove '${path}' yet: ${String(error)}`);
+      if (this.keys.has(path)) await this.#removeIfUnused(path).catch(report);
+    }
   }
 
   /** Redoes the logs in this folder that may need a shared log. None may have a writer. */

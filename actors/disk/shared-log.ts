@@ -24,6 +24,8 @@ const sweepMillis = { min: 1000, max: 600_000, memory: 10_000 };
 /** What the shared log needs of its node. */
 export interface SharingNode {
   after(millis: number, run: () => void): void;
+  /** Hears of a failure that loses nothing, and is tried again. */
+  warn(text: string): void;
 }
 
 /** Makes, fills and removes the shared log. */
@@ -50,7 +52,7 @@ export class SharedLog implements SyncSharing {
   ) {
     this.#path = join(home.path, sharedName);
     this.#reader = new SharedReader(home.files, domain, (forget) => this.node?.after(sweepMillis.memory, forget));
-    this.#retired = new Retired({ ...home, shared: this }, this.#reader);
+    this.#retired = new Retired({ ...home, shared: this }, this.#reader, (text) => this.node?.warn(text));
   }
 
   admits(log: LogWriter): boolean {
@@ -59,7 +61,7 @@ export class SharedLog implements SyncSharing {
     this.#crowdedSyncs.set(log, syncs);
     // with a key in two files, the older could pass for the newer if that is lost
     if (syncs < crowdedSyncsMin || this.#retired.keys.has(this.#path)) return false;
-    if (!this.#isInUse) void this.#queue.take(() => this.#create()).catch(() => this.#watch(undefined));
+    if (!this.#isInUse) void this.#queue.take(() => this.#create()).catch((error) => this.#failToCreate(error));
     this.#isInUse = true;
     return this.#writer !== undefined;
   }
@@ -70,6 +72,11 @@ export class SharedLog implements SyncSharing {
     await writer.publish(this.#path);
     [this.#writer, this.#bytes] = [writer, 0];
     this.#watch(writer);
+  }
+
+  #failToCreate(error: unknown): void {
+    this.node?.warn(`this node cannot make '${this.#path}', so each log syncs its own file: ${String(error)}`);
+    this.#watch(undefined);
   }
 
   /** Begins a checkpoint once the file is idle. Without a writer, that clears up after a failure. */

@@ -24,6 +24,7 @@ export async function openDisk(host: Host, directory: string): Promise<void> {
   const watch = watchDisk(host);
   const node = {
     after: (millis: number, run: () => void) => void host.runtime.after(millis, run, 'background'),
+    warn: (text: string) => host.notes.note('warn', 'shared log', text),
   };
   await refuseWithoutEngine(host, directory);
   const folder = await openFolder(watch.files, { directory, domain, name, node });

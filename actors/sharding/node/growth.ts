@@ -127,7 +127,11 @@ export class Growth {
     this.#streaks.delete(head);
     log.info(`'${head.group}' splits, since ${why}`);
     void splitGroup(this.sharding, head.number)
-      .catch((error: unknown) => log.debug(`the split of '${head.group}' has not ended here: ${String(error)}`))
+      .catch((error: unknown) => {
+        const text = `the split of '${head.group}' has not ended here: ${String(error)}`;
+        if (this.sharding.end) log.debug(text);
+        else this.sharding.host.notes.note('warn', `split ${this.sharding.settings.name}`, text, { group: head.group });
+      })
       .then(() => this.#splitting.delete(head));
   }
 }

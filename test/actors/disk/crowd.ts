@@ -19,6 +19,7 @@ export class Crowd {
   /** For the nodes that start from now on. */
   mayShare = true;
   readonly logs: { readonly group: string; records: string[]; confirmed: number }[];
+  readonly warnings: string[] = [];
   #timers: (() => void)[] = [];
   #incarnation = 0;
   #made = 0;
@@ -30,7 +31,10 @@ export class Crowd {
   /** Starts a node, which goes on with all logs. */
   async start(files: FileSystem, name: string, directory = 'data'): Promise<void> {
     const timers: (() => void)[] = (this.#timers = []);
-    const node = { after: (_: number, run: () => void) => void timers.push(run) };
+    const node = {
+      after: (_: number, run: () => void) => void timers.push(run),
+      warn: (text: string) => void this.warnings.push(text),
+    };
     this.#incarnation += 1;
     this.folder = await openFolder(files, { directory, domain: 'shop', name, ...(this.mayShare && { node }) });
     for (const i of this.logs.keys()) await this.resume(i);

@@ -144,6 +144,22 @@ test('a log that cannot be read fails no other, and keeps its shared log', async
   await t.notThrowsAsync(crowd.start(processOn(disk), 'c'));
 });
 
+test('the node hears of a shared log that it cannot remove, or make', async (t) => {
+  const { crowd, files } = await busy();
+  const refuse = (): never => {
+    throw Object.assign(new Error('EACCES'), { code: 'EACCES' });
+  };
+  files.remove = refuse;
+  await crowd.rest();
+  t.regex(crowd.warnings.join(), /cannot remove .*shared\.wal.*may not read and write/);
+  const [other, otherFiles] = [new Crowd(), processOn(newDisk(1))];
+  await other.start(otherFiles, 'a');
+  const openFile = otherFiles.open.bind(otherFiles);
+  otherFiles.open = (path, mode) => (path.includes('shared') ? refuse() : openFile(path, mode));
+  await other.share();
+  t.regex(other.warnings.join(), /cannot make .*shared\.wal.*may not read and write/);
+});
+
 test('a checkpoint that hangs keeps no other group from starting', async (t) => {
   const { disk, crowd } = await busy();
   disk.hold(({ kind, path }) => kind === 'sync' && path.includes('g0'));

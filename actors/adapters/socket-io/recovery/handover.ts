@@ -60,6 +60,7 @@ export class Handover {
   #keeper: string | undefined;
   #isBackingUp = false;
   #isClosing = false;
+  #isFailing = false;
 
   /** `drop` ends the connection of a client that has come back before this server has noticed its loss. */
   constructor(
@@ -170,7 +171,7 @@ export class Handover {
           else this.archive.keepCopies(owner, items as SessionBackup[], { journal, position, seen }, at);
         }
       })
-      .catch(() => undefined)
+      .catch((error: unknown) => this.#warn(error))
       .then(() => {
         this.#fetches.delete(fetch);
         answering.give(true);
@@ -223,13 +224,21 @@ export class Handover {
     await sleep(0, undefined, { ref: false });
     while (this.#uncopied.size > 0 && !this.#isClosing) {
       const hadKeeper = this.#keeper !== undefined;
-      this.#keeper = await this.#backUpAt(this.#keeper).catch(() => undefined);
+      this.#keeper = await this.#backUpAt(this.#keeper).catch((error: unknown) => this.#warn(error));
+      if (this.#keeper !== undefined) this.#isFailing = false;
       if (this.#keeper === undefined && hadKeeper) continue;
       // nobody takes copies: these sessions end if this process dies
       if (this.#keeper === undefined) this.#uncopied.clear();
       await sleep(backupMillis, undefined, { ref: false });
     }
     this.#isBackingUp = false;
+  }
+
+  /** Prints the first failure of a series, which the next backup ends. */
+  #warn(error: unknown): undefined {
+    if (!this.#isFailing && !this.#isClosing)
+      process.emitWarning(`Socket.IO has failed to copy sessions between servers: ${String(error)}`);
+    this.#isFailing = true;
   }
 
   /** Makes one backup, at this server or at any. Resolves with the server that has taken it. */
