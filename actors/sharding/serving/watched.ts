@@ -6,8 +6,10 @@ import { hash } from 'node:crypto';
 import { entryOf } from '../../../lib/lists.js';
 import { messageOf } from '../../../transport/errors.js';
 import { encodeValue } from '../../codec/values.js';
-import { MessageTooLarge } from '../../types/errors.js';
+import { stackOf, summaryOf, thrownOf } from '../../common/thrown.js';
+import { GroupWedged, MessageTooLarge, NotAMember } from '../../types/errors.js';
 import type { Connection } from '../layer.js';
+import { labelOf } from '../node/sharding.js';
 import { type Part, partAt, type ShardState } from '../shard/state.js';
 import { mayLag, statesIn, storeOf } from '../shard/store.js';
 import { Service } from './servers.js';
@@ -130,7 +132,20 @@ export class Watched extends Service {
   #wake(subscriber: Subscriber): void {
     if (subscriber.isBusy || subscriber.changed.size === 0) return;
     subscriber.isBusy = true;
-    this.member.host.loop.beforeSend(() => void this.#update(subscriber).catch(() => this.check(false)));
+    this.member.host.loop.beforeSend(() => void this.#update(subscriber).catch((error) => this.#fail(error)));
+  }
+
+  /** The subscribers connect again. A member that is cut off or has ended says so itself. */
+  #fail(error: unknown): void {
+    if (this.check() && !(error instanceof GroupWedged || error instanceof NotAMember))
+      this.#log('watch', `an update for the watchers of '${this.member.group}' has failed, and begins again`, error);
+    this.check(false);
+  }
+
+  #log(kind: string, what: string, error: unknown): void {
+    const { host, group } = this.member;
+    const text = `${what}: ${stackOf(thrownOf(error))}`;
+    host.notes.note('error', `${kind} ${this.sharding.settings.name}`, text, { group });
   }
 
   async #update(subscriber: Subscriber): Promise<void> {
@@ -175,14 +190,28 @@ export class Watched extends Service {
     if (!part) return [];
     const { shared } = part;
     const reads = viewed.map(async ({ key, view, sent }): Promise<ToWatcher[]> => {
-      const value: unknown = shared && (await this.sharding.settings.layer?.viewOf?.(shared, key, view));
-      const bytes = value === undefined ? noView : this.#encoded(value, key + view);
+      const bytes = await this.#encodedView(shared, key, view);
       const digest = hash('sha256', bytes, 'base64');
       if (digest === sent.digest) return [];
       sent.digest = digest;
       return [[key, bytes, view]];
     });
     return (await Promise.all(reads)).flat();
+  }
+
+  /** A view that fails gives a text, which ends only the subscriptions to that view. */
+  async #encodedView(shared: Part['shared'], key: string, view: string): Promise<Uint8Array | string> {
+    const { name, layer } = this.sharding.settings;
+    try {
+      const value: unknown = shared && (await layer?.viewOf?.(shared, key, view));
+      return value === undefined ? noView : this.#encoded(value, key + view);
+    } catch (error) {
+      // another holder may have better luck than one that has lost its state meanwhile
+      if (!this.check()) throw error;
+      const what = `a view of '${labelOf(this.sharding, key)}' in '${name}' has failed`;
+      this.#log('view', `${what}, and its watchers get an error`, error);
+      return `${what}: ${summaryOf(error)}`;
+    }
   }
 
   #encoded(state: unknown, key: string): Uint8Array | string {
