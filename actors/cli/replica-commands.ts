@@ -37,8 +37,12 @@ export async function listFailed(context: CommandContext, name: string): Promise
   let count = 0;
   for await (const row of failedIn(context, name)) {
     const message = decodeShown(row.message);
-    const head = `${row.id}  ${row.group}, ${new Date(row.time).toJSON()}${row.wasAsked ? ', asked' : ''}: ${row.why}`;
-    await context.say([head, `  ${cutTo(jsonOf(message).slice(0, 2 * charsMax + 1), charsMax)}`], { ...row, message });
+    const [why = '', ...more] = row.why.split('\n');
+    // indented, no line of an error passes for a message or its head
+    const where = more.map((line) => `    ${line.trimStart()}`);
+    const head = `${row.id}  ${row.group}, ${new Date(row.time).toJSON()}${row.wasAsked ? ', asked' : ''}: ${why}`;
+    const shown = `  ${cutTo(jsonOf(message).slice(0, 2 * charsMax + 1), charsMax)}`;
+    await context.say([head, shown, ...where], { ...row, message });
     count += 1;
   }
   if (!context.flags.json) await print(`'${printable(name)}' has ${counted(count, 'failed message')}.\n`);

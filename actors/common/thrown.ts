@@ -133,6 +133,17 @@ export function stackOf(thrown: Thrown): string {
   return [typeof code === 'string' && !own.includes(code) ? `[${code}] ${own}` : own, ...causes].join('\n');
 }
 
+/** What {@link stackOf} has after the message: the frames and the causes. It begins with a line feed, or is empty. */
+export function framesOf(thrown: Thrown): string {
+  const stack = stackOf(thrown);
+  return stack.slice(withoutFrames(stack).length);
+}
+
+/** The part of a text before its stack. */
+export function withoutFrames(text: string): string {
+  return text.split(/\n(?: {4}at |Caused by: )/, 1)[0] ?? '';
+}
+
 /** What {@link revive} has made of `ErrorData.errors`. */
 const innerErrors = new WeakMap<Error, unknown>();
 

@@ -2,6 +2,7 @@
 import type { Config } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
 import { groupAtOrBelow, isAddress, ownerOfGroup, shardAt, type ShardName } from '../../lib/shard-names.js';
+import type { ShownRetry } from '../common/failing.js';
 import type { RowTransfers } from '../store/row-transfers.js';
 import type { Explanation } from '../types/domain.js';
 import type { ReadContext, ReadOptions } from '../types/reading.js';
@@ -31,6 +32,8 @@ export interface Failure {
 /** The messages that a layer keeps in this node's replica of a shard. */
 export interface LayerBacklog {
   pending(): Pick<Explanation, 'timers' | 'inbox' | 'failed'>;
+  /** Some messages that keep failing, and will run again. */
+  retries(): ShownRetry[];
   failedCount(): number;
   /** All but the first `offset`. */
   failed(offset: number): AsyncIterable<Failure>;

@@ -1,12 +1,14 @@
 /** What operators and the test kit see of objects. */
 import type { Codec } from '../api/index.js';
-import { type Packed, unpack } from '../common/packing.js';
+import { retriesIn, type RetryMonitor, type ShownRetry } from '../common/failing.js';
+import { type Packed, sizeOf, unpack } from '../common/packing.js';
 import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
 import type { ShardClient } from './client/shard-client.js';
 import type { Shard } from './executor/execution.js';
 import { differencesIn } from './indexes/in-force.js';
 import type { IndexRuntime } from './indexes/runtime.js';
 import { must } from './model/assert.js';
+import { cut, kindOfLetter, titleOfMethod } from './model/describing.js';
 import { objectPage, type ShardData } from './replica/export-pages.js';
 import { dueAt, isPaused, sendsOf, timersOf } from './replica/paused-letters.js';
 import type { Control, Letter, Shared, Slot } from './replica/records/shard.js';
@@ -14,11 +16,15 @@ import { isBlank } from './replica/rows/blank.js';
 import { MemoryRows } from './replica/rows/memory.js';
 import type { Rows } from './replica/rows/rows.js';
 import { storedRowsIn } from './replica/views.js';
+import { methodOf } from './run/outcome.js';
 import type { Run } from './run/run.js';
 import type { TransactionReport } from './transactions/report.js';
 
+/** `explain` and the inspector show so many characters of an error. */
+const errorCharsMax = 160;
+
 /** The monitor of one process. It runs no user's code, so it also serves for logs on disk. */
-export class Monitor implements LayerMonitor<Packed | undefined, object> {
+export class Monitor implements LayerMonitor<Packed | undefined, object>, RetryMonitor {
   readonly #terms = new Map<number, Shard>();
 
   constructor(
@@ -95,7 +101,19 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   }
 
   waiting(shared: object): readonly string[] {
-    return this.runtime?.report.waiting(shared) ?? [];
+    const retries = this[retriesIn](shared).map(({ kind, title, why }) => `${kind} of ${title} ${why}`);
+    return [...(this.runtime?.report.waiting(shared) ?? []), ...retries];
+  }
+
+  [retriesIn](shared: object): (ShownRetry & { readonly kind: string })[] {
+    const type = this.runtime?.type;
+    if (!type || isBlank(shared)) return [];
+    return Array.from(this.#rowsOf(shared).derived.retries?.values() ?? [], ({ box, key, slot, letter, why }) => ({
+      kind: kindOfLetter(box === 'timers', typeof slot === 'string' ? slot : undefined),
+      title: titleOfMethod(type, key, methodOf(this.codec, letter.call)),
+      bytes: sizeOf(letter.call),
+      why: `has failed ${letter.failures} times, and runs again: ${cut(why, errorCharsMax).replaceAll(/\s+/g, ' ')}`,
+    }));
   }
 
   transactions(): ReturnType<NonNullable<LayerMonitor['transactions']>> {

@@ -5,12 +5,14 @@ import { type Environment, environment, type Previous } from '../api/index.js';
 import { tabletsOf } from '../api/tablets.js';
 import { onlyAfterSwitch } from '../common/after-switch.js';
 import { checkFunction, checkName, checkOptions, invalid } from '../common/checks.js';
+import { type CallTitle, titleOfCall } from '../common/failing.js';
 import { spawnSharded } from '../sharding/index.js';
 import type { ShardClient } from './client/shard-client.js';
 import { indexOf } from './indexes/handle.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
 import type { RowOf, RowRange } from './model/collection-types.js';
 import { type Code, limitsIn, ObjectType } from './model/definition.js';
+import { forUser, titleOfMethod } from './model/describing.js';
 import { directoryOf } from './model/directory.js';
 import type { Listener, Listening } from './model/event-types.js';
 import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, SpawnedObjects } from './model/types.js';
@@ -96,6 +98,8 @@ export function spawnObjects<
   if (known.get(storedAs) !== layer) {
     known.set(storedAs, layer);
     Object.defineProperty(layer.actors, 'index', { value: (index: string) => indexOf(layer, index) });
+    const title: CallTitle = (key, method = '', user) => titleOfMethod(layer.type, key, method) + forUser(user);
+    Object.defineProperty(layer.actors, titleOfCall, { value: title });
     layer.port.whenEnded(offerImport(layer));
     layer.port.whenEnded(env.onLeave(() => layer.finished()));
     layer.port.whenEnded(() => known.get(storedAs) === layer && known.delete(storedAs));

@@ -5,6 +5,9 @@
  */
 import type { Change, KeyRange, Packed, Page, Row, Summary, Volume, VolumeName } from './volume.js';
 
+/** What a tablet throws if an invariant is broken, as by a read outside `load`. */
+export { ProtocolBug } from '../../lib/assert.js';
+
 /** What a replica's state and its snapshots hold of a tablet. Replicas agree only on `version`. */
 export interface TabletData {
   /** The number of all writes. */

@@ -97,7 +97,8 @@ function* reportsFor(
 ): Iterable<[string, StateReport]> {
   const shards: LocalMember[] = [];
   for (const [group, member] of host.members) {
-    if (member.behavior.summary === undefined && !member.membership.systemState) continue;
+    const hasBacklog = host.routes.get(group)?.backlog() !== undefined;
+    if (member.behavior.summary === undefined && !member.membership.systemState && !hasBacklog) continue;
     const rank = member.membership.view?.rank ?? Infinity;
     if (host.routes.has(group)) {
       if (rank === 0) shards.push(member);

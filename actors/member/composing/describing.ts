@@ -25,15 +25,17 @@ export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'se
   };
 }
 
-/** The same for observers. Undefined if the group has never had a timer or a send. */
+/** The same for observers. Undefined if the group has never had a timer or a send, and its layer keeps none. */
 export function reportOf(member: LocalMember): PendingReport | undefined {
   const { systemState, view } = member.membership;
-  if (!systemState) return undefined;
+  const backlog = member.host.routes.get(member.group)?.backlog();
+  if (!systemState && !backlog) return undefined;
   const { timers, inbox, failed, sends: unconfirmed = [] } = pendingOf(member);
-  const sends = [...(inbox ? [{ target: '(inbox)', ...inbox }] : []), ...unconfirmed];
+  const retries = (backlog?.retries() ?? []).map(({ title, bytes, why }) => ({ target: title, count: 1, bytes, why }));
+  const sends = [...(inbox ? [{ target: '(inbox)', ...inbox }] : []), ...unconfirmed, ...retries];
   const why = 'see nact-groups failed list';
   if (failed?.count) sends.unshift({ target: '(failed)', count: failed.count, bytes: failed.bytes, why });
-  if (systemState.held) sends.unshift(heldIn(systemState.held));
+  if (systemState?.held) sends.unshift(heldIn(systemState.held));
   return {
     ...(timers && { timers: { count: timers.count, bytes: timers.bytes, nextIn: timers.nextIn } }),
     sends: sends.slice(0, targetsMax),

@@ -5,6 +5,7 @@ import type { Thrown } from '../../common/thrown.js';
 import { upgradeErrors, withoutWaiting } from '../../common/upgrade-errors.js';
 import { type Answer, dataIn, errorAnswer, errorIn, isError, isTransient } from '../model/answer.js';
 import { assert } from '../model/assert.js';
+import { forUser, framesIn, whereFailed } from '../model/describing.js';
 import { CallFailed, failedAfter, listed } from '../model/errors.js';
 import { causeOf, type Origin } from '../model/origin.js';
 import {
@@ -154,11 +155,12 @@ function keepAsFailed({ journal, run }: JournaledCalls, failure: Failure): Effec
   const { id } = journal.origin;
   const why = whyFailed(errorIn(env.codec, failure.answer), journal.tookEffect);
   const remedy = `see nact-groups failed list ${type.name}, and retry with --afresh if it has undone its work`;
-  const what = `${run.title} has failed, and its caller has gone; ${journal.hasOutlived ? unlisted : remedy}`;
-  env.error(`failed ${type.name}`, `${what}: ${why}`);
+  const title = run.title + forUser(run.origin.user);
+  const what = `${title} has failed, and its caller has gone; ${journal.hasOutlived ? unlisted : remedy}`;
+  env.error(`failed ${type.name}`, `${what}: ${why}${framesIn(env.codec, failure.answer)}`);
   return [
     { kind: 'journal-fail', id, failure },
-    { kind: 'journal-orphan', id, why },
+    { kind: 'journal-orphan', id, why: why + whereFailed(env.codec, title, failure.answer) },
   ];
 }
 
@@ -171,7 +173,7 @@ function reportMixedRuns({ journal, run, gate }: JournaledCalls, entries: readon
   const done = used.length > 0 ? `used ${titlesOf(used)}` : 'returned';
   journal.coordinator.runtime.notices.warn(
     `mixed ${run.method}`,
-    `the retry of ${run.title} has mixed two runs: it has ${done}, but has not repeated ` +
+    `the retry of ${run.title}${forUser(run.origin.user)} has mixed two runs: it has ${done}, but has not repeated ` +
       `${titlesOf([...gate.leftovers])}, whose effect stays. If the method undoes its work, throw ctx.afresh(error); ` +
       "retries: 'strict' stops such a retry",
   );

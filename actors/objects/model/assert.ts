@@ -1,8 +1,14 @@
 /** Assertions. A failed one is a bug in this library, never bad input or a fault of a method. */
+import { ProtocolBug } from '../../store/tablet-types.js';
 
 /** What a failed assertion throws. */
 export class BrokenInvariant extends Error {
   override readonly name = 'BrokenInvariant';
+}
+
+/** True for a failed assertion of objects, or of the store or the protocol below them. No method may get to catch one. */
+export function isBrokenInvariant(error: unknown): error is Error {
+  return error instanceof BrokenInvariant || error instanceof ProtocolBug;
 }
 
 /** Throws unless the condition holds. */

@@ -4,6 +4,7 @@ import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, inva
 import type { Inferred } from '../../common/inferring.js';
 import { checkFormerly, MethodNames } from '../../common/method-names.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
+import { framesOf, thrownOf } from '../../common/thrown.js';
 import { checkCollections } from './collection.js';
 import { checkDefaults, withDefaults } from './defaults.js';
 import { checkErrors, ErrorCodec } from './error-codec.js';
@@ -163,7 +164,7 @@ export class ObjectType {
   /** What the other holders learn of those. */
   offer = offerOf(this.indexFunctions);
   names = new MethodNames();
-  /** Is told of each state or row that this process fails to upgrade. */
+  /** Is told of each state or row that this process fails to upgrade. `why` ends with the stack of `upgrade`. */
   onFailedUpgrade: ((key: string, why: string) => void) | undefined;
   limits = limitsIn({});
   shards = 1;
@@ -256,7 +257,7 @@ export class ObjectType {
   upgraded(key: string, code: Code, upgrade: Omit<Upgrade, 'to'>): Packed {
     const result = tryUpgrade({ ...upgrade, to: code.version ?? 0 }, (value) => this.stored(code, value, upgrade.what));
     if (!isFailedUpgrade(result)) return result;
-    this.onFailedUpgrade?.(key, result.message);
+    this.onFailedUpgrade?.(key, result.message + ('cause' in result ? framesOf(thrownOf(result.cause)) : ''));
     throw result;
   }
 }

@@ -1,9 +1,9 @@
 /** Checks the indexes of a definition, and runs their functions. */
 import { types } from 'node:util';
-import { InvalidOption } from '../../api/index.js';
+import { type Environment, InvalidOption } from '../../api/index.js';
 import { checkCount, checkOptions, invalid } from '../../common/checks.js';
 import type { Packed } from '../../common/packing.js';
-import { summaryOf } from '../../common/thrown.js';
+import { framesOf, summaryOf, thrownOf } from '../../common/thrown.js';
 import { defaultsNamedIn } from './defaults.js';
 import type { IndexDefinition, IndexFunction } from './index-types.js';
 import { failedTag, positionsIn, separator } from './listing.js';
@@ -20,6 +20,8 @@ type Code = ObjectDefinition<unknown, object, unknown>;
 
 /** What a schema needs of its `Kind`. */
 interface StateReader {
+  readonly name: string;
+  readonly env: Pick<Environment, 'warn'>;
   title(key: string): string;
   stateIn(stored: Packed | undefined, key: string, code: Code): unknown;
 }
@@ -127,6 +129,8 @@ export class IndexFunctions {
         state ??= this.kind.stateIn(data, key, this.code);
         return this.positionOf(index, key, state);
       } catch (error) {
+        // a failed upgrade has a warning of its own
+        if (!isFailedUpgrade(error)) this.#warn(error);
         if (present === undefined || !isFailedUpgrade(error)) return failedTag + index.start;
         return positionsIn(present).find((each) => this.unique.includes(index) && each.startsWith(index.start));
       }
@@ -153,6 +157,12 @@ export class IndexFunctions {
       const remedy = 'let its function return a whole key, or only undefined to leave the object out';
       throw Object.assign(new InvalidOption(`${what} (${summaryOf(cause)}): ${remedy}`), { cause });
     }
+  }
+
+  #warn(error: unknown): void {
+    const { env, name } = this.kind;
+    const thrown = error instanceof InvalidOption ? error.cause : error;
+    env.warn(`index function ${name}`, summaryOf(error) + framesOf(thrownOf(thrown)));
   }
 
   #listing(positionOf: (index: IndexCode) => string | undefined): string {

@@ -1,4 +1,5 @@
 /** Warnings that go to the log, and that `explain` then repeats for a while. */
+import { withoutFrames } from '../../common/thrown.js';
 import type { ObjectType } from './definition.js';
 
 /** `explain` shows so many, each for so many milliseconds. */
@@ -13,12 +14,12 @@ export class Notices {
 
   constructor(private readonly type: ObjectType) {}
 
-  /** Replaces an earlier warning on the same topic. */
+  /** Replaces an earlier warning on the same topic. Only the log gets a stack at the end of the text. */
   warn(topic: string, text: string): void {
     const { env, name } = this.type;
     env.warn(`${topic} ${name}`, text);
     this.#recent.delete(topic);
-    this.#recent.set(topic, { text, until: env.now() + shown.millis });
+    this.#recent.set(topic, { text: withoutFrames(text), until: env.now() + shown.millis });
     for (const oldest of [...this.#recent.keys()].slice(0, -shown.most)) this.#recent.delete(oldest);
   }
 

@@ -7,6 +7,7 @@ import type { KeyedContext } from '../../sharding/index.js';
 import { deleteJournal } from './journals.js';
 import type { BoxName, EffectOf, FailedLetter, Letter, LetterEffect, Slot } from './records/shard.js';
 import { isDead, moveBackReference } from './rows/back-references.js';
+import { noteRetry } from './rows/derived.js';
 import type { Rows } from './rows/rows.js';
 
 function dropJournal(rows: Rows, letter: Letter | undefined): void {
@@ -48,7 +49,11 @@ export function failLetter(rows: Rows, effect: EffectOf<'fail'>, { key, time }: 
   const { box, slot, why, retryAt, name, lead } = effect;
   const letter = rows[box].get(key, slot);
   if (!letter) return;
-  if (retryAt !== undefined) return rows[box].put(key, slot, { ...letter, at: retryAt, failures: letter.failures + 1 });
+  if (retryAt !== undefined) {
+    const postponed = { ...letter, at: retryAt, failures: letter.failures + 1 };
+    rows[box].put(key, slot, postponed);
+    return noteRetry(rows.derived, { box, key, slot, letter: postponed, why });
+  }
   rows.failed.put(letter.id, { ...letter, at: time, key, why, ...(name && { name }), ...(lead && { lead }) });
   moveBackReference(rows, undefined, lead, String(letter.id));
   if (name) rows.named.put(key, name, letter);

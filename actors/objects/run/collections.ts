@@ -3,7 +3,11 @@
  * changes those meanwhile, so reads need no journal.
  */
 import { InvalidOption } from '../../api/index.js';
+import { inEmptyContext } from '../../common/async-context.js';
+import { isBrokenInvariant } from '../model/assert.js';
 import type { Collection, RowRange } from '../model/collection-types.js';
+import { forUser } from '../model/describing.js';
+import { CallFailed } from '../model/errors.js';
 import type { Write } from '../replica/records/shard.js';
 import type { ObjectItems } from '../replica/rows/object-items.js';
 import { overlaid, pageOf, type Query, queryOf } from '../replica/rows/queries.js';
@@ -33,9 +37,10 @@ export class RunCollections {
   #open(name: string): Collection<unknown, unknown> {
     const { runner, key: own, code } = this.run;
     const codec = new RowCodec(runner.type, own, name, code);
+    const rethrow = (error: unknown): never => this.#rethrow(error);
     return {
-      get: (key) => this.promised(this.#get(codec, key)),
-      list: (range) => this.promised(this.#list(codec, name, range)),
+      get: (key) => this.promised(this.#get(codec, key).catch(rethrow)),
+      list: (range) => this.promised(this.#list(codec, name, range).catch(rethrow)),
       set: (key, value) => {
         if (this.mayChange()) this.#write([codec.storedKey(key), codec.storedValue(value)]);
       },
@@ -50,7 +55,27 @@ export class RunCollections {
       const remedy = 'delete the old rows instead, or set the new ones in a later call';
       throw new InvalidOption(`${this.run.title} sets a row after ctx.remove(), which would lose it: ${remedy}`);
     }
-    this.run.copy.write(write);
+    try {
+      this.run.copy.write(write);
+    } catch (error) {
+      this.#rethrow(error);
+    }
+  }
+
+  /**
+   * A broken invariant is not the method's to catch. It is thrown outside of the run, where it ends the process. In case
+   * the program outlives that, the run ends too, and its code gets only the news of that.
+   */
+  #rethrow(error: unknown): never {
+    if (!isBrokenInvariant(error)) throw error;
+    const { run } = this;
+    const raise = (): never => {
+      throw error;
+    };
+    inEmptyContext(() => run.runner.type.env.soon(raise));
+    const why = `${run.title}${forUser(run.origin.user)} has met a bug in nact-groups, and commits nothing`;
+    if (run.isOpen) run.abort(new CallFailed('unavailable', why));
+    throw run.refusal();
   }
 
   async #get(codec: RowCodec, given: unknown): Promise<unknown> {

@@ -6,10 +6,11 @@ import type { Activation } from '../coordinator/activation.js';
 import type { Executor } from '../executor/executor.js';
 import { unlisted, whyFailed } from '../journal/ending.js';
 import { dataIn, erasedAnswer, errorIn, isError } from '../model/answer.js';
+import { forUser, framesIn, kindOfLetter, titleOfMethod, whereFailed } from '../model/describing.js';
 import { type Origin, unpackOrigin } from '../model/origin.js';
 import { endOf } from '../replica/mailboxes.js';
 import type { BoxName, Effect, Letter, Slot } from '../replica/records/shard.js';
-import type { Ending } from '../run/outcome.js';
+import { type Ending, methodOf } from '../run/outcome.js';
 import type { Run } from '../run/run.js';
 import type { Receipts } from './receipts.js';
 
@@ -96,28 +97,31 @@ export class Delivery {
         ? '; to run it from its start, retry it with --afresh, which repeats its steps and calls'
         : '';
     const why = whyFailed(errorIn(env.codec, answer), tookEffect) + hint;
+    const name = typeof slot === 'string' ? slot : undefined;
+    const title = titleOfMethod(type, key, methodOf(env.codec, letter.call)) + forUser(run.origin.user);
+    const what = `${kindOfLetter(box === 'timers', name)} of ${title} has failed`;
+    const logged = why + framesIn(env.codec, answer);
     // after ctx.afresh each attempt has new effects, and the next tick may have other objects to call
     const mayWait = !isFinal && !run.isAfresh && !(letter.repeat && run.inner && run.copy.state !== undefined);
     if (isOfUpgrade(unpack(env.codec, dataIn(answer)) as Thrown) && mayWait) {
       // it keeps its place until the object is mended, however long that takes
       const retryAt = env.now() + Math.min(pauseMillis.last, pauseMillis.first * 2 ** letter.failures);
+      env.warn(`retry ${type.name}`, `${what}, and waits for a mended upgrade: ${logged}`);
       return { kind: 'fail', box, slot, why, retryAt, name: undefined };
     }
     // an operator's retry grants as many attempts again
     const earlier = (letter.failures - (letter.retriedAt ?? 0)) % type.limits.attempts;
     const pause = Math.min(pauseMillis.last, pauseMillis.first * 2 ** earlier);
-    const name = typeof slot === 'string' ? slot : undefined;
-    const timer = name ? `the timer '${name}'` : 'a timer';
-    const what = `${box === 'inboxes' ? 'a send' : timer} of ${type.title(key)} has failed`;
     const isLast = isFinal || earlier + 1 >= type.limits.attempts || !Array.isArray(unpack(env.codec, letter.call));
     const next = endOf(box, slot, letter, env.now());
     if (next.kind === 'after' && (isLast || env.now() + pause >= next.at)) {
-      env.error(`tick ${type.name}`, `${what}, and goes on with its next tick: ${why}`);
+      env.error(`tick ${type.name}`, `${what}, and goes on with its next tick: ${logged}`);
       return next;
     }
     const remedy = isUnlisted ? unlisted : `see nact-groups failed list ${type.name}`;
-    if (isLast) env.error(`failed ${type.name}`, `${what} for good; ${remedy}: ${why}`);
-    else env.warn(`retry ${type.name}`, `${what}, and runs again in ${pause} ms: ${why}`);
-    return { kind: 'fail', box, slot, why, retryAt: isLast ? undefined : env.now() + pause, name };
+    if (isLast) env.error(`failed ${type.name}`, `${what} for good; ${remedy}: ${logged}`);
+    else env.warn(`retry ${type.name}`, `${what}, and runs again in ${pause} ms: ${logged}`);
+    const kept = isLast ? why + whereFailed(env.codec, title, answer) : why;
+    return { kind: 'fail', box, slot, why: kept, retryAt: isLast ? undefined : env.now() + pause, name };
   }
 }

@@ -5,6 +5,7 @@
  * Invariant: no answer goes while a process or a journal may be waiting for it.
  */
 import type { Packed } from '../../common/packing.js';
+import { stackOf, thrownOf } from '../../common/thrown.js';
 import type { Connection } from '../../sharding/index.js';
 import { type Awaiting, encode } from '../client/wire.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
@@ -28,10 +29,10 @@ const questionsMax = 64;
 /** That of one term. Its chores never go on after the term. */
 export class Eraser {
   readonly connections = new Set<Connection>();
-  readonly #reap = chore(() => this.#reapAll());
-  readonly #answers = chore(() => this.#eraseAnswers());
-  readonly #memos = chore(() => this.#eraseMemos());
-  readonly #events = chore(() => this.#eraseEvents());
+  readonly #reap = this.#choreOf(() => this.#reapAll());
+  readonly #answers = this.#choreOf(() => this.#eraseAnswers());
+  readonly #memos = this.#choreOf(() => this.#eraseMemos());
+  readonly #events = this.#choreOf(() => this.#eraseEvents());
   #cancelEvents: (() => void) | undefined;
   /** The wait until memos with dependents are asked about again. */
   #retryMillis = pauseMillis;
@@ -65,6 +66,21 @@ export class Eraser {
   /** Takes a process's word on the answers that it still waits for. */
   forgetOthers(client: string, { below, open }: Awaiting): void {
     this.coordinator.stageForShard({ kind: 'forget-others', client, below, open });
+  }
+
+  /** A chore that fails runs again after a tick. */
+  #choreOf(work: () => Promise<void>): () => void {
+    const start = chore(work, (error) => {
+      this.#report(error);
+      this.coordinator.env.after(tickMillis, () => this.coordinator.isOver || start());
+    });
+    return start;
+  }
+
+  #report(error: unknown): void {
+    const { env, type, isOver } = this.coordinator;
+    const what = `'${type.name}' has failed to erase what removed objects have left, and tries again`;
+    if (!isOver) env.error(`erasing ${type.name}`, `${what}: ${stackOf(thrownOf(error))}`);
   }
 
   #wake(): void {
@@ -129,7 +145,11 @@ export class Eraser {
   async #isNeeded(lead: string): Promise<boolean> {
     const read = (): Packed | undefined => this.coordinator.rows.memos.get(targetOf(lead).id)?.root;
     const root = await this.coordinator.load(read, read);
-    return root !== undefined && this.sweeper.hasDependent(root).catch(() => true);
+    if (root === undefined) return false;
+    return this.sweeper.hasDependent(root).catch((error: unknown) => {
+      this.#report(error);
+      return true;
+    });
   }
 
   async #keysIn(span: Span, most: number): Promise<string[]> {

@@ -1,6 +1,7 @@
 /** Removes the answers that nobody can ask for any more (rule B5). A shard without such answers runs no timer. */
 import { ask, type GroupRef } from '../../api/index.js';
 import type { Packed } from '../../common/packing.js';
+import { stackOf, thrownOf } from '../../common/thrown.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { dependentsIn } from '../replica/codec.js';
 import { type Control, type KeptMemo, tickMillis } from '../replica/records/shard.js';
@@ -74,9 +75,15 @@ export class Sweeper {
       const release = async (): Promise<void> => {
         for (const mark of due) await this.#releaseIfUnneeded(mark);
       };
-      await Promise.allSettled(Array.from({ length: questionsMax }, release));
+      await Promise.all(Array.from({ length: questionsMax }, () => release().catch((error) => this.#report(error))));
       from = page.length === sweepMax ? markAfter(page) : undefined;
     } while (from);
+  }
+
+  #report(error: unknown): void {
+    const { env, type, isOver } = this.coordinator;
+    const what = `'${type.name}' has failed to forget the result of an old call, and tries again`;
+    if (!isOver) env.error(`sweeping ${type.name}`, `${what}: ${stackOf(thrownOf(error))}`);
   }
 
   #releaseIfUnneeded({ name: id, at }: Mark): Promise<void> | void {

@@ -7,9 +7,10 @@ import type { Packed } from '../../common/packing.js';
 import { notToOverhear } from '../client/wire.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
-import { resendStraggler } from '../journal/stragglers.js';
+import { resumeStraggler } from '../journal/stragglers.js';
 import { erasedAnswer } from '../model/answer.js';
 import { assert, assertNever, must } from '../model/assert.js';
+import { forUser } from '../model/describing.js';
 import { type Origin, unpackOrigin } from '../model/origin.js';
 import type { JournalRow, Source } from '../replica/records/journals.js';
 import { ticksFor } from '../replica/records/shard.js';
@@ -46,7 +47,7 @@ export function takeOver(services: Services, delivery: Delivery): void {
   }
   services.transactions.takeOver();
   for (const [, straggler] of rows.stragglers.range())
-    if (!copy?.isHeld || !isOfBackup(straggler)) resendStraggler(coordinator, straggler.key, straggler);
+    if (!copy?.isHeld || !isOfBackup(straggler)) resumeStraggler(coordinator, straggler.key, straggler);
   if (copy?.isHeld) return;
   // other calls have overtaken these. The scheduler runs the letters, since one of those calls may yet cancel them
   for (const old of journals.filter(({ head }) => isOfBackup(head)))
@@ -79,10 +80,11 @@ function resume(services: Services, delivery: Delivery, { key, head, isErased }:
 }
 
 /** A backup has only the mark of a removed object's call, so that cannot go on after a restore. */
-function giveUp(coordinator: Coordinator, { id, keep }: Origin, source: Source): void {
+function giveUp(coordinator: Coordinator, { id, keep, user }: Origin, source: Source): void {
   const { env, type } = coordinator;
   const why = 'its object was removed, so the backup lacks its journal. Check which of its steps took effect';
-  env.error(`erased ${id}`, `the call ${id} of '${type.name}' cannot go on after the restore: ${why}`);
+  // its key and its method have gone with the object
+  env.error(`erased ${id}`, `the call ${id} of '${type.name}'${forUser(user)} cannot go on after the restore: ${why}`);
   const failure = { answer: erasedAnswer, next: 'afresh' } as const;
   coordinator.stageForShard({
     kind: 'journal-fail',

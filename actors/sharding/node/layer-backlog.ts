@@ -1,5 +1,6 @@
 /** Shows `explain`, the metrics and operators the messages that a layer keeps in a group of shards. */
 import { encodeValue } from '../../codec/values.js';
+import { retriesIn, type RetryMonitor } from '../../common/failing.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import type { Failure, LayerBacklog } from '../../host/shard-route.js';
 import { flush } from '../../api/members.js';
@@ -40,6 +41,8 @@ export function backlogOf({ host, settings, shards }: Sharding, head: LocalShard
         ...(failed.count > 0 && { failed: { ...failed, dropped: 0 } }),
       };
     },
+    retries: () =>
+      parts.flatMap(({ shared }) => (monitor as Partial<RetryMonitor>)[retriesIn]?.(shared as object) ?? []),
     failedCount: () => parts.reduce((sum, { shared }) => sum + monitor.totals(shared).failed.count, 0),
     async *failed(offset) {
       let toSkip = offset;

@@ -70,8 +70,8 @@ test('a failing send pauses ever longer, holds back only its source, and is kept
     upTo(15).map((n) => Math.min(600, 2 ** (n - 1))),
   );
   t.deepEqual(await list('k'), ['beside', 'call', 'behind']);
-  t.like([...replica().shared.failed.values()], [{ key: 'k', why: 'Error: broken' }]);
-  t.regex(domain.log.join('\n'), /error a send of lists.of\('k'\) has failed for good/);
+  t.like([...replica().shared.failed.values()], [{ key: 'k', why: "Error: broken\n    in lists.of('k').act" }]);
+  t.regex(domain.log.join('\n'), /error a send of lists.of\('k'\).act has failed for good/);
 });
 
 test('the keyed actors of a shard are one source, and a process is another', async (t) => {

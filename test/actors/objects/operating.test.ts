@@ -71,7 +71,7 @@ test('the command line shows and calls objects, and retries what has failed', as
   await eventually(() => explain(ann).failed?.count === 1, 'the failure');
   t.regex(
     await said('failed list tills'),
-    /^0 \d-\d+ .*the bank is down\n {2}\["ann",\["pay"\]\]\n.* 1 failed message/,
+    /^0 \d-\d+ .*the bank is down\n {2}\["ann",\["pay"\]\]\n {4}in tills.of\('ann'\).pay\n {4}at .*pay [^]* 1 failed message/,
   );
   t.regex(await said('actor get tills ann'), /\n1 failed: see nact-groups failed list tills\n$/);
   bank.isDown = false;

@@ -48,7 +48,7 @@ test('a timer that has failed for good keeps its name', async (t) => {
   await domain.until(act('removed', (ctx) => ctx.remove()));
   for (const isLast of [false, true]) {
     const rows = await failed();
-    t.regex(rows.map(({ why }) => why).join(), /^timer 'bell': [^,]*no price$/);
+    t.regex(rows.map(({ why }) => why).join(), /^timer 'bell': [^,]*no price\n {4}in lists.of\('retried'\).act$/);
     isBroken = !isLast;
     t.is(await ask(group, 'failed.retry', { id: rows[0]!.id }), 'done');
     await domain.advance(1000);

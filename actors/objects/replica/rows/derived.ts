@@ -3,7 +3,10 @@ import { sizeOf } from '../../../common/packing.js';
 import { numberedCallsMark } from '../records/former-memos.js';
 import type { JournalRow } from '../records/journals.js';
 import type { BoxName, KeptMemo, Letter, Slot } from '../records/shard.js';
-import type { Derived, IndexName, TimeIndex, Totals } from './rows.js';
+import type { Derived, IndexName, Retry, TimeIndex, Totals } from './rows.js';
+
+/** A shard shows so many letters that keep failing. When one of them ends, the next that fails takes its place. */
+const retriesMax = 5;
 
 /** Notes that a row has come, gone or been replaced. `name` is its owner, or else its id. */
 export type Rule<Row> = (
@@ -67,6 +70,18 @@ function announced(box: BoxName): Rule<Letter> {
   };
 }
 
+/** Notes a letter's failure. A single one is not worth showing: the next attempt follows at once. */
+export function noteRetry(derived: Derived, retry: Retry): void {
+  const { id, failures } = retry.letter;
+  if (failures < 2) return;
+  derived.retries ??= new Map();
+  if (derived.retries.has(id) || derived.retries.size < retriesMax) derived.retries.set(id, retry);
+}
+
+const forgetRetry: Rule<Letter> = ({ retries }, _, before, after) => {
+  if (before && before.id !== after?.id) retries?.delete(before.id);
+};
+
 function all<Row>(...parts: Rule<Row>[]): Rule<Row> {
   return (derived, name, before, after, id) => {
     for (const part of parts) part(derived, name, before, after, id);
@@ -78,8 +93,8 @@ const lastTick = ({ until }: { readonly until?: number | undefined }): number | 
 
 /** The rules of the tables that have any. */
 export const rules = {
-  inboxes: all(indexed('inboxes', dueTime), counted('inboxes'), announced('inboxes')),
-  timers: all(indexed('timers', dueTime), counted('timers'), announced('timers')),
+  inboxes: all(indexed('inboxes', dueTime), counted('inboxes'), announced('inboxes'), forgetRetry),
+  timers: all(indexed('timers', dueTime), counted('timers'), announced('timers'), forgetRetry),
   failed: counted('failed'),
   memos: all<KeptMemo>(
     indexed('memos', ({ root, until }) => (root === undefined ? until : undefined)),

@@ -165,10 +165,21 @@ export interface Totals extends Readonly<Record<BoxName | 'failed', { count: num
   hasNumberedCalls: boolean;
 }
 
+/** A letter that has failed and will run again, with the cause of its last failure. */
+export interface Retry {
+  readonly box: BoxName;
+  readonly key: string;
+  readonly slot: Slot;
+  readonly letter: Letter;
+  readonly why: string;
+}
+
 /** What follows from the rows. Only replica/rows/derived.ts changes it. */
 export interface Derived {
   readonly indexes: Readonly<Record<IndexName, TimeIndex>>;
   readonly totals: Totals;
+  /** Some of those, by their ids. No row has the cause, so a new replica learns of each at its next failure. */
+  retries?: Map<number, Retry> | undefined;
   /** Tells the shard's coordinator of each send or timer that comes or goes. */
   onLetter?: ((box: BoxName, key: string, at: number) => void) | undefined;
   /** Tells it that a commit has left more to erase. */
