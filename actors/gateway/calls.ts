@@ -73,7 +73,8 @@ export class Calls {
       };
       const end = (outcome: Outcome): void => (cancel(), resolve(outcome));
       void exposure.source.read(key, AsyncResource.bind(view)).then(end, (error: unknown) => {
-        env.warn('gateway read', `a read of ${name} has failed at the gateway: ${stackOf(thrownOf(error))}`);
+        const title = exposure.titleOf(key, '', visit.user) ?? name;
+        env.warn('gateway read', `a read of ${title} has failed at the gateway: ${stackOf(thrownOf(error))}`);
         end(unavailable());
       });
     });
@@ -100,22 +101,23 @@ export class Calls {
     // a schema may add a time or a random id
     const fingerprint = (names?.stored(method) ?? method) + JSON.stringify(sent);
     const args = await validated(rules.input, sent);
-    const progress = reply.mayStream && this.#progressTo(reply, visit, where);
+    const title = (): string => exposure.titleOf(key, method, visit.user) ?? where;
+    const progress = reply.mayStream && this.#progressTo(reply, visit, where, title);
     const result = await exposure
       .call(key, method, args, Object.assign(caller, progress, { fingerprint }))
       .catch((error: unknown) => {
         if (error instanceof CallFailed)
-          throw problemOfCall(error) ?? problemOf(error, where, error.mayHaveTakenEffect);
-        throw refusalOf(exposure.objectAt(key), error, rules.errors) ?? problemOf(error, where);
+          throw problemOfCall(error) ?? problemOf(error, title(), error.mayHaveTakenEffect);
+        throw refusalOf(exposure.objectAt(key), error, rules.errors) ?? problemOf(error, title());
       });
     try {
       return result === undefined ? undefined : jsonOf(result, onChangedIn(where));
     } catch (error) {
-      return problemOf(error, `the result of ${where}`, true);
+      return problemOf(error, `the result of ${title()}`, true);
     }
   }
 
-  #progressTo(reply: Reply, { exchange }: Visit, where: string): Caller {
+  #progressTo(reply: Reply, { exchange }: Visit, where: string, title: () => string): Caller {
     return {
       progressAfter: valuesIn(exchange.query, 'after')[0],
       onProgress: (item, cursor) => {
@@ -123,7 +125,7 @@ export class Calls {
         try {
           reply.value(jsonOf(item.value, this.host.onChangedIn(where)), cursor);
         } catch (error) {
-          this.host.problemOf(error, `the progress of ${where}`);
+          this.host.problemOf(error, `the progress of ${title()}`);
           reply.mark('gap', cursor);
         }
       },

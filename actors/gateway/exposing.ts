@@ -18,6 +18,7 @@ import {
 import { type Sharded, watchEntry } from '../sharding/index.js';
 import type { ShardedMap, SharedMap } from '../toolkit/index.js';
 import { checkFunction, checkOptions, invalid } from '../common/checks.js';
+import { type CallTitle, titleOfCall } from '../common/failing.js';
 import type { Any, Inferred } from '../common/inferring.js';
 import type { Mistaken, OnlyKnown, Picked } from './mistakes.js';
 import { Problem, quoted } from './problem.js';
@@ -133,6 +134,11 @@ export class Exposure {
   /** Only objects have methods, events or a presence. */
   objectAt(key: string): ReturnType<AnyObjects['of']> {
     return (this.target as AnyObjects).of(key);
+  }
+
+  /** An object, and perhaps a method and its user, for the log. Undefined for other sources, whose keys may be secrets. */
+  titleOf(...call: Parameters<CallTitle>): string | undefined {
+    return (this.target as { readonly [titleOfCall]?: CallTitle })[titleOfCall]?.(...call);
   }
 
   /** Only objects have indexes. Throws `InvalidOption`. */

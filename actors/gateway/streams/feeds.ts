@@ -9,6 +9,7 @@ import type { Observer, Subscription } from 'rxjs';
 import { ShardLost } from '../../index.js';
 import type { User } from '../../objects/index.js';
 import { inEmptyContext } from '../../common/async-context.js';
+import { isWorthLogging } from '../../common/failing.js';
 import type { Source } from '../exposing.js';
 import { unavailable } from '../problem.js';
 import { Frame } from './frames.js';
@@ -37,6 +38,14 @@ export interface Watcher {
   fail(error: unknown): void;
 }
 
+/** Who keeps a feed. */
+export interface FeedOwner {
+  /** Is called when the last watcher has left. */
+  readonly onEmpty: () => void;
+  /** Gets some of the errors of reads, and the number of those that have failed in a row. The feed reads again. */
+  readonly onFailure: (error: unknown, failures: number) => void;
+}
+
 /** The watchers of one key. */
 export class Feed implements Observer<unknown> {
   /** Those that have had a state, and those that wait for a read. */
@@ -49,7 +58,7 @@ export class Feed implements Observer<unknown> {
   constructor(
     private readonly topic: Topic,
     readonly path: string,
-    private readonly onEmpty: () => void,
+    private readonly owner: FeedOwner,
   ) {
     this.#follow();
   }
@@ -98,7 +107,7 @@ export class Feed implements Observer<unknown> {
     const was = this.#live.delete(watcher) || this.#joining.delete(watcher);
     if (!was || this.#isWatched) return;
     this.#following?.unsubscribe();
-    this.onEmpty();
+    this.owner.onEmpty();
   }
 
   #refresh(): void {
@@ -108,6 +117,7 @@ export class Feed implements Observer<unknown> {
 
   async #read(): Promise<void> {
     const { source } = this.topic;
+    let failures = 0;
     this.#isReading = true;
     while (this.#isStale && this.#isWatched) {
       this.#isStale = false;
@@ -119,7 +129,10 @@ export class Feed implements Observer<unknown> {
           return source.pushes ? this.#prepare(state, come)() : this.#prepare(state, this.#live);
         });
         show?.();
-      } catch {
+        failures = 0;
+      } catch (error) {
+        failures += 1;
+        if (this.#isWatched && isWorthLogging(failures)) this.owner.onFailure(error, failures);
         this.#isStale = true;
         await new Promise((resolve) => setTimeout(resolve, retryMillis).unref());
       }

@@ -1,4 +1,5 @@
 /** Admits the paths of streams, and begins their subscriptions. */
+import { stackOf, thrownOf } from '../../common/thrown.js';
 import type { Share } from '../budget.js';
 import type { Entry } from '../peers/board.js';
 import { peersOf } from '../peers/peers.js';
@@ -84,7 +85,7 @@ export class Subscriber {
     if (rule === 'events') return stream.add(new EventSubscription(stream, target, target.argument));
     const feed =
       this.#feeds.get(path) ??
-      this.#feedOf(path, rule === 'presence' ? listOf(peersOf(this.host.env).board, topicOf(target)) : topic);
+      this.#feedOf(target, rule === 'presence' ? listOf(peersOf(this.host.env).board, topicOf(target)) : topic);
     stream.add(new ViewSubscription(stream, feed, this.#bases, wasDelayed));
   }
 
@@ -96,8 +97,12 @@ export class Subscriber {
     if (!stream.isOver) stream.add(new ViewSubscription(stream, pages, this.#bases, wasDelayed));
   }
 
-  #feedOf(path: string, topic: Topic): Feed {
-    const feed = new Feed(topic, path, () => this.#feeds.delete(path));
+  #feedOf({ path, name, key, exposure }: Target, topic: Topic): Feed {
+    const onFailure = (error: unknown, failures: number): void => {
+      const what = `the watchers of ${exposure.titleOf(key) ?? name} wait, since try ${failures} to read it has failed`;
+      this.host.env.warn(`gateway feed ${name}`, `${what}: ${stackOf(thrownOf(error))}`);
+    };
+    const feed = new Feed(topic, path, { onEmpty: () => this.#feeds.delete(path), onFailure });
     this.#feeds.set(path, feed);
     return feed;
   }
