@@ -218,12 +218,11 @@ function explainIncomplete(m: Node['membership'], config: Config, self: NodeId, 
   if (nodes.length < minimumNodes) add(`more nodes: ${nodes.length} are in, ${minimumNodes} are needed`, [self]);
   const lacking = votersLacking(m, nodes);
   if (lacking > 0) add(`more nodes: a majority of the voters takes ${lacking} more`, [self]);
-  else if (config.roster?.voters && needsAllVoters(m, config))
-    add(
-      `all ${config.roster.voters} voters, since most have lost their votes; here`,
-      nodes.map(({ id }) => id),
-    );
-  else if (config.roster?.voters) add('a moment, in case a voter that is missing has an earlier state', [self]);
+  else if (config.roster?.voters && needsAllVoters(m, config)) {
+    const here = nodes.map(({ id }) => id);
+    // with one age for all that are here, they share one entry at every node
+    add(`all ${config.roster.voters} voters, since most have lost their votes; here`, here, `voters ${here.join()}`);
+  } else if (config.roster?.voters) add('a moment, in case a voter that is missing has an earlier state', [self]);
   const weight = weightOf(nodes);
   if (weight <= rules.minimumWeight) {
     add(`more nodes: those that are in weigh ${weight}, more than ${rules.minimumWeight} is needed`, [self]);

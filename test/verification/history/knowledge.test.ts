@@ -157,6 +157,21 @@ secondTier('Q5: the ends of all voters that a node knew prove nothing while a vo
   t.regex(site.waits('c'), /^all 3 voters with their directories/);
 });
 
+secondTier('voters that come to a new domain one by one give the same cause for its wait', async (t) => {
+  const site = await Site.written('abc', inMemory);
+  site.kill('ab');
+  site.start('ab');
+  await site.domain.until(() => site.complaints('c').includes('founded anew'));
+  site.kill('a');
+  await site.domain.advance(5000);
+  site.kill('b');
+  await site.domain.advance(5000);
+  site.start('a');
+  await site.domain.advance(5000);
+  t.regex(site.waits('c'), /^all 3 voters, since most have lost their votes; here: c#\d+, a#\d+$/);
+  t.is(site.waits('a'), site.waits('c'));
+});
+
 test('Q5: late packets of a crashed voter do not make the stale side go on', async (t) => {
   const site = await Site.written('abc', inMemory);
   const late = keepLatePackets(site.domain, 'c');
