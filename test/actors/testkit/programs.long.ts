@@ -125,6 +125,12 @@ for (const [what, seed, excuse, line] of [
     /multicasts .* failed: the others did not hear this node/,
   ],
   [
+    'a crash and a leave cut a leaver off from a quorum',
+    31_123_367,
+    excuses.cutOffLeaver,
+    /not in touch with a quorum[^]*multicasts .* were never sent/,
+  ],
+  [
     'the quorum of a leaver with a last copy returns late',
     17_985_862_140_074,
     excuses.lastCopy,

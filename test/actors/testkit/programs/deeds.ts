@@ -149,6 +149,12 @@ function warningsOf({ domain }: Stage, { name }: Incarnation): (pattern: string)
   return (pattern) => domain.log.slice(logged).some((line) => new RegExp(` ${name} warn ${pattern}`).test(line));
 }
 
+/** True if the process has last said that it has no quorum. */
+function lacksQuorum({ domain }: Stage, { name }: Incarnation): boolean {
+  const news = new RegExp(` ${name} (warn (not )?in touch with a quorum|info .* opens domain)`);
+  return domain.log.findLast((line) => news.test(line))?.includes('not in touch') === true;
+}
+
 function goAway(stage: Stage, incarnation: Incarnation): void {
   const { domain, ledger, leaving } = stage;
   if (!mayLeave(incarnation, stage.incarnations, stage.program)) return;
@@ -164,6 +170,9 @@ function goAway(stage: Stage, incarnation: Incarnation): void {
     // a node that is cut off, or that a cut has excluded, cannot pass its dispatches on, and says so
     if (hasWarned('multicasts .* failed: .* did not hear'))
       ledger.giveUp(ledger.openOf(incarnation).filter(({ hasMetCut }) => hasMetCut));
+    // crashes and leaves can cut it off from a quorum too
+    if (lacksQuorum(stage, incarnation) && hasWarned('.*multicasts .* (failed: left the domain|were never sent)'))
+      ledger.giveUp(ledger.openOf(incarnation));
     if (wasCut && hasWarned('.*(without the consent|multicasts .* failed: )')) ledger.abandon(incarnation);
     else ledger.bequeath(incarnation, successors(), domain.now);
   });
