@@ -3,7 +3,7 @@ import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { syncedOffsetSlots, recordsOffset } from '../../../actors/disk/format.js';
+import { decodeHead, decodeSyncedOffset, recordsOffset, syncedOffsetSlots } from '../../../actors/disk/format.js';
 import { DiskFailed, leaveDomain, read, spawnReplicated } from '../../../actors/index.js';
 import { crc32 } from '../../../transport/encryption/crc32.js';
 import { run } from '../../harness/commands.js';
@@ -27,9 +27,15 @@ async function killedShops(t: ExecutionContext, names: readonly string[]) {
   return { directory, expected, copyWith };
 }
 
+/** The copy of a running node may end with a record that is not synced yet. A fault there is a torn write, and no damage. */
+function syncedPartOf(log: Buffer): Buffer {
+  const { salt } = decodeHead('the log', log)!;
+  return log.subarray(0, Math.max(...syncedOffsetSlots.map((at) => decodeSyncedOffset(log, salt, at)?.synced ?? 0)));
+}
+
 /** The log with bytes changed, cut off and swapped, each at so many offsets. */
 function damagesOf(log: Buffer, count: number): Uint8Array[] {
-  const last = log.findLastIndex((byte) => byte !== 0);
+  const last = syncedPartOf(log).findLastIndex((byte) => byte !== 0);
   const good = log.subarray(0, last + 100);
   const offsets = Array.from({ length: count }, (_, i) => last - Math.floor((i * (last - recordsOffset)) / count));
   const swapped = (at: number) =>
