@@ -14,7 +14,7 @@ export interface ShownRetry {
   /** Its object and its method. */
   readonly title: string;
   readonly bytes: number;
-  /** The number of its failures and the last error, in words that follow the title. */
+  /** The number of its failures, in words that follow the title. The inspector shows them without its token. */
   readonly why: string;
 }
 

@@ -35,7 +35,7 @@ import { asThrown } from './model/upgrading.js';
 import { Monitor } from './monitor.js';
 import { commit, receive } from './replica/apply.js';
 import { type Commit, decodeEffect, type ObjectTerm } from './replica/codec.js';
-import { prefetchOfEvents } from './replica/events.js';
+import { dryRunOfEvents } from './replica/events.js';
 import { catalogIn } from './replica/index-entries.js';
 import type { CallTarget } from './replica/records/journals.js';
 import type { Control } from './replica/records/shard.js';
@@ -70,7 +70,7 @@ import { Transactions } from './transactions/transactions.js';
 /** An object's state as its keyed actor has it. */
 export type Stored = Packed | undefined;
 
-/** What the objects of all kinds share in one system. */
+/** What the objects of all types share in one system. */
 export interface Registry {
   /** The running layers, by name. */
   readonly layers: Map<string, ObjectLayer>;
@@ -288,7 +288,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     const coordinator = new Coordinator(this, term);
     const early = new EarlyConnections();
     term.onConnection = (connection) => early.add(connection);
-    const readEvents = prefetchOfEvents(coordinator.rows);
+    const readEvents = dryRunOfEvents(coordinator.rows);
     void coordinator.load(
       () => [catalogIn(coordinator.rows), readEvents(), readForTakeover(coordinator)],
       () => this.#begin(coordinator, early),

@@ -8,7 +8,7 @@ import type { Shard } from './executor/execution.js';
 import { differencesIn } from './indexes/in-force.js';
 import type { IndexRuntime } from './indexes/runtime.js';
 import { must } from './model/assert.js';
-import { cut, kindOfLetter, titleOfMethod } from './model/describing.js';
+import { cut, kindOfLetter, methodOf, titleOfMethod } from './model/describing.js';
 import { objectPage, type ShardData } from './replica/export-pages.js';
 import { dueAt, isPaused, sendsOf, timersOf } from './replica/paused-letters.js';
 import type { Control, Letter, Shared, Slot } from './replica/records/shard.js';
@@ -16,7 +16,6 @@ import { isBlank } from './replica/rows/blank.js';
 import { MemoryRows } from './replica/rows/memory.js';
 import type { Rows } from './replica/rows/rows.js';
 import { storedRowsIn } from './replica/views.js';
-import { methodOf } from './run/outcome.js';
 import type { Run } from './run/run.js';
 import type { TransactionReport } from './transactions/report.js';
 
@@ -101,18 +100,21 @@ export class Monitor implements LayerMonitor<Packed | undefined, object>, RetryM
   }
 
   waiting(shared: object): readonly string[] {
-    const retries = this[retriesIn](shared).map(({ kind, title, why }) => `${kind} of ${title} ${why}`);
+    const retries = this[retriesIn](shared).map(
+      ({ kind, title, why, error }) => `${kind} of ${title} ${why}: ${error}`,
+    );
     return [...(this.runtime?.report.waiting(shared) ?? []), ...retries];
   }
 
-  [retriesIn](shared: object): (ShownRetry & { readonly kind: string })[] {
+  [retriesIn](shared: object): (ShownRetry & { readonly kind: string; readonly error: string })[] {
     const type = this.runtime?.type;
     if (!type || isBlank(shared)) return [];
     return Array.from(this.#rowsOf(shared).derived.retries?.values() ?? [], ({ box, key, slot, letter, why }) => ({
       kind: kindOfLetter(box === 'timers', typeof slot === 'string' ? slot : undefined),
       title: titleOfMethod(type, key, methodOf(this.codec, letter.call)),
       bytes: sizeOf(letter.call),
-      why: `has failed ${letter.failures} times, and runs again: ${cut(why, errorCharsMax).replaceAll(/\s+/g, ' ')}`,
+      why: `has failed ${letter.failures} times, and runs again`,
+      error: cut(why, errorCharsMax).replaceAll(/\s+/g, ' '),
     }));
   }
 

@@ -19,14 +19,14 @@ export interface TabletData {
 
 /** What a layer does with a tablet. It reads only inside `load`, which is as `Rows.load` of objects. Writes need no load. */
 export interface TabletRows {
-  /** True while a trial runs. Its writes are dropped, but it reads them. */
-  readonly isTrial: boolean;
+  /** True while a dry run runs. Its writes are dropped, but it reads them. */
+  readonly isDryRun: boolean;
   get(key: string): Packed | undefined;
   put(key: string, value: Packed): void;
   delete(key: string): void;
-  /** Lazy: a load fetches as far as its trial iterates. A loop may delete the row at which it is. */
+  /** Lazy: a load fetches as far as its dry run iterates. A loop may delete the row at which it is. */
   range(range: KeyRange): Iterable<Row>;
-  load<T>(trial: () => unknown, then: () => T | Promise<T>): T | Promise<T>;
+  load<T>(dryRun: () => unknown, then: () => T | Promise<T>): T | Promise<T>;
   /** Needs no load, and fills no cache. */
   keys(range: KeyRange, most: number): Promise<Page<string>>;
 }

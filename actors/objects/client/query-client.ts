@@ -1,15 +1,15 @@
-/** A process's questions about indexes to one shard's coordinator. */
+/** A process's queries of indexes to one shard's coordinator. */
 import type { FullEnvironment } from '../../api/index.js';
 import { unpack } from '../../common/packing.js';
 import type { Connection } from '../../sharding/index.js';
 import type { GroupQuery, IndexMessage, QueryReply } from './query-wire.js';
 import { encode } from './wire.js';
 
-/** Who has a question. */
+/** Who has a query. */
 export interface Asker {
-  readonly question: GroupQuery;
-  onReply(finding: QueryReply): void;
-  /** The finding of a `watch` may no longer be true. */
+  readonly query: GroupQuery;
+  onReply(reply: QueryReply): void;
+  /** The reply to a `watch` may no longer be true. */
   onStale(): void;
   /** No coordinator will come. Without a fault, this process has left. */
   onEnd(error: Error, isFault: boolean): void;
@@ -35,7 +35,7 @@ export class QueryClient {
   ask(asker: Asker): () => void {
     const number = ++this.#last;
     this.#unanswered.set(number, asker);
-    if (this.connection) this.#send(number, asker.question);
+    if (this.connection) this.#send(number, asker.query);
     else void Promise.resolve().then(this.dial);
     return () => {
       if (this.#unanswered.delete(number) || this.#live.delete(number)) this.#send(number, undefined);
@@ -44,7 +44,7 @@ export class QueryClient {
 
   use(connection: Connection | undefined): void {
     this.connection = connection;
-    if (connection) for (const [number, { question }] of this.#unanswered) this.#send(number, question);
+    if (connection) for (const [number, { query }] of this.#unanswered) this.#send(number, query);
     else for (const number of this.#live.keys()) this.#stale(number);
   }
 
@@ -58,15 +58,15 @@ export class QueryClient {
       if (this.#unanswered.delete(number)) asker.onEnd(error, isFault);
   }
 
-  #send(number: number, question: GroupQuery | undefined): void {
-    this.connection?.send(encode({ kind: 'index', number, data: question && JSON.stringify(question) }));
+  #send(number: number, query: GroupQuery | undefined): void {
+    this.connection?.send(encode({ kind: 'index', number, data: query && JSON.stringify(query) }));
   }
 
-  #answer(number: number, finding: QueryReply): void {
+  #answer(number: number, reply: QueryReply): void {
     const asker = this.#unanswered.get(number);
     this.#unanswered.delete(number);
-    if (asker?.question.verb === 'watch' && finding.kind === 'found') this.#live.set(number, asker);
-    asker?.onReply(finding);
+    if (asker?.query.verb === 'watch' && reply.kind === 'found') this.#live.set(number, asker);
+    asker?.onReply(reply);
   }
 
   #stale(number: number): void {

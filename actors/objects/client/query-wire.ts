@@ -40,7 +40,7 @@ export type QueryReply =
   | { readonly kind: 'split'; readonly at: number }
   | { readonly kind: 'later' | 'too-large' | 'unavailable' | 'unknown'; readonly why: string };
 
-/** A question, or without `data` its withdrawal. Back comes a packed finding, and for `watch` later word without one. */
+/** A query, or without `data` its withdrawal. Back comes a packed reply, and for `watch` later word without one. */
 export interface IndexMessage {
   readonly kind: 'index';
   readonly number: number;

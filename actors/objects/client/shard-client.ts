@@ -1,11 +1,13 @@
 /** A process's calls to the objects of one shard. It sends the open ones, in their order, to each new coordinator. */
 import { type FullEnvironment, GroupRefused, RequestRefused, ShardLost } from '../../api/index.js';
 import { isOfClosedShard } from '../../common/closed-shards.js';
-import type { Packed } from '../../common/packing.js';
+import { type Packed, unpack } from '../../common/packing.js';
 import type { Connection, FullPort } from '../../sharding/index.js';
 import { assertNever } from '../model/assert.js';
 import type { ObjectType } from '../model/definition.js';
+import { cut, forUser, methodOf } from '../model/describing.js';
 import { CallFailed } from '../model/errors.js';
+import type { OriginFields } from '../model/origin.js';
 import type { EffectOf } from '../replica/records/shard.js';
 import { type Delay, DelayQuestions } from './delays.js';
 import type { FromFeed } from './event-wire.js';
@@ -302,6 +304,13 @@ export class ShardClient {
     if (error instanceof ShardLost || isOfClosedShard(error)) this.#setAlarm();
   }
 
+  #noteOnMethod({ call, origin, isOfTransaction }: Request): string {
+    const { codec } = this.env;
+    const method = isOfTransaction ? '' : methodOf(codec, call);
+    const { user } = (origin === undefined ? {} : unpack(codec, origin)) as OriginFields;
+    return method && ` (the method '${cut(this.type.names.present(method), 80)}'${forUser(user)})`;
+  }
+
   /** Without a reply or a cause, the call has timed out. */
   #end(number: number, open: OpenCall, cause?: Error): void {
     const { request, reply, sentBy, resolve, reject, followers, delay } = open;
@@ -316,7 +325,7 @@ export class ShardClient {
       cause?.message ?? `${late} within ${this.type.limits.timeout} ms: ${delay?.why ? `${delay.why}; ` : ''}${remedy}`;
     const isUnknown = sentBy !== undefined || request.isRepeated === true;
     const outcome = isUnknown ? 'has an unknown outcome' : 'was not made';
-    const text = `a call of ${this.type.title(request.key)} ${outcome}: ${why}`;
+    const text = `a call of ${this.type.title(request.key)} ${outcome}: ${why}${this.#noteOnMethod(request)}`;
     reject(new CallFailed(cause ? 'unavailable' : 'timeout', text, isUnknown, cause && { cause }));
   }
 }

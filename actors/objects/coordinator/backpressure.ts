@@ -9,10 +9,10 @@ import type { Packed } from '../../common/packing.js';
 import type { Connection } from '../../sharding/index.js';
 import { encode } from '../client/wire.js';
 import type { ObjectType } from '../model/definition.js';
+import { methodOf } from '../model/describing.js';
 import { isOfLetter } from '../model/origin.js';
 import type { ObjectTerm } from '../replica/codec.js';
 import type { Rows } from '../replica/rows/rows.js';
-import { methodOf } from '../run/outcome.js';
 import type { Run } from '../run/run.js';
 import { whyFull } from '../run/working-copy.js';
 

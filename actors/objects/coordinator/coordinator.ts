@@ -214,9 +214,9 @@ export class Coordinator implements Runner {
   }
 
   /** As `Rows.load`, but `then` is not called once the term is over. A task that returns the result keeps its key. */
-  load<T>(prefetch: () => unknown, then: () => Later<T>): Later<T | undefined> {
+  load<T>(dryRun: () => unknown, then: () => Later<T>): Later<T | undefined> {
     this.#loads += 1;
-    return this.rows.load<T | undefined>(prefetch, () => {
+    return this.rows.load<T | undefined>(dryRun, () => {
       this.#loads -= 1;
       return this.#isOver ? undefined : then();
     });

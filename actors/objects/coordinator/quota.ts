@@ -4,10 +4,10 @@ import type { ObjectType } from '../model/definition.js';
 import { tickMillis, ticksFor } from '../replica/records/shard.js';
 import type { Rows } from '../replica/rows/rows.js';
 
-/** A process also holds what two other coordinators have let in, and objects of other kinds. */
+/** A process also holds what two other coordinators have let in, and objects of other types. */
 const shareOfHeap = 1 / 16;
 
-/** The account of one kind in one process. */
+/** The account of one type in one process. */
 export class Quota {
   /** The bytes, by the time of their end. */
   readonly #charges = new Map<number, { all: number; readonly byUser: Map<string, number> }>();

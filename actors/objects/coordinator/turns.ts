@@ -1,4 +1,4 @@
-/** Shares each turn of the event loop among the coordinators of one kind. One process may have those of all shards. */
+/** Shares each turn of the event loop among the coordinators of one type. One process may have those of all shards. */
 import type { Environment } from '../../api/index.js';
 
 /** After so many milliseconds the event loop goes on. */

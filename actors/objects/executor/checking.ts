@@ -1,5 +1,6 @@
 /** The checks before a commit. All must pass in one turn of the event loop, so after any wait they begin again. */
 import type { Packed } from '../../common/packing.js';
+import { sleep } from '../../common/sleep.js';
 import { claimValues } from '../indexes/ordinary-claims.js';
 import { gainedBy } from '../indexes/unique-values.js';
 import { CallFailed } from '../model/errors.js';
@@ -54,13 +55,19 @@ export function awaitInboxes(execution: Execution): Next {
     : activation.isAwaited || shard.transactionContext.locks.has(run.key);
   const obstacle = shard.backpressure.obstacleTo(run, execution.waited < type.limits.timeLimit, isAwaited);
   if (!obstacle) return go;
-  if (!obstacle.waits) return fail(new CallFailed('busy', `${type.title(run.key)} is busy: ${obstacle.why}`));
+  if (!obstacle.waits)
+    return fail(
+      new CallFailed(
+        'busy',
+        `${type.title(run.key)} is busy: ${obstacle.why}; so ${run.titleWithUser} commits nothing`,
+      ),
+    );
   // nobody waits with locks
   if (branch) return execution.giveWay({ why: 'full' });
   execution.releaseClaim();
   invocation.onWait?.();
   execution.waited += pollMillis;
-  return waitFor('room for its sends', new Promise<void>((resolve) => env.after(pollMillis, resolve)));
+  return waitFor('room for its sends', sleep(env, pollMillis));
 }
 
 /** An ordinary run locks the unique values that it gains, and finds them free (rule UQ3). A transaction has done so. */

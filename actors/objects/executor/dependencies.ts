@@ -1,4 +1,5 @@
 /** A process may get work before it has spawned and provided everything. Its runs wait for the rest (rule NM2). */
+import { sleep } from '../../common/sleep.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Dependency } from '../run/run.js';
 
@@ -21,7 +22,7 @@ export class Dependencies {
       this.#deadlines.get(why) ?? env.elapsed() + Math.min(type.limits.timeLimit, type.limits.timeout) / 2;
     this.#deadlines.set(why, deadline);
     while (!coordinator.isOver && env.elapsed() < deadline) {
-      await new Promise<void>((resolve) => env.after(pollMillis, resolve));
+      await sleep(env, pollMillis);
       if (isProvided()) return !coordinator.isOver;
     }
     if (!coordinator.isOver) env.warn(`lack ${type.name}`, `methods of '${type.name}' fail, since ${why}`);

@@ -3,20 +3,20 @@ import { Journal } from '../journal/journal.js';
 import { recover } from '../journal/recovery.js';
 import { erasedAnswer, errorIn } from '../model/answer.js';
 import { assert, must } from '../model/assert.js';
+import { forUser, methodOf, titleOfMethod } from '../model/describing.js';
 import { listed } from '../model/errors.js';
 import { causeOf, isOfEarlierUse, unpackOrigin } from '../model/origin.js';
 import { tagOf } from '../replica/rows/back-references.js';
-import { methodOf } from '../run/outcome.js';
 import { Transaction } from '../transactions/transaction.js';
 import { drop, type Execution, fail, go, type Next, restart, wait, waitFor } from './execution.js';
 
 /** Fetches the call's journal and the revision of the object's rows. They stay at hand until the task ends (rule B9). */
 export function loadRows({ shard: { coordinator, journals }, activation, invocation }: Execution): Next {
-  const prefetch = (): unknown => {
+  const dryRun = (): unknown => {
     journals.get(invocation.origin.id);
     return coordinator.type.hasCollections && activation.items.revision;
   };
-  return wait('the disk', (resume) => coordinator.load(prefetch, resume));
+  return wait('the disk', (resume) => coordinator.load(dryRun, resume));
 }
 
 /** Notes that the call runs anew. Its object is at hand, so the check of the indexes gets it for free. */
@@ -47,7 +47,7 @@ export function recoverJournal(execution: Execution): Next {
   if (isVoid) coordinator.stage(activation, [{ kind: 'journal-close', id: origin.id }]);
   else journal.load(record, earlier);
   if (!record.failure) journal.resumptions = record.head.resumptions + 1;
-  const title = `${type.title(activation.key)}.${methodOf(env.codec, invocation.call)}`;
+  const title = titleOfMethod(type, activation.key, methodOf(env.codec, invocation.call)) + forUser(origin.user);
   const planned = recover(journal, isVoid ? undefined : record.failure, title);
   return wait('the targets of an interrupted run', (resume) =>
     shard.transactionContext.pins.after(activation.key, planned, (plan) => {

@@ -1,9 +1,9 @@
 /** The steps that run a method, and wait for what it has left behind. */
 import { inEmptyContext } from '../../common/async-context.js';
 import { errorIn } from '../model/answer.js';
+import { methodOf } from '../model/describing.js';
 import { failedAfter } from '../model/errors.js';
 import { RunContext } from '../run/context.js';
-import { methodOf } from '../run/outcome.js';
 import { type Execution, fail, go, type Next, restart, wait, waitFor } from './execution.js';
 import { runImport } from './importing.js';
 
@@ -15,8 +15,10 @@ export function limitResumptions(execution: Execution): Next {
   const { type, code } = execution.shard.coordinator;
   const journal = execution.recovered?.journal;
   if (!journal || journal.resumptions <= Math.max(type.limits.attempts, resumptionsLeast)) return go;
-  const { title } = execution.makeRun(type.names.present(methodOf(type.env.codec, execution.invocation.call), code));
-  const why = `${title} has lost its coordinator ${journal.resumptions} times: see whether it ends its process`;
+  const { titleWithUser } = execution.makeRun(
+    type.names.present(methodOf(type.env.codec, execution.invocation.call), code),
+  );
+  const why = `${titleWithUser} has lost its coordinator ${journal.resumptions} times: see whether it ends its process`;
   return fail(failedAfter('conflict', why, journal.tookEffect), { isFinal: true });
 }
 

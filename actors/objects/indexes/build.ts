@@ -5,6 +5,7 @@
  * Invariant: it waits for no method, since that may be waiting for the index.
  */
 import { isSame, type Packed, sizeOf } from '../../common/packing.js';
+import { Semaphore } from '../../common/semaphore.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Index } from '../model/index-functions.js';
@@ -22,31 +23,19 @@ const step = { first: 8, most: 256, bytes: 1024 * 1024 };
 /** So many steps of one type of objects are under way in a process. */
 const stepsMax = 4;
 /** A process takes a step of a scrub once in so many milliseconds, for each type. */
-const patrolMillis = 250;
+const scrubMillis = 250;
 /** A shard remembers so many keys that it has compared ahead of its scrub. */
 const comparedMax = 256;
 
-/** Lets the builds of one kind take turns. */
+/** Lets the builds of one type take turns. */
 export class Builds {
-  #free = stepsMax;
-  readonly #waiting: (() => void)[] = [];
+  readonly steps = new Semaphore(stepsMax);
   #bookedUntil = 0;
 
-  /** Books a step of a patrol, and gives the milliseconds until then. */
+  /** Books a step of a scrub, and gives the milliseconds until then. */
   book(now: number): number {
-    this.#bookedUntil = Math.max(now, this.#bookedUntil) + patrolMillis;
+    this.#bookedUntil = Math.max(now, this.#bookedUntil) + scrubMillis;
     return this.#bookedUntil - now;
-  }
-
-  async inTurn(work: () => Promise<void>): Promise<void> {
-    this.#free -= 1;
-    if (this.#free < 0) await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    try {
-      await work();
-    } finally {
-      this.#free += 1;
-      this.#waiting.shift()?.();
-    }
   }
 }
 
@@ -159,7 +148,7 @@ export class Build {
 
   /** The loads of a replica that has ended may never settle, and must not keep the turn. */
   #inTurn(work: () => Promise<void>): Promise<void> {
-    return this.builds.inTurn(
+    return this.builds.steps.run(
       () =>
         new Promise((resolve, reject) => {
           this.#endStep = resolve;

@@ -1,4 +1,4 @@
-/** `objects.index(name)`: checks ranges and cursors, and turns what a survey finds into pages. */
+/** `objects.index(name)`: checks ranges and cursors, and turns what a query finds into pages. */
 import { distinctUntilChanged, firstValueFrom, map, Observable } from 'rxjs';
 import { checkChoice, checkOptions, invalid } from '../../common/checks.js';
 import { isSame } from '../../common/packing.js';
@@ -22,7 +22,7 @@ const cursorLengthMax = 32 * 1024;
 /** Throws `InvalidOption`. */
 export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unknown> {
   const { type } = groups;
-  const survey = (query: IndexQuery) => new Observable<Found>((each) => void new ScatterGather(groups, query, each));
+  const gather = (query: IndexQuery) => new Observable<Found>((each) => void new ScatterGather(groups, query, each));
   const once = <Result>(
     verb: IndexQuery['verb'],
     range: IndexRange<unknown> | undefined,
@@ -36,7 +36,7 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
           `each replica would query the index '${name}': query it first, and put the result into the message`,
         );
       const query = indexQueryOf(type, name, verb, range);
-      const read = (): Promise<Found> => groups.metrics.query(`${name}.${verb}`, () => firstValueFrom(survey(query)));
+      const read = (): Promise<Found> => groups.metrics.query(`${name}.${verb}`, () => firstValueFrom(gather(query)));
       if (!scope?.run.isOpen || scope.step) return show(await read(), query);
       // a run that goes on after a deploy must find its entry
       const subject = `index ${name} ${digestOf(JSON.stringify({ ...query, digest: '', isUnique: undefined }), 12)}`;
@@ -56,7 +56,7 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
     count: (range) => once('count', range, ({ count }) => count),
     watch(range) {
       const query = indexQueryOf(type, name, 'watch', range);
-      return survey(query).pipe(
+      return gather(query).pipe(
         distinctUntilChanged(isSamePage),
         map((found) => pageOf(type, found, query, range?.cursors)),
       );
@@ -83,7 +83,7 @@ export function pageOf(
   };
 }
 
-/** The newest index with this name. A method of the same kind gets that of its own version. */
+/** The newest index with this name. A method of the same type gets that of its own version. */
 function codeOf(type: ObjectType, name: string): IndexCode {
   const run = scopeOfCalls()?.run;
   const own = run?.runner.type === type ? type.indexFunctions.get(run.code.version ?? 0)?.find(name) : undefined;

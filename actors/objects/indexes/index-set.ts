@@ -3,6 +3,7 @@
  * it for each state (rule IX11).
  */
 import { isSame, type Packed } from '../../common/packing.js';
+import { sleep } from '../../common/sleep.js';
 import type { Cells, FullPort } from '../../sharding/index.js';
 import type { ObjectType } from '../model/definition.js';
 import { type Index, type IndexFunctions, uniqueTag } from '../model/index-functions.js';
@@ -116,7 +117,7 @@ export class IndexSet {
     const turn = this.#turn++;
     const positions = await Promise.all(this.remote.map((index) => this.#ask(index, key, data, present, turn)));
     if (!positions.includes(undefined)) return positions.filter(Boolean).join(separator);
-    await new Promise<void>((resolve) => this.owner.type.env.after(evaluation.pause, resolve));
+    await sleep(this.owner.type.env, evaluation.pause);
     return undefined;
   }
 

@@ -4,6 +4,7 @@
  * Invariant: the catalog names a set of indexes before any listing by that set commits.
  */
 import type { Packed } from '../../common/packing.js';
+import { sleep } from '../../common/sleep.js';
 import type { Agreement } from '../../sharding/index.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator, Lister } from '../coordinator/coordinator.js';
@@ -144,7 +145,7 @@ export class Indexer implements Lister {
         return new CallFailed('unavailable', `${type.title(key)} commits nothing: ${why}`);
       }
       if (set && this.#knowsAgreement) await Promise.all(states.map((data) => set.learn(key, data)));
-      else await new Promise<void>((resolve) => env.after(agreementMillis, resolve));
+      else await sleep(env, agreementMillis);
     }
     return undefined;
   }

@@ -2,6 +2,8 @@
  * Lets a query see each transaction that was confirmed before it began (rule Y8). An attempt that still runs is none of
  * those. So a query never waits for a method, and closes no cycle if a transaction makes it.
  */
+import { backoff, doubled } from '../../../lib/backoff.js';
+import { sleep } from '../../common/sleep.js';
 import { isDeparture } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed } from '../model/errors.js';
@@ -10,6 +12,8 @@ import type { Messenger } from '../transactions/messenger.js';
 
 /** The pause between two looks at the locks, in milliseconds. It doubles. Most are gone before their roots are asked. */
 const pause = { first: 1, asking: 8, most: 128 };
+/** A build wounds a transaction whose lock has stayed for so many looks. */
+const woundAfterLooks = 7;
 
 /** A lock, as it was found. */
 export interface Held {
@@ -52,9 +56,9 @@ export async function outlast(locks: readonly Held[], isWanted: () => boolean): 
     } = held;
     const wound = { kind: 'inquiry', id, epoch, about: { kind: coordinator.type.name, key }, wounds: true } as const;
     const matters = (): boolean => isWanted() && isThere(held);
-    for (let millis = pause.first; matters(); millis *= 2) {
-      if (millis === pause.most) void held.messenger.insist(root, wound, matters);
-      await new Promise<void>((resolve) => coordinator.env.after(Math.min(millis, pause.most), resolve));
+    for (let looks = 0; matters(); looks++) {
+      if (looks === woundAfterLooks) void held.messenger.insist(root, wound, matters);
+      await sleep(coordinator.env, backoff(pause.first, pause.most, looks));
     }
   };
   await Promise.all(locks.map(awaitEnd));
@@ -80,10 +84,10 @@ export async function awaitDecided(
       onBlocked?.(`waits for a transaction of '${root.kind}': ${reply.message}`);
     if (hasFailed ? await messenger.insist<boolean>(root, { kind: 'peek', id }, isNeeded) : reply) running.add(id);
   };
-  for (let millis = pause.first; held[0]; millis = Math.min(2 * millis, pause.most)) {
+  for (let millis = pause.first; held[0]; millis = doubled(millis, pause.most)) {
     const { env } = held[0].coordinator;
     if (millis === pause.asking) new Map(held.map((each) => [each.attempt.id, each])).forEach((each) => void ask(each));
-    await new Promise<void>((resolve) => env.after(millis, resolve));
+    await sleep(env, millis);
     held = held.filter(matters);
   }
 }

@@ -5,6 +5,7 @@
  * crash takes back what was read.
  */
 import { pack } from '../../common/packing.js';
+import { nextTurn } from '../../common/sleep.js';
 import type { Connection } from '../../sharding/index.js';
 import type { GroupQuery, IndexMessage, QueryReply } from '../client/query-wire.js';
 import { encode } from '../client/wire.js';
@@ -168,7 +169,7 @@ export class QueryServer {
 
   #nextTurn(): Promise<void> {
     this.#reads = (this.#reads + 1) % readsPerTurn;
-    if (this.#reads === 0) this.#turn = this.#turn.then(() => new Promise((resolve) => this.runtime.env.soon(resolve)));
+    if (this.#reads === 0) this.#turn = this.#turn.then(() => nextTurn(this.runtime.env));
     return this.#turn;
   }
 

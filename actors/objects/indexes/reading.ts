@@ -5,6 +5,7 @@
  * or has a state that belongs elsewhere.
  */
 import { type Packed, sizeOf } from '../../common/packing.js';
+import { nextTurn } from '../../common/sleep.js';
 import type { Hit } from '../client/query-wire.js';
 import type { Index } from '../model/index-functions.js';
 import { failedTag } from '../model/listing.js';
@@ -116,7 +117,7 @@ export async function countAmong(indexers: readonly Indexer[], span: Span, isWan
     let isDone = candidates.length < counted.first;
     if (isDone) count += candidates.length;
     for (let { from } = span; !isDone && isWanted();) {
-      await new Promise<void>((resolve) => indexer.coordinator.env.soon(resolve));
+      await nextTurn(indexer.coordinator.env);
       const found = (await readSome(indexer, { from, to: span.to }, counted.most)) ?? [];
       count += found.length;
       isDone = found.length < counted.most;

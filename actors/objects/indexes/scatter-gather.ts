@@ -5,6 +5,7 @@
  * Invariant: the parts cover each shard once.
  */
 import type { Subscriber } from 'rxjs';
+import { doubled } from '../../../lib/backoff.js';
 import type { Environment } from '../../api/index.js';
 import type { QueryClient } from '../client/query-client.js';
 import type { Found, IndexQuery, QueryReply } from '../client/query-wire.js';
@@ -94,7 +95,7 @@ export class ScatterGather {
     part.found = undefined;
     part.isStale = false;
     part.cancel = groups.queryClientOf(first).ask({
-      question: { ...query, first, end, limit },
+      query: { ...query, first, end, limit },
       onReply: (reply) => this.#take(part, reply),
       onStale: () => {
         part.isStale = true;
@@ -119,7 +120,7 @@ export class ScatterGather {
       this.#parts.push(rest);
       for (const half of [part, rest]) this.#ask(half);
     } else if (reply.kind === 'later' || (reply.kind === 'unavailable' && this.#hasShown))
-      this.#putOff(part, reply.why, part.delay ? 2 * part.delay.millis : pause.first);
+      this.#putOff(part, reply.why, part.delay ? doubled(part.delay.millis, pause.most) : pause.first);
     else this.#fail(reply.kind, reply.why);
   }
 
@@ -127,7 +128,7 @@ export class ScatterGather {
     if (this.query.isPatient?.() === false) return this.#fail('unavailable', why);
     part.cancel?.();
     part.found = undefined;
-    part.delay = { why, millis: Math.min(millis, pause.most) };
+    part.delay = { why, millis };
     part.cancel = this.groups.type.env.after(part.delay.millis, () => this.#ask(part));
   }
 

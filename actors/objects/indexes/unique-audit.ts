@@ -3,6 +3,7 @@
  *
  * Invariant: a shard stays in doubt until a scan that began after its last unchecked entry has found no duplicate.
  */
+import { doubled } from '../../../lib/backoff.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed, listed } from '../model/errors.js';
 import type { Index } from '../model/index-functions.js';
@@ -79,7 +80,7 @@ export class Audit {
     }
     this.#isScanning = false;
     if (this.#doubts.size === 0) return;
-    this.#millis = Math.min(2 * this.#millis, isComplete ? pause.duplicates : pause.unbuilt);
+    this.#millis = doubled(this.#millis, isComplete ? pause.duplicates : pause.unbuilt);
     if (isComplete || found.size > 0) this.#report(found);
     for (const [indexer, needed] of isComplete && found.size === 0 ? this.#doubts : []) {
       if (needed > number) continue;

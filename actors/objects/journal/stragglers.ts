@@ -6,11 +6,10 @@ import { framesOf, thrownOf } from '../../common/thrown.js';
 import { isDeparture } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { errorIn } from '../model/answer.js';
-import { forUser, titleOfMethod } from '../model/describing.js';
+import { forUser, methodOf, titleOfMethod } from '../model/describing.js';
 import { CallFailed } from '../model/errors.js';
 import { chainOf, unpackOrigin } from '../model/origin.js';
 import type { Straggler } from '../replica/records/journals.js';
-import { methodOf } from '../run/outcome.js';
 
 /** A straggler whose target this process has not spawned yet looks again after so many milliseconds. */
 const pollMillis = 1000;

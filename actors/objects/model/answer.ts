@@ -22,7 +22,7 @@ export function resultAnswer(codec: Codec, result: unknown): Answer {
   return ['result', pack(codec, result)];
 }
 
-/** Never throws. Whatever a user's code may have thrown needs the `errors` of its kind. */
+/** Never throws. Whatever a user's code may have thrown needs the `errors` of its type. */
 export function errorAnswer(codec: Codec, error: unknown, errors?: ErrorCodec): Answer {
   const thrown = errors?.thrownOf(error) ?? thrownFor(codec, error);
   const isOwn = typeof thrown === 'object' && thrown.name === 'CallFailed' && error instanceof CallFailed;

@@ -4,7 +4,7 @@ import type { CollectionDefinition, RowKey } from './collection-types.js';
 import { checkDefaults } from './defaults.js';
 
 /**
- * Declares ordered rows that each object of a kind has beside its state. A commit ships only those that have changed.
+ * Declares ordered rows that each object of a type has beside its state. A commit ships only those that have changed.
  *
  * @example
  * ```ts

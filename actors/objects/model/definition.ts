@@ -1,4 +1,4 @@
-/** Checks the code and the limits of a kind of objects, and converts their states to bytes and back. */
+/** Checks the code and the limits of a type of objects, and converts their states to bytes and back. */
 import { type Environment, InvalidOption, NotEncodable } from '../../api/index.js';
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../../common/checks.js';
 import type { Inferred } from '../../common/inferring.js';
@@ -37,7 +37,7 @@ export function isMethodName(name: string): boolean {
 }
 
 /**
- * Defines a kind of objects. Their methods run in one process, so they may await anything and read any clock. Throws
+ * Defines a type of objects. Their methods run in one process, so they may await anything and read any clock. Throws
  * `InvalidOption`.
  *
  * @example

@@ -1,6 +1,6 @@
 /** The words in which errors and the log say where a method has failed. A key appears only through `ObjectType.title`. */
 import type { Codec } from '../../api/index.js';
-import { unpack } from '../../common/packing.js';
+import { type Packed, unpack } from '../../common/packing.js';
 import { framesOf, simulatedCodecs, type Thrown } from '../../common/thrown.js';
 import { type Answer, dataIn, erasedAnswer, isError } from './answer.js';
 import type { ObjectType } from './definition.js';
@@ -46,4 +46,10 @@ export function whereFailed(codec: Codec, title: string, answer: Answer): string
 /** The round trip mends half a surrogate pair, which no message can hold. */
 export function cut(text: string, charsMax: number): string {
   return Buffer.from(text.slice(0, charsMax)).toString();
+}
+
+/** The name of the method in a call; '' if it has none. */
+export function methodOf(codec: Codec, call: Packed): string {
+  const message = unpack(codec, call);
+  return Array.isArray(message) && typeof message[0] === 'string' ? message[0] : '';
 }

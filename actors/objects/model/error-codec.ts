@@ -37,7 +37,7 @@ export function checkErrors(errors: unknown = {}): void {
   }
 }
 
-/** The errors of one kind of objects. */
+/** The errors of one type of objects. */
 export class ErrorCodec implements Reviver {
   readonly classes: ErrorClasses;
   readonly #hints = new Set<string>();

@@ -18,7 +18,7 @@ export const uniqueTag = ' unique';
 
 type Code = ObjectDefinition<unknown, object, unknown>;
 
-/** What a schema needs of its `Kind`. */
+/** What the functions need of their `ObjectType`. */
 interface StateReader {
   readonly name: string;
   readonly env: Pick<Environment, 'warn'>;

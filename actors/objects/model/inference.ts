@@ -16,7 +16,7 @@ type Needing<Context, Fewer extends unknown[], Args extends unknown[] = [...Fewe
 /**
  * Any method. One signature with `...args: any[]` would make `limit = 20` an `any` too, so there is one for each number
  * of required arguments. The last member gives no types, and takes all methods. `Any` keeps the compiler from the
- * results, so that two kinds of objects may name each other.
+ * results, so that two types of objects may name each other.
  *
  * @inline
  */

@@ -7,7 +7,7 @@ const shown = { most: 5, millis: 3_600_000 };
 /** So many objects get a topic of their own. The log then names one of the others each second. */
 const namedMax = 100;
 
-/** The recent warnings about one kind of objects in this process. */
+/** The recent warnings about one type of objects in this process. */
 export class Notices {
   readonly #recent = new Map<string, { readonly text: string; readonly until: number }>();
   readonly #named: string[] = [];

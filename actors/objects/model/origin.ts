@@ -181,7 +181,7 @@ export function digestOf(
   return hash('sha256', data as string | Uint8Array, encoding).slice(0, (4 * bytes) / 3);
 }
 
-/** Names an object among those of all kinds. */
+/** Names an object among those of all types. */
 export function addressOf(type: string, key: string): string {
   return JSON.stringify([type, key]);
 }

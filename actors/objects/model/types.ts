@@ -228,7 +228,7 @@ export type WithDefaults<State, Defaults> = [keyof Defaults] extends [never]
     : State;
 
 /**
- * The code of a kind of objects: see {@link defineObject}.
+ * The code of a type of objects: see {@link defineObject}.
  *
  * @example
  * ```ts
@@ -366,7 +366,7 @@ export interface ObjectProps extends Omit<
   readonly journalBytesMax?: number | undefined;
   /** A call with an idempotency key is remembered for at least so many milliseconds. Default 300,000. */
   readonly rememberFor?: number | undefined;
-  /** The memory for those calls, in all shards of a process. Default 256 MiB. All kinds get at most a quarter of the heap. */
+  /** The memory for those calls, in all shards of a process. Default 256 MiB. All types get at most a quarter of the heap. */
   readonly rememberBytesMax?: number | undefined;
 }
 

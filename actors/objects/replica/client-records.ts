@@ -59,7 +59,7 @@ export function noteSerial(rows: Rows, { user, serial, kept }: SerialEffect): vo
 export function expireClients(rows: Rows, tick: number): void {
   for (const { name: id } of rows.derived.indexes.clients.upTo(tick, undefined, rows.sweepMax)) {
     const record = rows.clients.get(id);
-    // a trial goes on, so that all records are fetched together
+    // a dry run goes on, so that all records are fetched together
     if (!record) continue;
     for (const [number] of rows.held.range(id)) release(rows, id, record, number);
     rows.clients.delete(id);

@@ -57,7 +57,7 @@ export function eraseEvents({ events, counters, items }: Rows, counts: readonly 
   }
 }
 
-/** The counts of the withheld events. It needs no load, and a trial finds none. */
+/** The counts of the withheld events. It needs no load, and a dry run finds none. */
 export function withheldCounts({ events, counters }: Rows): number[] {
   const counts: number[] = [];
   for (let count = counters.eventCount - events.size + 1; count <= counters.eventCount; count++)
@@ -65,8 +65,8 @@ export function withheldCounts({ events, counters }: Rows): number[] {
   return counts;
 }
 
-/** Returns the trial for {@link keptEvents}: see `Rows.load`. */
-export function prefetchOfEvents(rows: Rows): () => void {
+/** Returns the dry run for {@link keptEvents}: see `Rows.load`. */
+export function dryRunOfEvents(rows: Rows): () => void {
   const counts = withheldCounts(rows);
   return () => counts.forEach((count) => rows.items.get(rowOf(count)));
 }

@@ -14,7 +14,7 @@ import type { Rows, Span } from './rows/rows.js';
 
 /** A step ends after so many rows or bytes. Logs are replayed by these numbers. */
 const step = { rows: 500, bytes: 1024 * 1024 };
-/** What a row counts that a trial has missed, so that it fetches only a few large ones too many. */
+/** What a row counts that a dry run has missed, so that it fetches only a few large ones too many. */
 const missedBytes = 32 * 1024;
 
 /** Applies `items` and `draft-items`. */
@@ -76,7 +76,7 @@ export function applyErasing(codec: Codec, rows: Rows, effect: ErasingEffect, ke
   }
 }
 
-/** Ends the rows that have this prefix now. A new object with the same key adds its leads behind them. */
+/** Ends the rows that have this prefix now. A new object with the same key adds its back references behind them. */
 function kill(codec: Codec, rows: Rows, prefix: string): void {
   const rest = clearSome(codec, rows, under(prefix));
   if (!rest) return;
@@ -85,7 +85,7 @@ function kill(codec: Codec, rows: Rows, prefix: string): void {
 }
 
 function reap(codec: Codec, rows: Rows): void {
-  // leads come first, since a backup waits for them
+  // back references come first, since a backup waits for them
   const [ofLeads] = rows.items.range(under(areas.dead + areas.lead));
   const [mark] = ofLeads ? [ofLeads] : rows.items.range(under(areas.dead));
   if (!mark) return;

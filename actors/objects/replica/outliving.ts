@@ -63,7 +63,7 @@ function journalBehind(effect: Effect): string | undefined {
   return kind === 'memo' && isError(effect.memo.answer) ? effect.id : undefined;
 }
 
-/** The outcome of such a call gets the lead that a removal would give it. */
+/** The outcome of such a call gets the back reference that a removal would give it. */
 function erased(effect: Effect, outliving: ReadonlySet<string>): Effect {
   if (effect.kind === 'memo' && effect.memo.lead && outliving.has(effect.id))
     return { ...effect, memo: { ...effect.memo, lead: asQuestion(effect.memo.lead) } };

@@ -14,7 +14,7 @@ import { asQuestion, moveBackReference, targetOf } from './rows/back-references.
 import type { Rows } from './rows/rows.js';
 import { isWithheld, withholdJournal, withholdReceipt } from './withheld.js';
 
-/** Erases the row of a lead that has been deleted, and returns about its size. A trial goes on without the row. */
+/** Erases the row of a back reference that has been deleted, and returns about its size. A dry run goes on without the row. */
 export function followLead(codec: Codec, rows: Rows, lead: string, value: string): number {
   const { table, id } = targetOf(lead);
   if (table === 'r') return eraseReceipt(rows, value.slice(1), id);
@@ -50,7 +50,7 @@ function letterOf({ orphan, until, head: { source } }: JournalRow): Slot | undef
   return orphan ?? (source.kind === 'letter' && until === undefined ? source.slot : undefined);
 }
 
-/** A letter in the inbox outlasts the removal, and needs its journal. A failed one has the next lead. */
+/** A letter in the inbox outlasts the removal, and needs its journal. A failed one has the next back reference. */
 function eraseJournal(codec: Codec, rows: Rows, id: string, journal: JournalRow): number {
   if (letterOf(journal) === undefined) return withholdJournal(codec, rows, id, journal);
   rows.journals.put(id, { ...journal, lead: undefined, hasOutlived: true });
@@ -76,7 +76,7 @@ function eraseLetter(codec: Codec, rows: Rows, id: number, ticks: number): numbe
   return withholdJournal(codec, rows, letter.journal, { ...journal, until: rows.counters.tick + ticks });
 }
 
-/** Letters from before the switch have no leads until their shard is stored. This looks for a key's among the oldest. */
+/** Letters from before the switch have no back references until their shard is stored. This looks for a key's among the oldest. */
 export function eraseOldLetters(rows: Rows, key: string, most: number): void {
   if (rows.failed.size === 0 || rows.items.get(areas.noOldLetters) !== undefined) return;
   let hasOld = false;

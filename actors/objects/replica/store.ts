@@ -49,15 +49,15 @@ class RowsAsStore implements LayerStore<Packed> {
     return this.rows.states as States;
   }
 
-  /** The trial is the replica's own function, so no list of what a message needs can fall behind that. */
+  /** The dry run is the replica's own function, so no list of what a message needs can fall behind that. */
   load<T>({ key, message, isCommit }: Parameters<LayerStore['load']>[0], apply: () => Later<T>): Later<T> {
     const { codec, rows } = this;
-    if (!isCommit) return rows.load(() => receive(codec, undefined, message, trialContext(key), rows), apply);
+    if (!isCommit) return rows.load(() => receive(codec, undefined, message, dryRunContext(key), rows), apply);
     // a look ahead may bring anything that a client has sent
     if (!Array.isArray(message) || message.every(readsNothing)) return apply();
     return rows.load(() => {
       const effects = (message as Commit).map(decodeEffect).filter(({ kind }) => !blindKinds.has(kind));
-      commit(codec, undefined, effects, trialContext(key), rows);
+      commit(codec, undefined, effects, dryRunContext(key), rows);
     }, apply);
   }
 
@@ -84,7 +84,7 @@ function readsNothing(form: unknown): boolean {
 }
 
 /** A context without effects. As real ones do, its stamps come after those of all rows. */
-function trialContext(key: string): KeyedContext {
+function dryRunContext(key: string): KeyedContext {
   let lastStamp = 2 ** 52;
   const ctx: Partial<KeyedContext> = { key, source: '', time: 0, stamp: () => ++lastStamp, reply() {}, remove() {} };
   return ctx as KeyedContext;

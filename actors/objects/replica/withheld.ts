@@ -90,7 +90,7 @@ export function withheldJournal(
   const journal = unpack(codec, contents) as JournalRecord;
   for (let place = 0; place < laterEntries; place++) {
     const packed = items.get(laterKey(id, place));
-    // a trial goes on, so that all rows are fetched together
+    // a dry run goes on, so that all rows are fetched together
     if (packed === undefined) continue;
     const entry = unpack(codec, packed) as Entry;
     journal.entries.set(entry.name, entry);

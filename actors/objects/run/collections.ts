@@ -4,9 +4,9 @@
  */
 import { InvalidOption } from '../../api/index.js';
 import { inEmptyContext } from '../../common/async-context.js';
+import { nextTurn } from '../../common/sleep.js';
 import { isBrokenInvariant } from '../model/assert.js';
 import type { Collection, RowRange } from '../model/collection-types.js';
-import { forUser } from '../model/describing.js';
 import { CallFailed } from '../model/errors.js';
 import type { Write } from '../replica/records/shard.js';
 import type { ObjectItems } from '../replica/rows/object-items.js';
@@ -73,7 +73,7 @@ export class RunCollections {
       throw error;
     };
     inEmptyContext(() => run.runner.type.env.soon(raise));
-    const why = `${run.title}${forUser(run.origin.user)} has met a bug in nact-groups, and commits nothing`;
+    const why = `${run.titleWithUser} has met a bug in nact-groups, and commits nothing`;
     if (run.isOpen) run.abort(new CallFailed('unavailable', why));
     throw run.refusal();
   }
@@ -119,7 +119,7 @@ export class RunCollections {
     scopes.getStore()?.step?.readsRows();
     this.#rowsRead += 1;
     if (this.#rowsRead > rowsPerTurn) {
-      await new Promise<void>((resolve) => runner.type.env.soon(resolve));
+      await nextTurn(runner.type.env);
       this.#rowsRead = 0;
     }
     if (!run.isOpen) throw run.refusal();

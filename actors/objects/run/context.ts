@@ -210,8 +210,8 @@ export class RunContext implements Context {
   }
 
   #warnOfLateUse(): void {
-    const { runner, title } = this.#run;
-    const text = `${title} has returned, so its context has no effect any more: await the work that uses it`;
+    const { runner, titleWithUser } = this.#run;
+    const text = `${titleWithUser} has returned, so its context has no effect any more: await the work that uses it`;
     runner.type.env.warn(`late ${runner.type.name}`, text);
   }
 

@@ -6,6 +6,7 @@
  * needs the process's word. Where that may not come, a run fails if its method returns while any is open.
  */
 import type { Environment } from '../../api/index.js';
+import { nextTurn } from '../../common/sleep.js';
 
 /** The unique values that a run has yet to claim. */
 export interface Claims {
@@ -46,7 +47,7 @@ export class LooseEnds {
     do {
       await Promise.allSettled(this.#open);
       this.#hasNews = false;
-      await new Promise<void>((resolve) => this.env.soon(resolve));
+      await nextTurn(this.env);
     } while (this.#open.size > 0 || this.#hasNews);
     if (this.unhandled.size > 0) throw this.unhandled.values().next().value;
     if (this.claims) await this.claims.claim();

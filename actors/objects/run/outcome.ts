@@ -1,6 +1,4 @@
 /** What a run leaves: an answer for its caller, and effects for the replicas. */
-import type { Codec } from '../../api/index.js';
-import { type Packed, unpack } from '../../common/packing.js';
 import { type Answer, errorAnswer } from '../model/answer.js';
 import type { ObjectType } from '../model/definition.js';
 import type { JournalRecord, Verdict } from '../replica/records/journals.js';
@@ -34,10 +32,4 @@ export interface Ending extends Outcome {
 /** The outcome of a call that has failed. */
 export function failure({ env, errors }: ObjectType, error: unknown): Outcome {
   return { answer: errorAnswer(env.codec, error, errors), effects: [] };
-}
-
-/** The name of the method in a call; '' if it has none. */
-export function methodOf(codec: Codec, call: Packed): string {
-  const message = unpack(codec, call);
-  return Array.isArray(message) && typeof message[0] === 'string' ? message[0] : '';
 }

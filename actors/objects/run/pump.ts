@@ -1,5 +1,6 @@
 /** Drives the generator of a streaming method to its end, whether or not anybody reads. */
 import type { Packed } from '../../common/packing.js';
+import { nextTurn, sleep } from '../../common/sleep.js';
 import { bytesOf } from '../client/backlog.js';
 import type { ObjectType } from '../model/definition.js';
 
@@ -40,8 +41,8 @@ export async function pump(env: ObjectType['env'], run: Pumped, stream: AsyncIte
     if (value === undefined) break;
     run.report(value);
     bytes += bytesOf(value);
-    if (bytes >= turn.bytes) await new Promise<void>((resolve) => env.after(turn.pauseMillis, resolve));
-    else if (env.elapsed() - since >= turn.millis) await new Promise<void>((resolve) => env.soon(resolve));
+    if (bytes >= turn.bytes) await sleep(env, turn.pauseMillis);
+    else if (env.elapsed() - since >= turn.millis) await nextTurn(env);
     else continue;
     bytes = 0;
     since = env.elapsed();

@@ -7,7 +7,7 @@
  *
  * Invariant: an unhandled rejection of any other code has the consequences that it would have without this file.
  */
-import { BrokenInvariant } from '../model/assert.js';
+import { isBrokenInvariant } from '../model/assert.js';
 import { RejectionHook, type RejectionListener, type Treatment } from './rejection-hook.js';
 
 /** A run, as far as the guard needs it. */
@@ -41,7 +41,7 @@ export class RejectionGuard implements RejectionListener {
     const cause: unknown = error instanceof Error && Object.getOwnPropertyDescriptor(error, 'cause')?.value;
     const owner = this.#owners.get(error as object) ?? this.#owners.get(cause as object);
     const run = owner ?? this.current();
-    if (!run || error instanceof BrokenInvariant) return 'usual';
+    if (!run || isBrokenInvariant(error)) return 'usual';
     if (owner !== this.current() || !run.isStopped) run.reportUnhandled(error, promise);
     if (typeof promise === 'object' && promise !== null) this.#reported.set(promise, run);
     return owner || run.isStopped ? 'hide' : 'tolerate';

@@ -19,7 +19,7 @@ import { resultAnswer } from '../model/answer.js';
 import { assert, must } from '../model/assert.js';
 import { lackingIn } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';
-import { forUser } from '../model/describing.js';
+import { cut, forUser } from '../model/describing.js';
 import type { Directory } from '../model/directory.js';
 import { CallFailed } from '../model/errors.js';
 import { type Mode, modeOf, type Origin } from '../model/origin.js';
@@ -47,7 +47,7 @@ export interface Runner extends Spender, ObjectStorage, Pick<Term<never, never, 
   /** Notes a run that awaits something, and later its end. */
   noteRun?(run: Run, isOver: boolean): void;
   /** As `Rows.load`. Gives undefined if the term is over. */
-  load<T>(prefetch: () => unknown, then: () => T): Later<T | undefined>;
+  load<T>(dryRun: () => unknown, then: () => T): Later<T | undefined>;
   /** Tells the log and `explain` of a doubtful method. */
   warn(topic: string, text: string): void;
   /** Describes the node's recent pauses for checkpoints, if they explain a delay. */
@@ -180,7 +180,7 @@ export class Run implements Guarded {
 
   /** The object and the method, as logs and errors show them. */
   get title(): string {
-    return `${this.runner.type.title(this.key)}.${Buffer.from(this.#method.slice(0, 80)).toString()}`;
+    return `${this.runner.type.title(this.key)}.${cut(this.#method, 80)}`;
   }
 
   get titleWithUser(): string {
@@ -606,6 +606,7 @@ export class Run implements Guarded {
   #suspectNewFields(): void {
     const lacking = lackingIn(this.copy.state, () => this.code.state({ key: this.key })).join(', ');
     const remedy = 'state() makes only new objects, so move a new field to defaults';
-    if (lacking) this.runner.warn('new field', `${this.title} has thrown, and its state lacks ${lacking}: ${remedy}`);
+    if (lacking)
+      this.runner.warn('new field', `${this.titleWithUser} has thrown, and its state lacks ${lacking}: ${remedy}`);
   }
 }

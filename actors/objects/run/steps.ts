@@ -103,7 +103,7 @@ export class Steps {
   }
 
   #warn(topic: string, what: string): void {
-    this.run.runner.warn(topic, `${this.run.title} ${what}`);
+    this.run.runner.warn(topic, `${this.run.titleWithUser} ${what}`);
   }
 
   async #act(name: string, watch: StateWatch, action: () => unknown): Promise<StepOutcome> {

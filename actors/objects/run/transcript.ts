@@ -6,7 +6,7 @@ import { Backlog } from '../client/backlog.js';
 
 /** About 25,000 words. */
 const bytesMax = 1024 * 1024;
-/** A client needs a few seconds to find another gateway. The bytes are for all shards of a kind in one process. */
+/** A client needs a few seconds to find another gateway. The bytes are for all shards of a type in one process. */
 const afterEnd = { millis: 10_000, bytesMax: 32 * 1024 * 1024, overheadBytes: 1024 };
 
 /** The latest values of one run. */

@@ -1,4 +1,5 @@
 /** One attempt of a send or timer. Its commit takes the letter out, postpones it, or keeps it as failed. */
+import { backoff } from '../../../lib/backoff.js';
 import { unpack } from '../../common/packing.js';
 import type { Thrown } from '../../common/thrown.js';
 import { isOfUpgrade } from '../../common/upgrade-errors.js';
@@ -6,11 +7,11 @@ import type { Activation } from '../coordinator/activation.js';
 import type { Executor } from '../executor/executor.js';
 import { unlisted, whyFailed } from '../journal/ending.js';
 import { dataIn, erasedAnswer, errorIn, isError } from '../model/answer.js';
-import { forUser, framesIn, kindOfLetter, titleOfMethod, whereFailed } from '../model/describing.js';
+import { forUser, framesIn, kindOfLetter, methodOf, titleOfMethod, whereFailed } from '../model/describing.js';
 import { type Origin, unpackOrigin } from '../model/origin.js';
 import { endOf } from '../replica/mailboxes.js';
 import type { BoxName, Effect, Letter, Slot } from '../replica/records/shard.js';
-import { type Ending, methodOf } from '../run/outcome.js';
+import type { Ending } from '../run/outcome.js';
 import type { Run } from '../run/run.js';
 import type { Receipts } from './receipts.js';
 
@@ -105,13 +106,13 @@ export class Delivery {
     const mayWait = !isFinal && !run.isAfresh && !(letter.repeat && run.inner && run.copy.state !== undefined);
     if (isOfUpgrade(unpack(env.codec, dataIn(answer)) as Thrown) && mayWait) {
       // it keeps its place until the object is mended, however long that takes
-      const retryAt = env.now() + Math.min(pauseMillis.last, pauseMillis.first * 2 ** letter.failures);
+      const retryAt = env.now() + backoff(pauseMillis.first, pauseMillis.last, letter.failures);
       env.warn(`retry ${type.name}`, `${what}, and waits for a mended upgrade: ${logged}`);
       return { kind: 'fail', box, slot, why, retryAt, name: undefined };
     }
     // an operator's retry grants as many attempts again
     const earlier = (letter.failures - (letter.retriedAt ?? 0)) % type.limits.attempts;
-    const pause = Math.min(pauseMillis.last, pauseMillis.first * 2 ** earlier);
+    const pause = backoff(pauseMillis.first, pauseMillis.last, earlier);
     const isLast = isFinal || earlier + 1 >= type.limits.attempts || !Array.isArray(unpack(env.codec, letter.call));
     const next = endOf(box, slot, letter, env.now());
     if (next.kind === 'after' && (isLast || env.now() + pause >= next.at)) {

@@ -4,6 +4,7 @@
  *
  * Invariant: no answer goes while a process or a journal may be waiting for it.
  */
+import { doubled } from '../../../lib/backoff.js';
 import type { Packed } from '../../common/packing.js';
 import { stackOf, thrownOf } from '../../common/thrown.js';
 import type { Connection } from '../../sharding/index.js';
@@ -139,7 +140,7 @@ export class Eraser {
     }
     if (this.coordinator.isOver) return;
     this.#cancelRetry = this.coordinator.env.after(this.#retryMillis, this.#memos);
-    this.#retryMillis = Math.min(tickMillis, 2 * this.#retryMillis);
+    this.#retryMillis = doubled(this.#retryMillis, tickMillis);
   }
 
   async #isNeeded(lead: string): Promise<boolean> {

@@ -79,7 +79,7 @@ export class Memos {
   #withMemos(origin: InnerOrigin, then: () => Promise<void> | void): Promise<void> | void {
     const read = (): void => {
       const { series } = partsOf(origin.id);
-      // the end of the run needs these, when no draft may stand for them any more
+      // the end of the run needs these, when no staged row may stand for them any more
       for (const id of [origin.id, series, `${series}.1`]) this.#coordinator.rows.memos.get(id);
       this.executor.journals.get(origin.id);
       this.#ruleOn(origin, this.#memoFor(origin));

@@ -1,5 +1,5 @@
 /**
- * The room for receipts in one process. The shards of a kind share `rememberBytesMax`, and all kinds share a part of the
+ * The room for receipts in one process. The shards of a type share `rememberBytesMax`, and all types share a part of the
  * heap for those that are not stored. Each replica here counts, whoever coordinates it.
  * A user gets no more than is still free, so none can take it all.
  */
@@ -34,14 +34,14 @@ interface Usage {
   heap: number;
 }
 
-/** The room as one kind sees it. */
+/** The room as one type sees it. */
 export class ReceiptBudget {
   /** Those of receipts whose commits are not confirmed yet. */
   #draftedBytes = 0;
   #credit = { bytes: 0, until: 0 };
   readonly #heapBytesMax = shareOfHeap * heapLimit();
 
-  /** `sites` has all kinds of the system, this one too. */
+  /** `runtimes` has all types of the system, this one too. */
   constructor(
     private readonly runtime: {
       readonly env: Environment;
@@ -52,7 +52,7 @@ export class ReceiptBudget {
     private readonly runtimes: ReadonlyMap<string, { readonly receiptBudget: ReceiptBudget }>,
   ) {}
 
-  /** What the receipts of this kind may count if it is the only one. */
+  /** What the receipts of this type may count if it is the only one. */
   bytesMaxFor({ expiry }: Rows): number {
     return Math.min(this.runtime.type.limits.rememberBytesMax, expiry ? Infinity : this.#heapBytesMax / heapPerByte);
   }
@@ -82,7 +82,7 @@ export class ReceiptBudget {
     return undefined;
   }
 
-  /** The usage of this kind, in which that of one user counts twice. */
+  /** The usage of this type, in which that of one user counts twice. */
   usageFor(user: string): Usage {
     const { type, port, store } = this.runtime;
     const usage = { bytes: this.#draftedBytes, heap: heapPerByte * this.#draftedBytes };

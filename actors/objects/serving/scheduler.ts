@@ -5,12 +5,13 @@
  * Invariant: a key has at most one *drain* at a time, which lasts until its commits are confirmed.
  */
 import { sizeOf } from '../../common/packing.js';
+import { nextTurn } from '../../common/sleep.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Backpressure } from '../coordinator/backpressure.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { assert } from '../model/assert.js';
+import { methodOf } from '../model/describing.js';
 import type { BoxName, Slot } from '../replica/records/shard.js';
-import { methodOf } from '../run/outcome.js';
 import { Admission } from './admission.js';
 import { Alarm } from './alarm.js';
 import type { Delivery, DueLetter } from './delivery.js';
@@ -251,7 +252,7 @@ export class Scheduler {
       await this.delivery.run(activation, found, { onWait: () => this.#giveBack(drain), isCancelled });
       activation.watchEffects(undefined);
       if (env.elapsed() < pauseAt) continue;
-      await new Promise<void>((resolve) => env.soon(resolve));
+      await nextTurn(env);
       pauseAt = env.elapsed() + turnMillis;
     }
   }

@@ -12,6 +12,7 @@ import type { Deadline } from '../coordinator/shedding.js';
 import type { Executor } from '../executor/executor.js';
 import { adoptionOf } from '../journal/ending.js';
 import { type Answer, errorAnswer } from '../model/answer.js';
+import { forUser, methodOf, titleOfMethod } from '../model/describing.js';
 import { CallFailed } from '../model/errors.js';
 import { type InnerOrigin, type KeyedOrigin, type Origin, type OriginFields, originIn } from '../model/origin.js';
 import type { Effect } from '../replica/records/shard.js';
@@ -108,12 +109,14 @@ export class Session {
       );
     }
     const deadline = { until, millis: message.timeout };
-    const refuse = (why: string): void => this.#endUnwritten(key, number, this.#busy(key, why));
+    const notMade = (): string => this.#notMade(message, origin);
+    const refuse = (why: string): void =>
+      this.#endUnwritten(key, number, this.#busy(this.#whyBusy(key, why) + notMade()));
     const keyed = origin.kind === 'keyed' ? this.#tryOf(message, origin, deadline, refuse) : undefined;
     if (keyed && this.services.keyedCalls.join(keyed)) return;
     const excess = this.#whyCrowded(key) ?? this.services.backpressure.whyRefused(key, call);
     const work: Work = (activation) => this.#run(activation, message, origin, deadline);
-    if (excess !== undefined) this.#endUnwritten(key, number, this.#coordinator.busy(key, excess).answer);
+    if (excess !== undefined) this.#endUnwritten(key, number, this.#coordinator.busy(key, excess + notMade()).answer);
     else if (keyed) this.services.keyedCalls.enqueue(key, keyed);
     else if (origin.kind === 'stray') this.services.transactions.enqueueFor('', key, work, { deadline, refuse });
     else this.#coordinator.enqueue(key, work, { deadline, refuse });
@@ -237,7 +240,9 @@ export class Session {
       activation.endInnerCall();
     };
     const refuse = (why: string): void => {
-      memos.refuse(origin, this.#whyBusy(key, why), (reply) => this.#reply(number, reply));
+      memos.refuse(origin, this.#whyBusy(key, why) + this.#notMade(message, origin), (reply) =>
+        this.#reply(number, reply),
+      );
     };
     transactions.enqueueFor(origin.chain.at(-1)?.[0] ?? '', key, work, { deadline, refuse, isInner: true });
   }
@@ -247,8 +252,14 @@ export class Session {
     return `${this.#coordinator.type.title(key)} is busy: ${why}${cause ? `; ${cause}` : ''}`;
   }
 
-  #busy(key: string, why: string): Answer {
-    return errorAnswer(this.#coordinator.env.codec, new CallFailed('busy', this.#whyBusy(key, why)));
+  /** Ends the error of a refused call. */
+  #notMade({ key, call }: CallMessage, { user }: Origin): string {
+    const { env, type } = this.#coordinator;
+    return `. So the call of ${titleOfMethod(type, key, methodOf(env.codec, call))}${forUser(user)} was not made`;
+  }
+
+  #busy(message: string): Answer {
+    return errorAnswer(this.#coordinator.env.codec, new CallFailed('busy', message));
   }
 
   #whyCrowded(key: string): string | undefined {

@@ -8,7 +8,7 @@ import type { ObjectType } from '../model/definition.js';
 /** Is given a slot. Returns false if it needs none any more. */
 type Waiter = () => boolean;
 
-/** The slots of one kind of objects. */
+/** The slots of one type of objects. */
 export class Slots {
   readonly #methods = new Map<string, { taken: number; readonly waiters: Set<Waiter> }>();
 

@@ -1,5 +1,6 @@
 /** Takes the messages of transactions from one coordinator to others. Each may arrive more than once. */
 import { pack, type Packed, unpack } from '../../common/packing.js';
+import { sleep } from '../../common/sleep.js';
 import type { Cells } from '../../sharding/index.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
@@ -23,7 +24,7 @@ export function obstacleIn(failure: CallFailed): string {
   return (failure.cause instanceof Error ? failure.cause : failure).message;
 }
 
-/** Passes a message on for a process that has not spawned the kind. See `ShardLayer.runErrand`. */
+/** Passes a message on for a process that has not spawned the type. See `ShardLayer.runErrand`. */
 export async function forward(client: ShardClient, key: string, call: Packed): Promise<Cells | string | undefined> {
   const reply = await client.request({ key, call, origin: undefined, isOfTransaction: true });
   if (!(reply instanceof CallFailed)) return [dataIn(reply.answer)];
@@ -61,7 +62,7 @@ export class Messenger {
         const reply = await this.request<Reply>(to, message);
         if (!(reply instanceof CallFailed)) return coordinator.isOver ? undefined : reply;
         obstacles.set(message, obstacleIn(reply));
-        await new Promise<void>((resolve) => coordinator.env.after(retryMillis, resolve));
+        await sleep(coordinator.env, retryMillis);
       }
       return undefined;
     } finally {

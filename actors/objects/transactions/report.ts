@@ -1,4 +1,4 @@
-/** What operators learn of the transactions of one kind of objects in this process. */
+/** What operators learn of the transactions of one type of objects in this process. */
 import type { ShardClient } from '../client/shard-client.js';
 import type { ObjectType } from '../model/definition.js';
 import { listed } from '../model/errors.js';
@@ -85,7 +85,7 @@ export class TransactionReport {
     return `${this.#nameOf(root)}.${method}`;
   }
 
-  /** Only a process that has spawned a kind knows how its keys may be shown. */
+  /** Only a process that has spawned a type knows how its keys may be shown. */
   #nameOf(place: ObjectId): string {
     return this.clientAt(place)?.type.title(place.key) ?? `${place.kind}.of(...)`;
   }

@@ -1,4 +1,6 @@
 /** The call of an atomic method, through all its attempts. Each abort teaches the next attempt something (rules Y3 and Y7). */
+import { doubled } from '../../../lib/backoff.js';
+import { sleep } from '../../common/sleep.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Invocation } from '../coordinator/invocation.js';
 import { assert } from '../model/assert.js';
@@ -108,12 +110,12 @@ export class Transaction implements Root {
     if (reason.why !== 'blocked') return;
     const { at } = reason;
     if (at) this.#order = [at, ...this.#order.filter((object) => !isSameObject(object, at))];
-    this.#patience *= 2;
+    this.#patience = doubled(this.#patience, Infinity);
   }
 
   #pause(): Promise<void> {
     this.invocation.onWait?.();
-    return new Promise((resolve) => this.context.coordinator.env.after(fullMillis, resolve));
+    return sleep(this.context.coordinator.env, fullMillis);
   }
 
   /** As in rule B6: a key that others may be waiting for does not wait for an inbox, and a letter not for long. */

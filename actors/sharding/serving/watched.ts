@@ -2,6 +2,7 @@
  * A holder's part in `watch` (rule Z13). Each process has one *update* under way at most, with the latest states of its
  * changed keys. So a slow one skips states, and costs no memory.
  */
+import { sleep } from '../../common/sleep.js';
 import { hash } from 'node:crypto';
 import { entryOf } from '../../../lib/lists.js';
 import { messageOf } from '../../../transport/errors.js';
@@ -170,7 +171,7 @@ export class Watched extends Service {
       if (!this.check()) return;
       viewed.length -= viewsMax;
       for (const each of some) connection.send(each);
-      await new Promise<void>((resolve) => this.member.host.runtime.after(0, resolve));
+      await sleep(this.member.host.runtime, 0);
     }
     const states = await this.readSafely((state) => {
       const part = look(state);

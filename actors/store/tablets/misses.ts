@@ -1,4 +1,4 @@
-/** What trials have missed, and the one read of a volume that fetches it. */
+/** What dry runs have missed, and the one read of a volume that fetches it. */
 import { Semaphore } from '../../common/semaphore.js';
 import type { Change, Packed, Page, Row, VolumeReader } from '../volume.js';
 import type { KnownRows, Span } from './known-rows.js';

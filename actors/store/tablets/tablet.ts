@@ -33,17 +33,17 @@ export interface Home {
   failed(tablet: Tablet, error: Error): boolean;
 }
 
-/** One run of a trial. */
-interface Trial extends Pins {
+/** One run of a dry run. */
+interface DryRun extends Pins {
   /** Its writes go to the known rows. This has what they have replaced. */
   readonly undo: (readonly [string, Packed | null | undefined])[];
   readonly most: number;
   hasMissed: boolean;
 }
 
-/** A load whose result has not settled. It has no pins if its trial has not run. */
+/** A load whose result has not settled. It has no pins if its dry run has not run. */
 interface Load {
-  readonly trial: () => unknown;
+  readonly dryRun: () => unknown;
   pins: Pins | undefined;
 }
 
@@ -58,7 +58,7 @@ export class CachedTablet implements Tablet {
   #forgotten: number;
   readonly #known = new KnownRows();
   readonly #loads = new Set<Load>();
-  #trial: Trial | undefined;
+  #dryRun: DryRun | undefined;
   #misses = new Misses();
   /** The read that will fetch `misses`, and the one before it. */
   #nextRead: Promise<void> | undefined;
@@ -80,8 +80,8 @@ export class CachedTablet implements Tablet {
     }
   }
 
-  get isTrial(): boolean {
-    return this.#trial !== undefined;
+  get isDryRun(): boolean {
+    return this.#dryRun !== undefined;
   }
 
   get bytes(): number {
@@ -96,7 +96,7 @@ export class CachedTablet implements Tablet {
 
   get(key: string): Packed | undefined {
     const value = this.#known.get(key);
-    this.#trial?.keys.push(key);
+    this.#dryRun?.keys.push(key);
     if (value === undefined) {
       this.#missed(key);
       this.#misses.keys.add(key);
@@ -105,7 +105,7 @@ export class CachedTablet implements Tablet {
   }
 
   put(key: string, value: Packed): void {
-    this.#write(key, this.#trial ? value : detached(value));
+    this.#write(key, this.#dryRun ? value : detached(value));
   }
 
   delete(key: string): void {
@@ -116,7 +116,7 @@ export class CachedTablet implements Tablet {
     const { from, to, reverse = false } = range;
     if (to !== undefined && to <= from) return;
     const seen: Span = { low: from, high: to };
-    this.#trial?.spans.push(seen);
+    this.#dryRun?.spans.push(seen);
     for (let key: string | undefined; ;) {
       const next: Row | Span | null = reverse ? this.#known.last(range, key) : this.#known.first(range, key);
       const isMissed = next !== null && 'low' in next;
@@ -129,14 +129,14 @@ export class CachedTablet implements Tablet {
     }
   }
 
-  load<T>(trial: () => unknown, then: () => T | Promise<T>): T | Promise<T> {
-    if (this.#trial) return then();
+  load<T>(dryRun: () => unknown, then: () => T | Promise<T>): T | Promise<T> {
+    if (this.#dryRun) return then();
     const isSafe = this.#known.isWhole && (this.home.hasRoom || !(this.data.base || this.#wasCaptured));
-    const pins = isSafe ? undefined : this.#try(trial, rowsMin);
-    if (pins?.hasMissed) return this.#loadLater({ trial, pins }, then);
+    const pins = isSafe ? undefined : this.#try(dryRun, rowsMin);
+    if (pins?.hasMissed) return this.#loadLater({ dryRun, pins }, then);
     const result = then();
     if (!(result instanceof Promise)) return result;
-    const load = { trial, pins };
+    const load = { dryRun, pins };
     this.#loads.add(load);
     return result.finally(() => this.#loads.delete(load));
   }
@@ -192,7 +192,7 @@ export class CachedTablet implements Tablet {
   /** Forgets rows that were not used of late. Returns the freed bytes: less than wanted if it has passed its last row. */
   sweep(bytes: number): number {
     if (!this.data.base) return 0;
-    const pins = Array.from(this.#loads, (load) => (load.pins ??= this.#try(load.trial, rowsMin)));
+    const pins = Array.from(this.#loads, (load) => (load.pins ??= this.#try(load.dryRun, rowsMin)));
     const before = this.#known.bytes;
     this.#known.sweep(bytes, pins, this.data.changes);
     return before - this.#known.bytes;
@@ -204,9 +204,9 @@ export class CachedTablet implements Tablet {
 
   #write(key: string, value: Packed | null): void {
     const before = this.#known.set(key, value);
-    if (this.#trial) {
-      this.#trial.keys.push(key);
-      this.#trial.undo.push([key, before]);
+    if (this.#dryRun) {
+      this.#dryRun.keys.push(key);
+      this.#dryRun.undo.push([key, before]);
       return;
     }
     const { data, dirtyBytes } = this;
@@ -235,13 +235,13 @@ export class CachedTablet implements Tablet {
     if (value !== null) this.#changedSize += sign * rowSize(key, value);
   }
 
-  #missed(key: string): Trial {
-    if (!this.#trial) throw new ProtocolBug(`the row ${JSON.stringify(key)} was read without a load`);
-    this.#trial.hasMissed = true;
-    return this.#trial;
+  #missed(key: string): DryRun {
+    if (!this.#dryRun) throw new ProtocolBug(`the row ${JSON.stringify(key)} was read without a load`);
+    this.#dryRun.hasMissed = true;
+    return this.#dryRun;
   }
 
-  #missSpan(range: KeyRange, span: Span, { most }: Trial): void {
+  #missSpan(range: KeyRange, span: Span, { most }: DryRun): void {
     const { to, reverse = false } = range;
     this.#misses.addSpan({ ...span, reverse, most });
     if (to === undefined || span.high !== to) return;
@@ -253,21 +253,21 @@ export class CachedTablet implements Tablet {
     if (isGrowing) this.#misses.addSpan({ ...behind, reverse: false, most: 1 });
   }
 
-  #try(run: () => unknown, most: number): Trial {
-    const trial: Trial = { keys: [], spans: [], undo: [], most, hasMissed: false };
-    this.#trial = trial;
+  #try(run: () => unknown, most: number): DryRun {
+    const dryRun: DryRun = { keys: [], spans: [], undo: [], most, hasMissed: false };
+    this.#dryRun = dryRun;
     try {
       run();
     } catch {
       // it has missed a row, or the real run will throw too
     }
-    this.#trial = undefined;
-    for (let write = trial.undo.pop(); write; write = trial.undo.pop()) {
+    this.#dryRun = undefined;
+    for (let write = dryRun.undo.pop(); write; write = dryRun.undo.pop()) {
       const [key, before] = write;
       if (before === undefined) this.#known.forget(key);
       else this.#known.set(key, before);
     }
-    return trial;
+    return dryRun;
   }
 
   async #loadLater<T>(load: Load, then: () => T | Promise<T>): Promise<T> {
@@ -275,9 +275,9 @@ export class CachedTablet implements Tablet {
     try {
       for (let most = 2 * rowsMin; ; most = Math.min(2 * most, rowsMax)) {
         await (this.#nextRead ??= this.#readMisses());
-        const trial = this.#try(load.trial, most);
-        load.pins = trial;
-        if (!trial.hasMissed) return await then();
+        const dryRun = this.#try(load.dryRun, most);
+        load.pins = dryRun;
+        if (!dryRun.hasMissed) return await then();
       }
     } finally {
       this.#loads.delete(load);

@@ -27,11 +27,11 @@ async function failingSend(t: ExecutionContext) {
         ctx.send(this).mail();
       },
       mail(): void {
-        if (isBroken) throw new TypeError('no <b>address</b>');
+        if (isBroken) throw new TypeError('no address');
       },
     },
   });
-  const orders = spawnObjects(node, order, 'orders', { shards: 2, label: (key) => `${key.slice(0, 2)}…` });
+  const orders = spawnObjects(node, order, 'orders', { shards: 2, label: (key) => `<b>${key.slice(0, 2)}…` });
   await orders.of('secret').place();
   return { hub, node, mend: () => void (isBroken = false) };
 }
@@ -45,8 +45,8 @@ test('an observer outside the domain sees a send that keeps failing, until it su
   const sends = () => snapshotOf(monitor, [], null).groups.find(({ name }) => name === 'orders')?.sends ?? [];
   await eventually(() => sends().some(({ why }) => why !== undefined), 'the failing send');
   const { target, why = '' } = sends().find((each) => each.why !== undefined) ?? {};
-  t.is(target, "orders.of('se…').mail");
-  t.regex(why, /^has failed \d+ times, and runs again: TypeError: no <b>address<\/b>$/);
+  t.is(target, "orders.of('<b>se…').mail");
+  t.regex(why, /^has failed \d+ times, and runs again$/);
   mend();
   await eventually(() => sends().length === 0, 'its success');
 });
@@ -58,7 +58,8 @@ test('an observer outside the domain sees a send that keeps failing, until it su
   look.show(vantageOf(hostOf(node)));
   const page = await openPage(t, await look.url, { width: 360 });
   await until(page, '/has failed/.test(document.querySelector("#sends").textContent)');
-  t.regex(await page.innerText('#sends'), /orders\s+orders.of\('se…'\).mail\s[^]*TypeError: no <b>address<\/b>/);
+  t.regex(await page.innerText('#sends'), /orders\s+orders.of\('<b>se…'\).mail\s[^]*runs again/);
+  t.notRegex(await page.innerText('body'), /no address/);
   t.deepEqual(await faultsOf(page), []);
   t.false(await scrollsSideways(page));
   mend();

@@ -10,7 +10,7 @@ import { createRandom, integer, pick } from '../../../transport/simulation/rando
 
 const codec = defaultCodec(noRefs);
 
-test('in memory a load makes no trial and no promise', (t) => {
+test('in memory a load makes no dryRun and no promise', (t) => {
   t.is(
     new MemoryRows(emptyShared()).load(
       () => t.fail(),

@@ -30,7 +30,7 @@ export interface Footprint {
   readonly revision?: string;
 }
 
-/** An object, by the name of its kind. That is undefined if another system has spawned it. */
+/** An object, by the name of its type. That is undefined if another system has spawned it. */
 export interface CallTarget {
   readonly kind: string | undefined;
   readonly key: string;

@@ -1,8 +1,8 @@
 /**
- * Receipts, memos, failed journals and failed letters are known by ids. A *lead* is a key of `Rows.items` by which the removal
+ * Receipts, memos, failed journals and failed letters are known by ids. A *back reference*, stored as `back reference`, is a key of `Rows.items` by which the removal
  * of an object finds one: the object's tag, a time, the table and the id. The coordinator makes it, so old logs have none.
  *
- * Invariant: a lead is in `items` exactly while its row names it.
+ * Invariant: a back reference is in `items` exactly while its row names it.
  */
 import { hasContents } from '../../model/answer.js';
 import type { ObjectType } from '../../model/definition.js';
@@ -15,7 +15,7 @@ const timeDigits = 11;
 /** Behind the area, the tag and the time. */
 const tablePlace = 1 + 16 + timeDigits;
 
-/** The first letter of the table in which a lead's row is. */
+/** The first letter of the table in which a back reference's row is. */
 type TableLetter = 'r' | 'm' | 'j' | 'f';
 
 /** Stands for a key, which may be long or personal. */
@@ -27,24 +27,24 @@ function backReferenceOf(key: string, time: number, table: TableLetter, id: stri
   return areas.lead + tagOf(key) + time.toString(36).padStart(timeDigits, '0') + table + id;
 }
 
-/** The row that a lead names. */
+/** The row that a back reference names. */
 export function targetOf(lead: string): { readonly table: TableLetter; readonly id: string } {
   return { table: lead[tablePlace] as TableLetter, id: lead.slice(tablePlace + 1) };
 }
 
-/** True if a removal has yet to come to this lead. */
+/** True if a removal has yet to come to this back reference. */
 export function isDead({ items }: Rows, lead: string | undefined): boolean {
   if (lead === undefined) return false;
   const span = items.get(areas.dead + lead.slice(0, tablePlace - timeDigits)) as string | undefined;
   return span !== undefined && lead < (JSON.parse(span) as Span).to;
 }
 
-/** The lead of a memo that goes as soon as no caller depends on it. */
+/** The back reference of a memo that goes as soon as no caller depends on it. */
 export function asQuestion(lead: string): string {
   return areas.question + lead.slice(1);
 }
 
-/** Call it when a row comes, goes or is replaced. A lead's value has the account of a receipt, or the id of a letter. */
+/** Call it when a row comes, goes or is replaced. A back reference's value has the account of a receipt, or the id of a letter. */
 export function moveBackReference(rows: Rows, before: string | undefined, after?: string, value = ''): void {
   if (before !== undefined) rows.items.delete(before);
   if (after !== undefined) rows.items.put(after, `.${value}`);
@@ -62,7 +62,7 @@ export function* referToOldLetters(from: Rows, to: Rows): Generator<void> {
   }
 }
 
-/** Gives the leads of one term. */
+/** Gives the back references of one term. */
 export class BackReferences {
   #time = 0;
 

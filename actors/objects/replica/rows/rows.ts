@@ -63,7 +63,7 @@ export interface OrderedTable<Value = Packed> {
   get(key: string): Value | undefined;
   put(key: string, value: Value): void;
   delete(key: string): void;
-  /** Lazy: a load fetches as far as its trial iterates. A loop may delete the row at which it is. */
+  /** Lazy: a load fetches as far as its dry run iterates. A loop may delete the row at which it is. */
   range(span: Span): Iterable<readonly [key: string, value: Value]>;
 }
 
@@ -202,16 +202,16 @@ export interface Rows extends Tables {
   /** An inbox that seems empty there has at most so many sends. Default 0. */
   readonly hiddenSendsMax?: number;
   /**
-   * Calls `then` as soon as all that `trial` reads and writes is at hand: at once, if it is now. That stays at hand, and
+   * Calls `then` as soon as all that `dryRun` reads and writes is at hand: at once, if it is now. That stays at hand, and
    * follows later writes, until the result has settled. Loads may overtake each other.
    *
-   * `trial` runs any number of times, also never, so it must have no effect beyond the rows. Its writes and its errors
+   * `dryRun` runs any number of times, also never, so it must have no effect beyond the rows. Its writes and its errors
    * are dropped. A row that is not at hand looks absent to it, and is fetched for its next run.
    */
-  load<T>(trial: () => unknown, then: () => Later<T>): Later<T>;
+  load<T>(dryRun: () => unknown, then: () => Later<T>): Later<T>;
 }
 
-/** Where the rows of one kind of objects are in one process. */
+/** Where the rows of one type of objects are in one process. */
 export interface RowStore {
   /** `ctx.shared` of a new shard: plain data, which snapshots hold. */
   empty(): object;

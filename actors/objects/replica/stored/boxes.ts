@@ -20,7 +20,7 @@ import {
   spanOf,
   unpackRow,
 } from './layout.js';
-import type { Backing } from './prefetch.js';
+import type { Backing } from './dry-runs.js';
 import { Section, type SectionPlan } from './section.js';
 
 /** A heavier row begins outside, since a head is written anew with each change of its box. */
@@ -151,7 +151,7 @@ export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
     for (const [key] of this.backing.tablet.range(spanOf(start))) {
       const id = slotAt(key, start.length + numberChars) as Id;
       const placed = this.#outside(owner, head, id);
-      // a trial goes on, so that all rows are fetched together
+      // a dry run goes on, so that all rows are fetched together
       if (placed) yield [id, placed.row];
       if (numberAt(key, start.length) > time) return;
     }

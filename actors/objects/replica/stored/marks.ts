@@ -6,7 +6,7 @@ import { nameAt, nameKey, numberAt, numberChars, numberKey, slotKey, spanOf } fr
 
 /** The rows of one page of marks have about so many bytes, if they are weighed. Logs are replayed by this number. */
 const pageBytes = 1024 * 1024;
-/** What a row counts that a trial has missed, so that it fetches only a few large ones too many. */
+/** What a row counts that a dry run has missed, so that it fetches only a few large ones too many. */
 const missedBytes = 32 * 1024;
 
 /** What an index asks of its shard. */
@@ -47,7 +47,7 @@ export class StoredIndex implements TimeIndex {
 
   add(at: number, name: string, id?: Slot): void {
     this.tablet.put(this.#keyOf(at, name, id), '');
-    if (this.tablet.isTrial) return;
+    if (this.tablet.isDryRun) return;
     this.#earliestAdded = Math.min(this.#earliestAdded, at);
     if (at > this.#floor.at) return;
     this.#floor.at = at;

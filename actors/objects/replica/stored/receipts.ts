@@ -7,7 +7,7 @@ import type { Receipt } from '../records/receipts.js';
 import type { Expiry, OwnedTable } from '../rows/rows.js';
 import type { ExpiryData } from './data.js';
 import { indexPrefixes, nameAt, nameKey, numberKey, spanOf } from './layout.js';
-import { type Backing, Shielded } from './prefetch.js';
+import { type Backing, Shielded } from './dry-runs.js';
 import type { Section } from './section.js';
 
 const pageKeysMax = 32;

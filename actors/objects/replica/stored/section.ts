@@ -7,12 +7,12 @@
 import { weightOf } from '../records/shard.js';
 import type { SectionData } from './data.js';
 import { type Form, packRow, spanOf, unpackRow } from './layout.js';
-import { type Backing, Shielded } from './prefetch.js';
+import { type Backing, Shielded } from './dry-runs.js';
 
 /** What a row in the front counts beside its key and its parts. */
 const rowBytes = 100;
 
-/** A trial notes its changes of the front beside it. */
+/** A dry run notes its changes of the front beside it. */
 interface View<Row> extends SectionData<Row> {
   tried?: Map<string, Row | undefined>;
 }
@@ -38,7 +38,7 @@ export class Section<Row> {
     this.#view = new Shielded(backing, data as View<Row>, (real) => ({ ...real }));
   }
 
-  /** In a trial it may be too high, so an empty section is sure to be empty. */
+  /** In a dry run it may be too high, so an empty section is sure to be empty. */
   get size(): number {
     const { front, stored, tried } = this.#view.value;
     return front.size + stored + (tried?.size ?? 0);
@@ -93,7 +93,7 @@ export class Section<Row> {
   }
 
   #setInFront(view: View<Row>, key: string, row: Row | undefined): void {
-    if (this.backing.tablet.isTrial) view.tried = (view.tried ?? new Map<string, Row | undefined>()).set(key, row);
+    if (this.backing.tablet.isDryRun) view.tried = (view.tried ?? new Map<string, Row | undefined>()).set(key, row);
     else if (row === undefined) view.front.delete(key);
     else view.front.set(key, row);
   }

@@ -10,7 +10,7 @@ import { Boxes, type BoxPlan } from './boxes.js';
 import { type Bystanders, emptyBystanders, type SectionName, type StoredShared } from './data.js';
 import { indexPrefixes, listForm, plainForm, prefixes } from './layout.js';
 import { StoredIndex } from './marks.js';
-import { type Backing, Shielded } from './prefetch.js';
+import { type Backing, Shielded } from './dry-runs.js';
 import { StoredReceipts } from './receipts.js';
 import { Section, type SectionPlan } from './section.js';
 import { FailedTable, SectionTable, StoredItems, StoredStates } from './tables.js';
@@ -50,7 +50,7 @@ export class StoredRows implements Rows {
     tablet: TabletRows,
     codec: Codec,
   ) {
-    const backing = { tablet, codec, trials: 0 };
+    const backing = { tablet, codec, dryRuns: 0 };
     const indexes = indexesOf(
       (name) =>
         new StoredIndex(tablet, indexPrefixes[name], {
@@ -60,7 +60,7 @@ export class StoredRows implements Rows {
         }),
     );
     this.#backing = backing;
-    // a trial finds no bystanders, and so no bytes of events
+    // a dry run finds no bystanders, and so no bytes of events
     this.#counters = new Shielded(backing, data.counters, (real) => ({ ...real, eventBytes: 0 }));
     this.#bystanders = new Shielded(backing, tablesOf(data, data.counters), () =>
       tablesOf(emptyBystanders(), this.counters),
@@ -162,11 +162,11 @@ export class StoredRows implements Rows {
     return front.size + stored > this.data.inboxSizes.size ? residentInboxes.size - 1 : 0;
   }
 
-  load<T>(trial: () => unknown, then: () => Later<T>): Later<T> {
+  load<T>(dryRun: () => unknown, then: () => Later<T>): Later<T> {
     const backing = this.#backing;
     const counted = (): void => {
-      backing.trials += 1;
-      trial();
+      backing.dryRuns += 1;
+      dryRun();
     };
     return backing.tablet.load(counted, then);
   }
@@ -189,7 +189,7 @@ export class StoredRows implements Rows {
 
   #noteInbox(key: string, size: number): void {
     const sizes = this.data.inboxSizes;
-    if (this.#backing.tablet.isTrial) return;
+    if (this.#backing.tablet.isDryRun) return;
     if (size === 0) sizes.delete(key);
     else if (sizes.size < residentInboxes.count || size >= residentInboxes.size || sizes.has(key)) sizes.set(key, size);
   }

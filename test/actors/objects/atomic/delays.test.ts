@@ -23,8 +23,7 @@ test('the method itself, and its user', async (t) => {
   );
   await t.throwsAsync(domain.until(callAs(of('x'), { user: { id: 'ann' } }).plain(slow)), {
     code: 'time-limit',
-    message:
-      /xs\.of\('x'\)\.plain for the user 'ann' has taken more than 1000 ms.*the method itself has taken \d+ ms/,
+    message: /xs\.of\('x'\)\.plain for the user 'ann' has taken more than 1000 ms.*the method itself has taken \d+ ms/,
   });
 });
 
@@ -58,8 +57,7 @@ test('a queue, and the method at its head', async (t) => {
   await domain.advance(100);
   await t.throwsAsync(domain.until(plain('x', (_, { of }) => of('y').add(1))), {
     code: 'time-limit',
-    message:
-      /its call of ys\.of\('y'\)\.add: ys\.of\('y'\)\.plain has run for \d+ ms.*, and its queue has 1 more/,
+    message: /its call of ys\.of\('y'\)\.add: ys\.of\('y'\)\.plain has run for \d+ ms.*, and its queue has 1 more/,
   });
 });
 

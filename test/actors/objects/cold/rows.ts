@@ -23,7 +23,7 @@ function rowsOver(cold: Cold, tablet: ColdTablet, { codec }: Environment): Rows 
     const table: Table<string, unknown> = rows[name];
     const put = table.put.bind(table);
     table.put = (id, row) => {
-      if (!tablet.isTrial) cold.unused.delete(name);
+      if (!tablet.isDryRun) cold.unused.delete(name);
       put(id, row);
     };
   }

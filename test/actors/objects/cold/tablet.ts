@@ -7,8 +7,8 @@ import type { Later } from '../../../../actors/objects/replica/rows/rows.js';
 import type { TabletData, TabletRows } from '../../../../actors/store/tablet-types.js';
 import type { KeyRange, Page, Row } from '../../../../actors/store/volume.js';
 
-/** What a trial has asked for, and what it has written. */
-interface Trial {
+/** What a dry run has asked for, and what it has written. */
+interface DryRun {
   readonly wanted: Set<string>;
   readonly writes: Map<string, Packed | null>;
 }
@@ -29,15 +29,15 @@ export class ColdTablet implements TabletRows {
   readonly #holds = new Map<string, number>();
   /** The keys that were written or found by a range since the last load began. */
   readonly #met = new Set<string>();
-  #trial: Trial | undefined;
+  #dryRun: DryRun | undefined;
 
   constructor(
     private readonly data: TabletData,
     private readonly manners: Manners,
   ) {}
 
-  get isTrial(): boolean {
-    return this.#trial !== undefined;
+  get isDryRun(): boolean {
+    return this.#dryRun !== undefined;
   }
 
   get(key: string): Packed | undefined {
@@ -47,7 +47,7 @@ export class ColdTablet implements TabletRows {
 
   put(key: string, value: Packed | null): void {
     this.#met.add(key);
-    if (this.#trial) return void this.#trial.writes.set(key, value);
+    if (this.#dryRun) return void this.#dryRun.writes.set(key, value);
     this.data.version += 1;
     if (value === null) this.data.changes.delete(key);
     else this.data.changes.set(key, [value, this.data.version]);
@@ -74,8 +74,8 @@ export class ColdTablet implements TabletRows {
   }
 
   /** `held` is what its earlier rounds have fetched. */
-  load<T>(trial: () => unknown, then: () => Later<T>, held: string[] = []): Later<T> {
-    const wanted = this.#try(trial);
+  load<T>(dryRun: () => unknown, then: () => Later<T>, held: string[] = []): Later<T> {
+    const wanted = this.#try(dryRun);
     const hold = (): void => {
       for (const address of wanted) {
         held.push(address);
@@ -86,7 +86,7 @@ export class ColdTablet implements TabletRows {
       return this.manners
         .wait()
         .then(hold)
-        .then(() => this.load(trial, then, held));
+        .then(() => this.load(dryRun, then, held));
     hold();
     const release = (): void => held.forEach((address) => this.#count(address, -1));
     let result: Later<T> | undefined;
@@ -99,36 +99,36 @@ export class ColdTablet implements TabletRows {
   }
 
   #reach(address: string): boolean {
-    this.#trial?.wanted.add(address);
+    this.#dryRun?.wanted.add(address);
     if (this.#holds.has(address)) return true;
-    if (this.#trial) return false;
+    if (this.#dryRun) return false;
     const error = new Error(`a bug: ${address} was not loaded`);
     this.manners.complain(error);
     throw error;
   }
 
   #valueOf(key: string): Packed | undefined {
-    const writes = this.#trial?.writes;
+    const writes = this.#dryRun?.writes;
     return (writes?.has(key) ? writes.get(key) : this.data.changes.get(key)?.[0]) ?? undefined;
   }
 
   #keysIn({ from, to, reverse }: KeyRange): string[] {
-    const all = [...this.data.changes.keys(), ...(this.#trial?.writes.keys() ?? [])];
+    const all = [...this.data.changes.keys(), ...(this.#dryRun?.writes.keys() ?? [])];
     const keys = [...new Set(all.filter((key) => key >= from && (to === undefined || key < to)))].sort();
     return reverse ? keys.reverse() : keys;
   }
 
-  #try(trial: () => unknown): string[] {
+  #try(dryRun: () => unknown): string[] {
     const wanted = new Set<string>();
-    this.#trial = { wanted, writes: new Map() };
+    this.#dryRun = { wanted, writes: new Map() };
     this.#met.clear();
     try {
-      trial();
+      dryRun();
     } catch {
       // it has missed a row, or the real run will throw too
     }
     this.#met.clear();
-    this.#trial = undefined;
+    this.#dryRun = undefined;
     return [...wanted];
   }
 

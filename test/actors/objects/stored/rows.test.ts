@@ -95,7 +95,7 @@ for (const [seed, frontBytesMax] of sweep([...[0, 700, 32_768].entries()])) {
       const encoded = emptyStored(frontBytesMax);
       const memory = new MemoryStore().rowsOf(shared);
       const cold = coldRows(encoded);
-      // this replica runs no trials, and often restarts
+      // this replica runs no dry runs, and often restarts
       let warm = emptyStored(frontBytesMax);
       const used = new Set<string | undefined>();
       for (let time = 1; time <= 3000; time++) {
@@ -130,7 +130,7 @@ for (const [seed, frontBytesMax] of sweep([...[0, 700, 32_768].entries()])) {
   );
 }
 
-test('a cold row is at hand only during its load, and a trial writes nothing', async (t) => {
+test('a cold row is at hand only during its load, and a dryRun writes nothing', async (t) => {
   const rows = coldRows(emptyStored());
   const read = () => rows.states?.get('k');
   t.throws(read, { message: /not loaded/ });

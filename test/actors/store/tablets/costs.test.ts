@@ -40,19 +40,19 @@ test('the misses of a turn share a read, and an absent key is read once', async 
   t.is(volume.reads, 1);
 });
 
-test('a tablet that is all in memory runs no trial, also after a flush', async (t) => {
+test('a tablet that is all in memory runs no dryRun, also after a flush', async (t) => {
   const { tablets, volume } = cold(0);
   const tablet = tablets.open(emptyTablet());
-  let trials = 0;
+  let dryRuns = 0;
   const read = () =>
     tablet.load(
-      () => trials++,
+      () => dryRuns++,
       () => tablet.get('a'),
     );
   tablet.put('a', 1);
   t.is(read(), 1);
   await tablet.flush(tablet.capture(), volume);
-  t.deepEqual([read(), trials, tablet.dirtyBytes], [1, 0, 0]);
+  t.deepEqual([read(), dryRuns, tablet.dirtyBytes], [1, 0, 0]);
 });
 
 test('the last page of a long range takes one short read, and none after an append', async (t) => {

@@ -54,7 +54,7 @@ class World {
   }
 }
 
-/** Writes, reads and consumes the front of a range. Its last trial must see what its real run sees. */
+/** Writes, reads and consumes the front of a range. Its last dry run must see what its real run sees. */
 async function transact(world: World): Promise<void> {
   const { tablet, model } = world;
   const plan = { key: world.key(), isPut: world.any(true, false), read: world.key(), range: world.range() };

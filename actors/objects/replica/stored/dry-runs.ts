@@ -1,4 +1,4 @@
-/** Keeps the writes of a trial away from resident data. The tablet does that for its own rows. */
+/** Keeps the writes of a dry run away from resident data. The tablet does that for its own rows. */
 import type { Codec } from '../../../api/index.js';
 import type { TabletRows } from '../../../store/tablet-types.js';
 
@@ -6,14 +6,14 @@ import type { TabletRows } from '../../../store/tablet-types.js';
 export interface Backing {
   readonly tablet: TabletRows;
   readonly codec: Codec;
-  /** Counts the runs of trials. */
-  trials: number;
+  /** Counts the runs of dry runs. */
+  dryRuns: number;
 }
 
-/** A resident value, of which each run of a trial gets a stand-in. */
+/** A resident value, of which each run of a dry run gets a stand-in. */
 export class Shielded<Value> {
   #standIn: Value;
-  #trial = -1;
+  #dryRun = -1;
 
   constructor(
     private readonly backing: Backing,
@@ -24,10 +24,10 @@ export class Shielded<Value> {
   }
 
   get value(): Value {
-    const { tablet, trials } = this.backing;
-    if (!tablet.isTrial) return this.real;
-    if (this.#trial !== trials) this.#standIn = this.standInFor(this.real);
-    this.#trial = trials;
+    const { tablet, dryRuns } = this.backing;
+    if (!tablet.isDryRun) return this.real;
+    if (this.#dryRun !== dryRuns) this.#standIn = this.standInFor(this.real);
+    this.#dryRun = dryRuns;
     return this.#standIn;
   }
 }
