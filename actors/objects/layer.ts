@@ -65,7 +65,7 @@ import { readForTakeover, takeOver } from './serving/takeover.js';
 import { catchUp, mayLag } from './transactions/catching-up.js';
 import { forward, Messenger } from './transactions/messenger.js';
 import { TransactionReport } from './transactions/report.js';
-import { Transactions } from './transactions/transactions.js';
+import { TransactionServer } from './transactions/server.js';
 
 /** An object's state as its keyed actor has it. */
 export type Stored = Packed | undefined;
@@ -158,7 +158,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     };
   }
 
-  /** Replicas run none of the user's code. Without `upgrade`, a switch would only bar the way back. */
+  /** Replicas run none of the user's code. Without `upgrade`, a switch of the version would only bar the way back. */
   get earlierVersions(): NonNullable<ShardLayer<Stored>['earlierVersions']> {
     const areHeld = this.type.versions[0]?.upgrade !== undefined;
     const rolling = 'give defineObject the definition of that version as previous, or stop all old processes first';
@@ -301,7 +301,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     const indexer = this.queryServer.indexerFor(messenger);
     const backpressure = new Backpressure(this.type, term, rows);
     const executor = new Executor(messenger, backpressure, indexer, new RecentTranscripts(this));
-    const transactions = new Transactions(executor.transactionContext);
+    const transactions = new TransactionServer(executor.transactionContext);
     const receipts = new Receipts(coordinator, this.receiptBudget);
     const delivery = new Delivery(executor, receipts);
     const memos = new Memos(executor);

@@ -4,7 +4,7 @@ import { retriesIn, type RetryMonitor, type ShownRetry } from '../common/failing
 import { type Packed, sizeOf, unpack } from '../common/packing.js';
 import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
 import type { ShardClient } from './client/shard-client.js';
-import type { Shard } from './executor/execution.js';
+import type { ExecutorServices } from './executor/execution.js';
 import { differencesIn } from './indexes/in-force.js';
 import type { IndexRuntime } from './indexes/runtime.js';
 import { must } from './model/assert.js';
@@ -24,7 +24,7 @@ const errorCharsMax = 160;
 
 /** The monitor of one process. It runs no user's code, so it also serves for logs on disk. */
 export class Monitor implements LayerMonitor<Packed | undefined, object>, RetryMonitor {
-  readonly #terms = new Map<number, Shard>();
+  readonly #terms = new Map<number, ExecutorServices>();
 
   constructor(
     private readonly codec: Codec,
@@ -33,7 +33,7 @@ export class Monitor implements LayerMonitor<Packed | undefined, object>, RetryM
   ) {}
 
   /** Covers a coordinator until its term ends. */
-  add(served: Shard): void {
+  add(served: ExecutorServices): void {
     const { coordinator } = served;
     this.#terms.set(coordinator.term.shard, served);
     coordinator.onEnd(() => this.#terms.delete(coordinator.term.shard));
@@ -138,7 +138,7 @@ export class Monitor implements LayerMonitor<Packed | undefined, object>, RetryM
 
   oldestRun(shard: number): Run | undefined {
     const coordinator = this.#terms.get(shard)?.coordinator;
-    for (const run of coordinator?.runs ?? []) if (coordinator?.times(run)) return run;
+    for (const run of coordinator?.runs ?? []) if (coordinator?.shouldTime(run)) return run;
     return undefined;
   }
 

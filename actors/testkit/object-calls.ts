@@ -34,7 +34,7 @@ export class DirectCalls implements InnerCalls {
     return unwrap(env.codec, (await act(id)).answer, errors);
   }
 
-  checkComplete(): void {
+  beforeReturn(): void {
     // there is no earlier run
   }
 

@@ -144,7 +144,7 @@ export class Branch implements InnerCalls {
     throw new InvalidOption(`${why}: move the step '${name}' into a method of its own, and call that by ctx.send`);
   }
 
-  checkComplete(): void {
+  beforeReturn(): void {
     // no earlier run has left anything
   }
 }

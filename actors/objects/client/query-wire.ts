@@ -1,4 +1,4 @@
-/** What a process asks a group about an index. It goes to the coordinator of the first shard, and only after the switch. */
+/** What a process asks a group about an index. It goes to the coordinator of the first shard. */
 import type { Packed } from '../../common/packing.js';
 import type { Query } from '../replica/rows/queries.js';
 

@@ -36,14 +36,14 @@ export interface CallMessage {
   readonly timeLeft?: number | undefined;
 }
 
-/** The answer to a `roll-call`, which only comes after the switch: of the numbers below this one, just these have no answer. */
+/** The answer to a `roll-call`: of the numbers below this one, just these have no answer. */
 export interface Awaiting {
   readonly kind: 'awaiting';
   readonly below: number;
   readonly open: readonly number[];
 }
 
-/** A message of replica/records/transactions.ts for a key. It only comes after the switch, and `transacted` is its reply. */
+/** A message of replica/records/transactions.ts for a key. `transacted` is its reply. */
 export interface TransactMessage {
   readonly kind: 'transact';
   readonly number: number;

@@ -171,7 +171,7 @@ export class Coordinator implements Runner {
   }
 
   /** See `Run.mayBeSlow`. */
-  times(run: Run): boolean {
+  shouldTime(run: Run): boolean {
     return run.mayBeSlow(Boolean(this.#activations.get(run.key)?.tasks.length));
   }
 

@@ -1,4 +1,8 @@
-/** The checks before a commit. All must pass in one turn of the event loop, so after any wait they begin again. */
+/**
+ * What has to hold around an object before its run ends. All must pass in one turn of the event loop, so after any wait
+ * they begin again. The state itself is checked earlier, by `WorkingCopy.finish`. A participant passes these steps with its
+ * intent, and not again when that commits.
+ */
 import type { Packed } from '../../common/packing.js';
 import { sleep } from '../../common/sleep.js';
 import { claimValues } from '../indexes/ordinary-claims.js';
@@ -11,21 +15,21 @@ import { drop, type Execution, fail, go, type Next, restart, waitFor } from './e
 const pollMillis = 20;
 
 /** The term must last, and so must the attempt of a transaction. An older one may have wounded it (rule Y6). */
-export function checkAborted({ shard, transaction }: Execution): Next {
-  if (shard.coordinator.isOver) return drop;
-  return transaction?.attempt?.restartReason ? restart : go;
+export function checkAborted({ services, transaction }: Execution): Next {
+  if (services.coordinator.isOver) return drop;
+  return transaction?.current?.restartReason ? restart : go;
 }
 
 /** A run in a transaction has claimed its unique values by the indexes of its start. Those must still be in force. */
 export function checkIndexesInForce(execution: Execution): Next {
-  const { shard, run, branch, indexesAtStart } = execution;
-  const indexes = shard.indexer.refresh();
+  const { services, run, branch, indexesAtStart } = execution;
+  const indexes = services.indexer.refresh();
   if (!branch || run.hasFailed || indexes === indexesAtStart) return go;
   return indexes?.unique.length || indexesAtStart?.unique.length ? execution.giveWay({ why: 'unlocked' }) : go;
 }
 
 /** During a deploy, only another process may have the function of an index. It has to tell the object's keys (rule IX11). */
-export function awaitIndexKeys({ shard: { indexer }, run }: Execution): Next {
+export function awaitIndexKeys({ services: { indexer }, run }: Execution): Next {
   const state = indexer.isInUse ? newStateOf(run) : undefined;
   if (state === undefined) return go;
   const states = [state, run.copy.storedBefore];
@@ -37,7 +41,7 @@ export function awaitIndexKeys({ shard: { indexer }, run }: Execution): Next {
 }
 
 /** Bounds the bytes that the replicas have yet to confirm. */
-export function awaitReplicas({ shard: { coordinator }, run }: Execution): Next {
+export function awaitReplicas({ services: { coordinator }, run }: Execution): Next {
   if (!coordinator.isCongested || run.outcome.effects.length === 0) return go;
   return waitFor(
     'its replicas',
@@ -47,13 +51,13 @@ export function awaitReplicas({ shard: { coordinator }, run }: Execution): Next 
 
 /** A run that sends to a full inbox waits for room, unless another object may be waiting for its key (rule B6). */
 export function awaitInboxes(execution: Execution): Next {
-  const { shard, activation, invocation, run, branch } = execution;
-  const { env, type } = shard.coordinator;
+  const { services, activation, invocation, run, branch } = execution;
+  const { env, type } = services.coordinator;
   if (run.outcome.effects.length === 0) return go;
   const isAwaited = branch
     ? !branch.options.heedsInboxes
-    : activation.isAwaited || shard.transactionContext.locks.has(run.key);
-  const obstacle = shard.backpressure.obstacleTo(run, execution.waited < type.limits.timeLimit, isAwaited);
+    : activation.isAwaited || services.transactionContext.locks.has(run.key);
+  const obstacle = services.backpressure.obstacleTo(run, execution.waited < type.limits.timeLimit, isAwaited);
   if (!obstacle) return go;
   if (!obstacle.waits)
     return fail(
@@ -62,7 +66,7 @@ export function awaitInboxes(execution: Execution): Next {
         `${type.title(run.key)} is busy: ${obstacle.why}; so ${run.titleWithUser} commits nothing`,
       ),
     );
-  // nobody waits with locks
+  // the inbox may need one of its locks to drain
   if (branch) return execution.giveWay({ why: 'full' });
   execution.releaseClaim();
   invocation.onWait?.();
@@ -72,8 +76,8 @@ export function awaitInboxes(execution: Execution): Next {
 
 /** An ordinary run locks the unique values that it gains, and finds them free (rule UQ3). A transaction has done so. */
 export function claimUniqueValues(execution: Execution): Next {
-  const { shard, run, branch } = execution;
-  const { indexer, transactionContext } = shard;
+  const { services, run, branch } = execution;
+  const { indexer, transactionContext } = services;
   const { set: indexes } = indexer;
   if (execution.claim && execution.claim.indexes !== indexes) execution.releaseClaim();
   if (execution.claim || branch || !indexes?.unique.length) return go;

@@ -6,13 +6,13 @@ import type { Ending, Outcome } from '../run/outcome.js';
 import type { Run } from '../run/run.js';
 import { type Execution, go, type Next, restart, waitFor } from './execution.js';
 
-/** Hands the answer and the effects to the invocation, which stages them in the coordinator's round. */
-export function commit(execution: Execution): Next {
-  const { shard, invocation, transaction, failure, claim } = execution;
-  const { coordinator, journals, transcripts } = shard;
+/** Hands the answer and the effects to the invocation. That stages them in the coordinator's round; a visit's as an intent. */
+export function endCall(execution: Execution): Next {
+  const { services, invocation, transaction, failure, claim } = execution;
+  const { coordinator, journals, transcripts } = services;
   if (coordinator.isOver || failure?.isSilent) return abandon(execution);
   // the attempt was wounded during the wait that has failed
-  if (transaction?.attempt?.restartReason) return restart;
+  if (transaction?.current?.restartReason) return restart;
   const run = execution.hasRun ? execution.run : execution.makeRun();
   const { journaled } = execution;
   if (failure?.error) run.abort(failure.error);
@@ -26,7 +26,7 @@ export function commit(execution: Execution): Next {
   const own = hasJournal ? endJournal(journaled, outcome, invocation.hasCaller?.() ?? true) : endingOf(run, outcome);
   const ending = failure?.ending ? { ...own, ...failure.ending } : own;
   invocation.end(ending, run);
-  transaction?.attempt?.finish(isError(ending.answer) ? 'aborted' : 'committed');
+  transaction?.current?.finish(isError(ending.answer) ? 'aborted' : 'committed');
   if (!hasJournal) return go;
   journals.set(run.origin.id, ending.kept);
   void coordinator.confirmed().then((isSafe) => journaled.closed(isSafe));
@@ -41,7 +41,7 @@ export function releaseLocks(execution: Execution): Next {
 }
 
 /** An import keeps its key until the replica has its commit, since only that shows the rows of a draft. */
-export function awaitImport({ shard: { coordinator }, activation, invocation }: Execution): Next {
+export function awaitImport({ services: { coordinator }, activation, invocation }: Execution): Next {
   if (invocation.origin.kind !== 'import' || !activation.hasUnconfirmed) return go;
   return waitFor(
     'its replicas',
@@ -53,7 +53,7 @@ export function awaitImport({ shard: { coordinator }, activation, invocation }: 
 function abandon({ journaled, transaction }: Execution): Next {
   journaled?.seal();
   journaled?.closed(false);
-  transaction?.attempt?.abort();
+  transaction?.current?.abort();
   return go;
 }
 

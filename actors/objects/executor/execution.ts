@@ -24,7 +24,7 @@ import type { Transaction } from '../transactions/transaction.js';
 import type { Dependencies } from './dependencies.js';
 
 /** What the executions of one term share. */
-export interface Shard {
+export interface ExecutorServices {
   readonly coordinator: Coordinator;
   readonly backpressure: Backpressure;
   readonly indexer: Indexer;
@@ -102,7 +102,7 @@ export class Execution {
 
   /** `visit` is given for a call within another object's transaction, which has its lock already. */
   constructor(
-    readonly shard: Shard,
+    readonly services: ExecutorServices,
     readonly activation: Activation,
     public invocation: Invocation,
     readonly visit?: Branch,
@@ -119,13 +119,13 @@ export class Execution {
 
   /** The run's part in a transaction. Undefined for an ordinary method. */
   get branch(): Branch | undefined {
-    return this.visit ?? this.transaction?.attempt;
+    return this.visit ?? this.transaction?.current;
   }
 
   /** A run picks its code when it is made. So a root makes it under its lock: until then the state may get a new version. */
   makeRun(method = this.transaction?.method): Run {
     const { branch, recovered, invocation } = this;
-    const run = new Run(this.shard.coordinator, {
+    const run = new Run(this.services.coordinator, {
       key: this.activation.key,
       origin: invocation.origin,
       method,
@@ -134,6 +134,7 @@ export class Execution {
       innerCallsOf: (own) => (branch ? this.#atomicCallsOf(own, branch) : this.#journaledCallsOf(own)),
     });
     this.#run = run;
+    // the run has to know from its start that it is atomic, or that it has debts
     if (branch || recovered) run.innerCalls();
     return run;
   }
@@ -160,14 +161,14 @@ export class Execution {
   }
 
   #journaledCallsOf(run: Run): InnerCalls {
-    const { coordinator, tickets } = this.shard;
+    const { coordinator, tickets } = this.services;
     const journal = this.recovered?.journal ?? new Journal(coordinator, this.activation, this.invocation, tickets);
     this.journaled = new JournaledCalls(run, journal, this.recovered?.plan);
     return this.journaled;
   }
 
   #atomicCallsOf(run: Run, branch: Branch): InnerCalls {
-    const { indexer } = this.shard;
+    const { indexer } = this.services;
     const indexes = indexer.refresh();
     this.indexesAtStart = indexes;
     return new AtomicCalls(run, branch, (calls) =>

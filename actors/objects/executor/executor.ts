@@ -1,6 +1,7 @@
 /**
- * Takes a call, a send or a timer from the head of its key's queue to its commit. That is one loop over the steps below.
- * Each step answers `go`, `wait`, `restart` or `fail`. The task keeps its key through every wait.
+ * Takes a call, a send or a timer from the head of its key's queue to its commit, and a transaction's visit to its
+ * intent. That is one loop over the steps below. Each step answers `go`, `wait`, `restart` or `fail`. The task keeps its
+ * key through every wait.
  *
  *              step                   waits for                                           may also
  *   ┌─► prepare  loadRows             the disk: the journal, the revision of the rows
@@ -21,14 +22,14 @@
  *   │         ├─ awaitReplicas        the replicas, while much is unconfirmed
  *   │         ├─ awaitInboxes         room in a full inbox                                restart, fail
  *   restart   └─ claimUniqueValues    the locks of the values, and a lookup of each       fail
- *       end      commit                            ◄── fail                                restart
+ *       end      endCall                           ◄── fail                                restart
  *                releaseLocks         the transactions that have queued for a root
  *                awaitImport          the replicas, after an import
  *
  *   (*) An ordinary method may be pinned meanwhile, and then also waits for the end of the pin (rule UQ8).
  *
  * The answer leaves when the round of the commit is confirmed. No step waits for that.
- * docs/internals/objects.md has the path before and behind this file.
+ * docs/internals/objects.md has the path before and behind this file, and says where the rules such as UQ8 are.
  *
  * Invariant: a key has at most one open journal, and its run has the key to itself until the end is staged.
  */
@@ -49,7 +50,7 @@ import type { Messenger } from '../transactions/messenger.js';
 import * as check from './checking.js';
 import { Dependencies } from './dependencies.js';
 import * as end from './ending.js';
-import { Execution, go, type Next, type Shard } from './execution.js';
+import { Execution, go, type Next, type ExecutorServices } from './execution.js';
 import * as prepare from './preparing.js';
 import * as run from './running.js';
 
@@ -71,13 +72,13 @@ const steps: readonly ((execution: Execution) => Next)[] = [
   check.awaitReplicas,
   check.awaitInboxes,
   check.claimUniqueValues,
-  end.commit,
+  end.endCall,
   end.releaseLocks,
   end.awaitImport,
 ];
 const firstOfRun = steps.indexOf(run.limitResumptions);
 const firstCheck = steps.indexOf(check.checkAborted);
-const firstOfEnd = steps.indexOf(end.commit);
+const firstOfEnd = steps.indexOf(end.endCall);
 
 /** Acts on the answer of a step, and takes the following steps. After `go`, that is the one at `place`. */
 function proceed(execution: Execution, place: number, next: Next = go): Promise<void> | void {
@@ -108,7 +109,7 @@ function proceed(execution: Execution, place: number, next: Next = go): Promise<
 }
 
 /** Runs the methods of one term. */
-export class Executor implements Shard {
+export class Executor implements ExecutorServices {
   readonly coordinator: Coordinator;
   readonly transactionContext: TransactionContext;
   readonly journals: StagedRows<JournalRecord>;

@@ -11,7 +11,7 @@ import { Transaction } from '../transactions/transaction.js';
 import { drop, type Execution, fail, go, type Next, restart, wait, waitFor } from './execution.js';
 
 /** Fetches the call's journal and the revision of the object's rows. They stay at hand until the task ends (rule B9). */
-export function loadRows({ shard: { coordinator, journals }, activation, invocation }: Execution): Next {
+export function loadRows({ services: { coordinator, journals }, activation, invocation }: Execution): Next {
   const dryRun = (): unknown => {
     journals.get(invocation.origin.id);
     return coordinator.type.hasCollections && activation.items.revision;
@@ -20,16 +20,16 @@ export function loadRows({ shard: { coordinator, journals }, activation, invocat
 }
 
 /** Notes that the call runs anew. Its object is at hand, so the check of the indexes gets it for free. */
-export function noteStart({ shard, activation, invocation, transaction }: Execution): Next {
-  if (!activation.hasUnconfirmed && !transaction) shard.indexer.compare(activation);
-  shard.transcripts.drop(invocation.origin.id);
+export function noteStart({ services, activation, invocation, transaction }: Execution): Next {
+  if (!activation.hasUnconfirmed && !transaction) services.indexer.compare(activation);
+  services.transcripts.drop(invocation.origin.id);
   return go;
 }
 
 /** Learns what has become of the inner calls of an earlier run, and plans the next (rule I3). */
 export function recoverJournal(execution: Execution): Next {
-  const { shard, activation, invocation } = execution;
-  const { coordinator, journals, tickets } = shard;
+  const { services, activation, invocation } = execution;
+  const { coordinator, journals, tickets } = services;
   const { env, type } = coordinator;
   const { origin, generation = 0, source } = invocation;
   const record = journals.get(origin.id);
@@ -50,7 +50,7 @@ export function recoverJournal(execution: Execution): Next {
   const title = titleOfMethod(type, activation.key, methodOf(env.codec, invocation.call)) + forUser(origin.user);
   const planned = recover(journal, isVoid ? undefined : record.failure, title);
   return wait('the targets of an interrupted run', (resume) =>
-    shard.transactionContext.pins.after(activation.key, planned, (plan) => {
+    services.transactionContext.pins.after(activation.key, planned, (plan) => {
       execution.recovered = { journal, plan };
       return resume();
     }),
@@ -58,7 +58,7 @@ export function recoverJournal(execution: Execution): Next {
 }
 
 /** Commits a recovered journal before the run. So a method that ends its process finds this run counted (rule I5). */
-export function reopenJournal({ shard: { coordinator }, recovered }: Execution): Next {
+export function reopenJournal({ services: { coordinator }, recovered }: Execution): Next {
   if (!recovered) return go;
   const reopen = async (): Promise<Next> => {
     recovered.journal.stage();
@@ -76,10 +76,10 @@ export function takeLocks(execution: Execution): Next {
 }
 
 /** Lets an attempt run its method, unless it was aborted while it took its locks, or its time is up. */
-export function admitAttempt({ shard, transaction, invocation }: Execution): Next {
+export function admitAttempt({ services, transaction, invocation }: Execution): Next {
   if (!transaction) return go;
-  if (shard.coordinator.isOver) return drop;
-  if (transaction.attempt?.restartReason) return restart;
+  if (services.coordinator.isOver) return drop;
+  if (transaction.current?.restartReason) return restart;
   if (invocation.isCancelled?.()) return drop;
   const refusal = transaction.refusal();
   return refusal ? fail(refusal) : go;
@@ -87,18 +87,18 @@ export function admitAttempt({ shard, transaction, invocation }: Execution): Nex
 
 /** Undefined for an ordinary method. */
 function transactionOf(execution: Execution): Transaction | undefined {
-  const { shard, activation, invocation } = execution;
-  const { type, code } = shard.coordinator;
+  const { services, activation, invocation } = execution;
+  const { type, code } = services.coordinator;
   if (!code.atomic || invocation.origin.kind === 'import') return undefined;
   const method = type.names.present(methodOf(type.env.codec, invocation.call), code);
   if (!code.atomic.includes(method) || !dropsJournal(execution, method)) return undefined;
-  return new Transaction(shard.transactionContext, activation, invocation, method);
+  return new Transaction(services.transactionContext, activation, invocation, method);
 }
 
 /** A deploy may have made the method atomic since the call began. Only its journal can keep earlier effects from doubling. */
 function dropsJournal(execution: Execution, method: string): boolean {
-  const { shard, activation, invocation, recovered } = execution;
-  const { coordinator, journals } = shard;
+  const { services, activation, invocation, recovered } = execution;
+  const { coordinator, journals } = services;
   if (!recovered) return true;
   const { tookEffect } = recovered.journal;
   if (tookEffect.length > 0) {

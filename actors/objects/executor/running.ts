@@ -12,7 +12,7 @@ const resumptionsLeast = 3;
 
 /** Gives up a call whose runs keep losing their coordinators. It may be what ends their processes. */
 export function limitResumptions(execution: Execution): Next {
-  const { type, code } = execution.shard.coordinator;
+  const { type, code } = execution.services.coordinator;
   const journal = execution.recovered?.journal;
   if (!journal || journal.resumptions <= Math.max(type.limits.attempts, resumptionsLeast)) return go;
   const { titleWithUser } = execution.makeRun(
@@ -24,8 +24,8 @@ export function limitResumptions(execution: Execution): Next {
 
 /** Runs the method with a stopwatch, and in a span if its caller has one. */
 export function runMethod(execution: Execution): Next {
-  const { shard, activation, invocation, branch, recovered } = execution;
-  const { coordinator } = shard;
+  const { services, activation, invocation, branch, recovered } = execution;
+  const { coordinator } = services;
   const { env, port } = coordinator.runtime;
   const { call, origin } = invocation;
   if (origin.kind === 'import')
@@ -35,14 +35,14 @@ export function runMethod(execution: Execution): Next {
   const span = origin.trace && port.span(methodOf(env.codec, call), origin.trace);
   const begin = (): Promise<void> | void => run.begin(stored, call, new RunContext(run));
   const record = (): Next => {
-    if (coordinator.times(run)) port.timeRun(run, true);
+    if (coordinator.shouldTime(run)) port.timeRun(run, true);
     span?.end(errorIn(env.codec, run.outcome.answer));
     return go;
   };
   const ended = inEmptyContext(span ? () => span.within(begin) : begin);
   if (!ended) return record();
   port.timeRun(run, false);
-  const { pins } = shard.transactionContext;
+  const { pins } = services.transactionContext;
   return wait(run, (resume) => {
     const then = (): Promise<void> | void => resume(record());
     return branch ? ended.then(then) : pins.after(run.key, ended, then);
@@ -53,7 +53,7 @@ export function runMethod(execution: Execution): Next {
 export function awaitDependency(execution: Execution): Next {
   const { missing } = execution.run;
   if (!missing) return go;
-  const provided = execution.shard.dependencies.untilProvided(missing);
+  const provided = execution.services.dependencies.untilProvided(missing);
   return waitFor(
     'a type or a service that this process lacks',
     provided.then((isProvided) => (isProvided ? runAgain(execution) : go)),
@@ -61,29 +61,29 @@ export function awaitDependency(execution: Execution): Next {
 }
 
 /** Lets the inner calls leave that an ordinary method has made and not awaited. One of them may yet fail the run. */
-export function drainInnerCalls({ shard, run, journaled }: Execution): Next {
+export function drainInnerCalls({ services, run, journaled }: Execution): Next {
   const drained = journaled?.drain();
   return drained
     ? wait('calls that its method has not awaited', (resume) =>
-        shard.transactionContext.pins.after(run.key, drained, () => resume()),
+        services.transactionContext.pins.after(run.key, drained, () => resume()),
       )
     : go;
 }
 
 /** Fetches the timers that `awaitInboxes` counts. No other check needs rows that may be on disk. */
-export function loadTimers({ shard: { coordinator, backpressure }, run }: Execution): Next {
+export function loadTimers({ services: { coordinator, backpressure }, run }: Execution): Next {
   if (!run.outcome.effects.some(({ kind }) => kind === 'after')) return go;
   return wait('the disk', (resume) => coordinator.rows.load(() => backpressure.hasTooManyTimers(run), resume));
 }
 
 /** Goes on from an aborted run as the next coordinator would. */
 function runAgain(execution: Execution): Next {
-  const { shard, invocation, journaled, branch } = execution;
+  const { services, invocation, journaled, branch } = execution;
   if (branch) return execution.giveWay({ why: 'unlocked' });
   if (journaled) {
     void journaled.drain();
     journaled.seal();
-    if (journaled.journal.isStored) shard.journals.set(invocation.origin.id, journaled.journal.stage());
+    if (journaled.journal.isStored) services.journals.set(invocation.origin.id, journaled.journal.stage());
     journaled.closed(false);
   }
   execution.invocation = { ...invocation, origin: { ...invocation.origin, isFirst: false } };

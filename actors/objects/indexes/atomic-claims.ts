@@ -14,7 +14,7 @@ import type { Claims } from '../run/loose-ends.js';
 import type { Run } from '../run/run.js';
 import type { AtomicCalls } from '../transactions/atomic-calls.js';
 import type { IndexSet } from './index-set.js';
-import { holdersOf, type InForce, patienceOf } from './unique-lookup.js';
+import { ownersOf, type InForce, patienceOf } from './unique-lookup.js';
 import { lockKeyOf, shownAt, unlessThrown, type Value, valuesIn } from './unique-values.js';
 
 /** The claims of one run. */
@@ -65,7 +65,9 @@ export class AtomicClaims implements Claims {
   }
 
   #knows(data: Packed): boolean {
-    return [data, this.run.copy.storedBefore].every((each) => this.set.lentFor(this.run.key, each) !== undefined);
+    return [data, this.run.copy.storedBefore].every(
+      (each) => this.set.remotePositionsOf(this.run.key, each) !== undefined,
+    );
   }
 
   /** The values of a state that are new, or that one of the run's calls has claimed meanwhile. */
@@ -94,7 +96,7 @@ export class AtomicClaims implements Claims {
     const earlier = await calls.claimantsBefore(this.#clientOf(lockKey), lockKey, claim);
     this.#tips.set(position, this.#touchOf(value)?.tip);
     assert(this.#touchOf(value) !== undefined, 'a value is looked up only under its lock');
-    const { keys, hasMore, isComplete } = await holdersOf(indexer.runtime, value, isPatient);
+    const { keys, hasMore, isComplete } = await ownersOf(indexer.runtime, value, isPatient);
     for (const rival of new Set([...keys, ...earlier]))
       if (hasMore || (await this.#keeps(rival, value))) throw new NotUnique(index.name, shownAt(position));
     if (run.isOpen) run.copy.add({ ...claim, stamp: isComplete ? index.stamp : undefined });

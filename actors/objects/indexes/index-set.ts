@@ -71,7 +71,7 @@ export class IndexSet {
   listingOf(
     key: string,
     data: Packed | undefined,
-    remotePositions = this.lentFor(key, data) ?? '',
+    remotePositions = this.remotePositionsOf(key, data) ?? '',
     present?: string,
   ): string {
     const { functions, indexes, remote } = this;
@@ -84,7 +84,7 @@ export class IndexSet {
   }
 
   /** The positions of a state in the remote indexes. Undefined until `learn` has cached them. */
-  lentFor(key: string, data: Packed | undefined): string | undefined {
+  remotePositionsOf(key: string, data: Packed | undefined): string | undefined {
     if (data === undefined || this.remote.length === 0) return '';
     const activation = this.owner.activations.get(key);
     return activation && this.#cache.get(activation)?.find((each) => isSame(each.data, data))?.remotePositions;
@@ -93,7 +93,7 @@ export class IndexSet {
   /** Tries once to evaluate the remote indexes for a state, and caches the result while the object has work. */
   async learn(key: string, data: Packed | undefined): Promise<void> {
     const activation = this.owner.activations.get(key);
-    const remotePositions = this.lentFor(key, data) ?? (await this.#evaluateRemotely(key, data));
+    const remotePositions = this.remotePositionsOf(key, data) ?? (await this.#evaluateRemotely(key, data));
     if (!activation || remotePositions === undefined || data === undefined) return;
     const cached = [{ data, remotePositions }, ...(this.#cache.get(activation) ?? [])];
     this.#cache.set(activation, cached.slice(0, cachedMax));

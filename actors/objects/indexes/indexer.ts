@@ -130,7 +130,7 @@ export class Indexer implements Lister {
   canList(key: string, states: readonly (Packed | undefined)[]): boolean {
     const set = this.refresh();
     if (!this.#knowsAgreement) return !this.isInUse;
-    return !set || states.every((data) => set.lentFor(key, data) !== undefined);
+    return !set || states.every((data) => set.remotePositionsOf(key, data) !== undefined);
   }
 
   /** Waits for `canList`, for an object with work. Ask again afterwards. It gives an error after `timeLimit`. */
@@ -224,7 +224,7 @@ export class Indexer implements Lister {
     const after = set.listingOf(
       key,
       stored,
-      must(remotePositions ?? set.lentFor(key, stored), 'a state is prepared before it is staged'),
+      must(remotePositions ?? set.remotePositionsOf(key, stored), 'a state is prepared before it is staged'),
       before,
     );
     if (before === '' && after === '') return undefined;

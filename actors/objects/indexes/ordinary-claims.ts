@@ -14,7 +14,7 @@ import type { Run } from '../run/run.js';
 import type { RunningAttempt, TransactionContext } from '../transactions/context.js';
 import type { IndexSet } from './index-set.js';
 import type { Indexer } from './indexer.js';
-import { holdersOf, patienceOf } from './unique-lookup.js';
+import { ownersOf, patienceOf } from './unique-lookup.js';
 import { lockKeyOf, shownAt, type Value } from './unique-values.js';
 
 /** What a run may commit with, or why it may not. */
@@ -135,7 +135,7 @@ class ClaimAttempt implements RunningAttempt {
   async #check(value: Value): Promise<ClaimEffect> {
     const { index, position } = value;
     const { key } = this.attempt.root;
-    const { keys, isComplete } = await holdersOf(this.indexer.runtime, value, this.isPatient);
+    const { keys, isComplete } = await ownersOf(this.indexer.runtime, value, this.isPatient);
     if (keys.some((holder) => holder !== key)) throw new NotUnique(index.name, shownAt(position));
     return { kind: 'claim', key, position, stamp: isComplete ? index.stamp : undefined };
   }

@@ -11,7 +11,7 @@ import { under } from '../replica/rows/areas.js';
 import type { ShardCatalog } from './catalog.js';
 import type { IndexSet } from './index-set.js';
 import type { IndexRuntime } from './runtime.js';
-import { entriesIn, holdersOf } from './unique-lookup.js';
+import { entriesIn, ownersOf } from './unique-lookup.js';
 import { shownAt } from './unique-values.js';
 
 /** The pause before a scan, in milliseconds. It doubles, up to one limit while a build lasts and another while duplicates do. */
@@ -121,7 +121,7 @@ export class Audit {
 
   /** A scan is no snapshot, so a value may just have changed hands. */
   async #linesFor(index: Index, position: string): Promise<string[]> {
-    const { keys, hasMore } = await holdersOf(this.runtime, { index, position });
+    const { keys, hasMore } = await ownersOf(this.runtime, { index, position });
     const titles = listed(keys.map((key) => this.runtime.type.title(key)));
     return keys.length > 1 ? [`'${shownAt(position)}' is in ${hasMore ? 'at least ' : ''}${titles}`] : [];
   }

@@ -4,10 +4,10 @@
  */
 import { CallFailed } from '../model/errors.js';
 import type { Index } from '../model/index-functions.js';
+import { lockTag } from '../replica/records/claims.js';
 import type { Indexer } from './indexer.js';
 import { locksAmong, outlast, whyHeld } from './intents.js';
 import type { IndexRuntime } from './runtime.js';
-import { lockTag } from './unique-values.js';
 
 /** A group waits so many milliseconds for its locks. A query that still waits then begins anew. */
 const drainMillis = 2000;

@@ -35,7 +35,7 @@ export function entriesIn(
 }
 
 /** Rejects with `CallFailed` if a group does not answer, or puts it off after the end of its patience. */
-export async function holdersOf(
+export async function ownersOf(
   runtime: IndexRuntime,
   { index, position }: Value,
   isPatient?: () => boolean,

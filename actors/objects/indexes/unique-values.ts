@@ -5,6 +5,7 @@ import type { Index } from '../model/index-functions.js';
 import { positionsIn } from '../model/listing.js';
 import { digestOf } from '../model/origin.js';
 import { decodeKeys } from '../model/row-keys.js';
+import { lockTag } from '../replica/records/claims.js';
 import type { Effect } from '../replica/records/shard.js';
 import type { Run } from '../run/run.js';
 
@@ -19,9 +20,6 @@ interface ListingMaker {
   readonly unique: readonly Index[];
   listingOf(key: string, data: Packed | undefined): string;
 }
-
-/** What the keys of values begin with. */
-export const lockTag = '\0unique ';
 
 /** The key whose lock stands for a value. No state is stored under it. */
 export function lockKeyOf({ position }: Pick<Value, 'position'>): string {

@@ -123,7 +123,7 @@ export class JournaledCalls implements InnerCalls {
     return this.#open.inquire();
   }
 
-  checkComplete(): void {
+  beforeReturn(): void {
     this.hasDiverged = this.gate.debts.size > 0;
     if (this.hasDiverged) throw this.conflict();
   }

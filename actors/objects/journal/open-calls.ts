@@ -22,7 +22,7 @@ interface Target {
   made: number;
 }
 
-/** Those of one run. */
+/** The open calls of one run. */
 export class OpenCalls {
   /** By address. */
   readonly #targets = new Map<string, Target>();

@@ -41,7 +41,7 @@ interface Identity {
 export interface Cause {
   /** Rises with each retry of that letter or call. */
   readonly attempt?: number | undefined;
-  /** The letter, and the ref of its object. */
+  /** The letter, and the ref of its object. Packets fix this name; it is not the root of a transaction. */
   readonly root?: readonly [ref: unknown, letter: number] | undefined;
   /** The id of the user who has given the idempotency key. */
   readonly owner?: string;

@@ -44,8 +44,8 @@ export interface InnerCalls {
   call(call: InnerCall): Promise<unknown>;
   read(type: ObjectType, key: string, read: () => Promise<unknown>): Promise<unknown>;
   step(step: InnerStep): Promise<unknown>;
-  /** Called when the method has returned. Throws if the run must not commit. */
-  checkComplete(): void;
+  /** Called when the method has returned. A journal throws if the run must not commit, and a root adds its decision. */
+  beforeReturn(): void;
   /** Asks the targets of its open calls what keeps them. Never rejects. */
   inquire?(): Promise<string | undefined>;
   /** Only in a transaction: locks an object, and gives its state with the transaction's changes. */

@@ -564,7 +564,7 @@ export class Run implements Guarded {
     const { type } = this.runner;
     const { effects } = this.copy;
     try {
-      this.#inner?.checkComplete();
+      this.#inner?.beforeReturn();
       if (this.timeLimit.left < 0) throw this.#tooLate();
       this.copy.finish(this.origin.id);
       const answer = resultAnswer(type.env.codec, result);

@@ -18,7 +18,7 @@ import { type InnerOrigin, type KeyedOrigin, type Origin, type OriginFields, ori
 import type { Effect } from '../replica/records/shard.js';
 import type { Ending, Outcome } from '../run/outcome.js';
 import type { Transcript } from '../run/transcript.js';
-import type { Transactions } from '../transactions/transactions.js';
+import type { TransactionServer } from '../transactions/server.js';
 import type { KeyedCalls, Try } from './keyed-calls.js';
 import type { Memos } from './memos.js';
 import { ProgressSender } from './progress-sender.js';
@@ -35,7 +35,7 @@ export interface Resumption {
 export interface Services {
   readonly coordinator: Coordinator;
   readonly executor: Executor;
-  readonly transactions: Transactions;
+  readonly transactions: TransactionServer;
   readonly memos: Memos;
   readonly keyedCalls: KeyedCalls;
   readonly backpressure: Backpressure;

@@ -50,8 +50,8 @@ export interface Branch {
   onLocked?(address: string, place: ObjectId): void;
   /** So many milliseconds in the queue of a lock have not counted. */
   onQueued?(millis: number): void;
-  /** The method has returned, and all its calls have ended. */
-  onComplete?(touched: Iterable<LockedObject>): void;
+  /** Only at the root: the method has returned, and all its calls have ended. */
+  addDecision?(touched: Iterable<LockedObject>): void;
 }
 
 /** The calls of one run. */
@@ -129,8 +129,8 @@ export class AtomicCalls implements InnerCalls {
     return this.lockWaits.inquire();
   }
 
-  checkComplete(): void {
-    this.branch.onComplete?.(this.touched.values());
+  beforeReturn(): void {
+    this.branch.addDecision?.(this.touched.values());
   }
 
   async #inTurn(client: ShardClient, key: string, work: Visit['work']): Promise<unknown> {

@@ -18,12 +18,12 @@ function writersIn({ locks }: Pick<Shared, 'locks'>, key: string | undefined): {
   });
 }
 
-/** See `ShardLayer.mayLag`. */
+/** True if a key, or without one any, has intents. Their transaction may have committed elsewhere. */
 export function mayLag(shared: object, key?: string): boolean {
   return writersIn(shared, key).length > 0;
 }
 
-/** See `ShardLayer.catchUp`. */
+/** Resolves when the coordinator has each of those intents committed, or knows that it was undecided. */
 export async function catchUp(client: ShardClient, key: string | undefined, isAgain = false): Promise<void> {
   const { type } = client;
   const reply = await exchange<string>(client, key ?? '', { kind: 'catch-up', isForShard: key === undefined });

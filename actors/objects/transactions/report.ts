@@ -3,13 +3,14 @@ import type { ShardClient } from '../client/shard-client.js';
 import type { ObjectType } from '../model/definition.js';
 import { listed } from '../model/errors.js';
 import type { Notices } from '../model/notices.js';
+import { lockTag } from '../replica/records/claims.js';
 import type { Shared } from '../replica/records/shard.js';
 import type { Attempt, ObjectId, RestartReason } from '../replica/records/transactions.js';
 
 /** `explain` names a lock whose transaction is so old. Doubts are gathered for so long, since the log drops bursts. */
 const millis = { old: 1000, gathering: 100 };
 
-/** That of one layer. */
+/** The counts and the sentences for one type in one process. */
 export class TransactionReport {
   /** The atomic calls that have ended here, and the attempts that have given way. */
   readonly ends = { committed: 0, aborted: 0 };
@@ -64,7 +65,7 @@ export class TransactionReport {
 
   /** What the lock of this key stands for. */
   titleOfLock(key: string): string {
-    return key.startsWith('\0unique ') ? `a unique value of '${this.type.name}'` : this.type.title(key);
+    return key.startsWith(lockTag) ? `a unique value of '${this.type.name}'` : this.type.title(key);
   }
 
   /** Logs that an object drops intents which a lost shard may have committed. */

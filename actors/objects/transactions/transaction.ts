@@ -9,7 +9,7 @@ import { chainOf, isOfLetter } from '../model/origin.js';
 import { type Attempt, isSameObject, type ObjectId, type RestartReason } from '../replica/records/transactions.js';
 import type { TransactionContext } from './context.js';
 import type { Lock, Root } from './lock.js';
-import { TransactionCoordinator } from './transaction-coordinator.js';
+import { RootAttempt } from './root-attempt.js';
 
 /** The first wait for a lock behind an ordinary method, in milliseconds. */
 const firstPatience = 50;
@@ -24,7 +24,7 @@ export class Transaction implements Root {
   readonly #begunAt: number;
   readonly #lock: Lock;
   readonly #batch: Promise<void> | undefined;
-  #attempt: TransactionCoordinator | undefined;
+  #current: RootAttempt | undefined;
   /** The objects that an attempt locks before its method runs. */
   #order: readonly ObjectId[];
   #patience = firstPatience;
@@ -54,29 +54,29 @@ export class Transaction implements Root {
     return this.#identity.method;
   }
 
-  /** The latest one. */
-  get attempt(): TransactionCoordinator | undefined {
-    return this.#attempt;
+  /** Its latest attempt. */
+  get current(): RootAttempt | undefined {
+    return this.#current;
   }
 
   get letsPass(): Root['letsPass'] {
-    return this.#attempt?.letsPass;
+    return this.#current?.letsPass;
   }
 
   /** Begins the next attempt. Resolves when that has its first locks, or is over. */
   async beginAttempt(): Promise<void> {
     const { context, activation } = this;
-    const reason = this.#attempt?.restartReason;
-    assert(!this.#attempt || reason !== undefined, 'an attempt follows only one that has given way');
-    this.#queuedMillis += this.#attempt?.queuedMillis ?? 0;
+    const reason = this.#current?.restartReason;
+    assert(!this.#current || reason !== undefined, 'an attempt follows only one that has given way');
+    this.#queuedMillis += this.#current?.queuedMillis ?? 0;
     if (reason) this.#learnFrom(reason);
     if (reason?.why === 'full') await this.#pause();
     if (context.coordinator.isOver) return;
     const attempt = { id: context.freshId(), ...this.#identity };
     const options = { attempt, patience: this.#patience, isSerial: this.#isSerial, heedsInboxes: this.#mayWait() };
-    this.#attempt = new TransactionCoordinator(context, activation, this.#lock, options, this.invocation.deadline);
-    context.addAttempt(attempt.id, this.#attempt);
-    await this.#attempt.lockAll(this.refusal() ? [attempt.root] : this.#order);
+    this.#current = new RootAttempt(context, activation, this.#lock, options, this.invocation.deadline);
+    context.addAttempt(attempt.id, this.#current);
+    await this.#current.lockAll(this.refusal() ? [attempt.root] : this.#order);
   }
 
   /** Why no further run may begin. */
@@ -85,15 +85,15 @@ export class Transaction implements Root {
     const { timeout, timeLimit } = type.limits;
     const millis = Math.max(timeLimit, timeout - timeLimit);
     const now = env.elapsed();
-    const counted = now - this.#begunAt - this.#queuedMillis - (this.#attempt?.queuedMillis ?? 0);
+    const counted = now - this.#begunAt - this.#queuedMillis - (this.#current?.queuedMillis ?? 0);
     if (this.#busy || (counted <= millis && now <= (this.invocation.deadline?.until ?? now))) return this.#busy;
-    const why = `has waited ${millis} ms for locks or full inboxes, and commits nothing: explain names them`;
+    const why = `has waited ${Math.min(millis, Math.round(now - this.#begunAt))} ms for locks or full inboxes, and commits nothing: explain names them`;
     return new CallFailed('busy', `${type.title(this.activation.key)}.${this.method} ${why}`);
   }
 
   /** Call it when the last attempt is over. The task must keep its key for as long as the result. */
   end(): Promise<void> | undefined {
-    assert(this.#attempt?.isOver !== false, 'a transaction ends after its attempts');
+    assert(this.#current?.isOver !== false, 'a transaction ends after its attempts');
     this.#lock.removeRoot(this);
     return this.#batch;
   }

@@ -8,3 +8,6 @@ export interface ClaimEffect {
   /** The index's stamp, if all shards had built it when the value was found free. */
   readonly stamp?: string | undefined;
 }
+
+/** What the keys begin with whose locks stand for values. */
+export const lockTag = '\0unique ';

@@ -62,7 +62,7 @@ export interface Memo {
   readonly attempt: number | undefined;
   /** It is kept for so many ticks, and as many after the end of those who depend on it. */
   readonly ticks: number;
-  /** Its dependents, packed: see `dependentsIn`. */
+  /** Its dependents, packed: see `dependentsIn`. It has nothing to do with the root of a transaction. */
   readonly root: Packed | undefined;
   /** The rest is only for a call with a journal. No call with this ticket or a lower one runs any more. */
   readonly ticket?: number;

@@ -6,6 +6,7 @@ import type { ClaimEffect } from './claims.js';
 
 /** An object of this domain. */
 export interface ObjectId {
+  /** The name of its type. */
   readonly kind: string;
   readonly key: string;
 }
@@ -76,7 +77,16 @@ export interface LockedObject extends Tip {
   readonly bytes: number;
 }
 
-/** Why an attempt gives way to the next. One that is `held` has been a probe, and has no next. */
+/**
+ * Why an attempt gives way to the next. The metric `shards.reruns` has these words, and packets call it a `retreat`.
+ *
+ * - `wounded`: an older attempt wants one of its locks.
+ * - `overlap`: parallel calls have used one object. The next attempt makes one call at a time.
+ * - `unlocked`: what it has relied on is gone: a lock with its term, the indexes in force, or a lack of a service.
+ * - `full`: it would send to a full inbox.
+ * - `held`: it has been a probe, and would have written. It has no next.
+ * - `blocked`: it has waited too long behind an ordinary method.
+ */
 export type RestartReason =
   | { readonly why: 'wounded' | 'overlap' | 'unlocked' | 'full' | 'held' }
   /** The next attempt locks `at` first. A claim's rival is not named. */
@@ -111,7 +121,10 @@ export interface Inquiry {
 export interface Peek {
   readonly kind: 'peek';
   readonly id: string;
-  /** Asks any coordinator for the `Delay` at a key instead. The id may then be ''. */
+  /**
+   * Makes it another request: for the `Delay` at a key, and the id may be ''. It has no kind of its own, since a
+   * coordinator of release 0.5.0 would stop at that.
+   */
   readonly isForDelay?: true;
 }
 

@@ -25,8 +25,8 @@ function deadlineIn({ callerTime }: Visit, now: number): Deadline | undefined {
   return callerTime && { until: now + callerTime.left, millis: callerTime.millis };
 }
 
-/** A coordinator's part in the transactions of others, during one term. */
-export class Transactions {
+/** Serves the visits of other roots, and answers inquiries about its own. At the end of its term it aborts both. */
+export class TransactionServer {
   readonly #coordinator: Coordinator;
   readonly #readers: Readers;
   /** By the attempt's id and the key. */

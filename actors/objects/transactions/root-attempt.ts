@@ -1,6 +1,6 @@
 /**
- * The coordinator of two-phase commit for one attempt, at its root (rules Y1 and Y4). It lives in memory alone, so no
- * later term can commit the attempt.
+ * One attempt at its root. It takes the part of the coordinator in two-phase commit (rules Y1 and Y4). It lives in memory
+ * alone, so no later term can commit it.
  *
  * Invariant: it ends once, when the end of its call is staged, or by an abort.
  */
@@ -32,7 +32,7 @@ const asideMillis = 500;
 const noTips: ReadonlyMap<string, string> = new Map();
 
 /** One attempt. */
-export class TransactionCoordinator implements LockRequest, Branch, RunningAttempt {
+export class RootAttempt implements LockRequest, Branch, RunningAttempt {
   readonly attempt: Attempt;
   readonly messenger: Messenger;
   readonly tips = noTips;
@@ -131,7 +131,8 @@ export class TransactionCoordinator implements LockRequest, Branch, RunningAttem
     if (this.#isOver) this.#unlock([object]);
   }
 
-  onComplete(locked: Iterable<LockedObject>): void {
+  /** The decision is one of the run's effects, so it commits with the root's state or not at all. */
+  addDecision(locked: Iterable<LockedObject>): void {
     const tips = [...locked].filter(({ tip }) => tip !== noIntent).map(({ place, tip }) => ({ place, tip }));
     if (tips.length > 0) this.#run?.copy.add({ kind: 'decide', id: this.attempt.id, tips });
   }
