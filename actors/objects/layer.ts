@@ -352,6 +352,7 @@ function serve(services: Services, feed: Feed, eraser: Eraser, queryServer: Quer
     else if (message.kind === 'transact') void services.transactions.take(connection, message);
     else if (message.kind === 'index') void queryServer.take(services.coordinator, connection, message);
     else if (message.kind === 'release') services.memos.release(message.id, message.ticket);
+    else if (message.kind === 'lift') session.lift(message.number);
     else if (message.kind === 'rest') session.rest(message.lowest, message.had);
     else if (message.kind === 'awaiting') eraser.forgetOthers(connection.client, message);
     else feed.take(connection, message);

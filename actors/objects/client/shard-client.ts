@@ -45,6 +45,8 @@ interface OpenCall {
   /** The incarnation of this node that has sent it. */
   sentBy: string | undefined;
   timesSent: number;
+  /** That of its request, until it is sent or lifted. A later coordinator may find it begun. */
+  timeLeft: number | undefined;
   /** Set while it only waits for this process's watchers. */
   reply: Reply | undefined;
   /** Who waits for its end, beside its caller. */
@@ -106,21 +108,31 @@ export class ShardClient {
     return this.#full.has(key);
   }
 
-  /** Makes a call. Calls `reject` only if no coordinator has answered. */
-  begin(request: Request, resolve: OpenCall['resolve'], reject: OpenCall['reject']): void {
+  /** Makes a call, and gives its number. Calls `reject` only if no coordinator has answered. */
+  begin(request: Request, resolve: OpenCall['resolve'], reject: OpenCall['reject']): number {
     const until = this.env.elapsed() + this.type.limits.timeout;
-    const open = { request, until, resolve, reject, sentBy: undefined, timesSent: 0, reply: undefined };
+    const { timeLeft } = request;
+    const open = { request, until, resolve, reject, sentBy: undefined, timesSent: 0, timeLeft, reply: undefined };
     this.counter.last += 1;
     const number = this.counter.last;
     if (this.#open.set(number, open).size === 1) this.#lowest = number;
     this.#setAlarm();
     if (this.#connection) this.#send(this.#connection, number, open);
     else this.dial();
+    return number;
   }
 
   /** As {@link begin}. Never rejects. */
   request(request: Request): Promise<Reply | CallFailed> {
-    return new Promise((resolve) => this.begin(request, resolve, resolve));
+    return new Promise((resolve) => void this.begin(request, resolve, resolve));
+  }
+
+  /** Takes back the `timeLeft` of an open call. */
+  lift(number: number): void {
+    const open = this.#open.get(number);
+    if (!open || open.reply) return;
+    open.timeLeft = undefined;
+    this.#connection?.send(encode({ kind: 'lift', number }));
   }
 
   /** Asks what keeps the calls of a key waiting, or the visits of this attempt. Never rejects. */
@@ -182,10 +194,10 @@ export class ShardClient {
         origin,
         trace,
         progressAfter: open.request.reader?.after,
-        // an earlier coordinator may have begun it
-        timeLeft: open.timesSent === 1 ? open.request.timeLeft : undefined,
+        timeLeft: open.timeLeft,
       }),
     );
+    open.timeLeft = undefined;
   }
 
   #use(connection: Connection): void {

@@ -51,13 +51,17 @@ export interface TransactMessage {
   readonly data: Packed;
 }
 
-/** What a process says. With `release`, nobody can repeat an inner call any more. With `rest`, it has paused. */
+/**
+ * What a process says. With `release`, nobody can repeat an inner call any more. With `lift`, no method waits for one
+ * any more, so it must not be refused. With `rest`, the process has paused.
+ */
 export type ToCoordinator =
   | CallMessage
   | Awaiting
   | IndexMessage
   | TransactMessage
   | { readonly kind: 'release'; readonly id: string; readonly ticket: number | undefined }
+  | { readonly kind: 'lift'; readonly number: number }
   | { readonly kind: 'rest'; readonly lowest: number; readonly had: number };
 
 /** The outcome of a call. Only a method's call learns more than the answer. */
@@ -127,6 +131,9 @@ export function encode(message: ToCoordinator | ToClient): Cells {
       return [message.kind, message.number, message.data];
     case 'release':
       return [message.kind, message.id, message.ticket];
+    case 'lift':
+      // release 0.5.0 takes it for the end of a subscription to no key
+      return ['unlisten', undefined, message.number];
     case 'rest':
       return [message.kind, message.lowest, message.had];
     case 'roll-call':
@@ -146,6 +153,7 @@ export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
   const kind = cells[0];
   if (kind === 'index') return { kind, number: cells[1] as number, data: cells[2] };
   if (kind === 'release') return { kind, id: cells[1] as string, ticket: cells[2] as number | undefined };
+  if (kind === 'unlisten' && cells[1] === undefined) return { kind: 'lift', number: cells[2] as number };
   if (kind === 'rest') return { kind, lowest: cells[1] as number, had: cells[2] as number };
   if (kind === 'awaiting') return { kind, below: cells[1] as number, open: cells.slice(2) as number[] };
   if (kind === 'transact')

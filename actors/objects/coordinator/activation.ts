@@ -13,12 +13,10 @@ export type Work = (activation: Activation) => Promise<void> | void;
 /** Work in a key's queue. */
 export interface Task extends Sheddable {
   readonly work: Work;
-  /** The address of the object whose ordinary method waits for it; '' if that is unknown. See rule Y7. */
-  readonly awaitedBy?: string;
-  /** True for the call of another object's method. Its work has to call `Activation.endInnerCall`. */
+  /** True for the call of another object's method. Its work, or its refusal, has to call `Activation.endInnerCall`. */
   readonly isInner?: boolean;
-  /** Goes with a deadline. It is called in place of `work`, without the key, and tells the caller that it is `busy`. */
-  readonly refuse?: (why: string) => void;
+  /** Goes with a deadline. It is called in place of `work`, perhaps while another task has the key, and tells the caller that the object is `busy`. */
+  readonly refuse?: (activation: Activation, why: string) => Promise<void> | void;
 }
 
 /** It exists while its object has work, or unconfirmed commits. */
@@ -115,25 +113,22 @@ export class Activation {
     if (this.#tasks.length > 1) this.#shedder ??= new Shedder(() => this.onOverload(this.key));
   }
 
-  /** Refuses the tasks that would come too late, and the surplus of an overload (rule B12). */
+  /** Refuses calls at the head of the queue while a task has the key, since that may take long (rule B12). */
   shed(now: number): void {
     const next = (): Task | undefined => this.#shedder?.takeRefused(this.#tasks, now);
-    for (let task = next(); task; task = next()) {
-      const waited = waitedFor(must(task.deadline, 'only a task with a deadline is refused'), now);
-      if (task.isInner) this.endInnerCall();
-      task.refuse?.(`this call has waited ${waited} ms in its queue`);
-    }
+    for (let task = next(); task; task = next()) void this.#refuse(task, now);
   }
 
-  /** Gives the key to the next task that is not refused. */
-  beginNext(now: number): Task | undefined {
+  /** Gives the key to the next task. That is refused if it would come too late, or is the surplus of an overload. */
+  runNext(now: number): Promise<void> | void {
+    const task = must(this.#tasks.shift(), 'a task waits');
+    const behind = this.#tasks.length;
     this.#isBusy = true;
     this.#activity = 'its turn';
     this.#shedder?.noteEnd(now);
-    this.shed(now);
-    const task = this.#tasks.shift();
-    this.#shedder?.noteBegin(now, task?.deadline !== undefined && this.#tasks.length > 0);
-    return task;
+    if (this.#shedder?.refuses(task, behind, now)) return this.#refuse(task, now);
+    this.#shedder?.noteBegin(now, task.deadline !== undefined && behind > 0);
+    return task.work(this);
   }
 
   /** See {@link activity}. */
@@ -188,6 +183,11 @@ export class Activation {
 
   confirm(round: number): void {
     if (this.#round === round) this.#round = 0;
+  }
+
+  #refuse({ deadline, refuse }: Task, now: number): Promise<void> | void {
+    assert(deadline !== undefined && refuse !== undefined, 'only a task with a deadline is refused');
+    return refuse(this, `this call has waited ${waitedFor(deadline, now)} ms in its queue`);
   }
 
   /** Only the last state of a round travels. */

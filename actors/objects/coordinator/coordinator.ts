@@ -16,7 +16,8 @@ import { BackReferences } from '../replica/rows/back-references.js';
 import type { ObjectItems } from '../replica/rows/object-items.js';
 import type { Later, Rows } from '../replica/rows/rows.js';
 import { failure, type Outcome } from '../run/outcome.js';
-import type { Run, Runner } from '../run/run.js';
+import type { Run } from '../run/run.js';
+import type { Runner } from '../run/runner.js';
 import { Activation, type Task, type Work } from './activation.js';
 import type { TypeRuntime } from './runtime.js';
 import { turnMillis } from './turns.js';
@@ -284,8 +285,7 @@ export class Coordinator implements Runner {
     this.#lastKey = key;
     activation.add(task, where);
     if (!activation.isBusy) this.#wake(activation);
-    // its present task may take long
-    else if (activation.tasks.length > 1) activation.shed(this.env.elapsed());
+    else if (activation.isLoaded && activation.tasks.length > 1) activation.shed(this.env.elapsed());
   }
 
   /** A key is busy until its state is there. No commit can change that meanwhile, since only its tasks make any. */
@@ -355,7 +355,7 @@ export class Coordinator implements Runner {
         this.env.after(pace.pause, () => this.#wake(activation));
         return true;
       }
-      const pending = activation.beginNext(now)?.work(activation);
+      const pending = activation.runNext(now);
       now = this.env.elapsed();
       if (!pending) continue;
       // a method that awaits no I/O need not wait for the next turn

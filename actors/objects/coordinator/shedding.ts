@@ -11,11 +11,17 @@
 export interface Deadline {
   readonly until: number;
   readonly millis: number;
+  /** Set once a method has ended without waiting for this call. From then on it is never refused. */
+  isLifted?: boolean;
 }
 
 /** What waits in a queue. Without a deadline it is never refused. */
 export interface Sheddable {
   readonly deadline?: Deadline | undefined;
+  /** The address of the object whose ordinary method waits for it; '' if that is unknown. See rule Y7. */
+  readonly awaitedBy?: string;
+  /** False if it can be refused only in its turn: that needs the disk, or an earlier try may have to go on. */
+  readonly isRefusableNow?: () => boolean;
 }
 
 /** As shares of a caller's time. */
@@ -41,6 +47,10 @@ export class Shedder {
   #meanMillis = 0;
   #servingSince: number | undefined;
   #overloadedUntil = -Infinity;
+  /** The time of the most patient caller who has been refused in this overload. */
+  #patience = 0;
+  /** The last call that was judged. */
+  #last: { readonly caller: string | undefined; readonly isSurplus: boolean } | undefined;
 
   /** `onOverload` is called when the queue becomes overloaded. */
   constructor(private readonly onOverload: () => void) {}
@@ -60,27 +70,40 @@ export class Shedder {
 
   /** Takes the next one that has to be refused out of the queue, if there is any. */
   takeRefused<Waiter extends Sheddable>(queue: Waiter[], now: number): Waiter | undefined {
-    for (let place = 0; place < Math.min(headLength, queue.length); place++) {
-      const deadline = queue[place]?.deadline;
-      if (!deadline) continue;
-      return this.#refuses(deadline, queue, now) ? queue.splice(place, 1)[0] : undefined;
-    }
-    return undefined;
+    const place = queue.slice(0, headLength).findIndex(({ deadline }) => inForce(deadline));
+    const waiter = queue[place];
+    if (!waiter || !this.refuses(waiter, queue.length - 1, now) || waiter.isRefusableNow?.() === false)
+      return undefined;
+    queue.splice(place, 1);
+    return waiter;
   }
 
-  #refuses({ until, millis }: Deadline, queue: readonly Sheddable[], now: number): boolean {
-    const behind = queue.length - 1;
+  /** Judges a call at the head of the queue, with so many behind it. */
+  refuses({ deadline, awaitedBy: caller }: Sheddable, behind: number, now: number): boolean {
+    if (!deadline || deadline.isLifted) return false;
+    const { until, millis } = deadline;
     const wasOverloaded = now < this.#overloadedUntil;
+    if (!wasOverloaded) this.#patience = 0;
     const isLate = until - now < share.reply * millis + Math.min(this.#lastMillis, share.service * millis);
-    const isSurplus = wasOverloaded && behind > behindLeast && behind * this.#meanMillis > share.backlog * millis;
+    const isLong = behind > behindLeast && behind * this.#meanMillis > share.backlog * millis;
+    // a method needs all the calls that it has made together, so they get one verdict
+    const sibling = caller && caller === this.#last?.caller ? this.#last : undefined;
+    // a queue that is too long for an impatient caller may be a burst that the others can wait for
+    const isSurplus = (sibling?.isSurplus ?? isLong) && millis <= 2 * this.#patience;
+    this.#last = { caller, isSurplus };
     if (!isLate && !isSurplus) return false;
-    // a caller who is far less patient than those behind it shows no overload
-    if (isSurplus || (behind > 0 && 2 * millis >= (queue.at(-1)?.deadline?.millis ?? 0))) {
-      this.#overloadedUntil = now + share.memory * millis;
+    if (behind > 0) {
+      this.#overloadedUntil = Math.max(this.#overloadedUntil, now + share.memory * millis);
+      if (isLate) this.#patience = Math.max(this.#patience, millis);
       if (!wasOverloaded) this.onOverload();
     }
     return true;
   }
+}
+
+/** The deadline, unless it is lifted. */
+export function inForce(deadline: Deadline | undefined): Deadline | undefined {
+  return deadline?.isLifted ? undefined : deadline;
 }
 
 /** For how many milliseconds a caller has waited. */

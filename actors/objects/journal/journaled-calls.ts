@@ -141,6 +141,7 @@ export class JournaledCalls implements InnerCalls {
   /** Call it when the run has ended. Resolves when each call that it has made has left, or its time is up. */
   drain(): Promise<unknown> | undefined {
     assert(!this.run.isOpen, 'a run is drained after its end');
+    if (this.run.phase !== 'aborted') this.#open.liftDeadlines();
     this.gate.close();
     this.#order.abandon();
     this.#reads.clear();

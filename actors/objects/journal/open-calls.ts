@@ -1,31 +1,25 @@
 /**
  * The inner calls of an ordinary run that are on their way. An overloaded target may refuse one that its method would
- * get too late (rule B12).
- *
- * Invariant: a call that a method has left behind is not refused, unless that method has called its object again.
+ * get too late (rule B12). When the method ends without waiting for a call, that deadline is lifted.
  */
 import type { Request, ShardClient } from '../client/shard-client.js';
 import type { Reply } from '../client/wire.js';
-import { errorIn } from '../model/answer.js';
-import { CallFailed } from '../model/errors.js';
+import type { CallFailed } from '../model/errors.js';
 import type { InnerCall } from '../run/inner-calls.js';
 import type { Run } from '../run/run.js';
 
 /** One question covers so many objects. */
 const askedMax = 8;
 
-/** The calls of one object. */
-interface Target {
-  readonly client: ShardClient;
-  readonly key: string;
-  open: number;
-  made: number;
+/** A call that has no reply yet. It has a number once it is sent with a deadline. */
+interface OpenCall {
+  readonly call: InnerCall;
+  number?: number;
 }
 
 /** The open calls of one run. */
 export class OpenCalls {
-  /** By address. */
-  readonly #targets = new Map<string, Target>();
+  readonly #calls = new Set<OpenCall>();
 
   /** Sends a call once its entry is `committed`. `isSole`: no other copy of it can have run, so a refusal is final. */
   async send(
@@ -35,33 +29,29 @@ export class OpenCalls {
     run: Run,
     isSole: boolean,
   ): Promise<Reply | CallFailed> {
-    const { client, key, address } = call;
-    const target = this.#targets.get(address) ?? { client, key, open: 0, made: 0 };
-    this.#targets.set(address, target);
-    target.open += 1;
-    const number = ++target.made;
+    const open: OpenCall = { call };
+    this.#calls.add(open);
     try {
       await committed;
-      // one of several calls could not be sent again without losing its place among them
-      if (!isSole || !run.isOpen || target.open > 1) return await client.request(request);
-      const reply = await client.request({ ...request, timeLeft: Math.max(0, Math.round(run.timeLimit.left)) });
-      const isLeftBehind = (run.phase === 'returned' || run.phase === 'thrown') && target.made === number;
-      return isLeftBehind && isShed(client, reply) ? await client.request(request) : reply;
+      if (!isSole || !run.isOpen) return await call.client.request(request);
+      const timeLeft = Math.max(0, Math.round(run.timeLimit.left));
+      return await new Promise((resolve) => {
+        open.number = call.client.begin({ ...request, timeLeft }, resolve, resolve);
+      });
     } finally {
-      target.open -= 1;
+      this.#calls.delete(open);
     }
+  }
+
+  /** Call it when the method has ended by itself. */
+  liftDeadlines(): void {
+    for (const { call, number } of this.#calls) if (number !== undefined) call.client.lift(number);
   }
 
   /** Asks the targets what keeps the calls, and gives the first cause. */
   async inquire(): Promise<string | undefined> {
-    const targets = [...this.#targets.values()].filter(({ open }) => open > 0).slice(0, askedMax);
-    const delays = await Promise.all(targets.map(({ client, key }) => client.delayAt(key)));
+    const targets = [...new Map([...this.#calls].map(({ call }) => [call.address, call])).values()];
+    const delays = await Promise.all(targets.slice(0, askedMax).map(({ client, key }) => client.delayAt(key)));
     return delays.find((delay) => delay?.why !== undefined)?.why;
   }
-}
-
-/** If the target's own method has failed as `busy`, its memo answers the second try. */
-function isShed({ env }: ShardClient, reply: Reply | CallFailed): boolean {
-  const error = reply instanceof CallFailed ? undefined : errorIn(env.codec, reply.answer);
-  return error instanceof CallFailed && error.code === 'busy';
 }

@@ -36,10 +36,19 @@ export class RejectionGuard implements RejectionListener {
     if (typeof error === 'object' && error !== null) this.#owners.set(error, run);
   }
 
+  /** True if the library has given this error, or its cause, to a run. */
+  isCovered(error: unknown): boolean {
+    return this.#ownerOf(error) !== undefined;
+  }
+
+  /** Lets the program's listeners hear of a method's own error that the process has not reported. */
+  tellProgram(error: unknown, promise: unknown): void {
+    if (!this.isCovered(error)) this.hook.announce(error, promise);
+  }
+
   /** The program hears of a method's own errors, and not of those that the library has caused. */
   onUnhandled(error: unknown, promise: unknown): Treatment {
-    const cause: unknown = error instanceof Error && Object.getOwnPropertyDescriptor(error, 'cause')?.value;
-    const owner = this.#owners.get(error as object) ?? this.#owners.get(cause as object);
+    const owner = this.#ownerOf(error);
     const run = owner ?? this.current();
     if (!run || isBrokenInvariant(error)) return 'usual';
     if (owner !== this.current() || !run.isStopped) run.reportUnhandled(error, promise);
@@ -49,5 +58,10 @@ export class RejectionGuard implements RejectionListener {
 
   onHandled(promise: unknown): void {
     this.#reported.get(promise as object)?.reportHandled(promise);
+  }
+
+  #ownerOf(error: unknown): Guarded | undefined {
+    const cause: unknown = error instanceof Error && Object.getOwnPropertyDescriptor(error, 'cause')?.value;
+    return this.#owners.get(error as object) ?? this.#owners.get(cause as object);
   }
 }

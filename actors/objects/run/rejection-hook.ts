@@ -20,7 +20,10 @@ export interface RejectionListener {
 
 type Emit = (event: string, ...args: unknown[]) => boolean;
 
-/** Gives the function inside a wrapper. Jest loads a copy of the library for each test file, and the next replaces the last. */
+/**
+ * Gives the function inside a wrapper. Jest loads a copy of the library for each test file, and there the next replaces
+ * the last. Elsewhere, two copies work side by side, and each wraps the other.
+ */
 const wrapped = Symbol.for('nact-groups.wrapped');
 
 const isBun = 'bun' in process.versions;
@@ -35,6 +38,7 @@ export class RejectionHook {
   #isEmitting = false;
   /** The promises of which the program's listeners have not heard. */
   readonly #hidden = new WeakSet<object>();
+  readonly #wrappers = new WeakSet<Emit>();
 
   constructor(private readonly listener: RejectionListener) {}
 
@@ -47,6 +51,12 @@ export class RejectionHook {
     if (isNode && this.#wrapEmit(this.#process)) return this.#installations;
     this.#listen(this.#process);
     return isNode || isBun ? undefined : this.#installations;
+  }
+
+  /** Calls the program's listeners soon, as the process would have. */
+  announce(error: unknown, promise: unknown): void {
+    for (const listener of this.#process?.listeners('unhandledRejection') ?? [])
+      if (listener !== this.#onUnhandled) queueMicrotask(() => listener(error, promise as Promise<unknown>));
   }
 
   #wrapEmit(target: NodeJS.Process): boolean {
@@ -67,11 +77,14 @@ export class RejectionHook {
 
   /** A proxy keeps the properties by which other packages know their own wrappers. */
   #wrapperOf(given: Emit): Emit {
-    const emit = (Reflect.get(given, wrapped) as Emit | undefined) ?? given;
-    return new Proxy(emit, {
+    const isReplaced = this.#wrappers.has(given) || this.#process !== process;
+    const emit = (isReplaced ? (Reflect.get(given, wrapped) as Emit | undefined) : undefined) ?? given;
+    const wrapper = new Proxy(emit, {
       get: (_, name): unknown => (name === wrapped ? emit : Reflect.get(emit, name)),
       apply: (_, self: unknown, args: Parameters<Emit>) => this.#intercept(args, () => emit.apply(self, args)),
     });
+    this.#wrappers.add(wrapper);
+    return wrapper;
   }
 
   #intercept([event, first, second]: Parameters<Emit>, emit: () => boolean): boolean {

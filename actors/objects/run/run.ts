@@ -8,55 +8,29 @@
  *
  * Invariant: a run fails once. Whatever its code does after its end changes neither its answer nor its effects.
  */
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { types } from 'node:util';
-import { InvalidOption } from '../../api/index.js';
 import { invalid } from '../../common/checks.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
-import { stackOf, thrownOf } from '../../common/thrown.js';
-import type { Term } from '../../sharding/index.js';
 import { resultAnswer } from '../model/answer.js';
 import { assert, must } from '../model/assert.js';
 import { lackingIn } from '../model/defaults.js';
-import type { Code, ObjectType } from '../model/definition.js';
+import type { Code } from '../model/definition.js';
 import { cut, forUser } from '../model/describing.js';
-import type { Directory } from '../model/directory.js';
 import { CallFailed } from '../model/errors.js';
 import { type Mode, modeOf, type Origin } from '../model/origin.js';
 import { weightOf } from '../replica/records/shard.js';
-import type { Later } from '../replica/rows/rows.js';
-import { AwaitSampler, type Spender } from './await-sampler.js';
+import { AwaitSampler } from './await-sampler.js';
 import type { InnerCalls } from './inner-calls.js';
 import { tooLate } from './lateness.js';
 import { failure, type Outcome } from './outcome.js';
 import { isStream, pump } from './pump.js';
-import { type Guarded, RejectionGuard } from './rejection-guard.js';
+import { Rejections } from './rejections.js';
+import type { Runner } from './runner.js';
+import { scopes } from './scope.js';
 import { TimeLimit } from './time-limit.js';
 import { Transcript } from './transcript.js';
-import { type Describe, type Wait, Waits } from './waits.js';
-import { type PromiseWatcher, WatchedPromise } from './watched-promise.js';
+import { type Describe, Waits } from './waits.js';
 import { type ObjectStorage, WorkingCopy } from './working-copy.js';
-
-/** What a run needs of its coordinator. */
-export interface Runner extends Spender, ObjectStorage, Pick<Term<never, never, never>, 'addressOf' | 'confirmed'> {
-  readonly type: ObjectType;
-  /** The definition of the version that the shard runs. */
-  readonly code: Code;
-  readonly directory: Directory;
-  refOf(key: string): unknown;
-  /** Notes a run that awaits something, and later its end. */
-  noteRun?(run: Run, isOver: boolean): void;
-  /** As `Rows.load`. Gives undefined if the term is over. */
-  load<T>(dryRun: () => unknown, then: () => T): Later<T | undefined>;
-  /** Tells the log and `explain` of a doubtful method. */
-  warn(topic: string, text: string): void;
-  /** Describes the node's recent pauses for checkpoints, if they explain a delay. */
-  readonly pauses?: { within(millis: number): string | undefined } | undefined;
-  /** Says so if a commit has waited long for its confirmation. */
-  readonly commitDelay?: string | undefined;
-  /** The context for the span of a send, if spans are recorded. */
-  traceOf?(method: string): Uint8Array | undefined;
-}
 
 /** What a run is made for. */
 export interface RunOptions {
@@ -78,54 +52,15 @@ export interface Dependency {
   readonly isProvided: () => boolean;
 }
 
-/** The action of a step, while it runs. */
-export interface Step {
-  readonly name: string;
-  phase: 'open' | 'returned' | 'thrown';
-  /** Its own copy of the state. */
-  readonly state: () => unknown;
-  /** Notes that it depends on the object's collections. */
-  readonly readsRows: () => void;
-  /** Set if it has tried to change an object. */
-  refusal?: Error;
-}
-
-/** The steps that one branch of a method has begun, the last first. */
-export interface Trail {
-  readonly earlier: Trail | undefined;
-  /** `Run.resumes` when the step began. */
-  readonly resumes: number;
-}
-
-/** The run, and the step, that some code belongs to. */
-export interface Scope {
-  readonly run: Run;
-  readonly step?: Step;
-  readonly trail?: Trail;
-  /** `Run.resumes` at the last `yield` before this code. */
-  readonly resumes?: number;
-}
-
 type Phase = 'open' | 'returned' | 'thrown' | 'aborted' | 'held';
 
-/** The scope of the running code. */
-export const scopes = new AsyncLocalStorage<Scope | undefined>();
-
-const guard = new RejectionGuard(() => scopes.getStore()?.run);
 const sampler = new AwaitSampler(() => {
   const run = scopes.getStore()?.run;
   return run?.isOpen ? run.runner : undefined;
 });
 
-function unawaitedError(title: string, { describe }: Wait): Error {
-  const why = 'this process may not tell whether that fails';
-  return new InvalidOption(
-    `${title} has returned while ${describe()} is open, and ${why}: add the await that it lacks`,
-  );
-}
-
 /** A run of a method. */
-export class Run implements Guarded {
+export class Run {
   readonly key: string;
   readonly origin: Origin;
   /** Set if it may only read. */
@@ -133,6 +68,7 @@ export class Run implements Guarded {
   readonly code: Code;
   readonly copy: WorkingCopy;
   readonly timeLimit: TimeLimit;
+  readonly rejections = new Rejections(this);
   #method: string;
   #phase: Phase = 'open';
   #error: unknown;
@@ -143,7 +79,6 @@ export class Run implements Guarded {
   #activity = 0;
   #resumes = 0;
   #isAsync = false;
-  #isStopped = false;
   #isTimed = false;
   #hasUsedId = false;
   /** What the method has passed to `ctx.afresh`. */
@@ -151,10 +86,6 @@ export class Run implements Guarded {
   #waits: Waits | undefined;
   /** What the targets of its calls have last said of their delays. */
   #delay: string | undefined;
-  /** See `RejectionHook.ensure`. */
-  #hookAtStart: number | undefined;
-  /** In a transaction: what was open when the method returned. */
-  #unawaited: Wait | undefined;
   #aborting: AbortController | undefined;
   #confirmed: Promise<void> | undefined;
   #resolve: (() => void) | undefined;
@@ -242,10 +173,6 @@ export class Run implements Guarded {
     return this.#isAsync;
   }
 
-  get isStopped(): boolean {
-    return this.#isStopped;
-  }
-
   /** What the method has yielded, if it streams and has a caller who may read that. */
   get transcript(): Transcript | undefined {
     return this.#transcript;
@@ -287,7 +214,7 @@ export class Run implements Guarded {
   begin(stored: Packed | undefined, call: Packed, context: object): Promise<void> | void {
     const { type } = this.runner;
     assert(this.isOpen, 'a run begins once');
-    this.#hookAtStart = guard.hook.ensure();
+    this.rejections.noteStart();
     this.timeLimit.start();
     if (this.origin.kind === 'removal') return this.#remove(stored);
     try {
@@ -327,7 +254,7 @@ export class Run implements Guarded {
     const ends = this.#inner?.looseEnds;
     ends?.add(promise);
     const guarded = this.#guarded(promise, describe);
-    return ends && this.isOpen ? WatchedPromise.of(guarded, this.#watcher) : guarded;
+    return ends && this.isOpen ? this.rejections.watch(guarded) : guarded;
   }
 
   /** Ends the run without a commit, also one whose method has returned. Its code may go on. */
@@ -424,22 +351,8 @@ export class Run implements Guarded {
 
   /** Call it before the run's code gets an error from the library. */
   guard<Thrown>(error: Thrown): Thrown {
-    if (this.hasFailed) this.#isStopped = true;
-    guard.cover(error, this);
+    this.rejections.cover(error);
     return error;
-  }
-
-  reportHandled(promise: unknown): void {
-    this.#inner?.looseEnds?.unhandled.delete(promise);
-  }
-
-  reportUnhandled(error: unknown, promise: unknown): void {
-    const { env, name } = this.runner.type;
-    if (this.isAtomic && this.isOpen) return void this.#inner?.looseEnds?.unhandled.set(promise, error);
-    env.warn(
-      `unawaited ${name}`,
-      `${this.titleWithUser} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
-    );
   }
 
   /** True if the method has thrown such an error, or one with such a cause. */
@@ -470,14 +383,6 @@ export class Run implements Guarded {
       this.#waits.end(wait);
       this.#activity += 1;
     }
-  }
-
-  /** The caller of a run that has failed has its error already. */
-  get #watcher(): PromiseWatcher {
-    return {
-      reportHandled: (promise) => this.reportHandled(promise),
-      reportUnhandled: (error, promise) => this.hasFailed || this.reportUnhandled(error, promise),
-    };
   }
 
   #remove(stored: Packed | undefined): void {
@@ -522,10 +427,8 @@ export class Run implements Guarded {
 
   #finish(result: unknown): void {
     const ends = this.#inner?.looseEnds;
-    // also for an ordinary method, whose code may go on
-    const isHeard = guard.hook.ensure() === (this.#hookAtStart ?? NaN);
-    if (ends) this.#unawaited ??= this.#waits?.oldest;
-    if (this.isOpen && this.#unawaited && !isHeard) this.abort(unawaitedError(this.title, this.#unawaited));
+    const objection = this.rejections.objectionToReturn(this.#waits?.oldest);
+    if (objection) this.abort(objection);
     if (this.isOpen && ends && !ends.isEmpty) this.#follow(ends.tieUp().then(() => result));
     else this.#returned(result);
   }
@@ -587,9 +490,7 @@ export class Run implements Guarded {
     this.#phase = phase;
     this.#error = error;
     if (phase === 'thrown' && types.isNativeError(error) && error instanceof TypeError) this.#suspectNewFields();
-    // one of them may be why the method has hung
-    if (phase === 'aborted' && this.timeLimit.left <= 0)
-      this.#inner?.looseEnds?.unhandled.forEach((each, promise) => this.reportUnhandled(each, promise));
+    this.rejections.noteFailure();
     // the listeners of the signal belong to this run, whoever ends it
     scopes.run({ run: this }, () => this.#aborting?.abort(phase === 'thrown' ? error : this.guard(error)));
     this.#settle(failure(this.runner.type, error));

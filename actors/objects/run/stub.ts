@@ -20,7 +20,8 @@ import {
 } from '../model/origin.js';
 import { serialIn } from '../model/serial.js';
 import type { Caller } from '../model/types.js';
-import { type Run, type Scope, scopes } from './run.js';
+import type { Run } from './run.js';
+import { type Scope, scopes } from './scope.js';
 
 /** A call as its caller has made it. */
 interface Call {

@@ -3,7 +3,7 @@
  * place in the key's queue, one run and one answer.
  */
 import { type Packed, sizeOf } from '../../common/packing.js';
-import type { Activation, Work } from '../coordinator/activation.js';
+import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { tooManyRemembered } from '../coordinator/quota.js';
 import type { Deadline } from '../coordinator/shedding.js';
@@ -14,6 +14,7 @@ import { CallFailed } from '../model/errors.js';
 import { type KeyedOrigin, unpackOrigin } from '../model/origin.js';
 import { isEffective, type JournalRecord, unseenAmong } from '../replica/records/journals.js';
 import type { Effect } from '../replica/records/shard.js';
+import type { Later } from '../replica/rows/rows.js';
 import { type Ending, failure, type Outcome } from '../run/outcome.js';
 import type { Transcript } from '../run/transcript.js';
 import { fingerprintOf, type Receipts } from './receipts.js';
@@ -33,7 +34,7 @@ export interface Try {
   readonly number: number;
   /** Both are missing for a call that goes on from its journal. See `Task.refuse`. */
   readonly deadline?: Deadline;
-  readonly refuse?: (why: string) => void;
+  readonly refusal?: (why: string) => Answer;
   /** False once that node has timed out or gone. */
   readonly isWaiting: () => boolean;
   /** See `Invocation.beforeJournal`. */
@@ -91,16 +92,15 @@ export class KeyedCalls {
     const fingerprint = fingerprintOf(first.call, first.origin);
     const flight: Flight = { first, tries: [first], fingerprint, since: this.#coordinator.env.elapsed() };
     if (!this.#flights.has(first.origin.id)) this.#flights.set(first.origin.id, flight);
-    const read = (): void => {
-      this.executor.journals.get(first.origin.id);
-      this.receipts.readFor(first.origin);
-    };
-    const work: Work = (activation) => this.#coordinator.load(read, () => this.#begin(activation, flight));
-    const refuse = (why: string): void => {
-      this.#forget(flight);
-      for (const each of flight.tries) each.refuse?.(why);
-    };
-    this.#coordinator.enqueue(key, work, { deadline: first.deadline, refuse });
+    const { origin, deadline } = first;
+    const begin = (activation: Activation, whyShed?: string): Promise<void> | void =>
+      this.#withRows(origin, () => this.#begin(activation, flight, whyShed));
+    this.#coordinator.enqueue(key, begin, { deadline, refuse: begin, isRefusableNow: () => this.#isNew(origin) });
+  }
+
+  /** False if it is certain, without the disk, that no other try has had an effect or will. */
+  mayHaveRun(origin: KeyedOrigin): boolean {
+    return this.#flights.has(origin.id) || !this.#isNew(origin);
   }
 
   /** Call it when the removal of an object is staged. The replicas know nothing of the slow answers. */
@@ -108,7 +108,20 @@ export class KeyedCalls {
     for (const kept of this.#slow.values()) if (kept.key === key) kept.hasOutlived = true;
   }
 
-  #begin(activation: Activation, flight: Flight): Promise<void> | void {
+  #isNew(origin: KeyedOrigin): boolean {
+    return this.#withRows(origin, () => !this.receipts.find(origin) && !this.executor.journals.get(origin.id)) === true;
+  }
+
+  #withRows<Result>(origin: KeyedOrigin, then: () => Later<Result>): Later<Result | undefined> {
+    const read = (): void => {
+      this.executor.journals.get(origin.id);
+      this.receipts.readFor(origin);
+    };
+    return this.#coordinator.load(read, then);
+  }
+
+  /** A call that its queue has shed still gets the answer of an earlier try, and goes on from the journal of one. */
+  #begin(activation: Activation, flight: Flight, whyShed: string | undefined): Promise<void> | void {
     const coordinator = this.#coordinator;
     const { origin } = flight.first;
     const journal = this.executor.journals.get(origin.id);
@@ -133,6 +146,8 @@ export class KeyedCalls {
     }
     const barred = this.receipts.barred(activation.key, origin);
     if (barred) return this.#answer(activation, flight, barred);
+    const refusal = whyShed === undefined || journal ? undefined : flight.first.refusal?.(whyShed);
+    if (refusal) return this.#answer(activation, flight, { answer: refusal, effects: [] });
     const full = journal ? undefined : this.receipts.budget.whyFull(origin.owner);
     if (full === undefined) return this.#run(activation, flight);
     return this.#answer(activation, flight, this.receipts.refusal(activation.key, origin, full));

@@ -21,6 +21,7 @@ import { packDependents } from '../replica/codec.js';
 import { hadEffects, ruleOn, type Ruling, seriesAfter } from '../replica/records/former-memos.js';
 import { type Change, isEffective, type Verdict } from '../replica/records/journals.js';
 import { type Effect, type EffectOf, type Memo, ticksFor } from '../replica/records/shard.js';
+import type { Later } from '../replica/rows/rows.js';
 import type { Ending } from '../run/outcome.js';
 import type { Run } from '../run/run.js';
 
@@ -32,6 +33,8 @@ export interface Incoming {
   readonly call: Packed;
   readonly origin: InnerOrigin;
   readonly deadline?: Deadline | undefined;
+  /** Given if its queue has shed it. */
+  readonly refusal?: CallFailed | undefined;
   /** See `Invocation.beforeJournal`. */
   readonly beforeJournal?: (activation: Activation) => void;
   /** Stages the effects, and sends the reply when they are confirmed. */
@@ -63,20 +66,17 @@ export class Memos {
     return this.#withMemos(incoming.origin, () => this.#answer(activation, incoming));
   }
 
-  /** Answers a call that its queue has shed. It can have a memo only if its caller's shard was lost with its journal. */
-  refuse(origin: InnerOrigin, why: string, reply: (reply: Reply) => void): void {
-    const read = (): Verdict => verdictIn(this.#memoFor(origin));
-    void this.#coordinator.load(read, () =>
-      reply(this.#refusal(new CallFailed('busy', why, isEffective({ verdict: read() })), read())),
-    );
-  }
-
   /** Goes on with a call whose journal is open. */
   resume(activation: Activation, incoming: Incoming): Promise<void> | void {
     return this.#withMemos(incoming.origin, () => this.#run(activation, incoming));
   }
 
-  #withMemos(origin: InnerOrigin, then: () => Promise<void> | void): Promise<void> | void {
+  /** True if it is certain, without the disk, that the call has no memo. */
+  isNew(origin: InnerOrigin): boolean {
+    return this.#withMemos(origin, () => !this.#memoFor(origin)) === true;
+  }
+
+  #withMemos<Result>(origin: InnerOrigin, then: () => Later<Result>): Later<Result | undefined> {
     const read = (): void => {
       const { series } = partsOf(origin.id);
       // the end of the run needs these, when no staged row may stand for them any more
@@ -112,6 +112,11 @@ export class Memos {
     }
     if (origin.mode === 'fence') {
       const reply = { ...this.#refusal(replaced(title()), verdictIn(known)), fence: origin.ticket };
+      return this.#commit(incoming, reply, [this.#memo(origin, reply)]);
+    }
+    if (incoming.refusal && !known) {
+      // without a memo, the caller's next run could make it behind a later call
+      const reply = this.#refusal(incoming.refusal, 'none');
       return this.#commit(incoming, reply, [this.#memo(origin, reply)]);
     }
     if (

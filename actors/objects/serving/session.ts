@@ -5,7 +5,7 @@
 import { unpack } from '../../common/packing.js';
 import type { Cells, Connection } from '../../sharding/index.js';
 import { type CallMessage, encode, notToOverhear, type Reply } from '../client/wire.js';
-import type { Activation, Work } from '../coordinator/activation.js';
+import type { Activation, Task, Work } from '../coordinator/activation.js';
 import type { Backpressure } from '../coordinator/backpressure.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Deadline } from '../coordinator/shedding.js';
@@ -72,6 +72,8 @@ export class Session {
   readonly #whenHad = new Map<number, () => void>();
   /** By number: the open calls whose replies must tell of progress. One whose progress is lost has no sender. */
   readonly #progress = new Map<number, ProgressSender | undefined>();
+  /** By number: those of the open inner calls. */
+  readonly #deadlines = new Map<number, Deadline>();
 
   constructor(
     private readonly services: Services,
@@ -98,28 +100,28 @@ export class Session {
       if (resumption.transcript) resumption.waiter.follow(resumption.transcript);
       return;
     }
-    if (origin.kind === 'inner') {
-      const { timeLeft } = message;
-      const millis = Math.min(timeLeft ?? 0, message.timeout);
-      return this.#takeInner(
-        message,
-        origin,
-        until,
-        timeLeft === undefined ? undefined : { until: now + millis, millis },
-      );
-    }
+    if (origin.kind === 'inner') return this.#takeInner(message, origin, now);
+    const { keyedCalls, transactions, backpressure } = this.services;
     const deadline = { until, millis: message.timeout };
-    const notMade = (): string => this.#notMade(message, origin);
-    const refuse = (why: string): void =>
-      this.#endUnwritten(key, number, this.#busy(this.#whyBusy(key, why) + notMade()));
-    const keyed = origin.kind === 'keyed' ? this.#tryOf(message, origin, deadline, refuse) : undefined;
-    if (keyed && this.services.keyedCalls.join(keyed)) return;
-    const excess = this.#whyCrowded(key) ?? this.services.backpressure.whyRefused(key, call);
+    const keyed = origin.kind === 'keyed' ? this.#tryOf(message, origin, deadline) : undefined;
+    if (keyed && keyedCalls.join(keyed)) return;
+    const excess = this.#whyCrowded(key) ?? backpressure.whyRefused(key, call);
+    if (excess !== undefined) {
+      const busy = this.#busy(message, origin, excess, keyed && keyedCalls.mayHaveRun(keyed.origin));
+      return this.#endUnwritten(key, number, errorAnswer(env.codec, busy));
+    }
+    if (keyed) return keyedCalls.enqueue(key, keyed);
     const work: Work = (activation) => this.#run(activation, message, origin, deadline);
-    if (excess !== undefined) this.#endUnwritten(key, number, this.#coordinator.busy(key, excess + notMade()).answer);
-    else if (keyed) this.services.keyedCalls.enqueue(key, keyed);
-    else if (origin.kind === 'stray') this.services.transactions.enqueueFor('', key, work, { deadline, refuse });
+    const refuse: Task['refuse'] = (_, why) =>
+      this.#endUnwritten(key, number, errorAnswer(env.codec, this.#shed(message, origin, why)));
+    if (origin.kind === 'stray') transactions.enqueueFor('', key, work, { deadline, refuse });
     else this.#coordinator.enqueue(key, work, { deadline, refuse });
+  }
+
+  /** The method that has made this call has ended without its answer. So nobody would hear of a refusal. */
+  lift(number: number): void {
+    const deadline = this.#deadlines.get(number);
+    if (deadline) deadline.isLifted = true;
   }
 
   /** The caller has `had` so many answers, waits for no number below `lowest`, and has paused. */
@@ -207,7 +209,7 @@ export class Session {
     };
   }
 
-  #tryOf(message: CallMessage, origin: KeyedOrigin, deadline: Deadline, refuse: (why: string) => void): Try {
+  #tryOf(message: CallMessage, origin: KeyedOrigin, deadline: Deadline): Try {
     const { call, number } = message;
     const { isWaiting, follow, end } = this.#waiterFor(message, deadline.until);
     return {
@@ -216,7 +218,7 @@ export class Session {
       client: this.connection.client,
       number,
       deadline,
-      refuse,
+      refusal: (why) => errorAnswer(this.#coordinator.env.codec, this.#shed(message, origin, why)),
       isWaiting,
       follow,
       beforeJournal: this.#stageUnwritten,
@@ -224,42 +226,45 @@ export class Session {
     };
   }
 
-  /** Only a call with a deadline may be refused. Of any other, an earlier run may have sent a copy that commits. */
-  #takeInner(message: CallMessage, origin: InnerOrigin, until: number, deadline: Deadline | undefined): void {
-    const { number, key, call } = message;
+  /** Only a call that tells its time may be refused. Of any other, an earlier run may have sent a copy that commits. */
+  #takeInner(message: CallMessage, origin: InnerOrigin, now: number): void {
+    const { number, key, call, timeout, timeLeft } = message;
     const { coordinator, transactions, memos } = this.services;
-    const work: Work = (activation) => {
-      const end = (reply: Reply, effects: readonly Effect[]): void => {
+    const millis = Math.min(timeLeft ?? 0, timeout);
+    const deadline = timeLeft === undefined ? undefined : { until: now + millis, millis };
+    if (deadline) this.#deadlines.set(number, deadline);
+    const work = (activation: Activation, whyShed?: string): Promise<void> | void => {
+      const leave = (): void => {
         activation.endInnerCall();
+        this.#deadlines.delete(number);
+      };
+      const end = (reply: Reply, effects: readonly Effect[]): void => {
+        leave();
         if (effects.length > 0) this.#stageUnwritten(activation);
         coordinator.stage(activation, effects);
         this.#reply(number, reply);
       };
-      if (coordinator.env.elapsed() <= until)
-        return memos.take(activation, { call, origin, deadline, beforeJournal: this.#stageUnwritten, end });
-      activation.endInnerCall();
+      if (coordinator.env.elapsed() > now + timeout) return leave();
+      const refusal = whyShed === undefined ? undefined : this.#shed(message, origin, whyShed);
+      return memos.take(activation, { call, origin, deadline, refusal, beforeJournal: this.#stageUnwritten, end });
     };
-    const refuse = (why: string): void => {
-      memos.refuse(origin, this.#whyBusy(key, why) + this.#notMade(message, origin), (reply) =>
-        this.#reply(number, reply),
-      );
-    };
-    transactions.enqueueFor(origin.chain.at(-1)?.[0] ?? '', key, work, { deadline, refuse, isInner: true });
+    const options = { deadline, refuse: work, isRefusableNow: () => memos.isNew(origin), isInner: true };
+    transactions.enqueueFor(origin.chain.at(-1)?.[0] ?? '', key, work, options);
   }
 
-  #whyBusy(key: string, why: string): string {
-    const cause = this.services.executor.transactionContext.causeOfDelayAt(key);
-    return `${this.#coordinator.type.title(key)} is busy: ${why}${cause ? `; ${cause}` : ''}`;
+  /** The error of a call that its queue has shed. */
+  #shed(message: CallMessage, origin: Origin, why: string): CallFailed {
+    const { pauses, type } = this.#coordinator;
+    const cause = this.services.executor.transactionContext.causeOfDelayAt(message.key);
+    const causes = [why, cause, pauses?.within(type.limits.timeLimit)];
+    return this.#busy(message, origin, causes.filter(Boolean).join('; '));
   }
 
-  /** Ends the error of a refused call. */
-  #notMade({ key, call }: CallMessage, { user }: Origin): string {
+  #busy({ key, call }: CallMessage, { user }: Origin, why: string, mayHaveRun = false): CallFailed {
     const { env, type } = this.#coordinator;
-    return `. So the call of ${titleOfMethod(type, key, methodOf(env.codec, call))}${forUser(user)} was not made`;
-  }
-
-  #busy(message: string): Answer {
-    return errorAnswer(this.#coordinator.env.codec, new CallFailed('busy', message));
+    const title = `the call of ${titleOfMethod(type, key, methodOf(env.codec, call))}${forUser(user)}`;
+    const end = mayHaveRun ? `was not made again, but an earlier try may have had its effect` : 'was not made';
+    return new CallFailed('busy', `${type.title(key)} is busy: ${why}. So ${title} ${end}`, mayHaveRun);
   }
 
   #whyCrowded(key: string): string | undefined {

@@ -3,6 +3,7 @@ import { doubled } from '../../../lib/backoff.js';
 import { sleep } from '../../common/sleep.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Invocation } from '../coordinator/invocation.js';
+import { type Deadline, inForce } from '../coordinator/shedding.js';
 import { assert } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';
 import { chainOf, isOfLetter } from '../model/origin.js';
@@ -74,7 +75,7 @@ export class Transaction implements Root {
     if (context.coordinator.isOver) return;
     const attempt = { id: context.freshId(), ...this.#identity };
     const options = { attempt, patience: this.#patience, isSerial: this.#isSerial, heedsInboxes: this.#mayWait() };
-    this.#current = new RootAttempt(context, activation, this.#lock, options, this.invocation.deadline);
+    this.#current = new RootAttempt(context, activation, this.#lock, options, this.#deadline);
     context.addAttempt(attempt.id, this.#current);
     await this.#current.lockAll(this.refusal() ? [attempt.root] : this.#order);
   }
@@ -86,7 +87,7 @@ export class Transaction implements Root {
     const millis = Math.max(timeLimit, timeout - timeLimit);
     const now = env.elapsed();
     const counted = now - this.#begunAt - this.#queuedMillis - (this.#current?.queuedMillis ?? 0);
-    if (this.#busy || (counted <= millis && now <= (this.invocation.deadline?.until ?? now))) return this.#busy;
+    if (this.#busy || (counted <= millis && now <= (this.#deadline?.until ?? now))) return this.#busy;
     const why = `has waited ${Math.min(millis, Math.round(now - this.#begunAt))} ms for locks or full inboxes, and commits nothing: explain names them`;
     return new CallFailed('busy', `${type.title(this.activation.key)}.${this.method} ${why}`);
   }
@@ -98,11 +99,15 @@ export class Transaction implements Root {
     return this.#batch;
   }
 
+  get #deadline(): Deadline | undefined {
+    return inForce(this.invocation.deadline);
+  }
+
   #learnFrom(reason: RestartReason): void {
     const { reruns } = this.context.messenger.report;
     if (reason.why === 'busy') {
       const title = `${this.context.coordinator.type.title(this.activation.key)}.${this.method}`;
-      this.#busy = new CallFailed('busy', `${title} commits nothing, since ${reason.text}`);
+      if (this.#deadline) this.#busy = new CallFailed('busy', `${title} commits nothing, since ${reason.text}`);
       return;
     }
     reruns[reason.why] = (reruns[reason.why] ?? 0) + 1;

@@ -1,4 +1,5 @@
 /** An atomic method and its inner calls commit together or not at all. */
+import assert from 'node:assert';
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { ask, multicast, read } from '../../../../actors/index.js';
@@ -101,6 +102,27 @@ test.serial('an error without an await fails a run that has called nobody', asyn
   for (const listener of listeners) process.on('unhandledRejection', listener);
   t.deepEqual(ends, ['no', 'no']);
   t.deepEqual(await balances('x', 'y'), [100, 100]);
+});
+
+test.serial("the program's listeners and the log hear of a method's own error behind a call", async (t) => {
+  const { domain, atomic } = await started(t, {}, small);
+  const untidy: Script = async (_, { of, sleep }) => {
+    void of('y')
+      .add(1)
+      .then(() => assert.fail('own'));
+    await sleep(100);
+    throw new Error('other');
+  };
+  const listeners = process.listeners('unhandledRejection');
+  const heard: string[] = [];
+  process
+    .removeAllListeners('unhandledRejection')
+    .on('unhandledRejection', (error: Error) => heard.push(error.message));
+  const ends = await domain.until(outcomes([atomic('x', untidy)]));
+  process.removeAllListeners('unhandledRejection');
+  for (const listener of listeners) process.on('unhandledRejection', listener);
+  t.deepEqual([ends, heard], [['other'], ['own']]);
+  t.regex(domain.log.join('\n'), /has not awaited something that has failed: .*own/);
 });
 
 test('a read of a waiting caller, or of the own object, shows its changes so far', async (t) => {

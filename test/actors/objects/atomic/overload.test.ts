@@ -88,6 +88,21 @@ for (const way of Object.keys(ways)) {
   });
 }
 
+test('methods that each make two calls at once go on at twice the capacity', async (t) => {
+  const { domain, plain } = await bankOf(t);
+  const both: Script = (_, { of }) => Promise.all([of('yhot').plain(take), of('yhot').plain(take)]);
+  const doneAt: number[] = [];
+  for (const n of upTo(120)) {
+    plain(`x${n}`, both).then(
+      () => doneAt.push(domain.now),
+      () => undefined,
+    );
+    await domain.advance(serviceMillis);
+  }
+  const lately = doneAt.filter((at) => at > domain.now - 30_000).length;
+  t.true(lately >= (0.8 * 30_000) / (2 * serviceMillis), `${lately} done`);
+});
+
 test('a few slow calls do not get a quick one behind them refused', async (t) => {
   const { domain, plain } = await bankOf(t);
   const calls = [9000, 9000, 9000, 1].map((millis) => plain('x', (_, { sleep }) => sleep(millis)));
@@ -103,6 +118,62 @@ test('calls that no method awaits are not refused, however long they queue', asy
   await domain.until(Promise.all(upTo(40).map((n) => plain(`x${n}`, forgetful))));
   await domain.advance(25_000);
   t.deepEqual(await balances('yhot'), [140]);
+});
+
+test('a call that a method has left behind keeps its effect and its place in a long queue', async (t) => {
+  const { domain, of, plain, balances } = await bankOf(t);
+  upTo(26).forEach(() => void of('yhot').plain(take));
+  const times = (factor: number) => script((ctx) => void (ctx.state *= factor));
+  const [double, triple] = [times(2), times(3)];
+  const forgetful: Script = async (_, { of: refOf, sleep }) => {
+    void refOf('yhot').plain(double);
+    await sleep(50);
+    void refOf('yhot').add(1);
+    await sleep(50);
+  };
+  await domain.until(plain('x', forgetful));
+  await domain.advance(5000);
+  await domain.until(plain('x', (_, { of: refOf }) => refOf('yhot').plain(triple)));
+  t.deepEqual(await balances('yhot'), [3 * (2 * 126 + 1)]);
+});
+
+test('a transaction that a method has left behind waits for its locks beyond the time limit of that method', async (t) => {
+  const { domain, plain, balances } = await bankOf(t);
+  const pay = script((_, { of }) => of('yhot').add(1000));
+  const forgetful = plain('x', async (_, { of, sleep }) => {
+    await sleep(9000);
+    void of('y').atomic(pay);
+    await sleep(50);
+  });
+  await domain.advance(8900);
+  await domain.until(Promise.all([forgetful, plain('yhot', (_, { sleep }) => sleep(2000))]));
+  await domain.advance(5000);
+  t.deepEqual(await balances('yhot'), [1100]);
+});
+
+test('inner calls that run out of time do not get a burst of more patient calls refused', async (t) => {
+  const bank = await bankOf(t);
+  const [patient, hasty] = [caller(bank, 'calls'), caller(bank, 'inner calls')];
+  for (const calls of [22, 20]) {
+    upTo(calls).forEach(patient.call);
+    await bank.domain.advance(20);
+    hasty.call();
+    await bank.domain.advance(20);
+  }
+  await patient.settled();
+  t.deepEqual([...new Set(patient.ends.map(({ end }) => end))], ['done']);
+});
+
+test('under overload, the retry of a call that has committed gets its result', async (t) => {
+  const bank = await bankOf(t);
+  const add = (n: number) => callAs(bank.of('yhot'), { idempotencyKey: `${n}` }).add(1000);
+  const results = await bank.domain.until(Promise.all(upTo(10).map(add)));
+  const { offer, settled } = caller(bank, 'calls');
+  await offer(5, 35_000);
+  const retries = Promise.all(upTo(10).map(add));
+  await offer(5, 5000);
+  await settled();
+  t.deepEqual(await bank.domain.until(retries), results);
 });
 
 secondTier('transactions that sends begin wait for a hot object, and none fails', async (t) => {

@@ -34,17 +34,19 @@ async function loaded(t: ExecutionContext, cacheBytesMax: number | undefined) {
   return { ...kit, held, explained, failures };
 }
 
-test('CP6: with a cache of 4 KiB calls time out and name the pause, none is lost, and the backlog drains', async (t) => {
+test('CP6: with a cache of 4 KiB calls fail and name the pause, none is lost, and the backlog drains', async (t) => {
   const { domain, held, act, list, fails, explained, failures } = await loaded(t, 4096);
   const errors = failures.filter((each) => each !== undefined) as CallFailed[];
   t.true(errors.length > 0 && errors.length < failures.length, `${errors.length} calls have failed`);
   for (const error of errors) {
-    t.true(error instanceof CallFailed && error.code === 'time-limit', String(error));
+    t.true(error instanceof CallFailed && ['time-limit', 'busy'].includes(error.code), String(error));
     t.regex(error.message, namesPause);
   }
   for (const text of explained) t.regex(text, namesPause);
-  for (const node of holders)
-    t.is(domain.log.filter((line) => line.includes(` ${node} warn `) && namesPause.test(line)).length, 1, node);
+  const warnings = holders.map((node) =>
+    domain.log.filter((line) => line.includes(` ${node} warn `) && namesPause.test(line)),
+  );
+  t.is(Math.max(...warnings.map(({ length }) => length)), 1, 'a node that pauses much warns once');
 
   await domain.expectConverged();
   await domain.advance(2000);

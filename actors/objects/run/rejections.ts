@@ -1,0 +1,90 @@
+/** What becomes of the errors in a run's code that nothing handles. In a transaction they fail the run (rule Y3). */
+import { InvalidOption } from '../../api/index.js';
+import { stackOf, thrownOf } from '../../common/thrown.js';
+import { type Guarded, RejectionGuard } from './rejection-guard.js';
+import type { Run } from './run.js';
+import { scopes } from './scope.js';
+import type { Wait } from './waits.js';
+import { WatchedPromise } from './watched-promise.js';
+
+const guard = new RejectionGuard(() => scopes.getStore()?.run.rejections);
+
+/** The unhandled rejections of one run. */
+export class Rejections implements Guarded {
+  #isStopped = false;
+  /** See `RejectionHook.ensure`. */
+  #hookAtStart: number | undefined;
+  /** In a transaction: what was open when the method returned. */
+  #unawaited: Wait | undefined;
+
+  constructor(private readonly run: Run) {}
+
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
+  /** Call it before the method begins. */
+  noteStart(): void {
+    this.#hookAtStart = guard.hook.ensure();
+  }
+
+  /** Notes that the run's code gets this error from the library. */
+  cover(error: unknown): void {
+    if (this.run.hasFailed) this.#isStopped = true;
+    guard.cover(error, this);
+  }
+
+  /** Gives a promise that tells by itself if it rejects without a handler. */
+  watch<Result>(promise: Promise<Result>): Promise<Result> {
+    return WatchedPromise.of(promise, {
+      reportHandled: (watched) => this.reportHandled(watched),
+      reportUnhandled: (error, watched) =>
+        this.run.isOpen ? this.reportUnhandled(error, watched) : this.#reportLate(error, watched),
+    });
+  }
+
+  reportHandled(promise: unknown): void {
+    this.run.inner?.looseEnds?.unhandled.delete(promise);
+  }
+
+  reportUnhandled(error: unknown, promise: unknown): void {
+    const { run } = this;
+    const { env, name } = run.runner.type;
+    if (run.isAtomic && run.isOpen) return void run.inner?.looseEnds?.unhandled.set(promise, error);
+    env.warn(
+      `unawaited ${name}`,
+      `${run.titleWithUser} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
+    );
+  }
+
+  /** Call it when the method has returned, with what it has left open. Gives an error if the run must not commit. */
+  objectionToReturn(open: Wait | undefined): Error | undefined {
+    const { run } = this;
+    // also for an ordinary method, whose code may go on
+    const isHeard = guard.hook.ensure() === (this.#hookAtStart ?? NaN);
+    if (run.isAtomic) this.#unawaited ??= open;
+    if (!run.isOpen || !this.#unawaited || isHeard) return undefined;
+    const why = 'this process may not tell whether that fails';
+    return new InvalidOption(
+      `${run.title} has returned while ${this.#unawaited.describe()} is open, and ${why}: add the await that it lacks`,
+    );
+  }
+
+  /** Call it when the run has failed. */
+  noteFailure(): void {
+    const { run } = this;
+    // one of them may be why the method has hung
+    const hasHung = run.phase === 'aborted' && run.timeLimit.left <= 0;
+    for (const [promise, error] of run.inner?.looseEnds?.unhandled ?? []) {
+      if (hasHung || (error !== run.error && !guard.isCovered(error))) this.reportUnhandled(error, promise);
+      if (promise instanceof WatchedPromise) guard.tellProgram(error, promise);
+    }
+  }
+
+  /** The caller of a run that has failed has the library's errors already. */
+  #reportLate(error: unknown, promise: unknown): void {
+    if (this.#isStopped || (this.run.hasFailed && guard.isCovered(error))) return;
+    this.reportUnhandled(error, promise);
+    guard.tellProgram(error, promise);
+  }
+}
