@@ -55,7 +55,7 @@ test('CP6: with a cache of 4 KiB calls fail and name the pause, none is lost, an
   await fails(
     act('idle', () => never),
     'time-limit',
-    /commits nothing: raise timeLimit/,
+    /commits nothing: the method itself has taken/,
   );
 
   domain.losePower(...holders);
