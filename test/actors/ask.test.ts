@@ -28,6 +28,7 @@ import {
   type Replies,
 } from '../../actors/index.js';
 import { mayReply } from '../../actors/messages/unanswered.js';
+import { testDomain } from '../../actors/testkit/index.js';
 import { cuttable, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
@@ -128,20 +129,23 @@ test.serial(
       else waiting.push(() => ctx.reply('b'));
       return state + message;
     };
-    const [a] = (await sums(t, memoryHub(), ['a', 'b'], late)) as [Sum];
+    // in virtual time, the reply of 'a' comes before the timeout on any machine
+    const all = await testDomain({ nodes: 2, spawn: (node) => spawnReplicated(node, late, 'g', { initialState: 0 }) });
+    t.teardown(() => all.stop());
+    const a = all.node('a').actors;
     const asked = ask(a, 1, { replies: 'all', timeout: 100 });
-    const streamed = lastValueFrom(asked.replies.pipe(toArray()));
-    const error = await t.throwsAsync(asked, { instanceOf: AskTimedOut });
+    const streamed = lastValueFrom(asked.replies.pipe(toArray())).catch((error: unknown) => error);
+    const error = await t.throwsAsync(all.until(asked), { instanceOf: AskTimedOut });
     t.deepEqual(namesIn(Object.assign([...(error?.replies ?? [])], { missing: [] })), ['a']);
     t.deepEqual(missingFrom(error), [['b', 'has not replied yet']]);
     t.true(error?.mayHaveTakenEffect);
     t.is(error?.timeout, 100);
-    t.is(await t.throwsAsync(streamed), error, 'the stream ends alike');
-    await eventually(() => waiting.length === 1, 'b has it');
+    t.is(await streamed, error, 'the stream ends alike');
+    t.is(waiting.length, 1);
     // too late: nobody is disturbed
     waiting[0]?.();
-    t.is((await ask(a, 1, { replies: 1 })).length, 1);
-    t.is(await read(a, (state) => state), 2);
+    t.is((await all.until(ask(a, 1, { replies: 1 }))).length, 1);
+    t.is(await all.until(read(a, (state) => state)), 2);
   },
 );
 
