@@ -2,7 +2,7 @@
  * The inner calls of an ordinary run that are on their way. An overloaded target may refuse one that its method would
  * get too late (rule B12). When the method ends without waiting for a call, that deadline is lifted.
  */
-import type { Request, ShardClient } from '../client/shard-client.js';
+import type { Request } from '../client/shard-client.js';
 import type { Reply } from '../client/wire.js';
 import type { CallFailed } from '../model/errors.js';
 import type { InnerCall } from '../run/inner-calls.js';

@@ -41,7 +41,7 @@ for (const [runtime, disturbance, expected] of [
     const options = { encoding: 'utf8', timeout: 100_000 } as const;
     const { status, stdout, stderr } = spawnSync(command, [...flags, orders, disturbance], options);
     const lines = ['direct', 'chained', 'earlier', 'helper', 'all', 'harmless'].map(
-      (method, at) => `${method}: ${expected[at]}, ${expected[at] === 'returns' ? 9 : 10} left`,
+      (method, at) => `${method}: ${expected[at]!}, ${expected[at] === 'returns' ? 9 : 10} left`,
     );
     t.deepEqual(stdout.split('\n'), ['no request', ...lines, 'ordinary: returns, 10 left', ''], stderr);
     t.is(status, 0);

@@ -1,6 +1,6 @@
 /** Overload slows a hot object, and never stops it. All limits have their defaults. */
 import test, { type ExecutionContext } from 'ava';
-import { CallFailed, callAs } from '../../../../actors/objects/index.js';
+import { type CallFailed, callAs } from '../../../../actors/objects/index.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';
 import { upTo } from '../scripted.js';
 import { script, type Script, started } from './bank.js';
@@ -43,7 +43,7 @@ function caller(bank: Bank, way: string) {
     call,
     settled: () => bank.domain.until(Promise.all(open), 2 * timeout),
     /** Offers a multiple of the object's capacity for a time. */
-    async offer(load: number, millis: number) {
+    offer: async (load: number, millis: number) => {
       for (let calls = (load * millis) / serviceMillis; calls > 0; calls--) {
         call();
         await bank.domain.advance(serviceMillis / load);
