@@ -11,7 +11,7 @@ import { outstanding } from '../shards/work.js';
 import type { ObjectsPlan } from './measure.js';
 import { rows as smallRows } from './rows.js';
 import { runRows } from './run.js';
-import { sized, slow, stateBytes } from './work.js';
+import { sale, sized, slow, stateBytes } from './work.js';
 
 const rows = { ...smallRows, ...acrossRows, ...largeRows };
 type RowName = keyof typeof rows;
@@ -43,6 +43,7 @@ A call adds one to a counter in a state of ${stateBytes} bytes. Three processes 
   beside-hot             that holder's median time for other keys of the shard, while the third holder floods the one
   beside-hung            the same while a method of the one key hangs, and ${outstanding} of that holder's calls wait
   slow                   one holder calls ${slow.keys} keys at once, whose method awaits ${slow.millis} ms
+  overload               transactions take from one object that needs ${sale.serviceMillis} ms for each; timeout is ${sale.timeout} ms
   memory                 what an idle object takes at each holder
   kill                   in each round a fourth holder joins, and a coordinator is killed; an outsider calls all shards
   sizes                  one holder calls ${sized.keys} keys of each size

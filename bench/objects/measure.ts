@@ -7,7 +7,7 @@ import { millisOf } from '../shards/measure.js';
 import { outstanding } from '../shards/work.js';
 import { mean } from '../statistics.js';
 import type { ObjectsNode } from './node.js';
-import { type Load, sized, type Target } from './work.js';
+import { type Load, sale, sized, type Target } from './work.js';
 
 /** What is measured, and for how long. */
 export interface ObjectsPlan {
@@ -125,6 +125,23 @@ export function measureSlow(plan: ObjectsPlan): Promise<number[][]> {
   return inDomain(plan, async (cluster) => {
     const { cohort } = await rolesIn(cluster);
     return inTurns(plan, [() => millisOf(() => cohort.call('addSlowly', null))]);
+  });
+}
+
+/** The orders a second that one object serves at its capacity, and then at each multiple of that. */
+export function measureOverload(plan: ObjectsPlan): Promise<number[][]> {
+  return inDomain(plan, async ({ caller, hosts }) => {
+    await Promise.all([...hosts, caller].map((node) => node.call('openSale', null)));
+    const millis = Math.max(plan.millis, sale.timeout);
+    await warmUp(plan, () => caller.call('offer', { millis: 1000 }));
+    const sides: number[][] = [[], ...sale.loads.map(() => [])];
+    for (let round = 0; round < plan.rounds; round++) {
+      const capacity = await caller.call('offer', { millis });
+      sides[0]?.push(capacity);
+      for (const [i, load] of sale.loads.entries())
+        sides[i + 1]?.push(await caller.call('offer', { perSecond: load * capacity, millis }));
+    }
+    return sides;
   });
 }
 

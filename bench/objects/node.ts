@@ -12,6 +12,7 @@ import { memory } from '../shards/memory.js';
 import type { ShardsAssignment } from '../shards/node.js';
 import { keysOfAll, probe } from '../shards/probe.js';
 import { fill, keyOf, outstanding, padded } from '../shards/work.js';
+import { type Demand, openSale, type Sale } from './sale.js';
 import { hotKey, type Load, sized, slow, stateBytes, type Target } from './work.js';
 
 const { domain, address, port, shards, replica } = assignmentOf<ShardsAssignment>();
@@ -39,6 +40,7 @@ const counters = spawnObjects(system, counter, 'counters', { shards, replica, ti
 const add = (key: string): Promise<number> => counters.of(key).add();
 const probed = keysOfAll(shards, counters);
 const callers = new Map<Target, Caller>();
+let sale: Sale;
 let endProbe: () => Promise<number>;
 
 function keysOf(target: Target): string[] {
@@ -115,6 +117,15 @@ const served = {
     release.value?.();
     release.next(undefined);
   },
+
+  /** Spawns the types of the sale, which no other row should pay for. */
+  async openSale(_: null): Promise<void> {
+    sale = openSale(system, replica);
+    await sale.ready();
+  },
+
+  /** See {@link Sale.offer}. */
+  offer: (demand: Demand): Promise<number> => sale.offer(demand),
 
   /** Calls one key of each shard. */
   sweep: async (_: null): Promise<void> => void (await Promise.all(probed.map(add))),

@@ -9,12 +9,13 @@ import {
   measureHot,
   measureKill,
   measureMemory,
+  measureOverload,
   measureSizes,
   measureSlow,
   type ObjectsPlan,
 } from './measure.js';
 import type { Row } from './run.js';
-import { sized, slow, stateBytes } from './work.js';
+import { sale, sized, slow, stateBytes } from './work.js';
 
 const objects: Contender = { label: 'objects', system: 'objects' };
 const keyed: Contender = { label: 'keyed actors', system: 'keyed' };
@@ -61,6 +62,14 @@ export const rows = {
   slow: {
     measure: measureSlow,
     claims: [{ what: `ms for ${slow.keys} keys that await ${slow.millis} ms`, sides: [0], goal: ['<=', 300] }],
+  },
+  overload: {
+    measure: measureOverload,
+    claims: sale.loads.map((load, i) => ({
+      what: `orders/s at ${load} x capacity, against 1 x`,
+      sides: [i + 1, 0],
+      goal: ['>=', 0.8],
+    })),
   },
   memory: {
     measure: measureMemory,

@@ -12,6 +12,9 @@ export const slow = { keys: 1000, millis: 50 } as const;
 /** The keys of each size, and the calls to them that are under way. A megabyte for each must fit into memory. */
 export const sized = { keys: 64, lanes: 16 } as const;
 
+/** One object serves orders in so many milliseconds each. A short `timeout` lets an overload take hold soon. */
+export const sale = { serviceMillis: 10, timeout: 3000, lanes: 8, loads: [2, 10] } as const;
+
 /** Some keys: the hot one, others of its shard, or keys of any shard with states of so many bytes. */
 export type Target = 'hot' | 'neighbours' | number;
 
