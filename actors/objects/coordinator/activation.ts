@@ -15,7 +15,7 @@ export interface Task extends Sheddable {
   readonly work: Work;
   /** True for the call of another object's method. Its work, or its refusal, has to call `Activation.endInnerCall`. */
   readonly isInner?: boolean;
-  /** Goes with a deadline. It is called in place of `work`, perhaps while another task has the key, and tells the caller that the object is `busy`. */
+  /** Goes with a deadline. It is called in place of `work`, perhaps beside other tasks, so it runs no method. It tells the caller that the object is `busy`. */
   readonly refuse?: (activation: Activation, why: string) => Promise<void> | void;
 }
 
@@ -24,6 +24,8 @@ export class Activation {
   readonly #tasks: Task[] = [];
   /** Made when tasks first wait for each other. */
   #shedder: Shedder | undefined;
+  /** True if its last task was a round of refusals. */
+  #hasRefused = false;
   #isBusy = true;
   #activity: Run | string = 'the disk';
   #callers = 0;
@@ -119,16 +121,18 @@ export class Activation {
     for (let task = next(); task; task = next()) void this.#refuse(task, now);
   }
 
-  /** Gives the key to the next task. That is refused if it would come too late, or is the surplus of an overload. */
+  /** Gives the key to the next task, or to the refusals of those that would come too late or are the surplus of an overload. */
   runNext(now: number): Promise<void> | void {
-    const task = must(this.#tasks.shift(), 'a task waits');
-    const behind = this.#tasks.length;
     this.#isBusy = true;
     this.#activity = 'its turn';
     this.#shedder?.noteEnd(now);
-    if (this.#shedder?.refuses(task, behind, now)) return this.#refuse(task, now);
-    this.#shedder?.noteBegin(now, task.deadline !== undefined && behind > 0);
-    return task.work(this);
+    // refusals that wait for the disk must not follow each other for ever
+    const refusing = this.#hasRefused || !this.#shedder ? undefined : this.#refuseAtHead(now);
+    this.#hasRefused = refusing !== undefined;
+    if (refusing) return refusing;
+    const task = this.#tasks.shift();
+    this.#shedder?.noteBegin(now, task?.deadline !== undefined && this.#tasks.length > 0);
+    return task?.work(this);
   }
 
   /** See {@link activity}. */
@@ -183,6 +187,17 @@ export class Activation {
 
   confirm(round: number): void {
     if (this.#round === round) this.#round = 0;
+  }
+
+  /** The refusals wait for the disk together, so that they cost less than the calls would. */
+  #refuseAtHead(now: number): Promise<void> | undefined {
+    const tasks = this.#tasks;
+    const waiting: Promise<void>[] = [];
+    while (tasks[0] && this.#shedder?.refuses(tasks[0], tasks.length - 1, now)) {
+      const refusal = this.#refuse(must(tasks.shift(), 'it was just judged'), now);
+      if (refusal) waiting.push(refusal);
+    }
+    return waiting.length > 0 ? Promise.all(waiting).then(() => undefined) : undefined;
   }
 
   #refuse({ deadline, refuse }: Task, now: number): Promise<void> | void {

@@ -8,7 +8,7 @@ import type { Directory } from '../model/directory.js';
 import type { Notices } from '../model/notices.js';
 import type { CallTarget } from '../replica/records/journals.js';
 import type { RowStore } from '../replica/rows/rows.js';
-import type { Runner } from '../run/runner.js';
+import type { Runner } from '../run/run.js';
 import type { Quota } from './quota.js';
 import type { Turns } from './turns.js';
 

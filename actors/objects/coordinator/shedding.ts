@@ -20,7 +20,7 @@ export interface Sheddable {
   readonly deadline?: Deadline | undefined;
   /** The address of the object whose ordinary method waits for it; '' if that is unknown. See rule Y7. */
   readonly awaitedBy?: string;
-  /** False if it can be refused only in its turn: that needs the disk, or an earlier try may have to go on. */
+  /** False if it can be refused only in its turn, since that needs the disk. */
   readonly isRefusableNow?: () => boolean;
 }
 

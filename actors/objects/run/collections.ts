@@ -12,8 +12,7 @@ import type { Write } from '../replica/records/shard.js';
 import type { ObjectItems } from '../replica/rows/object-items.js';
 import { overlaid, pageOf, type Query, queryOf } from '../replica/rows/queries.js';
 import { RowCodec } from '../replica/rows/row-codec.js';
-import type { Run } from './run.js';
-import { scopes } from './scope.js';
+import { type Run, scopes } from './run.js';
 
 /** A list may take so many bytes. */
 const listBytesMax = 16 * 1024 * 1024;

@@ -1,6 +1,6 @@
 /** `detached`: code that a method sets off, but that is no part of it. */
 import { checkFunction } from '../../common/checks.js';
-import { scopes } from './scope.js';
+import { scopes } from './run.js';
 
 /**
  * Calls `action` as no part of the method that is running, with all callbacks that it creates. Use it in what a module

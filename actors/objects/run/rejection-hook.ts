@@ -20,11 +20,14 @@ export interface RejectionListener {
 
 type Emit = (event: string, ...args: unknown[]) => boolean;
 
-/**
- * Gives the function inside a wrapper. Jest loads a copy of the library for each test file, and there the next replaces
- * the last. Elsewhere, two copies work side by side, and each wraps the other.
- */
+/** Gives the function inside a wrapper. */
 const wrapped = Symbol.for('nact-groups.wrapped');
+
+/**
+ * Gives the listeners behind the accessor. A second copy of the library adds its own. But Jest loads a copy for each test
+ * file, and there the next replaces the last.
+ */
+const shared = Symbol.for('nact-groups.rejection-listeners');
 
 const isBun = 'bun' in process.versions;
 const isNode = !isBun && !('deno' in process.versions);
@@ -38,7 +41,8 @@ export class RejectionHook {
   #isEmitting = false;
   /** The promises of which the program's listeners have not heard. */
   readonly #hidden = new WeakSet<object>();
-  readonly #wrappers = new WeakSet<Emit>();
+  /** Those of the accessor through which it last heard. */
+  #listeners: Set<RejectionListener> | undefined;
 
   constructor(private readonly listener: RejectionListener) {}
 
@@ -60,7 +64,16 @@ export class RejectionHook {
   }
 
   #wrapEmit(target: NodeJS.Process): boolean {
-    if (Reflect.getOwnPropertyDescriptor(target, 'emit')?.get === this.#getEmit) return true;
+    const accessor: { readonly get?: object } | undefined = Reflect.getOwnPropertyDescriptor(target, 'emit');
+    const present = accessor?.get && (Reflect.get(accessor.get, shared) as Set<RejectionListener> | undefined);
+    if (present && present === this.#listeners) return true;
+    this.#installations += 1;
+    if (present && target === process) {
+      this.#listeners = present.add(this.listener);
+      return true;
+    }
+    this.#listeners = new Set([...(this.#listeners ?? []), this.listener]);
+    const get = Object.assign((): Emit | undefined => this.#emit, { [shared]: this.#listeners });
     const wrap = (emit: Emit): void => {
       this.#emit = this.#wrapperOf(emit);
     };
@@ -68,33 +81,28 @@ export class RejectionHook {
       if (this === target && typeof value === 'function') wrap(value);
       else Reflect.defineProperty(this, 'emit', { value, writable: true, configurable: true });
     }
-    this.#installations += 1;
     wrap(Reflect.get(target, 'emit') as Emit);
-    return Reflect.defineProperty(target, 'emit', { get: this.#getEmit, set, configurable: true });
+    return Reflect.defineProperty(target, 'emit', { get, set, configurable: true });
   }
-
-  readonly #getEmit = (): Emit | undefined => this.#emit;
 
   /** A proxy keeps the properties by which other packages know their own wrappers. */
   #wrapperOf(given: Emit): Emit {
-    const isReplaced = this.#wrappers.has(given) || this.#process !== process;
-    const emit = (isReplaced ? (Reflect.get(given, wrapped) as Emit | undefined) : undefined) ?? given;
-    const wrapper = new Proxy(emit, {
+    const emit = (Reflect.get(given, wrapped) as Emit | undefined) ?? given;
+    return new Proxy(emit, {
       get: (_, name): unknown => (name === wrapped ? emit : Reflect.get(emit, name)),
       apply: (_, self: unknown, args: Parameters<Emit>) => this.#intercept(args, () => emit.apply(self, args)),
     });
-    this.#wrappers.add(wrapper);
-    return wrapper;
   }
 
   #intercept([event, first, second]: Parameters<Emit>, emit: () => boolean): boolean {
     // another package's wrapper may call one of ours again
     if (this.#isEmitting || (event !== 'unhandledRejection' && event !== 'rejectionHandled')) return emit();
+    const listeners = [...(this.#listeners ?? [])];
     if (event === 'rejectionHandled') {
-      this.listener.onHandled(first);
+      for (const listener of listeners) listener.onHandled(first);
       return this.#hidden.has(first as object) || emit();
     }
-    const treatment = this.listener.onUnhandled(first, second);
+    const treatment = listeners.map((each) => each.onUnhandled(first, second)).find((each) => each !== 'usual');
     if (treatment === 'hide') {
       if (typeof second === 'object' && second !== null) this.#hidden.add(second);
       return true;

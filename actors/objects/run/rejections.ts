@@ -1,13 +1,26 @@
 /** What becomes of the errors in a run's code that nothing handles. In a transaction they fail the run (rule Y3). */
 import { InvalidOption } from '../../api/index.js';
 import { stackOf, thrownOf } from '../../common/thrown.js';
-import { type Guarded, RejectionGuard } from './rejection-guard.js';
-import type { Run } from './run.js';
-import { scopes } from './scope.js';
+import type { ObjectType } from '../model/definition.js';
+import type { InnerCalls } from './inner-calls.js';
+import type { Guarded, RejectionGuard } from './rejection-guard.js';
+import type { TimeLimit } from './time-limit.js';
 import type { Wait } from './waits.js';
 import { WatchedPromise } from './watched-promise.js';
 
-const guard = new RejectionGuard(() => scopes.getStore()?.run.rejections);
+/** What this file reads of a `Run`. */
+interface RunState {
+  readonly runner: { readonly type: ObjectType };
+  readonly title: string;
+  readonly titleWithUser: string;
+  readonly phase: string;
+  readonly isOpen: boolean;
+  readonly isAtomic: boolean;
+  readonly hasFailed: boolean;
+  readonly error: unknown;
+  readonly inner: InnerCalls | undefined;
+  readonly timeLimit: TimeLimit;
+}
 
 /** The unhandled rejections of one run. */
 export class Rejections implements Guarded {
@@ -17,7 +30,10 @@ export class Rejections implements Guarded {
   /** In a transaction: what was open when the method returned. */
   #unawaited: Wait | undefined;
 
-  constructor(private readonly run: Run) {}
+  constructor(
+    private readonly run: RunState,
+    private readonly guard: RejectionGuard,
+  ) {}
 
   get isStopped(): boolean {
     return this.#isStopped;
@@ -25,13 +41,13 @@ export class Rejections implements Guarded {
 
   /** Call it before the method begins. */
   noteStart(): void {
-    this.#hookAtStart = guard.hook.ensure();
+    this.#hookAtStart = this.guard.hook.ensure();
   }
 
   /** Notes that the run's code gets this error from the library. */
   cover(error: unknown): void {
     if (this.run.hasFailed) this.#isStopped = true;
-    guard.cover(error, this);
+    this.guard.cover(error, this);
   }
 
   /** Gives a promise that tells by itself if it rejects without a handler. */
@@ -61,7 +77,7 @@ export class Rejections implements Guarded {
   objectionToReturn(open: Wait | undefined): Error | undefined {
     const { run } = this;
     // also for an ordinary method, whose code may go on
-    const isHeard = guard.hook.ensure() === (this.#hookAtStart ?? NaN);
+    const isHeard = this.guard.hook.ensure() === (this.#hookAtStart ?? NaN);
     if (run.isAtomic) this.#unawaited ??= open;
     if (!run.isOpen || !this.#unawaited || isHeard) return undefined;
     const why = 'this process may not tell whether that fails';
@@ -76,15 +92,15 @@ export class Rejections implements Guarded {
     // one of them may be why the method has hung
     const hasHung = run.phase === 'aborted' && run.timeLimit.left <= 0;
     for (const [promise, error] of run.inner?.looseEnds?.unhandled ?? []) {
-      if (hasHung || (error !== run.error && !guard.isCovered(error))) this.reportUnhandled(error, promise);
-      if (promise instanceof WatchedPromise) guard.tellProgram(error, promise);
+      if (hasHung || (error !== run.error && !this.guard.isCovered(error))) this.reportUnhandled(error, promise);
+      if (promise instanceof WatchedPromise) this.guard.tellProgram(error, promise);
     }
   }
 
   /** The caller of a run that has failed has the library's errors already. */
   #reportLate(error: unknown, promise: unknown): void {
-    if (this.#isStopped || (this.run.hasFailed && guard.isCovered(error))) return;
+    if (this.#isStopped || (this.run.hasFailed && this.guard.isCovered(error))) return;
     this.reportUnhandled(error, promise);
-    guard.tellProgram(error, promise);
+    this.guard.tellProgram(error, promise);
   }
 }

@@ -8,29 +8,53 @@
  *
  * Invariant: a run fails once. Whatever its code does after its end changes neither its answer nor its effects.
  */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { types } from 'node:util';
 import { invalid } from '../../common/checks.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
+import type { Term } from '../../sharding/index.js';
 import { resultAnswer } from '../model/answer.js';
 import { assert, must } from '../model/assert.js';
 import { lackingIn } from '../model/defaults.js';
-import type { Code } from '../model/definition.js';
+import type { Code, ObjectType } from '../model/definition.js';
 import { cut, forUser } from '../model/describing.js';
+import type { Directory } from '../model/directory.js';
 import { CallFailed } from '../model/errors.js';
 import { type Mode, modeOf, type Origin } from '../model/origin.js';
 import { weightOf } from '../replica/records/shard.js';
-import { AwaitSampler } from './await-sampler.js';
+import type { Later } from '../replica/rows/rows.js';
+import { AwaitSampler, type Spender } from './await-sampler.js';
 import type { InnerCalls } from './inner-calls.js';
 import { tooLate } from './lateness.js';
 import { failure, type Outcome } from './outcome.js';
 import { isStream, pump } from './pump.js';
+import { RejectionGuard } from './rejection-guard.js';
 import { Rejections } from './rejections.js';
-import type { Runner } from './runner.js';
-import { scopes } from './scope.js';
 import { TimeLimit } from './time-limit.js';
 import { Transcript } from './transcript.js';
 import { type Describe, Waits } from './waits.js';
 import { type ObjectStorage, WorkingCopy } from './working-copy.js';
+
+/** What a run needs of its coordinator. */
+export interface Runner extends Spender, ObjectStorage, Pick<Term<never, never, never>, 'addressOf' | 'confirmed'> {
+  readonly type: ObjectType;
+  /** The definition of the version that the shard runs. */
+  readonly code: Code;
+  readonly directory: Directory;
+  refOf(key: string): unknown;
+  /** Notes a run that awaits something, and later its end. */
+  noteRun?(run: Run, isOver: boolean): void;
+  /** As `Rows.load`. Gives undefined if the term is over. */
+  load<T>(dryRun: () => unknown, then: () => T): Later<T | undefined>;
+  /** Tells the log and `explain` of a doubtful method. */
+  warn(topic: string, text: string): void;
+  /** Describes the node's recent pauses for checkpoints, if they explain a delay. */
+  readonly pauses?: { within(millis: number): string | undefined } | undefined;
+  /** Says so if a commit has waited long for its confirmation. */
+  readonly commitDelay?: string | undefined;
+  /** The context for the span of a send, if spans are recorded. */
+  traceOf?(method: string): Uint8Array | undefined;
+}
 
 /** What a run is made for. */
 export interface RunOptions {
@@ -52,8 +76,40 @@ export interface Dependency {
   readonly isProvided: () => boolean;
 }
 
+/** The action of a step, while it runs. */
+export interface Step {
+  readonly name: string;
+  phase: 'open' | 'returned' | 'thrown';
+  /** Its own copy of the state. */
+  readonly state: () => unknown;
+  /** Notes that it depends on the object's collections. */
+  readonly readsRows: () => void;
+  /** Set if it has tried to change an object. */
+  refusal?: Error;
+}
+
+/** The steps that one branch of a method has begun, the last first. */
+export interface Trail {
+  readonly earlier: Trail | undefined;
+  /** `Run.resumes` when the step began. */
+  readonly resumes: number;
+}
+
+/** The run, and the step, that some code belongs to. */
+export interface Scope {
+  readonly run: Run;
+  readonly step?: Step;
+  readonly trail?: Trail;
+  /** `Run.resumes` at the last `yield` before this code. */
+  readonly resumes?: number;
+}
+
+/** The scope of the running code. */
+export const scopes = new AsyncLocalStorage<Scope | undefined>();
+
 type Phase = 'open' | 'returned' | 'thrown' | 'aborted' | 'held';
 
+const guard = new RejectionGuard(() => scopes.getStore()?.run.rejections);
 const sampler = new AwaitSampler(() => {
   const run = scopes.getStore()?.run;
   return run?.isOpen ? run.runner : undefined;
@@ -68,7 +124,7 @@ export class Run {
   readonly code: Code;
   readonly copy: WorkingCopy;
   readonly timeLimit: TimeLimit;
-  readonly rejections = new Rejections(this);
+  readonly rejections: Rejections = new Rejections(this, guard);
   #method: string;
   #phase: Phase = 'open';
   #error: unknown;

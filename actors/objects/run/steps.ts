@@ -19,8 +19,7 @@ import { weightOf } from '../replica/records/shard.js';
 import { hasSameInputs, StateWatch } from './footprint.js';
 import type { StepOutcome } from './inner-calls.js';
 import { isStream } from './pump.js';
-import type { Run } from './run.js';
-import { type Scope, scopes, type Step, type Trail } from './scope.js';
+import { type Run, type Scope, scopes, type Step, type Trail } from './run.js';
 
 const useResult = 'return a value from the step, and use it afterwards';
 

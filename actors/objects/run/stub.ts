@@ -20,8 +20,7 @@ import {
 } from '../model/origin.js';
 import { serialIn } from '../model/serial.js';
 import type { Caller } from '../model/types.js';
-import type { Run } from './run.js';
-import { type Scope, scopes } from './scope.js';
+import { type Run, type Scope, scopes } from './run.js';
 
 /** A call as its caller has made it. */
 interface Call {

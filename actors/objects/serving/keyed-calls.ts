@@ -34,7 +34,7 @@ export interface Try {
   readonly number: number;
   /** Both are missing for a call that goes on from its journal. See `Task.refuse`. */
   readonly deadline?: Deadline;
-  readonly refusal?: (why: string) => Answer;
+  readonly refusal?: (why: string, mayHaveRun: boolean) => Answer;
   /** False once that node has timed out or gone. */
   readonly isWaiting: () => boolean;
   /** See `Invocation.beforeJournal`. */
@@ -95,21 +95,22 @@ export class KeyedCalls {
     const { origin, deadline } = first;
     const begin = (activation: Activation, whyShed?: string): Promise<void> | void =>
       this.#withRows(origin, () => this.#begin(activation, flight, whyShed));
-    this.#coordinator.enqueue(key, begin, { deadline, refuse: begin, isRefusableNow: () => this.#isNew(origin) });
+    this.#coordinator.enqueue(key, begin, {
+      deadline,
+      refuse: begin,
+      isRefusableNow: () => this.#withRows(origin, () => true) === true,
+    });
   }
 
   /** False if it is certain, without the disk, that no other try has had an effect or will. */
   mayHaveRun(origin: KeyedOrigin): boolean {
-    return this.#flights.has(origin.id) || !this.#isNew(origin);
+    const hasRun = (): boolean => Boolean(this.receipts.find(origin) ?? this.executor.journals.get(origin.id));
+    return this.#flights.has(origin.id) || this.#withRows(origin, hasRun) !== false;
   }
 
   /** Call it when the removal of an object is staged. The replicas know nothing of the slow answers. */
   noteRemoval(key: string): void {
     for (const kept of this.#slow.values()) if (kept.key === key) kept.hasOutlived = true;
-  }
-
-  #isNew(origin: KeyedOrigin): boolean {
-    return this.#withRows(origin, () => !this.receipts.find(origin) && !this.executor.journals.get(origin.id)) === true;
   }
 
   #withRows<Result>(origin: KeyedOrigin, then: () => Later<Result>): Later<Result | undefined> {
@@ -120,12 +121,12 @@ export class KeyedCalls {
     return this.#coordinator.load(read, then);
   }
 
-  /** A call that its queue has shed still gets the answer of an earlier try, and goes on from the journal of one. */
+  /** A call that its queue has shed still gets the answer of an earlier try. */
   #begin(activation: Activation, flight: Flight, whyShed: string | undefined): Promise<void> | void {
     const coordinator = this.#coordinator;
     const { origin } = flight.first;
     const journal = this.executor.journals.get(origin.id);
-    if (journal && !journal.failure) return this.#run(activation, flight);
+    if (journal && !journal.failure) return this.#runUnlessShed(activation, flight, whyShed, true);
     if (!flight.tries.some(({ isWaiting }) => isWaiting())) return this.#forget(flight);
     const receipt = this.receipts.find(origin);
     flight.isNew = !receipt;
@@ -146,11 +147,19 @@ export class KeyedCalls {
     }
     const barred = this.receipts.barred(activation.key, origin);
     if (barred) return this.#answer(activation, flight, barred);
-    const refusal = whyShed === undefined || journal ? undefined : flight.first.refusal?.(whyShed);
-    if (refusal) return this.#answer(activation, flight, { answer: refusal, effects: [] });
     const full = journal ? undefined : this.receipts.budget.whyFull(origin.owner);
-    if (full === undefined) return this.#run(activation, flight);
+    if (full === undefined) return this.#runUnlessShed(activation, flight, whyShed, journal !== undefined);
     return this.#answer(activation, flight, this.receipts.refusal(activation.key, origin, full));
+  }
+
+  #runUnlessShed(
+    activation: Activation,
+    flight: Flight,
+    whyShed: string | undefined,
+    hasJournal: boolean,
+  ): Promise<void> | void {
+    const answer = whyShed === undefined ? undefined : flight.first.refusal?.(whyShed, hasJournal);
+    return answer ? this.#answer(activation, flight, { answer, effects: [] }) : this.#run(activation, flight);
   }
 
   #fingerprintIn({ head }: JournalRecord): string {

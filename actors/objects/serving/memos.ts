@@ -34,7 +34,7 @@ export interface Incoming {
   readonly origin: InnerOrigin;
   readonly deadline?: Deadline | undefined;
   /** Given if its queue has shed it. */
-  readonly refusal?: CallFailed | undefined;
+  readonly refusal?: ((mayHaveRun: boolean) => CallFailed) | undefined;
   /** See `Invocation.beforeJournal`. */
   readonly beforeJournal?: (activation: Activation) => void;
   /** Stages the effects, and sends the reply when they are confirmed. */
@@ -71,9 +71,9 @@ export class Memos {
     return this.#withMemos(incoming.origin, () => this.#run(activation, incoming));
   }
 
-  /** True if it is certain, without the disk, that the call has no memo. */
-  isNew(origin: InnerOrigin): boolean {
-    return this.#withMemos(origin, () => !this.#memoFor(origin)) === true;
+  /** True if the answer to a call needs no disk. */
+  isCached(origin: InnerOrigin): boolean {
+    return this.#withMemos(origin, () => true) === true;
   }
 
   #withMemos<Result>(origin: InnerOrigin, then: () => Later<Result>): Later<Result | undefined> {
@@ -114,10 +114,11 @@ export class Memos {
       const reply = { ...this.#refusal(replaced(title()), verdictIn(known)), fence: origin.ticket };
       return this.#commit(incoming, reply, [this.#memo(origin, reply)]);
     }
-    if (incoming.refusal && !known) {
+    if (incoming.refusal !== undefined) {
+      const verdict = verdictIn(known);
+      const reply = this.#refusal(incoming.refusal(isEffective({ verdict })), verdict);
       // without a memo, the caller's next run could make it behind a later call
-      const reply = this.#refusal(incoming.refusal, 'none');
-      return this.#commit(incoming, reply, [this.#memo(origin, reply)]);
+      return this.#commit(incoming, reply, known ? [] : [this.#memo(origin, reply)]);
     }
     if (
       origin.ticket === undefined &&

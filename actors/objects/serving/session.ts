@@ -218,7 +218,8 @@ export class Session {
       client: this.connection.client,
       number,
       deadline,
-      refusal: (why) => errorAnswer(this.#coordinator.env.codec, this.#shed(message, origin, why)),
+      refusal: (why, mayHaveRun) =>
+        errorAnswer(this.#coordinator.env.codec, this.#shed(message, origin, why, mayHaveRun)),
       isWaiting,
       follow,
       beforeJournal: this.#stageUnwritten,
@@ -245,19 +246,19 @@ export class Session {
         this.#reply(number, reply);
       };
       if (coordinator.env.elapsed() > now + timeout) return leave();
-      const refusal = whyShed === undefined ? undefined : this.#shed(message, origin, whyShed);
+      const refusal = whyShed === undefined ? undefined : this.#shed.bind(this, message, origin, whyShed);
       return memos.take(activation, { call, origin, deadline, refusal, beforeJournal: this.#stageUnwritten, end });
     };
-    const options = { deadline, refuse: work, isRefusableNow: () => memos.isNew(origin), isInner: true };
+    const options = { deadline, refuse: work, isRefusableNow: () => memos.isCached(origin), isInner: true };
     transactions.enqueueFor(origin.chain.at(-1)?.[0] ?? '', key, work, options);
   }
 
   /** The error of a call that its queue has shed. */
-  #shed(message: CallMessage, origin: Origin, why: string): CallFailed {
+  #shed(message: CallMessage, origin: Origin, why: string, mayHaveRun = false): CallFailed {
     const { pauses, type } = this.#coordinator;
     const cause = this.services.executor.transactionContext.causeOfDelayAt(message.key);
     const causes = [why, cause, pauses?.within(type.limits.timeLimit)];
-    return this.#busy(message, origin, causes.filter(Boolean).join('; '));
+    return this.#busy(message, origin, causes.filter(Boolean).join('; '), mayHaveRun);
   }
 
   #busy({ key, call }: CallMessage, { user }: Origin, why: string, mayHaveRun = false): CallFailed {

@@ -3,10 +3,16 @@ import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { expose, gateway } from '../../../actors/gateway/index.js';
 import { environment } from '../../../actors/index.js';
-import { type CallFailed, defineObject, type ObjectProps, spawnObjects } from '../../../actors/objects/index.js';
+import {
+  callAs,
+  type CallFailed,
+  defineObject,
+  type ObjectProps,
+  spawnObjects,
+} from '../../../actors/objects/index.js';
 import type { TestDomainOptions } from '../../../actors/testkit/index.js';
 import { secondTier } from '../../harness/tiers.js';
-import { domainOf } from './scripted.js';
+import { domainOf, upTo } from './scripted.js';
 
 const serviceMillis = 500;
 const timeout = 30_000;
@@ -24,6 +30,7 @@ function spawnShop(system: Ref<never>, props: ObjectProps) {
           .of(`${ctx.state}`)
           .write('x'.repeat(3000))
           .then(() => ++ctx.state),
+      add: (ctx) => ++ctx.state,
       taken: (ctx) => ctx.state,
     },
   });
@@ -116,4 +123,24 @@ secondTier('a store with a small cache and a slow disk goes on, and refuses the 
   t.true(early > 0 && lately >= 0.8 * early, `${early} done at first, and ${lately} at last`);
   t.true(openMax < 100, `${openMax} open`);
   t.is(await taken(), done);
+});
+
+secondTier('calls with idempotency keys go on while each receipt has to be looked up on a slow disk', async (t) => {
+  const groups = { directory: 'data', limits: { cacheBytesMax: 4096 } };
+  const { domain, stocks, flood } = await opened(t, { durable: true }, { groups, seed: 1 });
+  const call = (key: string) =>
+    callAs(stocks.of('hot'), { idempotencyKey: key })
+      .add()
+      .then(() => 'done');
+  await domain.until(Promise.all(upTo(600).map((n) => call(`earlier ${n}`))));
+  await domain.advance(3000);
+  // the test kit has no delay for reads
+  const disk = domain.disk('a') as unknown as { whenReleased(call: { kind: string }, run: () => void): void };
+  const release = disk.whenReleased.bind(disk);
+  const { after } = environment(domain.node('a').system);
+  disk.whenReleased = (each, run) =>
+    void (each.kind === 'read' ? after(serviceMillis, () => release(each, run)) : release(each, run));
+  const { early, lately, openMax } = await flood(serviceMillis / 4, (n) => call(`${n}`));
+  t.true(openMax < 50, `${openMax} open`);
+  t.true(early > 0 && lately >= 0.4 * early, `${early} done at first, and ${lately} at last`);
 });

@@ -9,7 +9,7 @@ const program = `
     return new RejectionHook({ onUnhandled: () => (console.log(copy), treatment), onHandled() {} });
   };
   const hooks = [await hookOf('first', 'tolerate'), await hookOf('second', 'usual')];
-  for (const each of [...hooks, ...hooks]) each.ensure();
+  console.log(new Set([...hooks, ...hooks, ...hooks].map((each) => each.ensure())).size, 'installation');
   Promise.reject(new Error('in a method of the first'));
   setTimeout(() => console.log('alive'), 10);
 `;
@@ -19,5 +19,5 @@ test('the hook of a second copy leaves that of the first in place', (t) => {
     encoding: 'utf8',
   });
   t.is(status, 0, stderr);
-  t.deepEqual(stdout.split('\n').sort(), ['', 'alive', 'first', 'second']);
+  t.deepEqual(stdout.split('\n').sort(), ['', '1 installation', 'alive', 'first', 'second']);
 });
