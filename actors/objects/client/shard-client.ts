@@ -337,7 +337,9 @@ export class ShardClient {
       cause?.message ?? `${late} within ${this.type.limits.timeout} ms: ${delay?.why ? `${delay.why}; ` : ''}${remedy}`;
     const isUnknown = sentBy !== undefined || request.isRepeated === true;
     const outcome = isUnknown ? 'has an unknown outcome' : 'was not made';
-    const text = `a call of ${this.type.title(request.key)} ${outcome}: ${why}${this.#noteOnMethod(request)}`;
+    // a cause is the same for all methods, and may end with a command to copy
+    const note = cause ? '' : this.#noteOnMethod(request);
+    const text = `a call of ${this.type.title(request.key)} ${outcome}: ${why}${note}`;
     reject(new CallFailed(cause ? 'unavailable' : 'timeout', text, isUnknown, cause && { cause }));
   }
 }

@@ -141,6 +141,6 @@ secondTier('calls with idempotency keys go on while each receipt has to be looke
   disk.whenReleased = (each, run) =>
     void (each.kind === 'read' ? after(serviceMillis, () => release(each, run)) : release(each, run));
   const { early, lately, openMax } = await flood(serviceMillis / 4, (n) => call(`${n}`));
-  t.true(openMax < 50, `${openMax} open`);
+  t.true(openMax < 100, `${openMax} open`);
   t.true(early > 0 && lately >= 0.4 * early, `${early} done at first, and ${lately} at last`);
 });

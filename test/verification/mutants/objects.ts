@@ -18,7 +18,7 @@ export const mutants: readonly Mutant[] = [
     why: 'One overwrites the change of the other.',
     file: 'actors/objects/coordinator/coordinator.ts',
     find: 'if (!activation.isBusy) this.#wake(activation);',
-    replace: 'this.#wake(activation);',
+    replace: 'if (activation.tasks.length > 0) this.#wake(activation);',
     test: 'test/actors/objects/committing.test.ts',
     title: 'the calls of a key run one after the other, and those of a process in their order',
   },
