@@ -40,10 +40,11 @@ export class TimeLimit {
   }
 
   /** Replaces an earlier alarm. */
-  setAlarm(alarm: Alarm): void {
-    const left = Math.max(0, this.left);
+  setAlarm(alarm: Alarm, leftMost = Infinity): void {
+    const left = Math.max(0, Math.min(this.left, leftMost));
     const remind = (): void => {
-      this.setAlarm(alarm);
+      // the clock of `testObject` stands still while its timers run
+      this.setAlarm(alarm, left / 2);
       alarm.remind();
     };
     this.cancelAlarm();
