@@ -96,7 +96,7 @@ secondTier('after a restore each send and timer commits once, and disk shows the
   keys.forEach((key, i) => t.true(stdout.includes(`"key":"${key}","version":0,"state":{"paid":${String(paid[i])},`)));
   t.regex(stdout, /"box":"timers","key":"ann","name":"late".*\["ring"\]/);
   t.regex(stdout, /"box":"inbox","key":"stuck".*\["take"\]/);
-  t.regex(stdout, /"box":"failed","key":"ann".*"Error: closed"/);
+  t.regex(stdout, /"box":"failed","key":"ann".*"Error: closed\\n/);
   writeFileSync(at('f.mjs'), 'export const initialState = 0; export default (n) => n;');
   t.regex((await disk('--group', 'accounts', '--module', at('f.mjs'))).stderr, /objects need --objects/);
 });

@@ -292,7 +292,9 @@ for (const who of ['an operator', 'its caller']) {
     await domain.advance(3_600_000);
     const ask = askingAt(domain, 'z');
     const { rows } = await ask('lists+0of1', 'failed.list', { offset: 0 });
-    t.like(rows, [{ why: "Error: down. These took effect: lists.of('from').add" }]);
+    t.like(rows, [
+      { why: "Error: down. These took effect: lists.of('from').add\n    in lists.of('k').act for the user 'ann'" },
+    ]);
     isDown = false;
     if (who === 'an operator') await ask('lists+0of1', 'failed.retry', { id: rows[0]!.id });
     await domain.advance(100);

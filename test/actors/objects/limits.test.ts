@@ -39,7 +39,7 @@ secondTier('a method has ten seconds, and a caller waits for thirty', async (t) 
   const calls = [9000, 11_000, 9000, 9000].map((millis) => act('k', (_, { sleep }) => sleep(millis)));
   const all = outcomes(calls);
   await domain.advance(130_000);
-  t.deepEqual(await all, [undefined, 'time-limit', undefined, 'timeout']);
+  t.deepEqual(await all, [undefined, 'time-limit', undefined, 'busy']);
 });
 
 test('after a timeout the outcome is unknown, unless the call has never left', async (t) => {
