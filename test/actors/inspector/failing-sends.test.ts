@@ -51,7 +51,10 @@ test('an observer outside the domain sees a send that keeps failing, until it su
   await eventually(() => sends().length === 0, 'its success');
 });
 
-(whyNoBrowser() === null ? secondTier : test.skip)('the page shows such a send as text', async (t) => {
+const noBrowser = whyNoBrowser();
+if (noBrowser !== null) console.log(`the test of failing sends on the page is left out: ${noBrowser}`);
+
+(noBrowser === null ? secondTier : test.skip)('the page shows such a send as text', async (t) => {
   const { node, mend } = await failingSend(t);
   const look = openInspector({});
   t.teardown(look.close);
