@@ -100,14 +100,14 @@ export class Delivery {
     const why = whyFailed(errorIn(env.codec, answer), tookEffect) + hint;
     const name = typeof slot === 'string' ? slot : undefined;
     const title = titleOfMethod(type, key, methodOf(env.codec, letter.call)) + forUser(run.origin.user);
-    const what = `${kindOfLetter(box === 'timers', name)} of ${title} has failed`;
+    const what = `${kindOfLetter(box === 'timers', name)} of ${title}`;
     const logged = why + framesIn(env.codec, answer);
     // after ctx.afresh each attempt has new effects, and the next tick may have other objects to call
     const mayWait = !isFinal && !run.isAfresh && !(letter.repeat && run.inner && run.copy.state !== undefined);
     if (isOfUpgrade(unpack(env.codec, dataIn(answer)) as Thrown) && mayWait) {
       // it keeps its place until the object is mended, however long that takes
       const retryAt = env.now() + backoff(pauseMillis.first, pauseMillis.last, letter.failures);
-      env.warn(`retry ${type.name}`, `${what}, and waits for a mended upgrade: ${logged}`);
+      env.warn(`retry ${type.name}`, `${what} has failed, and waits for a mended upgrade: ${logged}`);
       return { kind: 'fail', box, slot, why, retryAt, name: undefined };
     }
     // an operator's retry grants as many attempts again
@@ -116,12 +116,12 @@ export class Delivery {
     const isLast = isFinal || earlier + 1 >= type.limits.attempts || !Array.isArray(unpack(env.codec, letter.call));
     const next = endOf(box, slot, letter, env.now());
     if (next.kind === 'after' && (isLast || env.now() + pause >= next.at)) {
-      env.error(`tick ${type.name}`, `${what}, and goes on with its next tick: ${logged}`);
+      env.error(`tick ${type.name}`, `${what} has failed, and goes on with its next tick: ${logged}`);
       return next;
     }
     const remedy = isUnlisted ? unlisted : `see nact-groups failed list ${type.name}`;
-    if (isLast) env.error(`failed ${type.name}`, `${what} for good; ${remedy}: ${logged}`);
-    else env.warn(`retry ${type.name}`, `${what}, and runs again in ${pause} ms: ${logged}`);
+    if (isLast) env.error(`failed ${type.name}`, `${what} has failed for good; ${remedy}: ${logged}`);
+    else env.warn(`retry ${type.name}`, `${what} has failed, and runs again in ${pause} ms: ${logged}`);
     const kept = isLast ? why + whereFailed(env.codec, title, answer) : why;
     return { kind: 'fail', box, slot, why: kept, retryAt: isLast ? undefined : env.now() + pause, name };
   }
