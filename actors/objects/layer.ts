@@ -341,7 +341,7 @@ function serve(services: Services, feed: Feed, eraser: Eraser, queryServer: Quer
   eraser.connections.add(connection);
   connection.onClose = () => {
     eraser.connections.delete(connection);
-    session.isClosed = true;
+    session.close();
     stopInforming();
     feed.drop(connection);
     queryServer.drop(connection);

@@ -56,8 +56,8 @@ const spareMillis = 20;
 
 /** The calls of one connection. */
 export class Session {
-  isClosed = false;
   readonly #coordinator: Coordinator;
+  #isClosed = false;
   #lowest = 0;
   /** True if a commit has held an answer since the caller last paused. */
   #hasWritten = false;
@@ -122,6 +122,12 @@ export class Session {
   lift(number: number): void {
     const deadline = this.#deadlines.get(number);
     if (deadline) deadline.isLifted = true;
+  }
+
+  /** The connection has ended. A later run may ask for the outcome of an inner call, and has a time of its own. */
+  close(): void {
+    this.#isClosed = true;
+    for (const number of this.#deadlines.keys()) this.lift(number);
   }
 
   /** The caller has `had` so many answers, waits for no number below `lowest`, and has paused. */
@@ -198,7 +204,7 @@ export class Session {
   }
 
   #isWaiting(number: number, until: number): boolean {
-    return !this.isClosed && number >= this.#lowest && this.#coordinator.env.elapsed() <= until;
+    return !this.#isClosed && number >= this.#lowest && this.#coordinator.env.elapsed() <= until;
   }
 
   #waiterFor(message: CallMessage, until: number): Pick<Try, 'isWaiting' | 'follow' | 'end'> {

@@ -143,6 +143,8 @@ export interface Straggler {
   readonly place: CallTarget;
   readonly call: Packed;
   readonly origin: Packed;
+  /** Set once its journal is closed, if that journal has fenced it. No later run relies on that fence. */
+  readonly mayPassFence?: boolean;
   /** See replica/copies.ts. */
   readonly copyMark?: string;
 }

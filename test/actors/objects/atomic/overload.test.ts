@@ -1,9 +1,10 @@
 /** Overload slows a hot object, and never stops it. All limits have their defaults. */
 import test, { type ExecutionContext } from 'ava';
+import type { Ref } from 'nact';
 import { type CallFailed, callAs } from '../../../../actors/objects/index.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';
 import { upTo } from '../scripted.js';
-import { script, type Script, started } from './bank.js';
+import { script, type Script, spawnBank, started } from './bank.js';
 
 type Bank = Awaited<ReturnType<typeof started>>;
 
@@ -183,3 +184,59 @@ secondTier('transactions that sends begin wait for a hot object, and none fails'
   t.deepEqual(await balances('yhot'), [300]);
   t.notRegex(domain.log.join('\n'), /has failed/);
 });
+
+test('an object that repeats its refused calls gets them served once the load has gone', async (t) => {
+  const { domain, plain } = await bankOf(t);
+  const takes =
+    (calls: number): Script =>
+    (_, { of }) =>
+      Promise.allSettled(upTo(calls).map(() => of('yhot').plain(take))).then((ends) =>
+        ends.map(({ status }) => status),
+      );
+  for (const n of upTo(30)) plain(`x${n}`, order).catch(() => undefined);
+  await domain.advance(5000);
+  const refused = plain('x', takes(8));
+  await domain.advance(100);
+  // a send keeps the queue from ending, and is never judged
+  await domain.until(plain('xsender', (ctx, { of }) => ctx.send(of('yhot')).plain(take)));
+  t.deepEqual(new Set((await domain.until(refused)) as string[]), new Set(['rejected']));
+  t.deepEqual(await domain.until(plain('x', takes(2))), ['fulfilled', 'fulfilled']);
+});
+
+/** Who crashes while the method runs, and after it has ended. Without its target's crash, the first copy of a call stays in the queue. */
+const crashes = [
+  [['caller'], []],
+  [['caller', 'target'], []],
+  [['caller', 'target'], ['caller']],
+] as const;
+
+for (const [during, after] of crashes)
+  test(`a call that a method has left behind in a long queue survives crashes: ${[...during, ...after].join(', ')}`, async (t) => {
+    const holders = { caller: ['a', 'b', 'c'], target: ['d', 'e'] };
+    const spawn = (system: Ref<never>, node: string) => {
+      const holding = (nodes: string[]) => ({ shards: 1, replica: nodes.includes(node) });
+      return spawnBank(system, node, holding(holders.caller), { ...holding(holders.target), timeLimit: 25_000 });
+    };
+    const nodes = [...holders.caller, ...holders.target, 'y', 'z', 'w'];
+    const { domain, plain, balances, coordinatorOf } = await started(t, {}, { nodes, spawn });
+    const coordinators = { caller: await coordinatorOf('x'), target: await coordinatorOf('yhot') };
+    // a method with a journal is the first that a new coordinator runs
+    const slow = plain('yhot', (_, { of, sleep }) =>
+      of('y')
+        .add(0)
+        .then(() => sleep(20_000)),
+    );
+    await domain.advance(100);
+    const forgetful = plain('x', (_, { of, sleep }) => {
+      void of('yhot').add(1000);
+      return sleep(500);
+    });
+    await domain.advance(200);
+    for (const each of during) domain.crash(coordinators[each]);
+    await domain.until(forgetful, timeout);
+    if (after.length > 0) domain.crash(await coordinatorOf('x'));
+    await domain.until(slow, timeout);
+    await domain.advance(2000);
+    t.deepEqual(await balances('yhot'), [1100]);
+    t.notRegex(domain.log.join('\n'), /has not awaited/);
+  });
