@@ -49,8 +49,8 @@ export class Shedder {
   #overloadedUntil = -Infinity;
   /** The time of the most patient caller who has been refused in this overload. */
   #patience = 0;
-  /** The last call that was judged. */
-  #last: { readonly caller: string | undefined; readonly isSurplus: boolean } | undefined;
+  /** The last verdict, with the caller and the deadline of the run that has got it. */
+  #last: { readonly caller: string | undefined; readonly until: number; readonly isSurplus: boolean } | undefined;
 
   /** `onOverload` is called when the queue becomes overloaded. */
   constructor(private readonly onOverload: () => void) {}
@@ -87,10 +87,11 @@ export class Shedder {
     const isLate = until - now < share.reply * millis + Math.min(this.#lastMillis, share.service * millis);
     const isLong = behind > behindLeast && behind * this.#meanMillis > share.backlog * millis;
     // a method needs all the calls that it has made together, so they get one verdict
-    const sibling = caller && caller === this.#last?.caller ? this.#last : undefined;
+    const isOfLastRun = caller === this.#last?.caller && until - (this.#last?.until ?? 0) < share.reply * millis;
+    const sibling = caller && isOfLastRun ? this.#last : undefined;
     // a queue that is too long for an impatient caller may be a burst that the others can wait for
     const isSurplus = (sibling?.isSurplus ?? isLong) && millis <= 2 * this.#patience;
-    this.#last = { caller, isSurplus };
+    this.#last = { caller, until: sibling?.until ?? until, isSurplus };
     if (!isLate && !isSurplus) return false;
     if (behind > 0) {
       this.#overloadedUntil = Math.max(this.#overloadedUntil, now + share.memory * millis);
