@@ -29,7 +29,6 @@ export function endCall(execution: Execution): Next {
   transaction?.current?.finish(isError(ending.answer) ? 'aborted' : 'committed');
   if (!hasJournal) return go;
   journals.set(run.origin.id, ending.kept);
-  if (!ending.kept) journaled.freeStragglers();
   void coordinator.confirmed().then((isSafe) => journaled.closed(isSafe));
   return go;
 }

@@ -24,7 +24,7 @@ import type { Plan } from './plan.js';
 import { originOf } from './recovery.js';
 import { Releases } from './releases.js';
 import { ReplayClock } from './replay-clock.js';
-import { concludeStraggler } from './stragglers.js';
+import { endStraggler } from './stragglers.js';
 import { WriteGate } from './write-gate.js';
 
 /** A later run waits for what it may never ask for: this share of its time limit, and at most so many milliseconds. */
@@ -154,31 +154,21 @@ export class JournaledCalls implements InnerCalls {
 
   /** Ends the changes to the journal, and hands the calls that are under way to the shard. */
   seal(): void {
+    const { coordinator, activation } = this.journal;
     this.#isSealed = true;
-    for (const straggler of this.#underWay.values()) this.#handOver(straggler);
-  }
-
-  /** Call it behind the commit that closes the journal. No later run can follow, so none has fenced the stragglers. */
-  freeStragglers(): void {
-    for (const [entry, straggler] of this.#underWay) {
-      if (this.#fresh.has(entry)) continue;
-      const freed = { ...straggler, mayPassFence: true };
-      this.#underWay.set(entry, freed);
-      this.#handOver(freed);
-    }
+    for (const [{ id }, straggler] of this.#underWay)
+      if (straggler.place.kind !== undefined) coordinator.stage(activation, [{ kind: 'straggler', id, straggler }]);
   }
 
   /** Call it when the end of the run is confirmed, or never will be. */
   closed(isSafe: boolean): void {
-    if (!isSafe) this.run.replace();
+    if (!isSafe) {
+      this.run.replace();
+      // the next run has a time of its own
+      this.#open.liftDeadlines();
+    }
     this.#closing = undefined;
     this.#endClosing?.();
-  }
-
-  #handOver(straggler: Straggler): void {
-    const { coordinator, activation } = this.journal;
-    const { id, place } = straggler;
-    if (place.kind !== undefined) coordinator.stage(activation, [{ kind: 'straggler', id, straggler }]);
   }
 
   /** What a method leaves behind must not call before its end is safe, or the next run would do the same again. */
@@ -342,16 +332,15 @@ export class JournaledCalls implements InnerCalls {
   async #send(entry: Entry, inner: InnerCall, mayWrite: boolean): Promise<Received> {
     const { journal } = this;
     const earlier = entry.verdict;
-    const first = await this.#transmit(entry, inner, mayWrite);
-    const concluding = this.#arrived(entry, inner, first);
-    const reply = concluding ? await concluding : first;
+    const reply = await this.#transmit(entry, inner, mayWrite);
     if (reply instanceof CallFailed)
       return this.#recordLocal(entry, reply, reply.mayHaveTakenEffect ? entry.verdict : earlier);
     const { answer, verdict = 'none', change, fence, isFinal } = reply;
     if (this.#isSealed) return { answer };
     const isTicketSpent = fence !== undefined || verdict === 'held';
     if (!isTicketSpent) return this.#record(entry, { answer, verdict, change, isFinal });
-    journal.update(entry, { verdict, ticket: journal.tickets.above(fence ?? entry.ticket) });
+    journal.update(entry, { verdict });
+    journal.raiseTicket(entry, fence);
     return mayWrite || fence !== undefined ? this.#send(entry, inner, mayWrite) : { answer };
   }
 
@@ -373,6 +362,7 @@ export class JournaledCalls implements InnerCalls {
       if (run.isOpen) await once(run.signal, 'abort');
       throw run.refusal();
     }
+    this.#arrived(entry, inner, reply);
     return reply;
   }
 
@@ -382,20 +372,19 @@ export class JournaledCalls implements InnerCalls {
     return this.#fresh.has(entry) && !followsNumberedCalls;
   }
 
-  /** Takes a reply. If the call has become a straggler, this resolves with its outcome. */
-  #arrived(entry: Entry, inner: InnerCall, reply: Reply | CallFailed): Promise<Reply | CallFailed> | void {
+  /** A memo may go early only if no copy of its call can still be under way (rule B5). */
+  #arrived(entry: Entry, inner: InnerCall, reply: Reply | CallFailed): void {
     const { client } = inner;
     const { coordinator } = this.journal;
     const { id, ticket } = entry;
-    // a memo may go early only if no copy of its call can still be under way (rule B5)
     const isSole = this.#isSole(entry, inner) && !(reply instanceof CallFailed);
     const release = (): void => {
       if (isSole) this.releases.add(() => client.release(id, ticket));
     };
     const straggler = this.#underWay.get(entry);
     this.#underWay.delete(entry);
-    if (straggler && this.#isSealed) return concludeStraggler(coordinator, this.run.key, straggler, reply, release);
-    release();
+    if (straggler && this.#isSealed) endStraggler(coordinator, this.run.key, straggler, release);
+    else release();
   }
 
   async #commitStep(entry: Entry, { blank }: InnerStep): Promise<void> {

@@ -43,7 +43,7 @@ export class OpenCalls {
     }
   }
 
-  /** Call it when the method has ended by itself. */
+  /** Call it when the method has ended by itself, or another run takes its place. */
   liftDeadlines(): void {
     for (const { call, number } of this.#calls) if (number !== undefined) call.client.lift(number);
   }

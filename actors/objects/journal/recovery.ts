@@ -16,15 +16,15 @@ import { cancelledAmong, type Plan, planFor, retriedAmong } from './plan.js';
 /** What a journal adds to the origin of an entry's call. */
 export function originOf(
   journal: Journal,
-  { id, ticket, place }: Entry,
-): Pick<InnerOrigin, 'id' | 'ticket' | 'dependents' | 'keyUse' | 'isStrict'> {
+  { id, ticket, since, place }: Entry,
+): Pick<InnerOrigin, 'id' | 'ticket' | 'since' | 'dependents' | 'keyUse' | 'isStrict'> {
   const { origin, coordinator, activation, outer } = journal;
   const own = { ref: coordinator.refOf(activation.key), id: origin.id };
   // a letter outlasts its journal; and a ref cannot travel to another domain
   const isCovered = (outer.source.kind === 'letter' && isOfLetter(origin)) || place?.kind === undefined;
   const above = origin.kind === 'inner' ? origin.dependents : undefined;
   const dependents = isCovered ? undefined : [...(above ?? []), own];
-  return { id, ticket, dependents, keyUse: causeOf(origin).keyUse, isStrict: journal.retriesStrictly };
+  return { id, ticket, since, dependents, keyUse: causeOf(origin).keyUse, isStrict: journal.retriesStrictly };
 }
 
 /** Resolves with the plan for the next run. `title` names the method. Never rejects. */
@@ -45,10 +45,10 @@ export async function recover(journal: Journal, failure: Failure | undefined, ti
   for (const entry of all()) {
     if (!causes.has(entry)) journal.update(entry, { answeredAt: undefined });
     if (plan.replayed.has(entry)) continue;
-    // within an attempt, a call that may have effects keeps its ticket, and so gets whatever outcome it has had
-    const ticket =
-      entry.attempt === journal.attempt && isEffective(entry) ? entry.ticket : journal.tickets.above(entry.ticket);
-    journal.update(entry, { answer: undefined, isLocal: false, isFinal: false, ticket });
+    journal.update(entry, { answer: undefined, isLocal: false, isFinal: false });
+    // within an attempt, a call that may have effects gets whatever outcome it has had
+    if (entry.attempt !== journal.attempt || !isEffective(entry)) journal.raiseTicket(entry);
+    else if (entry.type === 'call' && entry.verdict === 'open') passOwnFence(journal, entry);
   }
   return plan;
 }
@@ -67,7 +67,7 @@ async function settle(journal: Journal): Promise<void> {
     if (reply instanceof CallFailed || isLate) return;
     journal.update(entry, { verdict: reply.verdict ?? 'none', change: reply.change, isFinal: reply.isFinal });
     if (reply.fence === undefined) journal.update(entry, { answer: entry.answer ?? reply.answer });
-    else journal.update(entry, { ticket: journal.tickets.above(reply.fence) });
+    else journal.raiseTicket(entry, reply.fence);
   });
   await within(env, type.limits.timeLimit, Promise.all(questions));
   isLate = true;
@@ -89,6 +89,11 @@ function fence(journal: Journal, entry: Entry, client: ShardClient): Promise<Rep
     mode: 'fence',
   };
   return client.request({ key: entry.place?.key ?? '', call: '', origin: packOrigin(client.env.codec, origin) });
+}
+
+/** The fence of a call that is still open may yet arrive. It bars the earlier runs, and must not bar the next. */
+function passOwnFence(journal: Journal, entry: Entry): void {
+  journal.update(entry, { since: entry.since ?? entry.ticket, ticket: journal.tickets.above(entry.ticket) });
 }
 
 /** Lets the next run make these entries anew, under new ids. */

@@ -173,7 +173,8 @@ export class Memos {
     // the caller's shard was lost with its journal
     if (!isSame && known.hasEffects) return 'conflict';
     if (known.verdict === 'done') return 'repeat';
-    if (origin.ticket > known.ticket) return 'run';
+    const isOwnOutcome = !known.isFence && origin.since !== undefined && known.ticket >= origin.since;
+    if (origin.ticket > known.ticket && !isOwnOutcome) return 'run';
     return isSame && !known.isFence ? 'repeat' : 'fenced';
   }
 

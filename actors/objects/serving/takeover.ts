@@ -47,7 +47,7 @@ export function takeOver(services: Services, delivery: Delivery): void {
   }
   services.transactions.takeOver();
   for (const [, straggler] of rows.stragglers.range())
-    if (!copy?.isHeld || !isOfBackup(straggler)) void resumeStraggler(coordinator, straggler.key, straggler);
+    if (!copy?.isHeld || !isOfBackup(straggler)) resumeStraggler(coordinator, straggler.key, straggler);
   if (copy?.isHeld) return;
   // other calls have overtaken these. The scheduler runs the letters, since one of those calls may yet cancel them
   for (const old of journals.filter(({ head }) => isOfBackup(head)))

@@ -55,8 +55,9 @@ export interface Entry extends Subject {
   readonly name: string;
   /** The `ctx.id` of a call, or the id of a step. */
   readonly id: string;
-  /** See `InnerOrigin.ticket`. */
+  /** See `InnerOrigin`. */
   ticket: number;
+  since?: number | undefined;
   /** The last attempt whose method has asked for it, and the last that has let it write. */
   attempt: number;
   sentIn?: number;
@@ -143,8 +144,6 @@ export interface Straggler {
   readonly place: CallTarget;
   readonly call: Packed;
   readonly origin: Packed;
-  /** Set once its journal is closed, if that journal has fenced it. No later run relies on that fence. */
-  readonly mayPassFence?: boolean;
   /** See replica/copies.ts. */
   readonly copyMark?: string;
 }

@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { type CallFailed, callAs } from '../../../../actors/objects/index.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';
-import { upTo } from '../scripted.js';
+import { fail, upTo } from '../scripted.js';
 import { script, type Script, spawnBank, started } from './bank.js';
 
 type Bank = Awaited<ReturnType<typeof started>>;
@@ -203,40 +203,86 @@ test('an object that repeats its refused calls gets them served once the load ha
   t.deepEqual(await domain.until(plain('x', takes(2))), ['fulfilled', 'fulfilled']);
 });
 
-/** Who crashes while the method runs, and after it has ended. Without its target's crash, the first copy of a call stays in the queue. */
-const crashes = [
-  [['caller'], []],
-  [['caller', 'target'], []],
-  [['caller', 'target'], ['caller']],
-] as const;
+/** Lets the caller of a method crash while `yhot` is busy for 20 seconds. Gives the method's end, and the state of `yhot`. */
+async function crashBesideSlowTarget(
+  t: ExecutionContext,
+  call: (bank: Bank) => Promise<unknown>,
+  { during, after }: Crashes,
+) {
+  const holders = { caller: ['a', 'b', 'c'], target: ['d', 'e'] };
+  const spawn = (system: Ref<never>, node: string) => {
+    const holding = (nodes: string[]) => ({ shards: 1, replica: nodes.includes(node) });
+    return spawnBank(system, node, holding(holders.caller), { ...holding(holders.target), timeLimit: 25_000 });
+  };
+  const bank = await started(t, {}, { nodes: [...holders.caller, ...holders.target, 'w', 'y', 'z'], spawn });
+  const { domain, plain, balances, coordinatorOf } = bank;
+  const coordinators = { caller: await coordinatorOf('x'), target: await coordinatorOf('yhot') };
+  // a method with a journal is the first that a new coordinator runs
+  const slow = plain('yhot', (_, { of, sleep }) =>
+    of('y')
+      .add(0)
+      .then(() => sleep(20_000)),
+  );
+  await domain.advance(100);
+  const ending = call(bank).then(
+    () => 'returned',
+    () => 'failed',
+  );
+  await domain.advance(200);
+  for (const each of during) domain.crash(coordinators[each]);
+  const end = await domain.until(ending, timeout);
+  if (after) domain.crash(await coordinatorOf('x'));
+  await domain.until(slow, timeout);
+  await domain.advance(2000);
+  t.notRegex(domain.log.join('\n'), /has not awaited/);
+  return [end, ...(await balances('yhot'))];
+}
 
-for (const [during, after] of crashes)
-  test(`a call that a method has left behind in a long queue survives crashes: ${[...during, ...after].join(', ')}`, async (t) => {
-    const holders = { caller: ['a', 'b', 'c'], target: ['d', 'e'] };
-    const spawn = (system: Ref<never>, node: string) => {
-      const holding = (nodes: string[]) => ({ shards: 1, replica: nodes.includes(node) });
-      return spawnBank(system, node, holding(holders.caller), { ...holding(holders.target), timeLimit: 25_000 });
+/** Who crashes while the method runs, and whether the caller's next coordinator does after its end. */
+interface Crashes {
+  readonly during: readonly ('caller' | 'target')[];
+  readonly after?: boolean;
+}
+
+/** Its target's crash takes the first copy of a call out of the queue. */
+const ofBoth: Crashes = { during: ['caller', 'target'] };
+const doubling = script((ctx) => void (ctx.state *= 2));
+const addLater: Script = (_, { of, sleep }) => {
+  void of('yhot').add(1000);
+  return sleep(500);
+};
+
+for (const crashes of sweep<Crashes>([ofBoth, { during: ['caller'] }, { ...ofBoth, after: true }]))
+  test(`calls that a method has left in a long queue keep effect and order through ${JSON.stringify(crashes)}`, async (t) => {
+    const forgetful: Script = async (ctx, here) => {
+      await addLater(ctx, here);
+      void here.of('yhot').plain(doubling);
     };
-    const nodes = [...holders.caller, ...holders.target, 'y', 'z', 'w'];
-    const { domain, plain, balances, coordinatorOf } = await started(t, {}, { nodes, spawn });
-    const coordinators = { caller: await coordinatorOf('x'), target: await coordinatorOf('yhot') };
-    // a method with a journal is the first that a new coordinator runs
-    const slow = plain('yhot', (_, { of, sleep }) =>
-      of('y')
-        .add(0)
-        .then(() => sleep(20_000)),
-    );
-    await domain.advance(100);
-    const forgetful = plain('x', (_, { of, sleep }) => {
-      void of('yhot').add(1000);
-      return sleep(500);
-    });
-    await domain.advance(200);
-    for (const each of during) domain.crash(coordinators[each]);
-    await domain.until(forgetful, timeout);
-    if (after.length > 0) domain.crash(await coordinatorOf('x'));
-    await domain.until(slow, timeout);
-    await domain.advance(2000);
-    t.deepEqual(await balances('yhot'), [1100]);
-    t.notRegex(domain.log.join('\n'), /has not awaited/);
+    t.deepEqual(await crashBesideSlowTarget(t, ({ plain }) => plain('x', forgetful), crashes), ['returned', 2200]);
   });
+
+test('a call that a failed method has left in a long queue survives a crash, although nobody retries', async (t) => {
+  const failing = script(async (ctx, here) => {
+    await addLater(ctx, here);
+    fail('on purpose');
+  });
+  const call = ({ of }: Bank) => callAs(of('x'), { idempotencyKey: 'once' }).plain(failing);
+  t.deepEqual(await crashBesideSlowTarget(t, call, ofBoth), ['failed', 1100]);
+});
+
+test('a call that has thrown after an effect does not run again, however late its outcome is known', async (t) => {
+  let runs = 0;
+  const failing = script(async (_, { of }) => {
+    runs += 1;
+    await of('y').add(1);
+    fail('on purpose');
+  });
+  const forgetful: Script = (_, { of, sleep }) => {
+    of('yhot')
+      .plain(failing)
+      .catch(() => undefined);
+    return sleep(500);
+  };
+  await crashBesideSlowTarget(t, ({ plain }) => plain('x', forgetful), { during: ['caller'] });
+  t.is(runs, 1);
+});
