@@ -32,8 +32,20 @@ function emptyScope(): Scope {
 
 const root = emptyScope();
 
-/** Calls `action` in a new async context, which has no request's `AsyncLocalStorage` values. */
+/** Calls `action` in a new async context, which has no request's `AsyncLocalStorage` values, and no domain. */
 export function inEmptyContext<T>(action: () => T): T {
   // `enterWith` writes to the running resource, so each action gets its own
-  return root.runInAsyncScope(() => new Scope('nact-groups').runInAsyncScope(action));
+  return root.runInAsyncScope(() => outsideDomain(() => new Scope('nact-groups').runInAsyncScope(action)));
+}
+
+/** A domain of `node:domain` takes the unhandled rejections of the code that begins in it, so the process never hears them. */
+function outsideDomain<T>(action: () => T): T {
+  const domain: unknown = Reflect.get(process, 'domain');
+  if (!domain) return action();
+  Reflect.set(process, 'domain', null);
+  try {
+    return action();
+  } finally {
+    Reflect.set(process, 'domain', domain);
+  }
 }

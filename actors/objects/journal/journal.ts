@@ -157,12 +157,6 @@ export class Journal {
     this.#changed.add(entry);
   }
 
-  /** Lets an entry's call run anew, with a ticket above its own and above this one. */
-  raiseTicket(entry: Entry, fence = 0): void {
-    const ticket = this.tickets.above(Math.max(entry.ticket, fence));
-    this.update(entry, entry.since === undefined ? { ticket } : { ticket, since: undefined });
-  }
-
   /** Forgets entries before a run begins. */
   drop(entries: readonly Entry[]): void {
     assert(this.#counts.size === 0, 'no entry is dropped under a run');

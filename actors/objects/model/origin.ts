@@ -85,8 +85,6 @@ export interface InnerOrigin extends Identity, Cause {
   readonly digest: string;
   /** Rises whenever the caller's journal wants the call to run anew. */
   readonly ticket?: number | undefined;
-  /** An earlier ticket, whose outcome still counts. A fence with that ticket may be under way, and must not bar this call. */
-  readonly since?: number | undefined;
   /**
    * A `probe` may read, and is dropped if it would write. A `fence` only asks for the outcome, and keeps the call from
    * running if it has none.
@@ -118,9 +116,6 @@ export interface OriginFields extends Partial<Identity>, Cause {
   readonly mode?: Mode | undefined;
   readonly isRemoval?: boolean | undefined;
   readonly isImport?: boolean | undefined;
-  readonly ticket?: number | undefined;
-  /** The ticket of a call that has a `since`. That takes the place of `ticket`, which is all that release 0.5.0 reads. */
-  readonly raised?: number | undefined;
 }
 
 const noCause: Cause = {};
@@ -143,20 +138,12 @@ function kindOf({ chain, root, owner, mode, isRemoval, isImport }: OriginFields)
 
 /** Gives these fields their kind, in place. Those of a visit come in a message of their own. */
 export function originIn(fields: OriginFields & Identity): Origin {
-  if (fields.raised !== undefined) {
-    const { raised, ...others } = fields;
-    return { ...others, kind: 'inner', ticket: raised, since: fields.ticket } as InnerOrigin;
-  }
   return Object.assign(fields, { kind: kindOf(fields) }) as Origin;
 }
 
 /** The bytes for a packet or a journal. Throws `NotEncodable`. */
-export function packOrigin(codec: Codec, origin: Origin): Packed {
-  const { kind, since, ...fields } = origin as Origin & Pick<InnerOrigin, 'ticket' | 'since'>;
-  return pack(
-    codec,
-    Object.assign(fields, since === undefined ? flagsOf[kind] : { ticket: since, raised: fields.ticket }),
-  );
+export function packOrigin(codec: Codec, { kind, ...fields }: Origin): Packed {
+  return pack(codec, Object.assign(fields, flagsOf[kind]));
 }
 
 /** The reverse of {@link packOrigin}. */

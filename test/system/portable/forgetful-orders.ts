@@ -1,6 +1,6 @@
 /**
  * Runs transactions that forget an `await`, and prints what each has left. The argument names what the program does to
- * `process.emit` meanwhile. The library is first imported during a request.
+ * `process.emit` meanwhile, or `node:domain`, in which it then calls. The library is first imported during a request.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,6 +12,7 @@ const define = (writable: boolean) => () =>
   void Reflect.defineProperty(process, 'emit', { value: original, writable, configurable: writable });
 const disturbances: Record<string, () => void> = {
   nothing: () => undefined,
+  'node:domain': () => undefined,
   'signal-exit': () => onExit(() => undefined)(),
   redefining: define(true),
   freezing: define(false),
@@ -85,7 +86,9 @@ const orders = spawnObjects(system, order, 'orders', { shards: 1 });
 console.log(await requests.run('bob', () => orders.of('first').request()));
 for (const method of ['direct', 'chained', 'earlier', 'helper', 'all', 'harmless', 'ordinary'] as const) {
   disturb();
-  const ended = orders.of(method)[method]();
+  const call = (): Promise<void> => orders.of(method)[method]();
+  const ended =
+    name === 'node:domain' ? (await import('node:domain')).create().on('error', console.log).run(call) : call();
   const end = await ended.then(
     () => 'returns',
     ({ message }: Error) => /while (its call of \S+) is open/.exec(message)?.[1] ?? message,

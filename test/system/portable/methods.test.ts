@@ -30,6 +30,7 @@ const ends = {
 
 for (const [runtime, disturbance, expected] of [
   ['node', 'signal-exit', ends.hears],
+  ['node', 'node:domain', ends.hears],
   ['node', 'freezing', ends.isDeaf],
   ['node', 'redefining', ends.hears.with(0, open('bank', 'refuse')).with(3, open('helper', 'take'))],
   ['deno', 'nothing', ends.hears],
