@@ -520,18 +520,30 @@ export class Run {
 
   #returned(result: unknown): void {
     if (!this.isOpen) return;
-    const { type } = this.runner;
-    const { effects } = this.copy;
     try {
       this.#inner?.beforeReturn();
       if (this.timeLimit.left < 0) throw this.#tooLate();
+      const outcome = this.#outcomeOf(result);
+      if (this.mode && outcome.effects.length > 0) this.hold();
+      else this.#succeed(outcome);
+    } catch (error) {
+      this.#fail('aborted', error);
+    }
+  }
+
+  /** Throws if the state or the result cannot be committed. No stack leads to the method then, so the message names it. */
+  #outcomeOf(result: unknown): Outcome {
+    const { type } = this.runner;
+    const { effects } = this.copy;
+    try {
       this.copy.finish(this.origin.id);
       const answer = resultAnswer(type.env.codec, result);
       type.checkSize(this.key, 'the state, result and effects', weightOf(effects) + weightOf(answer));
-      if (this.mode && effects.length > 0) this.hold();
-      else this.#succeed({ answer, effects });
+      return { answer, effects };
     } catch (error) {
-      this.#fail('aborted', error);
+      if (error instanceof Error)
+        Reflect.set(error, 'message', `${error.message}; at the end of ${this.titleWithUser}`);
+      throw error;
     }
   }
 

@@ -265,3 +265,16 @@ function catchUncaught(env: Environment): unknown[] {
 function sharedAt(system: Ref<never>): object {
   return (hostOf(system).members.get('shelves+0of1')?.membership.state as { shared: object }).shared;
 }
+
+test('a state or a result that cannot be committed names its method and its user', async (t) => {
+  const { domain, lists } = await started(t, { stateBytesMax: 1000 });
+  const mistakes = [
+    script(() => chargeCard),
+    script((ctx) => void ctx.state.push(chargeCard)),
+    script((ctx) => void ctx.state.push('x'.repeat(2000))),
+  ];
+  for (const mistake of mistakes)
+    await t.throwsAsync(domain.until(callAs(lists.of('k'), { user: { id: 'ann' } }).act(mistake)), {
+      message: /; at the end of lists\.of\('k'\)\.act for the user 'ann'$/,
+    });
+});
