@@ -339,8 +339,7 @@ export class JournaledCalls implements InnerCalls {
     if (this.#isSealed) return { answer };
     const isTicketSpent = fence !== undefined || verdict === 'held';
     if (!isTicketSpent) return this.#record(entry, { answer, verdict, change, isFinal });
-    journal.update(entry, { verdict });
-    journal.raiseTicket(entry, fence);
+    journal.update(entry, { verdict, ticket: journal.tickets.above(fence ?? entry.ticket) });
     return mayWrite || fence !== undefined ? this.#send(entry, inner, mayWrite) : { answer };
   }
 

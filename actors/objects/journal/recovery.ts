@@ -4,6 +4,7 @@
  * Invariant: afterwards no call of an earlier run can take effect unnoticed. Each has an outcome, is fenced, or is still
  * `open` and so counts as an effect.
  */
+import { hasFormerNodes } from '../../api/tablets.js';
 import type { ShardClient } from '../client/shard-client.js';
 import type { Reply } from '../client/wire.js';
 import { CallFailed, listed } from '../model/errors.js';
@@ -16,15 +17,22 @@ import { cancelledAmong, type Plan, planFor, retriedAmong } from './plan.js';
 /** What a journal adds to the origin of an entry's call. */
 export function originOf(
   journal: Journal,
-  { id, ticket, since, place }: Entry,
+  entry: Entry,
 ): Pick<InnerOrigin, 'id' | 'ticket' | 'since' | 'dependents' | 'keyUse' | 'isStrict'> {
+  const { id, ticket, place } = entry;
   const { origin, coordinator, activation, outer } = journal;
   const own = { ref: coordinator.refOf(activation.key), id: origin.id };
   // a letter outlasts its journal; and a ref cannot travel to another domain
   const isCovered = (outer.source.kind === 'letter' && isOfLetter(origin)) || place?.kind === undefined;
   const above = origin.kind === 'inner' ? origin.dependents : undefined;
   const dependents = isCovered ? undefined : [...(above ?? []), own];
-  return { id, ticket, since, dependents, keyUse: causeOf(origin).keyUse, isStrict: journal.retriesStrictly };
+  const fields = { id, ticket, dependents, keyUse: causeOf(origin).keyUse, isStrict: journal.retriesStrictly };
+  const since = sinceOf(entry);
+  return since === undefined ? fields : { ...fields, since };
+}
+
+function sinceOf({ ticket, passing }: Entry): number | undefined {
+  return passing?.ticket === ticket ? passing.since : undefined;
 }
 
 /** Resolves with the plan for the next run. `title` names the method. Never rejects. */
@@ -47,7 +55,8 @@ export async function recover(journal: Journal, failure: Failure | undefined, ti
     if (plan.replayed.has(entry)) continue;
     journal.update(entry, { answer: undefined, isLocal: false, isFinal: false });
     // within an attempt, a call that may have effects gets whatever outcome it has had
-    if (entry.attempt !== journal.attempt || !isEffective(entry)) journal.raiseTicket(entry);
+    if (entry.attempt !== journal.attempt || !isEffective(entry))
+      journal.update(entry, { ticket: journal.tickets.above(entry.ticket) });
     else if (entry.type === 'call' && entry.verdict === 'open') passOwnFence(journal, entry);
   }
   return plan;
@@ -67,7 +76,7 @@ async function settle(journal: Journal): Promise<void> {
     if (reply instanceof CallFailed || isLate) return;
     journal.update(entry, { verdict: reply.verdict ?? 'none', change: reply.change, isFinal: reply.isFinal });
     if (reply.fence === undefined) journal.update(entry, { answer: entry.answer ?? reply.answer });
-    else journal.raiseTicket(entry, reply.fence);
+    else journal.update(entry, { ticket: journal.tickets.above(reply.fence) });
   });
   await within(env, type.limits.timeLimit, Promise.all(questions));
   isLate = true;
@@ -93,7 +102,10 @@ function fence(journal: Journal, entry: Entry, client: ShardClient): Promise<Rep
 
 /** The fence of a call that is still open may yet arrive. It bars the earlier runs, and must not bar the next. */
 function passOwnFence(journal: Journal, entry: Entry): void {
-  journal.update(entry, { since: entry.since ?? entry.ticket, ticket: journal.tickets.above(entry.ticket) });
+  // release 0.5.0 knows no `since`, and would run a call again that has thrown
+  if (hasFormerNodes(journal.coordinator.env.system)) return;
+  const ticket = journal.tickets.above(entry.ticket);
+  journal.update(entry, { ticket, passing: { since: sinceOf(entry) ?? entry.ticket, ticket } });
 }
 
 /** Lets the next run make these entries anew, under new ids. */

@@ -85,6 +85,8 @@ export interface InnerOrigin extends Identity, Cause {
   readonly digest: string;
   /** Rises whenever the caller's journal wants the call to run anew. */
   readonly ticket?: number | undefined;
+  /** An earlier ticket, whose outcome still counts. A fence with that ticket may be under way, and must not bar this call. */
+  readonly since?: number | undefined;
   /**
    * A `probe` may read, and is dropped if it would write. A `fence` only asks for the outcome, and keeps the call from
    * running if it has none.

@@ -118,7 +118,7 @@ export class Memos {
       const verdict = verdictIn(known);
       const reply = this.#refusal(incoming.refusal(isEffective({ verdict })), verdict);
       // without a memo, the caller's next run could make it behind a later call
-      return this.#commit(incoming, reply, known ? [] : [this.#memo(origin, reply)]);
+      return this.#commit(incoming, reply, known && known.verdict !== 'held' ? [] : [this.#memo(origin, reply)]);
     }
     if (
       origin.ticket === undefined &&

@@ -74,6 +74,8 @@ export class Session {
   readonly #progress = new Map<number, ProgressSender | undefined>();
   /** By number: those of the open inner calls. */
   readonly #deadlines = new Map<number, Deadline>();
+  /** Where an inner call has expired since the close. The caller's next run repeats it, so those behind it must not run first. */
+  readonly #cutKeys = new Set<string>();
 
   constructor(
     private readonly services: Services,
@@ -251,7 +253,9 @@ export class Session {
         coordinator.stage(activation, effects);
         this.#reply(number, reply);
       };
-      if (coordinator.env.elapsed() > now + timeout) return leave();
+      const isLate = coordinator.env.elapsed() > now + timeout;
+      if (isLate && this.#isClosed) this.#cutKeys.add(key);
+      if (isLate || this.#cutKeys.has(key)) return leave();
       const refusal = whyShed === undefined ? undefined : this.#shed.bind(this, message, origin, whyShed);
       return memos.take(activation, { call, origin, deadline, refusal, beforeJournal: this.#stageUnwritten, end });
     };

@@ -55,9 +55,10 @@ export interface Entry extends Subject {
   readonly name: string;
   /** The `ctx.id` of a call, or the id of a step. */
   readonly id: string;
-  /** See `InnerOrigin`. */
+  /** See `InnerOrigin.ticket`. */
   ticket: number;
-  since?: number | undefined;
+  /** Its `since`, for as long as it has this ticket. */
+  passing?: { readonly since: number; readonly ticket: number };
   /** The last attempt whose method has asked for it, and the last that has let it write. */
   attempt: number;
   sentIn?: number;

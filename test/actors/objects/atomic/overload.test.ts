@@ -203,16 +203,16 @@ test('an object that repeats its refused calls gets them served once the load ha
   t.deepEqual(await domain.until(plain('x', takes(2))), ['fulfilled', 'fulfilled']);
 });
 
-/** Lets the caller of a method crash while `yhot` is busy for 20 seconds. Gives the method's end, and the state of `yhot`. */
+/** Lets the caller of a method crash while `yhot` is busy. Gives the method's end, and the state of `yhot`. */
 async function crashBesideSlowTarget(
   t: ExecutionContext,
   call: (bank: Bank) => Promise<unknown>,
-  { during, after }: Crashes,
+  { during, after, atMillis = 200, busyMillis = 20_000 }: Crashes,
 ) {
   const holders = { caller: ['a', 'b', 'c'], target: ['d', 'e'] };
   const spawn = (system: Ref<never>, node: string) => {
     const holding = (nodes: string[]) => ({ shards: 1, replica: nodes.includes(node) });
-    return spawnBank(system, node, holding(holders.caller), { ...holding(holders.target), timeLimit: 25_000 });
+    return spawnBank(system, node, holding(holders.caller), { ...holding(holders.target), timeLimit: 40_000, timeout });
   };
   const bank = await started(t, {}, { nodes: [...holders.caller, ...holders.target, 'w', 'y', 'z'], spawn });
   const { domain, plain, balances, coordinatorOf } = bank;
@@ -221,19 +221,19 @@ async function crashBesideSlowTarget(
   const slow = plain('yhot', (_, { of, sleep }) =>
     of('y')
       .add(0)
-      .then(() => sleep(20_000)),
+      .then(() => sleep(busyMillis)),
   );
   await domain.advance(100);
   const ending = call(bank).then(
     () => 'returned',
     () => 'failed',
   );
-  await domain.advance(200);
+  await domain.advance(atMillis);
   for (const each of during) domain.crash(coordinators[each]);
   const end = await domain.until(ending, timeout);
   if (after) domain.crash(await coordinatorOf('x'));
-  await domain.until(slow, timeout);
-  await domain.advance(2000);
+  await domain.until(Promise.allSettled([slow]), timeout);
+  await domain.advance(5000);
   t.notRegex(domain.log.join('\n'), /has not awaited/);
   return [end, ...(await balances('yhot'))];
 }
@@ -242,6 +242,9 @@ async function crashBesideSlowTarget(
 interface Crashes {
   readonly during: readonly ('caller' | 'target')[];
   readonly after?: boolean;
+  /** When the crash comes, and for how long the target is busy. */
+  readonly atMillis?: number;
+  readonly busyMillis?: number;
 }
 
 /** Its target's crash takes the first copy of a call out of the queue. */
@@ -285,4 +288,15 @@ test('a call that has thrown after an effect does not run again, however late it
   };
   await crashBesideSlowTarget(t, ({ plain }) => plain('x', forgetful), { during: ['caller'] });
   t.is(runs, 1);
+});
+
+secondTier('the calls of a crashed method keep their order although the first has expired in its queue', async (t) => {
+  const forgetful: Script = async (_, { of, sleep }) => {
+    void of('yhot').add(1000);
+    await sleep(4000);
+    void of('yhot').plain(doubling);
+    await sleep(500);
+  };
+  const crashes = { during: ['caller'], atMillis: 4200, busyMillis: 32_000 } as const;
+  t.deepEqual(await crashBesideSlowTarget(t, ({ plain }) => plain('x', forgetful), crashes), ['returned', 2200]);
 });
