@@ -13,6 +13,8 @@ export interface Deadline {
   readonly millis: number;
   /** Set once a method has ended without waiting for this call. From then on it is never refused. */
   isLifted?: boolean;
+  /** True for a transaction that another queue has let through. To refuse it as surplus would waste its work there. */
+  readonly isUnderWay?: boolean;
 }
 
 /** What waits in a queue. Without a deadline it is never refused. */
@@ -81,11 +83,12 @@ export class Shedder {
   /** Judges a call at the head of the queue, with so many behind it. */
   refuses({ deadline, awaitedBy: caller }: Sheddable, behind: number, now: number): boolean {
     if (!deadline || deadline.isLifted) return false;
-    const { until, millis } = deadline;
+    const { until, millis, isUnderWay = false } = deadline;
     const wasOverloaded = now < this.#overloadedUntil;
     if (!wasOverloaded) this.#patience = 0;
-    const isLate = until - now < share.reply * millis + Math.min(this.#lastMillis, share.service * millis);
-    const isLong = behind > behindLeast && behind * this.#meanMillis > share.backlog * millis;
+    const replyMillis = (isUnderWay ? 1 / 2 : 1) * share.reply * millis;
+    const isLate = until - now < replyMillis + Math.min(this.#lastMillis, share.service * millis);
+    const isLong = !isUnderWay && behind > behindLeast && behind * this.#meanMillis > share.backlog * millis;
     // a method needs all the calls that it has made together, so they get one verdict
     const isOfLastRun = caller === this.#last?.caller && until - (this.#last?.until ?? 0) < share.reply * millis;
     const sibling = caller && isOfLastRun ? this.#last : undefined;
@@ -100,6 +103,11 @@ export class Shedder {
     }
     return true;
   }
+}
+
+/** The deadline of a transaction at a lock. `hasBegun`: its method runs. */
+export function deadlineAtLock(now: number, left: number, millis: number, hasBegun: boolean): Deadline {
+  return { until: now + left, millis, isUnderWay: hasBegun && left < (1 - share.reply) * millis };
 }
 
 /** The deadline, unless it is lifted. */

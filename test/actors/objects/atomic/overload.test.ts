@@ -14,6 +14,7 @@ const timeout = 30_000;
 
 const take = script((ctx, { sleep }) => sleep(serviceMillis).then(() => ++ctx.state));
 const order: Script = (_, { of }) => of('yhot').plain(take);
+const takeHalf = script((ctx, { sleep }) => sleep(serviceMillis / 2).then(() => ++ctx.state));
 const orderThrough = script((_, { of }) => of('yhot').plain(take));
 
 /** Each way in which calls can queue for one object. `n` numbers the calls. */
@@ -88,6 +89,34 @@ for (const way of Object.keys(ways)) {
     t.deepEqual([...new Set(ends.map(({ end }) => end))], ['done']);
   });
 }
+
+/** Transactions that need two hot objects, each for half of the time, and take them in both orders. */
+const pairs: Record<string, (bank: Bank, n: number, one: string, other: string) => Promise<unknown>> = {
+  participants: ({ atomic }, n, one, other) =>
+    atomic(`x${n}`, async (_, { of }) => [await of(one).plain(takeHalf), await of(other).plain(takeHalf)]),
+  'root and participant': ({ atomic }, _n, one, other) =>
+    atomic(one, (_, { of, sleep }) => sleep(serviceMillis / 2).then(() => of(other).plain(takeHalf))),
+};
+
+for (const [way, call] of Object.entries(pairs))
+  for (const load of sweep([2.5, 10]))
+    test(`transactions with two hot objects as ${way} go on at ${load} times the capacity`, async (t) => {
+      const bank = await bankOf(t);
+      const { domain } = bank;
+      const doneAt: number[] = [];
+      for (const n of upTo((load * 90_000) / serviceMillis)) {
+        const ending = n % 2 ? call(bank, n, 'y1', 'y2') : call(bank, n, 'y2', 'y1');
+        ending.then(
+          () => doneAt.push(domain.now),
+          () => undefined,
+        );
+        await domain.advance(serviceMillis / load);
+      }
+      for (const from of [domain.now - 60_000, domain.now - 30_000]) {
+        const done = doneAt.filter((at) => at > from && at <= from + 30_000).length;
+        t.true(done >= (0.8 * 30_000) / serviceMillis, `${done} done`);
+      }
+    });
 
 test('methods that each make two calls at once go on at twice the capacity', async (t) => {
   const { domain, plain } = await bankOf(t);
