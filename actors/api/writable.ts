@@ -8,6 +8,7 @@ import { followClock } from '../host/clock.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { hostOf, memberBehind } from '../host/registry.js';
 import { unsendableStates } from '../member/state-checks.js';
+import { stopObstaclesOf } from '../node/stop-obstacles.js';
 import { InvalidOption } from '../types/errors.js';
 
 /**
@@ -41,8 +42,8 @@ export function isWritable(ref: Ref<never>): boolean {
  *
  * @example
  * ```ts
- * const { isSafe, reasons }: Readiness = readiness(system);
- * console.log(isSafe ? 'restart the next process' : `wait: ${reasons.join('; ')}`);
+ * const { canStop, stopReasons }: Readiness = readiness(system);
+ * console.log(canStop ? 'restart this process' : `wait: ${stopReasons.join('; ')}`);
  * ```
  */
 export interface Readiness {
@@ -53,17 +54,25 @@ export interface Readiness {
    */
   readonly isReady: boolean;
   /**
-   * For a script: the process is ready, it knows of no state that cannot be sent, and right now no shard is lost or lacks
-   * a copy that a host could hold.
+   * For a script that has started this process: it is ready, it knows of no state that cannot be sent, and right now no
+   * shard is lost or lacks a copy that a host could hold. It stays true while another process is down.
    */
   readonly isSafe: boolean;
   /** Why `isSafe` is false, in words. */
   readonly reasons: readonly string[];
+  /**
+   * For a script that is about to stop this process: `isSafe` is true, and after `leaveDomain` here the others would still
+   * have a quorum and all data. So it is false in a process that is alone. It reserves nothing, and knows of a crash only
+   * after the detector's timeout: ask right before the stop, and stop one process at a time.
+   */
+  readonly canStop: boolean;
+  /** Why `canStop` is false, in words: `reasons`, and what the others would lack. */
+  readonly stopReasons: readonly string[];
 }
 
 /**
- * Tells at once whether a rolling restart may go on to the next process, and if not, why. Call it after your spawns.
- * It never waits for a process that has yet to start, except for a quorum.
+ * Tells at once whether this process is ready and whether it can be stopped, and if not, why. Call it after your spawns.
+ * Only `canStop` waits for a process that has yet to start. The other answers need just a quorum.
  *
  * Throws {@link NotInDomain} if the system was started without `groups()`, and {@link NotLocal}.
  *
@@ -101,7 +110,9 @@ export function readiness(system: Ref<never>): Readiness {
       (isNewer ? obstacles : risks).push(why);
   if (obstacles.length === 0) for (const each of [host.readiness, ...members]) each.wasReady = true;
   const reasons = [...obstacles, ...risks];
-  return { isReady: obstacles.length === 0, isSafe: reasons.length === 0, reasons };
+  const stopReasons = [...reasons, ...stopObstaclesOf(host, members)];
+  const canStop = stopReasons.length === 0;
+  return { isReady: obstacles.length === 0, isSafe: reasons.length === 0, reasons, canStop, stopReasons };
 }
 
 function checkedRef(call: string, ref: Ref<never>): Ref<never> {

@@ -41,6 +41,10 @@ export interface ShardedStatus {
   shortages(): { readonly awaited: string[]; readonly others: string[] };
   /** For a node that leaves: the groups of its shards that no host has that stays, and that one could take. */
   lastCopies(): string[];
+  /** For a node that might leave, in words: the shards that would go with it if only these nodes stayed. */
+  soleCopies(staying: ReadonlySet<string>): string[];
+  /** The ids of the hosts that have begun to leave. */
+  leavers(): string[];
   /** Rises with each report of a host. */
   reports(): number;
 }

@@ -93,7 +93,7 @@ function sendsOf({ membership }: LocalMember): number {
 }
 
 /** True if the member has a state that is worth keeping, if only from before an exclusion. */
-function holdsData(member: LocalMember): boolean {
+export function holdsData(member: LocalMember): boolean {
   const { settings, behavior, membership, former } = member;
   if (settings.kind !== 'replicated' || !(hasState(member) || former?.hadState)) return false;
   return (

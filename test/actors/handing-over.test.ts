@@ -146,7 +146,7 @@ test('a process is neither writable nor ready from a refused spawn until one suc
   t.regex(readiness(b).reasons.join(), /causal/);
   spawnLast(b);
   await domain.advance(500);
-  t.deepEqual(readiness(b), { isReady: true, isSafe: true, reasons: [] });
+  t.deepEqual(readiness(b), { isReady: true, isSafe: true, reasons: [], canStop: true, stopReasons: [] });
   t.throws(() => leaveDomain(b, { timeout: -1 }), { message: /timeout must be a number of milliseconds.*-1/ });
   t.throws(() => readiness(undefined as never), { message: /readiness takes a system/ });
 });

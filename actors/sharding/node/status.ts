@@ -71,6 +71,11 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
     isAccepted: () => sharding.isAccepted === true,
     shortages: () => shortagesOf(sharding),
     lastCopies: () => lastCopiesOf(sharding),
+    soleCopies: (staying) => soleCopiesOf(sharding, staying),
+    leavers() {
+      const state = known();
+      return state ? leaversOf(state) : [];
+    },
     reports: () => sharding.reports,
   };
 }
@@ -99,6 +104,20 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   if (sharding.heads.some((shard) => lacksCode(sharding, shard)))
     short.push(`'${name}': ${sharding.standstillAt(sharding.host.incarnation.id) ?? 'its version has yet to switch'}`);
   return isHost ? { awaited: short, others: lost } : { awaited: [], others: [...short, ...lost] };
+}
+
+/** With `replicas: 1` no second copy ever comes by itself. So a host counts to which the leave can hand the shard over. */
+function soleCopiesOf(sharding: Sharding, staying: ReadonlySet<string>): string[] {
+  const state = knownPlacement(sharding);
+  if (!state) return [];
+  const hosts = activeHosts(state).filter((node) => staying.has(node));
+  const isSole = ({ holders, stuck }: Slot): boolean =>
+    holders.includes(sharding.host.incarnation.id) &&
+    !hosts.some((node) => holders.includes(node) || (state.terms?.replicas === 1 && !stuck.includes(node)));
+  const shards = groupsIn(state.slots).flatMap(([first, slot]) => (isSole(slot) ? shardsFrom(state.slots, first) : []));
+  if (shards.length === 0) return [];
+  const remedy = hosts.length === 0 ? ': start another process that holds shards first' : ' yet';
+  return [`'${sharding.settings.name}': ${shardsThat(state.slots, shards, 'has', 'have')} no other copy${remedy}`];
 }
 
 /** A line for those of these groups that are lost, and one for each cause that closes others. */
@@ -188,17 +207,22 @@ function backlogsOf(sharding: Sharding, state: PlacementState): string[] {
   ];
 }
 
+function leaversOf({ hosts }: PlacementState): string[] {
+  return [...hosts].flatMap(([node, { isLeaving }]) => (isLeaving ? [node] : []));
+}
+
 function handOversOf(state: PlacementState): string[] {
-  const leavers = [...state.hosts].flatMap(([node, { isLeaving }]) => (isLeaving ? [node] : []));
-  return leavers.slice(0, namedMax).flatMap((node) => {
-    const held = [...slotsByShard(state.slots).entries()].flatMap(([shard, { holders }]) =>
-      holders.includes(node) ? [shard] : [],
-    );
-    const receivers = receiversOf(state, held);
-    const to = receivers.length > 0 ? listed(receivers) : 'other processes';
-    const what = shardsThat(state.slots, held, 'waits', 'wait');
-    return held.length === 0 ? [] : [`the hand-over of ${listed(namesOf([node]))}: ${what} for ${to}`];
-  });
+  return leaversOf(state)
+    .slice(0, namedMax)
+    .flatMap((node) => {
+      const held = [...slotsByShard(state.slots).entries()].flatMap(([shard, { holders }]) =>
+        holders.includes(node) ? [shard] : [],
+      );
+      const receivers = receiversOf(state, held);
+      const to = receivers.length > 0 ? listed(receivers) : 'other processes';
+      const what = shardsThat(state.slots, held, 'waits', 'wait');
+      return held.length === 0 ? [] : [`the hand-over of ${listed(namesOf([node]))}: ${what} for ${to}`];
+    });
 }
 
 function unrestOf(sharding: Sharding): string | undefined {
