@@ -4,11 +4,12 @@ import { chance, integer, pick, type SimulationRandom } from '../../../transport
 /** See {@link planOf}. */
 export type Plan = ReturnType<typeof planOf>;
 
-/** Each third seed changes the sends, and states no version. */
+/** Each third seed changes the sends, and states no version. Each fourth of the others only stops nodes. */
 export function planOf(seed: number, random: SimulationRandom, hasVoters: boolean) {
   return {
     hasVoters,
     change: seed % 3 === 0 ? pick(random, ['more', 'fewer', 'changed'] as const) : undefined,
+    onlyStops: seed % 3 !== 0 && seed % 4 === 0,
     nodes: [...'abcde'].slice(0, integer(random, 3, 5)),
     shards: integer(random, 1, 3),
     isDurable: chance(random, 0.6),

@@ -8,16 +8,21 @@ import { accounts } from './actor.js';
 import { withoutVersions, withVersions } from './courses.js';
 import { faultIn, type Sends } from './oracle.js';
 import { planOf } from './plan.js';
+import { type Permit, withStops } from './stops.js';
 import { World } from './world.js';
 
 /** Plays a seed, and judges it by the oracle, the log and the trace checker. */
-export async function play(seed: number, hasVoters = false): Promise<{ world: World; violation: string | undefined }> {
+export async function play(
+  seed: number,
+  hasVoters = false,
+  permit: Permit = 'canStop',
+): Promise<{ world: World; violation: string | undefined }> {
   const random = createRandom(seed);
   const world = new World(seed, planOf(seed, fork(random), hasVoters), random);
-  const { change } = world.plan;
+  const { change, onlyStops } = world.plan;
   const judged = change
     ? withoutVersions(world, change).then(() => judgeUnversioned(world))
-    : withVersions(world).then(() => judgeVersioned(world));
+    : (onlyStops ? withStops(world, permit) : withVersions(world)).then(() => judgeVersioned(world));
   const violation = await judged.catch(messageOf);
   const complaint = world.domain.log.find(
     (line) =>

@@ -1,6 +1,6 @@
 /** A short form of `npm run verify -- deploys`, and a test of its oracle. */
 import test from 'ava';
-import { sweep } from '../../harness/tiers.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { faultIn } from './oracle.js';
 import { play } from './run.js';
 
@@ -11,6 +11,18 @@ for (const seed of sweep([1, 2, 3])) {
     t.is(world.counts.get('VERSION')! > 0, world.plan.change === undefined);
   });
 }
+
+for (const hasVoters of sweep([true, false])) {
+  test.serial(`npm run verify -- deploys --seed 4${hasVoters ? ' --voters' : ''}`, async (t) => {
+    const { world, violation } = await play(4, hasVoters);
+    t.is(violation, undefined);
+    t.true(world.counts.has('stops that were refused') && world.counts.has('stops'));
+  });
+}
+
+secondTier.serial('an operator who stops nodes when isSafe is true ends all writes', async (t) => {
+  t.regex((await play(4, true, 'isSafe')).violation ?? '', /^no writes after the stop/);
+});
 
 test('the oracle sees a result that is lost, doubled, different or without a cause', (t) => {
   const faultWith = (ids: string[], reply = 1, sum = 10 * ids.length) =>
