@@ -5,6 +5,7 @@
  *     PORT=8080 node cache-server.js          start it several times, with different ports
  *     curl -X PUT -d hello localhost:8080/greeting
  *     curl localhost:8081/greeting
+ *     curl localhost:8081/can-stop            ask this before you stop a server
  *
  * On one machine it needs no settings. On several machines, set VOTERS, DIRECTORY, SEEDS or DNS, LISTEN, ADVERTISE and
  * NACT_GROUPS_KEY_FILE in the environment.
@@ -81,6 +82,10 @@ async function answer(request: IncomingMessage): Promise<Answer> {
   const { method, url = '/' } = request;
   const key = url.slice(1);
   if (key === 'healthz') return [readiness(system).isReady ? 200 : 503, `${standing}\n`];
+  if (key === 'can-stop') {
+    const { canStop, stopReasons } = readiness(system);
+    return canStop ? [200, 'yes\n'] : [503, `${stopReasons.join('; ')}\n`];
+  }
   // a write would wait too, and take effect after the client has given up
   if (standing === 'joining' || standing === 'transferring') return [503, `${standing}\n`];
   if (method === 'PUT') return write(key, await buffer(request));

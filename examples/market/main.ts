@@ -22,13 +22,14 @@ let lastOutdated = 0;
 let lastStarted = 0;
 let isEnding = false;
 
-/** Ends one server with old code, if all can do without it. */
+/** Tells one server with old code to end as soon as the others can do without it. */
 function replaceNext(): void {
   if (safe.size < servers || lastOutdated === 0) return;
   const outdated = [...safe].find(({ id }) => id <= lastOutdated);
   if (outdated) {
     safe.delete(outdated);
-    outdated.process.kill('SIGTERM');
+    // the message fails only if the server has ended already
+    outdated.send('retire', () => undefined);
   } else {
     lastOutdated = 0;
     console.log('the deploy is done');

@@ -36,6 +36,13 @@ async function stop(): Promise<void> {
   process.exit();
 }
 
+/** A deploy must not end a server that the others need, as they may after a crash. */
+async function retire(): Promise<void> {
+  while (!readiness(system).canStop) await setTimeout(100);
+  await stop();
+}
+
+process.on('message', () => void retire());
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void stop());
 await once(server, 'listening');
 
