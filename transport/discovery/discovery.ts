@@ -24,6 +24,8 @@ export interface PeerDiscoveryOptions {
   readonly reporter: Reporter;
   /** Called with the first addresses, and whenever they change. */
   readonly found: (endpoints: readonly HostPort[]) => void;
+  /** Called whenever a source has been read to its end. */
+  readonly read?: () => void;
 }
 
 /** A discovery, which looks nothing up before its start. */
@@ -43,6 +45,11 @@ export class PeerDiscovery {
     );
   }
 
+  /** True once each source was read or tried. Until then, `endpoints` may lack a source or a kind of records. */
+  get isComplete(): boolean {
+    return this.#answers.length > 0 && this.#answers.every(({ at }) => at > -Infinity);
+  }
+
   stop(): void {
     this.#isStopped = true;
     for (const timer of this.#timers.values()) clearTimeout(timer);
@@ -58,6 +65,7 @@ export class PeerDiscovery {
     if (this.#isStopped) return;
     answer.report(this.options.reporter, source.what, true);
     this.#tell();
+    this.options.read?.();
     if (source.millis === Infinity) return;
     this.#timers.set(source, setTimeout(() => void this.#poll(source, answer), answer.lasts(source.millis)).unref());
   }

@@ -133,7 +133,7 @@ function at({ host, family }: Address, port: number): HostPort {
 }
 
 /** The families of the connections that come in. */
-function familiesOf({ host, family }: HostPort): readonly (4 | 6)[] {
+export function familiesOf({ host, family }: HostPort): readonly (4 | 6)[] {
   return host === '::' ? [4, 6] : [family];
 }
 

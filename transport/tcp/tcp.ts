@@ -13,6 +13,7 @@ import { meshMagic } from '../connections/handshake.js';
 import { listen } from '../connections/listener.js';
 import { codeOf, failedTo } from '../errors.js';
 import { PeerDiscovery } from '../discovery/discovery.js';
+import { addressMismatches, seedReviewer } from '../discovery/mismatches.js';
 import { doubtOf, placeOf, type NodeAddresses } from '../discovery/node-addresses.js';
 import { dialDue } from '../mesh/attempts.js';
 import { Mesh } from '../mesh/mesh.js';
@@ -35,6 +36,7 @@ const pollMillis = 100;
  * The factory rejects with a `TransportError` if it cannot listen there, if an address is not valid, or if it cannot
  * tell which address to advertise. It rejects with an `ExposedError`, before it listens, if traffic would leave this
  * machine unencrypted. Seeds that are not there are no error: they are tried again and again, and logged once.
+ * Addresses that cannot work together are no error either: the log names them, with the remedy.
  *
  * @example
  * ```ts
@@ -48,7 +50,13 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     const reporter = createReporter((error) => handlers.error(error));
     // until there is a mesh, the seeds only help to choose this node's address
     let follow = (_: readonly HostPort[]): void => undefined;
-    const discovery = new PeerDiscovery({ ...checked, reporter, found: (endpoints) => follow(endpoints) });
+    let review = (): void => undefined;
+    const discovery = new PeerDiscovery({
+      ...checked,
+      reporter,
+      found: (endpoints) => follow(endpoints),
+      read: () => review(),
+    });
     let started: Promise<unknown> | undefined;
     const seek = () =>
       (started ??= within(openMillisMax, discovery.start(), undefined)).then(() => discovery.endpoints);
@@ -81,6 +89,9 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     const isLocal = isLoopback(bound.host) && isLoopback(advertised.host);
     const address = canonicalAddress({ ...advertised, port: advertised.port === 0 ? bound.port : advertised.port });
     if (place.note !== '') reporter.report('advertise', place.note);
+    for (const text of addressMismatches(place)) reporter.report('mismatch', text);
+    review = seedReviewer(bound, discovery, reporter);
+    review();
     const localAddress = isLocal ? bound.host : undefined;
     const tag = domainTag(domain);
     const mesh = new Mesh({ server, address, tag, magic: meshMagic, keyring, handlers, reporter, localAddress });
