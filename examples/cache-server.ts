@@ -17,14 +17,17 @@
  * and recovers by itself. A server that the others refuse for good ends with status 1, so that a supervisor restarts it.
  */
 import { createServer, type IncomingMessage } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, isIPv6 } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { start } from 'nact';
 import { explain, groups, leaveDomain, multicast, read, readiness, spawnReplicated, status, tcp } from 'nact-groups';
 import type { GroupStatus } from 'nact-groups';
 
 const { DOMAIN = 'cache', NAME, PORT = '8080', VOTERS, DIRECTORY, MINIMUM_NODES = '1' } = process.env;
-const { SEEDS, DNS, LISTEN = '0.0.0.0:7000', ADVERTISE } = process.env;
+const { SEEDS, DNS, ADVERTISE } = process.env;
+// listen in the family of the advertised address: a machine with only IPv4 may be unable to listen on [::]
+const isOnIPv6 = ADVERTISE !== undefined && (isIPv6(ADVERTISE) || ADVERTISE.startsWith('['));
+const { LISTEN = isOnIPv6 ? '[::]:7000' : '0.0.0.0:7000' } = process.env;
 
 const isLocal = SEEDS === undefined && DNS === undefined;
 const system = start(

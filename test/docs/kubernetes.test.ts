@@ -89,7 +89,10 @@ test('the program gets from the manifest what it takes from its environment', (t
   }
   t.true(program.includes(`'${cache?.readinessProbe.httpGet.path.slice(1) ?? ''}'`));
   t.is(value('DNS'), 'cache-nodes.default.svc.cluster.local:7000');
-  t.is(value('LISTEN'), '0.0.0.0:7000');
+  // the program chooses it, by the family of the pod's address
+  t.is(value('LISTEN'), '');
+  const port = cache?.ports.find(({ name }) => name === 'nodes')?.containerPort ?? NaN;
+  for (const host of ['0.0.0.0', '[::]']) t.true(program.includes(`'${host}:${port}'`));
   t.is(Number(value('VOTERS')), find('StatefulSet', 'cache')?.spec.replicas ?? NaN);
   t.is(Number(value('PORT')), cache?.ports.find(({ name }) => name === 'http')?.containerPort ?? NaN);
   t.is(value('NACT_GROUPS_KEY_FILE'), key?.command.at(-1) ?? 'none');

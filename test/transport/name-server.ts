@@ -1,7 +1,9 @@
-/** A name server on loopback, as small as one can be. */
+/** A name server, by default on loopback, as small as one can be. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { isIPv6 } from 'node:net';
 import type { ExecutionContext } from 'ava';
+import { formatAddress } from '../../transport/addresses.js';
 
 /** Answers from a table; `dead`: not at all. `failing`: it has failed for these, by 'type name'. */
 export interface NameServer {
@@ -30,8 +32,12 @@ function sixBytes(host: string): Buffer {
 }
 
 /** Opens one; port 0: one of the system's choice. */
-export async function nameServer(t: Pick<ExecutionContext, 'teardown'>, port = 0): Promise<NameServer> {
-  const socket = createSocket('udp4');
+export async function nameServer(
+  t: Pick<ExecutionContext, 'teardown'>,
+  port = 0,
+  host = '127.0.0.1',
+): Promise<NameServer> {
+  const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
   t.teardown(() => socket.close());
   socket.on('message', (query, from) => {
     if (server.dead) return;
@@ -65,10 +71,10 @@ export async function nameServer(t: Pick<ExecutionContext, 'teardown'>, port = 0
     );
     socket.send(Buffer.concat([header, query.subarray(12, end), ...answers]), from.port, from.address);
   });
-  socket.bind(port, '127.0.0.1');
+  socket.bind(port, host);
   await once(socket, 'listening');
   const server: NameServer = {
-    address: `127.0.0.1:${socket.address().port}`,
+    address: formatAddress(host, socket.address().port),
     a: new Map(),
     aaaa: new Map(),
     srv: new Map(),
