@@ -5,6 +5,7 @@
  *     PORT=8080 node cache-server.js          start it several times, with different ports
  *     curl -X PUT -d hello localhost:8080/greeting
  *     curl localhost:8081/greeting
+ *     curl localhost:8081/can-stop            ask this before you stop a server
  *
  * On one machine it needs no settings. On several machines, set VOTERS, DIRECTORY, SEEDS or DNS, LISTEN, ADVERTISE and
  * NACT_GROUPS_KEY_FILE in the environment.
@@ -16,14 +17,17 @@
  * and recovers by itself. A server that the others refuse for good ends with status 1, so that a supervisor restarts it.
  */
 import { createServer, type IncomingMessage } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, isIPv6 } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { start } from 'nact';
 import { explain, groups, leaveDomain, multicast, read, readiness, spawnReplicated, status, tcp } from 'nact-groups';
 import type { GroupStatus } from 'nact-groups';
 
 const { DOMAIN = 'cache', NAME, PORT = '8080', VOTERS, DIRECTORY, MINIMUM_NODES = '1' } = process.env;
-const { SEEDS, DNS, LISTEN = '0.0.0.0:7000', ADVERTISE } = process.env;
+const { SEEDS, DNS, ADVERTISE } = process.env;
+// listen in the family of the advertised address: a machine with only IPv4 may be unable to listen on [::]
+const isOnIPv6 = ADVERTISE !== undefined && (isIPv6(ADVERTISE) || ADVERTISE.startsWith('['));
+const { LISTEN = isOnIPv6 ? '[::]:7000' : '0.0.0.0:7000' } = process.env;
 
 const isLocal = SEEDS === undefined && DNS === undefined;
 const system = start(
@@ -81,6 +85,10 @@ async function answer(request: IncomingMessage): Promise<Answer> {
   const { method, url = '/' } = request;
   const key = url.slice(1);
   if (key === 'healthz') return [readiness(system).isReady ? 200 : 503, `${standing}\n`];
+  if (key === 'can-stop') {
+    const { canStop, stopReasons } = readiness(system);
+    return canStop ? [200, 'yes\n'] : [503, `${stopReasons.join('; ')}\n`];
+  }
   // a write would wait too, and take effect after the client has given up
   if (standing === 'joining' || standing === 'transferring') return [503, `${standing}\n`];
   if (method === 'PUT') return write(key, await buffer(request));
