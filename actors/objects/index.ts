@@ -7,7 +7,7 @@ export { watch, watchEntry } from '../sharding/index.js';
 export { callAs } from './model/call-as.js';
 export { collection } from './model/collection.js';
 export type * from './model/collection-types.js';
-export { defineObject } from './model/definition.js';
+export { defineObject } from './model/define-object.js';
 export { CallFailed } from './model/errors.js';
 export type { Listener, Listening } from './model/event-types.js';
 export { exists } from './model/exists.js';

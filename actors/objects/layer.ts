@@ -123,7 +123,8 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     this.receiptBudget = new ReceiptBudget(this, registry.layers);
     this.notices = new Notices(type);
     this.pauses = checkpointPausesOf(env.system);
-    type.onFailedUpgrade = (key, why) => this.notices.warnOfObject('upgrade', key, why);
+    type.onUnreadable = (key, why) => this.notices.warnOfObject('upgrade', key, why);
+    type.onLacking = (why) => this.notices.warn('new field', why);
     this.report = new TransactionReport(type, this.notices, (place) => this.clientAt(place));
     this.monitor = new Monitor(env.codec, this.#clients, this);
   }

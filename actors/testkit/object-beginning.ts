@@ -19,20 +19,23 @@ export function beginningOf(type: ObjectType, key: string, options: TestObjectOp
   const { stored, initialRows } = options;
   if (stored === undefined) {
     const rows = writesOf(type, key, code, initialRows);
-    if ('initialState' in options) return { stored: type.stored(code, options.initialState), rows };
-    return { stored: rows.length > 0 ? type.stored(code, code.state({ key })) : undefined, rows };
+    if ('initialState' in options)
+      return { stored: type.stored(code, type.states.admit(code, key, options.initialState)), rows };
+    return { stored: rows.length > 0 ? type.states.first(code, key) : undefined, rows };
   }
   if ('initialState' in options || initialRows)
     throw new InvalidOption('stored has the state and the rows: leave out initialState and initialRows');
   checkOptions('stored', stored, ['version', 'state', 'rows']);
   checkCount('the version in stored', stored.version, 0);
-  const writer = { ...code, version: stored.version };
+  // other code has written these, so no schema applies
+  const names = Object.keys(code.collections ?? {});
+  const writer = { ...code, version: stored.version, collections: Object.fromEntries(names.map((name) => [name, {}])) };
   return { stored: type.stored(writer, stored.state), rows: writesOf(type, key, writer, stored.rows) };
 }
 
 function writesOf(type: ObjectType, key: string, writer: Code, collections = {}): Write[][] {
   return Object.entries<Iterable<readonly unknown[]> | undefined>(collections).map(([name, rows = []]) => {
     const codec = new RowCodec(type, key, name, writer);
-    return Array.from(rows, ([each, value]) => [codec.storedKey(each), codec.storedValue(value)] as const);
+    return Array.from(rows, ([each, value]) => codec.writeOf(each, value));
   });
 }

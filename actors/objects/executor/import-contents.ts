@@ -2,11 +2,12 @@
 import { InvalidOption } from '../../api/index.js';
 import { checkName } from '../../common/checks.js';
 import type { ImportPart, Versioned } from '../../common/object-records.js';
-import { pack, type Packed, sizeOf } from '../../common/packing.js';
+import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { withDefaults } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';
 import { pausedAt, pausedSendAt } from '../replica/paused-letters.js';
 import { type Effect, weightOf, type Write } from '../replica/records/shard.js';
-import { RowCodec } from '../replica/rows/row-codec.js';
+import { definitionOf, RowCodec } from '../replica/rows/row-codec.js';
 
 /** A part in the version of some code. */
 export interface Contents {
@@ -49,8 +50,20 @@ function withVersion(type: ObjectType, { version: own = 0 }: Code, given: Versio
   throw new InvalidOption(`it has no "version": add "version":${own} if it has the present shape of '${type.name}'`);
 }
 
+/** A value of the present version is new here. So it may have no field that its schema does not know. */
+function isPresent({ env }: ObjectType, { version = 0 }: Code, data: Packed): boolean {
+  return (unpack(env.codec, data) as [number])[0] === version;
+}
+
+function valueIn({ env }: ObjectType, { defaults }: Pick<Code, 'defaults'>, data: Packed): unknown {
+  return withDefaults(env.codec, (unpack(env.codec, data) as [number, unknown])[1], defaults);
+}
+
 function stateOf(type: ObjectType, code: Code, key: string, given: Versioned): Packed {
-  const state = type.stateIn(withVersion(type, code, given), key, code);
+  const versioned = withVersion(type, code, given);
+  const state = isPresent(type, code, versioned)
+    ? type.states.admit(code, key, valueIn(type, code, versioned))
+    : type.stateIn(versioned, key, code);
   const data = type.stored(code, state);
   type.checkSize(key, 'the state', sizeOf(data), type.limits.stateBytesMax, 'raise stateBytesMax');
   type.indexFunctions.get(code.version ?? 0)?.check(key, state, data);
@@ -60,8 +73,9 @@ function stateOf(type: ObjectType, code: Code, key: string, given: Versioned): P
 function writesOf(type: ObjectType, code: Code, { key, rows }: ImportPart): Write[] {
   return rows.map(([collection, rowKey, given]) => {
     const codec = new RowCodec(type, key, collection, code);
-    const stored = codec.storedKey(rowKey);
-    const [, value] = codec.rowIn([stored, withVersion(type, code, given)]);
-    return [stored, codec.storedValue(value)];
+    const versioned = withVersion(type, code, given);
+    if (isPresent(type, code, versioned))
+      return codec.writeOf(rowKey, valueIn(type, definitionOf(type, collection, code), versioned));
+    return codec.writeOf(...codec.rowIn([codec.storedKey(rowKey), versioned]));
   });
 }

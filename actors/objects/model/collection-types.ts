@@ -1,4 +1,5 @@
 /** Collections as their users see them. */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
 
 /**
  * The key of a row. Numbers come before dates, strings and arrays. Strings have the order of `<`, and arrays that of their items.
@@ -82,6 +83,8 @@ type SomeOf<Value> = { readonly [Name in keyof Value]?: Partial<Value[Name]> };
  * ```
  */
 export interface CollectionDefinition<Key = unknown, Value = unknown> {
+  /** Checks each row that is stored, and fills the defaults of new fields. It must be synchronous. */
+  readonly schema?: StandardSchemaV1<unknown, Value> | undefined;
   /** Returns the present shape for a row that an earlier `version` of the object has written. Default: the row as it is. */
   upgrade?(this: void, value: never, from: { readonly key: Key; readonly version: number }): Value;
   /** Constants for the fields that a stored row lacks: `{ likes: 0 }`. */

@@ -2,6 +2,7 @@
 import { checkFunction, checkOptions, invalid } from '../../common/checks.js';
 import type { CollectionDefinition, RowKey } from './collection-types.js';
 import { checkDefaults } from './defaults.js';
+import { checkSchema } from './schema.js';
 
 /**
  * Declares ordered rows that each object of a type has beside its state. A commit ships only those that have changed.
@@ -16,9 +17,10 @@ import { checkDefaults } from './defaults.js';
  * ```
  */
 export function collection<Key extends RowKey = RowKey, Value = unknown>(
-  options: Pick<CollectionDefinition<Key, Value>, 'upgrade' | 'defaults'> = {},
+  options: Pick<CollectionDefinition<Key, Value>, 'schema' | 'upgrade' | 'defaults'> = {},
 ): CollectionDefinition<Key, Value> {
-  checkOptions('collection', options, ['upgrade', 'defaults']);
+  checkOptions('collection', options, ['schema', 'upgrade', 'defaults']);
+  checkSchema(options.schema);
   checkDefaults(options.defaults);
   if (options.upgrade !== undefined) checkFunction('upgrade', options.upgrade);
   return options;

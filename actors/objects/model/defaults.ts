@@ -2,12 +2,9 @@
 import type { Codec } from '../../api/index.js';
 import { invalid } from '../../common/checks.js';
 import { pack, unpack } from '../../common/packing.js';
-
-/** Also for an object of another realm, as under Jest. */
-function isPlain(value: unknown): value is Record<string, unknown> {
-  if (typeof value !== 'object' || value === null) return false;
-  return Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
-}
+import type { Code } from './code.js';
+import { isPlain } from './fields.js';
+import { defaultsOfFields } from './schema-text.js';
 
 /** Throws `InvalidOption`. */
 export function checkDefaults(defaults: unknown): void {
@@ -28,17 +25,17 @@ export function withDefaults(codec: Codec, value: unknown, defaults: unknown): u
 }
 
 /**
- * Tells of each assignment to a field that `withDefaults` has added to `bare`, or to an object around such a field. No
- * comparison would show one that repeats the default. False if there is no such field.
+ * Tells of each assignment to a field that `filled` has from a default and `bare` lacks, or to an object around such a
+ * field. No comparison would show one that repeats the default. False if there is no such field.
  */
-export function watchDefaults(filled: unknown, bare: unknown, defaults: unknown, onAssign: () => void): boolean {
-  if (!isPlain(filled) || !isPlain(defaults)) return false;
+export function watchDefaults(filled: unknown, bare: unknown, onAssign: () => void): boolean {
+  if (!isPlain(filled)) return false;
   let isWatched = false;
-  for (const [name, given] of Object.entries(defaults)) {
-    if (given === undefined) continue;
-    const own = isPlain(bare) && Object.hasOwn(bare, name) ? bare[name] : undefined;
+  for (const name of Object.keys(filled)) {
     let value = filled[name];
-    if (!watchDefaults(value, own, given, onAssign) && own !== undefined) continue;
+    if (value === undefined) continue;
+    const own = isPlain(bare) && Object.hasOwn(bare, name) ? bare[name] : undefined;
+    if (!watchDefaults(value, own, onAssign) && own !== undefined) continue;
     const set = function (this: object, next: unknown): void {
       // `this` may also be a copy that has this accessor, or a proxy
       if (this === filled) value = next;
@@ -53,24 +50,14 @@ export function watchDefaults(filled: unknown, bare: unknown, defaults: unknown,
 }
 
 /** The defaults whose names a function's text has, as a text. Others need not cause a new build of its index. */
-export function defaultsNamedIn(text: string, defaults: unknown): string {
-  if (!isPlain(defaults)) return '';
+export function defaultsNamedIn(text: string, { defaults, schema }: Pick<Code, 'defaults' | 'schema'>): string {
   const words = text.split(/[^\p{L}\p{N}_$]+/u);
   const spell = ([name, value]: [string, unknown]): string =>
-    isPlain(value) ? defaultsNamedIn(text, value) : ` ${name}=${String(value instanceof Date ? +value : value)}`;
-  return Object.entries(defaults)
-    .filter(([name]) => words.includes(name))
-    .map(spell)
-    .join('');
-}
-
-/** The fields that a new state has, and this one lacks. Never throws. */
-export function lackingIn(state: unknown, makeNew: () => unknown): string[] {
-  try {
-    if (!isPlain(state)) return [];
-    const made = makeNew();
-    return isPlain(made) ? Object.keys(made).filter((name) => !Object.hasOwn(state, name)) : [];
-  } catch {
-    return [];
-  }
+    isPlain(value) ? spellAll(value) : ` ${name}=${String(value instanceof Date ? +value : value)}`;
+  const spellAll = (some: object = {}): string =>
+    Object.entries(some)
+      .filter(([name]) => words.includes(name))
+      .map(spell)
+      .join('');
+  return spellAll(defaults) + defaultsOfFields(schema, words);
 }

@@ -1,86 +1,28 @@
 /** Checks the code and the limits of a type of objects, and converts their states to bytes and back. */
 import { type Environment, InvalidOption, NotEncodable } from '../../api/index.js';
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../../common/checks.js';
-import type { Inferred } from '../../common/inferring.js';
 import { checkFormerly, MethodNames } from '../../common/method-names.js';
-import { pack, type Packed, unpack } from '../../common/packing.js';
-import { framesOf, thrownOf } from '../../common/thrown.js';
+import { pack, type Packed } from '../../common/packing.js';
+import type { Code } from './code.js';
 import { checkCollections } from './collection.js';
-import { checkDefaults, withDefaults } from './defaults.js';
+import { checkDefaults } from './defaults.js';
 import { checkErrors, ErrorCodec } from './error-codec.js';
 import { CallFailed } from './errors.js';
 import { checkIndexes, IndexFunctions, offerOf } from './index-functions.js';
-import type { IndexDefinition } from './index-types.js';
-import type { EarlyThis, Fitting, LateThis, Method } from './inference.js';
-import type { ObjectContext, ObjectDefinition, ObjectProps, WithDefaults } from './types.js';
-import { isFailedUpgrade, tryUpgrade, type Upgrade } from './upgrading.js';
+import { checkSchema } from './schema.js';
+import { States } from './states.js';
+import type { ObjectProps } from './types.js';
 
-/** A definition without its user's types. */
-export type Code = ObjectDefinition<unknown, object, unknown>;
-
-/**
- * Admits a copy of a definition whose type does not tell its indexes. Unlike `unknown`, it leaves functions their context.
- *
- * @inline
- */
-type Unknown<Indexes> = unknown extends Indexes ? NonNullable<unknown> | null | undefined : never;
+export type { Code };
 
 /** What a ref has, and what nact, promises and JSON look for in it. */
 const reserved = 'name path key type system group codec timeout parent dispatch then toJSON watch'.split(' ');
 
-/** The methods of all definitions in this process, spawned or not. */
-const methodNames = new Set<string>();
-
-/** True if `defineObject` has seen a method with this name. */
-export function isMethodName(name: string): boolean {
-  return methodNames.has(name);
-}
-
-/**
- * Defines a type of objects. Their methods run in one process, so they may await anything and read any clock. Throws
- * `InvalidOption`.
- *
- * @example
- * ```ts
- * const counter = defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } });
- * ```
- */
-export function defineObject<
-  State,
-  Methods extends object,
-  Event = never,
-  Collections = unknown,
-  Indexes = unknown,
-  Unique = unknown,
-  Names extends PropertyKey = never,
-  const Atomic extends string = string,
-  Defaults = unknown,
->(
-  definition: ObjectDefinition<
-    State,
-    Methods &
-      LateThis<Methods> &
-      Inferred<Record<Names, unknown>> &
-      Record<string, Method<ObjectContext<WithDefaults<State, NoInfer<Defaults>>, Event, NoInfer<Collections>>>>,
-    Event,
-    Collections,
-    (Indexes & Record<string, IndexDefinition<NoInfer<WithDefaults<State, Defaults>>>>) | Unknown<Indexes>,
-    (Unique & Record<string, IndexDefinition<NoInfer<WithDefaults<State, Defaults>>>>) | Unknown<Unique>
-  > &
-    EarlyThis<Names> & {
-      // a copy of a definition has lost its names
-      readonly atomic?: readonly (string extends Atomic ? Atomic : NoInfer<Names>)[] | undefined;
-      readonly defaults?: Defaults & NoInfer<Fitting<Defaults, State>>;
-    },
-): ObjectDefinition<WithDefaults<State, Defaults>, Methods, Event, Collections, Indexes, Unique, Defaults & object> {
-  checkCode(definition);
-  for (const name of Object.keys(definition.methods)) methodNames.add(name);
-  return definition as never;
-}
-
-function checkCode(code: Code): void {
+/** Throws `InvalidOption`. */
+export function checkCode(code: Code): void {
   checkOptions('defineObject', code, [
     'state',
+    'schema',
     'methods',
     'emits',
     'errors',
@@ -104,6 +46,7 @@ function checkCode(code: Code): void {
       throw new InvalidOption(`an object's ref needs the name '${name}' itself: give the method another`);
   }
   checkAtomic(code);
+  checkSchema(code.schema);
   checkDefaults(code.defaults);
   checkFormerly(code);
   checkCollections(code.collections);
@@ -164,8 +107,11 @@ export class ObjectType {
   /** What the other holders learn of those. */
   offer = offerOf(this.indexFunctions);
   names = new MethodNames();
-  /** Is told of each state or row that this process fails to upgrade. `why` ends with the stack of `upgrade`. */
-  onFailedUpgrade: ((key: string, why: string) => void) | undefined;
+  readonly states: States = new States(this);
+  /** Is told of each state or row that this process cannot read. `why` ends with the stack of `upgrade`. */
+  onUnreadable: ((key: string, why: string) => void) | undefined;
+  /** Is told once of a stored state that lacks a field of a new one. */
+  onLacking: ((why: string) => void) | undefined;
   limits = limitsIn({});
   shards = 1;
   isDurable = false;
@@ -229,7 +175,7 @@ export class ObjectType {
   }
 
   /** A state or a row's value as the replicas keep it. Throws `NotEncodable`. */
-  stored({ version = 0 }: Code, state: unknown, what = 'state'): Packed {
+  stored({ version = 0 }: Pick<Code, 'version'>, state: unknown, what = 'state'): Packed {
     try {
       return pack(this.env.codec, [version, state]);
     } catch (error) {
@@ -238,26 +184,10 @@ export class ObjectType {
     }
   }
 
-  /** A new copy of a state, in the shape that this code knows. */
+  /** A new copy of a state, in the shape that this code knows. Throws `CallFailed`, and what `state()` throws. */
   stateIn(stored: Packed | undefined, key: string, code = this.versions[0] as Code): unknown {
-    // the results of the user's functions may share parts with a module's values
-    stored ??= this.stored(code, code.state({ key }));
-    const [version, state] = unpack(this.env.codec, stored) as [number, unknown];
-    const own = code.version ?? 0;
-    if (version === own) return withDefaults(this.env.codec, state, code.defaults);
-    const run = (): unknown => code.upgrade?.(state as never, { key, version });
-    return this.stateIn(
-      this.upgraded(key, code, { title: this.title(key), what: 'state', from: version, run }),
-      key,
-      code,
-    );
-  }
-
-  /** A state or a row of an object, as this code would store it. Throws `CallFailed`. */
-  upgraded(key: string, code: Code, upgrade: Omit<Upgrade, 'to'>): Packed {
-    const result = tryUpgrade({ ...upgrade, to: code.version ?? 0 }, (value) => this.stored(code, value, upgrade.what));
-    if (!isFailedUpgrade(result)) return result;
-    this.onFailedUpgrade?.(key, result.message + ('cause' in result ? framesOf(thrownOf(result.cause)) : ''));
-    throw result;
+    const { states } = this;
+    return (stored === undefined ? states.readNew(code, states.first(code, key)) : states.read(code, key, stored))
+      .value;
   }
 }

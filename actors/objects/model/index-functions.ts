@@ -4,19 +4,17 @@ import { type Environment, InvalidOption } from '../../api/index.js';
 import { checkCount, checkOptions, invalid } from '../../common/checks.js';
 import type { Packed } from '../../common/packing.js';
 import { framesOf, summaryOf, thrownOf } from '../../common/thrown.js';
+import type { Code } from './code.js';
 import { defaultsNamedIn } from './defaults.js';
 import type { IndexDefinition, IndexFunction } from './index-types.js';
 import { failedTag, positionsIn, separator } from './listing.js';
 import { digestOf } from './origin.js';
 import { encodeKey } from './row-keys.js';
-import type { ObjectDefinition } from './types.js';
-import { isFailedUpgrade } from './upgrading.js';
+import { isUnreadable } from './upgrading.js';
 
 const indexesMax = 32;
 /** Ends the stamp of a unique index. */
 export const uniqueTag = ' unique';
-
-type Code = ObjectDefinition<unknown, object, unknown>;
 
 /** What the functions need of their `ObjectType`. */
 interface StateReader {
@@ -69,15 +67,12 @@ function checkFunctions(option: string, indexes: unknown): asserts indexes is ob
   }
 }
 
-function indexCodeOf(
-  name: string,
-  definition: IndexDefinition<unknown>,
-  { version = 0, upgrade, defaults }: Code,
-): IndexCode {
+function indexCodeOf(name: string, definition: IndexDefinition<unknown>, code: Code): IndexCode {
+  const { version = 0, upgrade } = code;
   const isPlain = typeof definition === 'function';
   const digest = digestOf(`${name} ${String(isPlain ? definition : definition.revision)}`, 12);
   const by = isPlain ? definition : definition.by;
-  const stamp = `${digest} ${digestOf([by, version, upgrade].join() + defaultsNamedIn(String(by), defaults), 12)}`;
+  const stamp = `${digest} ${digestOf([by, version, upgrade].join() + defaultsNamedIn(String(by), code), 12)}`;
   return { name, start: encodeKey(name), by, digest, stamp };
 }
 
@@ -130,8 +125,8 @@ export class IndexFunctions {
         return this.positionOf(index, key, state);
       } catch (error) {
         // a failed upgrade has a warning of its own
-        if (!isFailedUpgrade(error)) this.#warn(error);
-        if (present === undefined || !isFailedUpgrade(error)) return failedTag + index.start;
+        if (!isUnreadable(error)) this.#warn(error);
+        if (present === undefined || !isUnreadable(error)) return failedTag + index.start;
         return positionsIn(present).find((each) => this.unique.includes(index) && each.startsWith(index.start));
       }
     });

@@ -1,4 +1,4 @@
-/** Runs the `upgrade` of a state or a row. */
+/** Runs the `upgrade` of a state or a row, and tells the errors of stored values that this code cannot read. */
 import { types } from 'node:util';
 import type { Packed } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
@@ -9,13 +9,21 @@ const failures = new WeakSet<CallFailed>();
 const failuresByCause = new WeakMap<Error, CallFailed>();
 
 /** True if this code cannot read a stored value. That stays as it is, so other code may. */
-export function isFailedUpgrade(error: unknown): error is CallFailed {
+export function isUnreadable(error: unknown): error is CallFailed {
   return failures.has(error as CallFailed);
+}
+
+/** The error for such a value. Sends and timers that meet it wait for a mend. */
+export function unreadable(why: string, options?: ErrorOptions): CallFailed {
+  const error = new CallFailed('unknown', why, false, options);
+  failures.add(error);
+  upgradeErrors.set(error, true);
+  return error;
 }
 
 /** What a call or a read of a state fails with: the error of an `upgrade` that has thrown, and otherwise this one. */
 export function asThrown(error: unknown): unknown {
-  if (!isFailedUpgrade(error) || !('cause' in error)) return error;
+  if (!isUnreadable(error) || !('cause' in error)) return error;
   const { cause } = error;
   const thrown = cause instanceof Error || types.isNativeError(cause) ? cause : new Error(summaryOf(cause));
   failuresByCause.set(thrown, error);
@@ -29,7 +37,7 @@ export function asLogged(error: unknown): unknown {
 }
 
 /** One value whose version is not that of the code. */
-export interface Upgrade {
+interface Upgrade {
   /** The value as errors show it. */
   readonly title: string;
   readonly what: 'state' | 'value';
@@ -39,34 +47,37 @@ export interface Upgrade {
   readonly run: () => unknown;
 }
 
+/** Why the result of an `upgrade` cannot be stored. */
+export interface Refused {
+  readonly why: string;
+}
+
 /** The upgraded value as `store` packs it, or why there is none. */
-export function tryUpgrade(upgrade: Upgrade, store: (value: unknown) => Packed): Packed | CallFailed {
+export function tryUpgrade(upgrade: Upgrade, store: (value: unknown) => Packed | Refused): Packed | CallFailed {
   const { title, what, from, to, run } = upgrade;
-  const failed = (why: string, options?: ErrorOptions): CallFailed => {
-    const text = `${title} has version ${from}, and this code has ${to}: ${why}`;
-    const error = new CallFailed('unknown', text, false, options);
-    failures.add(error);
-    upgradeErrors.set(error, true);
-    return error;
-  };
+  const failed = (why: string, options?: ErrorOptions): CallFailed =>
+    unreadable(`${title} has version ${from}, and this code has ${to}: ${why}`, options);
+  const remedy = 'deploy a mended upgrade, or remove the object by removeObject or nact-groups actor remove';
   if (from > to) return failed('start the newer program');
   try {
     const value = run();
-    if (value !== undefined && !(value instanceof Promise)) return store(value);
-    value?.catch(() => undefined);
-    return failed(`upgrade must return a ${what} for it, and no promise`);
+    if (value === undefined || value instanceof Promise) {
+      value?.catch(() => undefined);
+      return failed(`upgrade must return a ${what} for it, and no promise`);
+    }
+    const stored = store(value);
+    return typeof stored === 'object' && 'why' in stored ? failed(`${stored.why}; ${remedy}`) : stored;
   } catch (cause) {
-    const remedy = 'deploy a mended upgrade, or remove the object by removeObject or nact-groups actor remove';
     return failed(`upgrade has thrown (${summaryOf(cause)}); ${remedy}`, { cause });
   }
 }
 
-/** Undefined if `read` meets a value that this code cannot upgrade. */
+/** Undefined if `read` meets a value that this code cannot read. */
 export function ifReadable<Result>(read: () => Result): Result | undefined {
   try {
     return read();
   } catch (error) {
-    if (isFailedUpgrade(error)) return undefined;
+    if (isUnreadable(error)) return undefined;
     throw error;
   }
 }

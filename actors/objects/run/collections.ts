@@ -42,7 +42,7 @@ export class RunCollections {
       get: (key) => this.promised(this.#get(codec, key).catch(rethrow)),
       list: (range) => this.promised(this.#list(codec, name, range).catch(rethrow)),
       set: (key, value) => {
-        if (this.mayChange()) this.#write([codec.storedKey(key), codec.storedValue(value)]);
+        if (this.mayChange()) this.#write(codec.writeOf(key, value));
       },
       delete: (key) => {
         if (this.mayChange()) this.#write([codec.storedKey(key), null]);

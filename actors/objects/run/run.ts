@@ -15,7 +15,6 @@ import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import type { Term } from '../../sharding/index.js';
 import { resultAnswer } from '../model/answer.js';
 import { assert, must } from '../model/assert.js';
-import { lackingIn } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';
 import { cut, forUser } from '../model/describing.js';
 import type { Directory } from '../model/directory.js';
@@ -557,7 +556,6 @@ export class Run {
     if (this.hasFailed) return;
     this.#phase = phase;
     this.#error = error;
-    if (phase === 'thrown' && types.isNativeError(error) && error instanceof TypeError) this.#suspectNewFields();
     this.rejections.noteFailure();
     // the listeners of the signal belong to this run, whoever ends it
     scopes.run({ run: this }, () => this.#aborting?.abort(phase === 'thrown' ? error : this.guard(error)));
@@ -570,12 +568,5 @@ export class Run {
     this.timeLimit.cancelAlarm();
     this.runner.noteRun?.(this, true);
     this.#resolve();
-  }
-
-  #suspectNewFields(): void {
-    const lacking = lackingIn(this.copy.state, () => this.code.state({ key: this.key })).join(', ');
-    const remedy = 'state() makes only new objects, so move a new field to defaults';
-    if (lacking)
-      this.runner.warn('new field', `${this.titleWithUser} has thrown, and its state lacks ${lacking}: ${remedy}`);
   }
 }

@@ -3,6 +3,8 @@ import { isSame, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { assert, must } from '../model/assert.js';
 import { watchDefaults, withDefaults } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';
+import type { Conforming } from '../model/schema.js';
+import { replacing } from '../model/shapes.js';
 import { asThrown } from '../model/upgrading.js';
 import type { Effect, Write } from '../replica/records/shard.js';
 import type { ObjectItems } from '../replica/rows/object-items.js';
@@ -27,6 +29,8 @@ export class WorkingCopy {
   #state: unknown;
   /** The state and its first bytes, if defaults have filled it, and until the method assigns one of their fields. */
   #filled: { readonly state: unknown; readonly data: Packed } | undefined;
+  /** The stored fields that the schema does not know. */
+  #unknown: Conforming['unknown'] | undefined;
   #writes: OrderedTable<Write> | undefined;
   #isRemoved = false;
   #targets: Target[] | undefined;
@@ -92,14 +96,19 @@ export class WorkingCopy {
   /** Decodes the state. Throws what `state()` or `upgrade` throws. */
   load(stored: Packed | undefined): void {
     const { type, code, key } = this;
-    const before = stored ?? type.stored(code, code.state({ key }));
+    const before = stored ?? type.states.first(code, key);
     this.loadUndecoded(before);
     try {
-      this.#state = type.stateIn(before, key, code);
+      // the journal of a new object keeps the state with which it began
+      const isNew =
+        stored === undefined || (code.schema !== undefined && !this.wasStored && isOfVersion(type, code, before));
+      const read = isNew ? type.states.readNew(code, before) : type.states.read(code, key, before);
+      this.#state = read.value;
+      this.#unknown = read.unknown;
+      if (code.defaults || read.isFilled) this.#watchDefaults(before);
     } catch (error) {
       throw asThrown(error);
     }
-    if (code.defaults) this.#watchDefaults(before, code.defaults);
   }
 
   /** For a run without a method, which must also work where `upgrade` throws. */
@@ -141,9 +150,10 @@ export class WorkingCopy {
     const { type, code, key } = this;
     const unchanged = this.#unchanged;
     this.#state = withDefaults(type.env.codec, this.#state, code.defaults);
-    const data = this.encode();
+    let data = this.encode();
     const isCreated = this.#writes !== undefined && this.#addWrites(revision);
     if (isSame(data, unchanged) && !isCreated) return;
+    if (code.schema) data = this.#admit(data);
     const remedy = 'spread it over more keys, or raise stateBytesMax';
     type.checkSize(key, 'the state', sizeOf(data), type.limits.stateBytesMax, remedy);
     if (code.indexes || code.unique) type.indexFunctions.get(code.version ?? 0)?.check(key, this.#state, data);
@@ -156,13 +166,23 @@ export class WorkingCopy {
     return filled && filled.state === this.#state ? filled.data : must(this.#before, 'a run that returns has begun');
   }
 
-  #watchDefaults(before: Packed, defaults: object): void {
+  /** Gives the bytes of the state as its schema takes it. */
+  #admit(data: Packed): Packed {
+    const { type, code, key, storedBefore } = this;
+    const replaced = storedBefore === undefined ? undefined : replacing(type.env.codec, [storedBefore], this.#unknown);
+    const state = type.states.admit(code, key, this.#state, replaced, replaced ? undefined : this.#before);
+    if (state === this.#state) return data;
+    this.#state = state;
+    return this.encode();
+  }
+
+  #watchDefaults(before: Packed): void {
     const [version, bare] = unpack(this.type.env.codec, before) as [number, unknown];
     if (version !== (this.code.version ?? 0)) return;
     const onAssign = (): void => {
       this.#filled = undefined;
     };
-    if (watchDefaults(this.#state, bare, defaults, onAssign))
+    if (watchDefaults(this.#state, bare, onAssign) || this.code.schema)
       this.#filled = { state: this.#state, data: this.encode() };
   }
 
@@ -178,4 +198,8 @@ export class WorkingCopy {
   #allWrites(): Write[] {
     return Array.from(this.#writes?.range({ from: '', to: '\uffff' }) ?? [], ([, write]) => write);
   }
+}
+
+function isOfVersion({ env }: ObjectType, { version = 0 }: Code, data: Packed): boolean {
+  return (unpack(env.codec, data) as [number])[0] === version;
 }

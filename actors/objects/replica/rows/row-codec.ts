@@ -1,12 +1,15 @@
 /** Converts the rows of one collection to what the replicas keep, and back. A value is stored with its writer's version. */
+import { inspect } from 'node:util';
 import { InvalidOption } from '../../../api/index.js';
 import { invalid } from '../../../common/checks.js';
-import { type Packed, sizeOf, unpack } from '../../../common/packing.js';
+import { type Packed, sizeOf } from '../../../common/packing.js';
 import type { CollectionDefinition, RowKey } from '../../model/collection-types.js';
 import { withDefaults } from '../../model/defaults.js';
 import type { Code, ObjectType } from '../../model/definition.js';
 import { CallFailed } from '../../model/errors.js';
 import { decodeKeys, encodeKey } from '../../model/row-keys.js';
+import type { Conforming } from '../../model/schema.js';
+import { admitValue, readValue, replacing, type Shape } from '../../model/shapes.js';
 import type { Item, Page } from './queries.js';
 
 /** Throws `InvalidOption` if the code has no such collection. */
@@ -21,6 +24,8 @@ export function definitionOf(type: ObjectType, name: string, code = type.version
 export class RowCodec {
   readonly #definition: CollectionDefinition;
   readonly #start: string;
+  /** By their stored keys: the rows that it has read, and that have fields which the schema does not know. */
+  #withUnknown: Map<string, { readonly data: Packed; readonly unknown: Conforming['unknown'] }> | undefined;
 
   constructor(
     private readonly type: ObjectType,
@@ -41,12 +46,19 @@ export class RowCodec {
     return this.#start + encodeKey(key, `a key of '${this.name}'`);
   }
 
-  /** Throws `InvalidOption`, `NotEncodable` and `CallFailed`. */
-  storedValue(value: unknown): Packed {
+  /** A row as it is stored. Throws `InvalidOption`, `NotEncodable` and `CallFailed`. */
+  writeOf(key: unknown, value: unknown): Item {
+    const stored = this.storedKey(key);
+    return [stored, this.#storedValue(stored, value)];
+  }
+
+  #storedValue(stored: string, value: unknown): Packed {
     const { type } = this;
     if (value === undefined)
       throw new InvalidOption(`no row in ${this.#title} can be undefined: use null, or delete it`);
-    const data = type.stored(this.code, value, 'value');
+    let data = type.stored(this.code, value, 'value');
+    const admitted = this.#definition.schema ? this.#admit(stored, value) : value;
+    if (admitted !== value) data = type.stored(this.code, admitted, 'value');
     const remedy = 'spread it over more rows, or raise stateBytesMax';
     type.checkSize(this.key, `a row in '${this.name}'`, sizeOf(data), type.limits.stateBytesMax, remedy);
     return data;
@@ -54,15 +66,10 @@ export class RowCodec {
 
   /** A new copy of a row, in the shape that this code knows. */
   rowIn([stored, data]: Item): [RowKey, unknown] {
-    const key = decodeKeys(stored.slice(this.#start.length))[0] as RowKey;
-    const [version, value] = unpack(this.type.env.codec, data) as [number, unknown];
-    const { upgrade, defaults } = this.#definition;
-    const own = this.code.version ?? 0;
-    if (version === own || (version < own && !upgrade))
-      return [key, withDefaults(this.type.env.codec, value, defaults)];
-    const run = (): unknown => upgrade?.(value as never, { key, version });
-    const title = `a row in ${this.#title}`;
-    return this.rowIn([stored, this.type.upgraded(this.key, this.code, { title, what: 'value', from: version, run })]);
+    const key = this.#keyIn(stored);
+    const { value, unknown } = readValue(this.type, this.#shapeOf(key), data);
+    if (unknown.length > 0) (this.#withUnknown ??= new Map()).set(stored, { data, unknown });
+    return [key, value];
   }
 
   /** Throws for a page that is cut. */
@@ -73,5 +80,31 @@ export class RowCodec {
       'too-large',
       `only ${items.length} rows of this range in ${this.#title} fit at a time: ${remedy}`,
     );
+  }
+
+  #keyIn(stored: string): RowKey {
+    return decodeKeys(stored.slice(this.#start.length))[0] as RowKey;
+  }
+
+  /** A row that was read may move to another key with its unknown fields. */
+  #admit(stored: string, value: unknown): unknown {
+    const { codec } = this.type.env;
+    const own = this.#withUnknown?.get(stored);
+    const read = own ? [own.data] : Array.from(this.#withUnknown?.values() ?? [], ({ data }) => data);
+    const filled = withDefaults(codec, value, this.#definition.defaults);
+    return admitValue(this.type, this.#shapeOf(this.#keyIn(stored)), filled, replacing(codec, read, own?.unknown));
+  }
+
+  #shapeOf(key: RowKey): Shape {
+    const { upgrade, defaults, schema } = this.#definition;
+    return {
+      key: this.key,
+      what: 'value',
+      version: this.code.version ?? 0,
+      schema,
+      defaults,
+      upgrade: upgrade && ((value, version) => upgrade(value as never, { key, version })),
+      title: () => `the row ${inspect(key, { maxStringLength: 60, breakLength: Infinity })} in ${this.#title}`,
+    };
   }
 }

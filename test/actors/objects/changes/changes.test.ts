@@ -147,7 +147,7 @@ test('defaults leave null alone, and state() fills nothing', (t) => {
   });
 });
 
-test('a method that trips over a field which only state() has is told of defaults', async (t) => {
+test('a stored object that lacks a field of state() gets one warning with the remedy', async (t) => {
   const old = await domainOf(t, { nodes: 1, groups, spawn: program(user) });
   await old.until(old.node('a').actors.of('ann').visit());
   const next = defineObject({
@@ -156,7 +156,8 @@ test('a method that trips over a field which only state() has is told of default
   });
   const domain = await old.deploy(program(next), atOnce);
   await t.throwsAsync(domain.until(domain.node('a').actors.of('ann').tag()), { instanceOf: TypeError });
-  t.regex(domain.log.join(), /of\('ann'\).tag has thrown, and its state lacks tags: .*defaults/);
+  await domain.until(read(domain.node('a').actors.of('ann'), () => undefined));
+  t.is(domain.log.filter((line) => /of\('ann'\) is stored without tags: .*schema.*defaults/.test(line)).length, 1);
 });
 
 test('wrong defaults and former names are refused with the remedy', (t) => {

@@ -1,4 +1,5 @@
 /** A user's files. A line that ends in `// error: PATTERN` must have one such error, and no other line may have any. */
+import { shapes } from './shapes.js';
 
 const prelude = `
 import type { Ref } from 'nact';
@@ -273,6 +274,7 @@ export function programs(kind: 'mts' | 'cts'): [name: string, text: string][] {
     'user.cts': user,
     'others.mts': others,
     'changed.mts': changed,
+    'shapes.mts': shapes,
     'doubles.mts': doubles,
     'released.mts': released + added,
     'schema.mts': mistaken('z.number()', 'z.string()', "'string' is not assignable to type 'number'"),

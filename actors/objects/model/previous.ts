@@ -1,0 +1,59 @@
+/** A `previous` that has only what has changed gets the rest from the present definition. */
+import { checkOptions } from '../../common/checks.js';
+import type { Code } from './code.js';
+import { isPlain } from './fields.js';
+
+/** What `previous` may give one by one. `undefined` there says that the earlier version lacks it. */
+const byName = ['methods', 'collections', 'indexes', 'unique', 'errors', 'formerly'] as const;
+
+/** The results of `defineObject`. */
+export const defined = new WeakSet<object>();
+
+/** The state of a definition whose schema fills all fields. */
+const blank = (): object => ({});
+
+/** The definition with a `state`, and with a whole `previous`. It is the argument itself if that lacks nothing. */
+export function completed(given: Partial<Code>): Code {
+  const code = (given.schema && given.state === undefined ? { ...given, state: blank } : given) as Code;
+  const previous = code.previous as Partial<Code> | undefined;
+  if (!isPlain(previous) || defined.has(previous)) return code;
+  // without a schema, a literal with a state and methods is a whole definition
+  if (!code.schema && previous.state && previous.methods) return code;
+  return { ...code, previous: completed(withRestOf(code, previous)) };
+}
+
+function withRestOf(present: Code, changes: Partial<Code>): Partial<Code> {
+  checkOptions('previous', changes, [
+    ...byName,
+    'state',
+    'schema',
+    'defaults',
+    'atomic',
+    'emits',
+    'version',
+    'upgrade',
+    'previous',
+  ]);
+  const { state, schema, defaults, version = 0 } = present;
+  // these three describe one shape
+  const hasOwnShape = ['state', 'schema', 'defaults'].some((name) => name in changes);
+  const parts = Object.fromEntries(byName.flatMap((name) => mergedEntry(name, present[name], changes[name])));
+  const has = (method: string): boolean => Object.hasOwn(parts.methods ?? {}, method);
+  const formerly = Object.entries(parts.formerly ?? {}).filter(
+    ([name, earlier]) => has(name) && ![earlier].flat().some((each) => has(each as string)),
+  );
+  return {
+    ...(!hasOwnShape && { state, schema, defaults }),
+    version: Math.max(0, version - 1),
+    atomic: present.atomic?.filter(has),
+    ...changes,
+    ...parts,
+    formerly: Object.fromEntries(formerly) as Code['formerly'],
+  };
+}
+
+function mergedEntry(name: string, present: unknown, changes: unknown): [string, Record<string, unknown>][] {
+  if (present === undefined && changes === undefined) return [];
+  const all = Object.entries({ ...(present as object), ...(changes as object) });
+  return [[name, Object.fromEntries(all.filter(([, value]) => value !== undefined))]];
+}

@@ -1,0 +1,193 @@
+/**
+ * The schema of a state or of a collection's rows (rules SC1 to SC3).
+ *
+ * A field that the schema does not know is *unknown*, whether its library strips or rejects such fields. It is never
+ * dropped: a stored one stays as it is, and any other is refused.
+ */
+import { inspect } from 'node:util';
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { Codec } from '../../api/index.js';
+import { invalid } from '../../common/checks.js';
+import { isSame, pack, unpack } from '../../common/packing.js';
+import { summaryOf } from '../../common/thrown.js';
+import { Comparison, type Field, isPlain, partAt, partsLike, type Path, spell, withPart } from './fields.js';
+
+/** Why a schema does not take a value. */
+export class Violation {
+  constructor(
+    readonly path: Path,
+    private readonly value: unknown,
+    private readonly why: string,
+  ) {}
+
+  /** Names the path, from this name on, with its value and the cause. */
+  describe(root: string): string {
+    const shown = inspect(this.value, { depth: 1, maxStringLength: 60, maxArrayLength: 5, breakLength: Infinity });
+    return `${root}${spell(this.path)} is ${shown.slice(0, 200)} (${this.why})`;
+  }
+}
+
+/** A value that its schema takes, with its defaults and its unknown fields. */
+export interface Conforming {
+  readonly value: unknown;
+  readonly unknown: readonly Field[];
+  /** True if the schema has added or changed something. */
+  readonly isFilled?: boolean;
+}
+
+/** What a new value replaces. */
+export interface Replaced {
+  /** Decodes the stored values in which its unknown fields may be. */
+  readonly stored: () => readonly unknown[];
+  /** The unknown fields of the copy that its method has got. */
+  readonly unknown?: readonly Field[] | undefined;
+}
+
+type Issue = StandardSchemaV1.Issue & { readonly keys?: unknown };
+
+/** Throws `InvalidOption`. */
+export function checkSchema(schema: unknown): void {
+  if (schema !== undefined && typeof (schema as StandardSchemaV1 | null)?.['~standard']?.validate !== 'function')
+    throw invalid('schema', 'a Standard Schema, such as z.object({ title: z.string() })', schema);
+}
+
+/** Checks a stored value, and fills its defaults. It does not change the value, and shares no part with the schema. */
+export function conform(codec: Codec, schema: StandardSchemaV1, given: unknown): Conforming | Violation {
+  const first = validate(schema, given);
+  if (first instanceof Violation || first.value === given) return first;
+  const data = pack(codec, first.value);
+  const again = validate(schema, given);
+  if (again instanceof Violation || !isSame(data, pack(codec, again.value))) {
+    const path = again instanceof Violation ? again.path : placeOfChange(first.value, again.value);
+    return new Violation(
+      path,
+      partAt(given, path),
+      'the schema gives it another value each time: use constant defaults',
+    );
+  }
+  const filled = unpack(codec, data);
+  const last = validate(schema, filled);
+  if (!(last instanceof Violation) && last.value === filled) return { ...last, isFilled: true };
+  const path = last instanceof Violation ? last.path : placeOfChange(filled, last.value);
+  return new Violation(
+    path,
+    partAt(given, path),
+    'the schema does not leave its own result as it is: remove its transform',
+  );
+}
+
+/** As {@link conform}, for a value that is to be stored. */
+export function admit(
+  codec: Codec,
+  schema: StandardSchemaV1,
+  given: unknown,
+  replaced?: Replaced,
+): Conforming | Violation {
+  const result = conformKeeping(codec, schema, given, replaced?.unknown ?? []);
+  if (result instanceof Violation || result.unknown.length === 0) return result;
+  const stored = replaced?.stored() ?? [];
+  const known = new Map<string, Set<string>>();
+  const textOf = (value: unknown): string => Buffer.from(codec.encode(value)).toString('latin1');
+  const added = result.unknown.find(({ path, value }) => {
+    const pattern = spell(path.map((step) => (typeof step === 'number' ? 0 : step)));
+    if (!known.has(pattern)) known.set(pattern, new Set(stored.flatMap((each) => partsLike(each, path)).map(textOf)));
+    return !known.get(pattern)?.has(textOf(value));
+  });
+  return added ? new Violation(added.path, added.value, 'the schema has no such field') : result;
+}
+
+/** Puts back the unknown fields that a method has lost by replacing their object. One that it has deleted stays away. */
+function conformKeeping(
+  codec: Codec,
+  schema: StandardSchemaV1,
+  given: unknown,
+  unknown: readonly Field[],
+): Conforming | Violation {
+  const lost = unknown.filter(({ path, owner }) => {
+    const now = partAt(given, path.slice(0, -1));
+    const hasFixedPlace = path.every((step) => typeof step === 'string');
+    return hasFixedPlace && isPlain(now) && now !== owner && !Object.hasOwn(now, path.at(-1) as string);
+  });
+  if (lost.length > 0) {
+    const whole = lost.reduce((value, field) => withPart(value, field.path, () => field.value), given);
+    const result = conform(codec, schema, whole);
+    // the new value may be another member of a union, which gives that name a meaning
+    const paths = result instanceof Violation ? [] : result.unknown.map(({ path }) => spell(path));
+    if (lost.every(({ path }) => paths.includes(spell(path)))) return result;
+  }
+  return conform(codec, schema, given);
+}
+
+function placeOfChange(before: unknown, after: unknown): Path {
+  const comparison = new Comparison();
+  comparison.merge(before, after);
+  return comparison.changedAt ?? [];
+}
+
+function validate(schema: StandardSchemaV1, given: unknown): Conforming | Violation {
+  let result = run(schema, given);
+  if (result.issues) result = withoutUnknown(schema, given, result.issues);
+  if (result.issues) {
+    const [issue = { message: 'refused' }] = result.issues;
+    return new Violation(pathOf(issue), partAt(given, pathOf(issue)), issue.message);
+  }
+  const comparison = new Comparison();
+  return { value: comparison.merge(given, result.value), unknown: comparison.stripped };
+}
+
+function run(schema: StandardSchemaV1, value: unknown): StandardSchemaV1.Result<unknown> {
+  try {
+    const result = schema['~standard'].validate(value);
+    if (!('then' in result)) return result;
+    result.then(undefined, () => undefined);
+    return { issues: [{ message: 'the schema is async, or a check in it has thrown: use only synchronous checks' }] };
+  } catch (error) {
+    return { issues: [{ message: `the schema has thrown ${summaryOf(error)}` }] };
+  }
+}
+
+function pathOf({ path = [] }: Issue): Path {
+  return Array.from(path, (step) => {
+    const key = typeof step === 'object' ? step.key : step;
+    return typeof key === 'number' ? key : String(key);
+  });
+}
+
+/** The fields of which an issue may complain. Some libraries list them at their object. */
+function fieldsOf(issue: Issue): Path[] {
+  const path = pathOf(issue);
+  return Array.isArray(issue.keys) ? issue.keys.map((key) => [...path, String(key)]) : [path];
+}
+
+/** Runs a strict schema without the fields that it rejects whatever their values. So it gives what a stripping one would. */
+function withoutUnknown(
+  schema: StandardSchemaV1,
+  given: unknown,
+  issues: readonly Issue[],
+): StandardSchemaV1.Result<unknown> {
+  const isField = (path: Path): boolean =>
+    path.length > 0 && isPlain(partAt(given, path.slice(0, -1))) && partAt(given, path) !== undefined;
+  const suspects = issues.filter((issue) => fieldsOf(issue).every(isField));
+  if (suspects.length === 0) return { issues };
+  const blanked = suspects.flatMap(fieldsOf).reduce((value, path) => withPart(value, path, () => undefined), given);
+  const textOf = (issue: Issue): string => spell(pathOf(issue)) + issue.message;
+  const lasting = new Set(run(schema, blanked).issues?.map(textOf));
+  const unknown = suspects.filter((issue) => lasting.has(textOf(issue))).flatMap(fieldsOf);
+  if (unknown.length === 0) return { issues };
+  const known = unknown.reduce(withoutField, given);
+  const result = run(schema, known);
+  // a field that is missed, or gets a default, is known after all
+  const paths = result.issues
+    ? result.issues.map(pathOf)
+    : unknown.filter((path) => partAt(result.value, path) !== undefined);
+  const isKnown = paths.some((path) => unknown.some((each) => spell(each) === spell(path)));
+  if (isKnown) return { issues };
+  // some libraries name only the first
+  return result.issues ? withoutUnknown(schema, known, result.issues) : result;
+}
+
+function withoutField(value: unknown, path: Path): unknown {
+  return withPart(value, path.slice(0, -1), (owner) =>
+    isPlain(owner) ? Object.fromEntries(Object.entries(owner).filter(([name]) => name !== path.at(-1))) : owner,
+  );
+}

@@ -1,0 +1,89 @@
+/** What states and rows have in common: a stored value is upgraded, filled and checked as it is read, and checked as it is written. */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { type Codec, InvalidOption } from '../../api/index.js';
+import { type Packed, unpack } from '../../common/packing.js';
+import { framesOf, thrownOf } from '../../common/thrown.js';
+import { withDefaults } from './defaults.js';
+import type { CallFailed } from './errors.js';
+import { spell } from './fields.js';
+import { admit, conform, type Conforming, type Replaced, Violation } from './schema.js';
+import { isUnreadable, type Refused, tryUpgrade, unreadable } from './upgrading.js';
+
+/** What this needs of an `ObjectType`. */
+export interface Owner {
+  readonly env: { readonly codec: Codec };
+  readonly onUnreadable: ((key: string, why: string) => void) | undefined;
+  title(key: string): string;
+  stored(code: { readonly version?: number | undefined }, value: unknown, what: string): Packed;
+}
+
+/** The shape of one state or row, in one version of the code. */
+export interface Shape {
+  /** The key of its object. */
+  readonly key: string;
+  readonly what: 'state' | 'value';
+  readonly version: number;
+  readonly schema: StandardSchemaV1 | undefined;
+  readonly defaults: unknown;
+  /** Undefined if a value of an earlier version stays as it is. */
+  readonly upgrade: ((value: unknown, version: number) => unknown) | undefined;
+  /** The value as errors show it. */
+  readonly title: () => string;
+}
+
+const none: Conforming['unknown'] = [];
+
+/** A new copy of a stored value, in this shape. Throws `CallFailed`, and tells `onUnreadable`. */
+export function readValue(owner: Owner, shape: Shape, data: Packed): Conforming {
+  const { codec } = owner.env;
+  const [version, stored] = unpack(codec, data) as [number, unknown];
+  if (version > shape.version || (version < shape.version && shape.upgrade))
+    return readValue(owner, shape, upgraded(owner, shape, data, version, stored));
+  const value = withDefaults(codec, stored, shape.defaults);
+  if (!shape.schema) return { value, unknown: none };
+  const result = conform(codec, shape.schema, value);
+  if (!(result instanceof Violation)) return result;
+  const remedy =
+    'deploy a schema that takes it, or a higher version whose upgrade mends it; or import or remove the object';
+  const why = `${shape.title()} is stored in a shape that its schema refuses: ${result.describe(shape.what)}; ${remedy}`;
+  throw reported(owner, shape, unreadable(why));
+}
+
+/** A new value with the defaults of its schema. Throws `InvalidOption`, whose `path` leads to the fault. */
+export function admitValue(
+  owner: Owner,
+  shape: Shape,
+  value: unknown,
+  replaced?: Replaced,
+  hint?: () => string,
+): unknown {
+  if (!shape.schema) return value;
+  const result = admit(owner.env.codec, shape.schema, value, replaced);
+  if (!(result instanceof Violation)) return result.value;
+  const why = `the schema refuses ${shape.title()}: ${result.describe(shape.what)}${hint?.() ?? ''}`;
+  throw Object.assign(new InvalidOption(why), { key: shape.key, path: spell(result.path).replace(/^\./, '') });
+}
+
+/** What some stored values are to the one that replaces them. */
+export function replacing(codec: Codec, stored: readonly Packed[], unknown?: Replaced['unknown']): Replaced {
+  return { stored: () => stored.map((data) => (unpack(codec, data) as [number, unknown])[1]), unknown };
+}
+
+function upgraded(owner: Owner, shape: Shape, data: Packed, from: number, old: unknown): Packed {
+  const { codec } = owner.env;
+  const { what, version: to, schema, defaults } = shape;
+  const store = (value: unknown): Packed | Refused => {
+    const result = schema && admit(codec, schema, withDefaults(codec, value, defaults), replacing(codec, [data]));
+    if (result instanceof Violation)
+      return { why: `the schema refuses the result of upgrade: ${result.describe(what)}` };
+    return owner.stored({ version: to }, value, what);
+  };
+  const result = tryUpgrade({ title: shape.title(), what, from, to, run: () => shape.upgrade?.(old, from) }, store);
+  if (isUnreadable(result)) throw reported(owner, shape, result);
+  return result;
+}
+
+function reported(owner: Owner, { key }: Shape, error: CallFailed): CallFailed {
+  owner.onUnreadable?.(key, error.message + ('cause' in error ? framesOf(thrownOf(error.cause)) : ''));
+  return error;
+}
