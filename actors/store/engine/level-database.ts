@@ -12,13 +12,15 @@ import { tablesOf, unlessRemoved, verifyTables } from './level-files.js';
 import { Getter, type Snapshot } from './level-gets.js';
 import { Steps } from './level-steps.js';
 import { MixedTables } from './mixed-tables.js';
+import { bufferBytes, WriteBuffers, type Buffering } from './write-buffers.js';
 
 const settings = {
   valueEncoding: 'buffer',
   // plain tables are read in place from the page cache, and `level-files.ts` can check them
   compression: false,
-  cacheSize: 1024 * 1024,
-  writeBufferSize: 8 * 1024 * 1024,
+  // only for tables beyond the thousand that LevelDB maps in a process
+  cacheSize: 128 * 1024,
+  writeBufferSize: bufferBytes,
   maxOpenFiles: 256,
 };
 /** The engine of a killed process holds its locks a moment longer. */
@@ -26,8 +28,12 @@ const lockMillisMax = 10_000;
 /** A step of a compaction rewrites about 32 MB. */
 const stepTables = 16;
 
+const buffers = new WriteBuffers();
+/** A database that opens reads its log into memory. */
+const openings = new Semaphore(4);
+
 /** See `Database`. Snapshots have numbers, and 0 is the present. */
-export class LevelDatabase {
+export class LevelDatabase implements Buffering {
   #level!: Level;
   #mixed!: MixedTables;
   #lastBatch = -1;
@@ -104,8 +110,19 @@ export class LevelDatabase {
   write(batches: readonly Batch[]): Promise<void> {
     return this.#writes.enqueue(async () => {
       await this.#steps.admit(batches.reduce((sum, batch) => sum + batchBytes(batch), 0));
-      await writeChained(this.#level, ++this.#lastBatch, batches);
+      await buffers.room();
+      await this.#write(batches);
     });
+  }
+
+  async #write(batches: readonly Batch[]): Promise<void> {
+    await writeChained(this.#level, ++this.#lastBatch, batches);
+    buffers.note(this, batches);
+  }
+
+  /** No table has the empty key, so this only turns the log into a table. */
+  async emptyBuffers(): Promise<void> {
+    await this.#level.compactRange('', '');
   }
 
   snapshot(number: number): Promise<void> {
@@ -122,8 +139,7 @@ export class LevelDatabase {
   async compact(cursor: string): Promise<string | undefined> {
     const level = this.#level;
     await this.#steps.rest(level);
-    // turns the log into a table
-    if (cursor === '') await level.compactRange('', '');
+    if (cursor === '') await this.emptyBuffers();
     const tables = await tablesOf(level.location);
     const starts = [...new Set(tables.map(({ first }) => first.toString()))].filter((key) => key >= cursor).sort();
     const next = starts.length > stepTables ? between(starts[stepTables - 1]!, starts[stepTables]!) : undefined;
@@ -137,7 +153,7 @@ export class LevelDatabase {
   #touch(keys: string[]): Promise<void> {
     return this.#writes.enqueue(async () => {
       const values = (await this.get(0, keys)).map((value) => value ?? null);
-      await writeChained(this.#level, ++this.#lastBatch, [{ keys, values }]);
+      await this.#write([{ keys, values }]);
     });
   }
 
@@ -167,7 +183,12 @@ export class LevelDatabase {
   }
 
   async close(): Promise<void> {
-    await this.#writes.enqueue(() => this.#level?.close()).finally(() => this.removeCopy());
+    try {
+      await this.#writes.enqueue(() => this.#level?.close());
+    } finally {
+      buffers.forget(this);
+      this.removeCopy();
+    }
   }
 
   removeCopy(): void {
@@ -191,11 +212,13 @@ async function checkRights(path: string): Promise<void> {
 async function openPatiently(level: Level): Promise<void> {
   const deadline = performance.now() + lockMillisMax;
   while (level.status !== 'open') {
-    await level.open().catch((error: Error) => {
-      const isLocked = (error.cause as NodeJS.ErrnoException | undefined)?.code === 'LEVEL_LOCKED';
-      if (!isLocked || performance.now() > deadline) throw error;
-      return sleep(20);
-    });
+    await openings
+      .run(() => level.open())
+      .catch((error: Error) => {
+        const isLocked = (error.cause as NodeJS.ErrnoException | undefined)?.code === 'LEVEL_LOCKED';
+        if (!isLocked || performance.now() > deadline) throw error;
+        return sleep(20);
+      });
   }
   await rm(join(level.location, 'LOG.old'), { force: true });
 }

@@ -1,6 +1,7 @@
 /** Reads LevelDB's list of tables and checks their checksums, which `classic-level` never does. */
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Semaphore } from '../../common/semaphore.js';
 import { damagedCode, engineError } from '../../disk/engine.js';
 
 /** A sorted file of LevelDB, with its first and last key. */
@@ -139,8 +140,10 @@ export function unlessRemoved(error: NodeJS.ErrnoException): undefined {
   if (error.code !== 'ENOENT') throw error;
 }
 
-/** The buffer of the last check. V8 would let 64 MiB of dead ones pile up. */
-let spare: Buffer | undefined;
+/** A check holds a whole table, so all databases take turns. */
+const checks = new Semaphore(2);
+/** The buffers of the last checks. V8 would let 64 MiB of dead ones pile up. */
+const spares: Buffer[] = [];
 
 /** As much of a file as the buffer takes. */
 async function readInto(buffer: Buffer, path: string): Promise<Buffer> {
@@ -156,18 +159,20 @@ async function readInto(buffer: Buffer, path: string): Promise<Buffer> {
   }
 }
 
+async function verifyTable(path: string, { name, bytes }: Table): Promise<void> {
+  const spare = spares.pop();
+  const buffer = spare && spare.length > bytes ? spare : Buffer.allocUnsafeSlow(2 * bytes);
+  const file = await readInto(buffer, join(path, name)).catch(unlessRemoved);
+  // nothing below waits, so no other check takes it too soon
+  spares.push(buffer);
+  if (!file) return;
+  // it points at the index of the filters, and then at that of the data
+  const footer = new Fields(file.subarray(-footerBytes));
+  const isWhole = file.length === bytes && isWholeIndex(file, footer) && isWholeIndex(file, footer);
+  if (!isWhole) throw engineError(damagedCode, `${name} does not match its checksums`);
+}
+
 /** Rejects if one of these tables is damaged. */
 export async function verifyTables(path: string, tables: readonly Table[]): Promise<void> {
-  let buffer = spare;
-  spare = undefined;
-  for (const { name, bytes } of tables) {
-    if (!buffer || buffer.length <= bytes) buffer = Buffer.allocUnsafeSlow(2 * bytes);
-    const file = await readInto(buffer, join(path, name)).catch(unlessRemoved);
-    if (!file) continue;
-    // it points at the index of the filters, and then at that of the data
-    const footer = new Fields(file.subarray(-footerBytes));
-    const isWhole = file.length === bytes && isWholeIndex(file, footer) && isWholeIndex(file, footer);
-    if (!isWhole) throw engineError(damagedCode, `${name} does not match its checksums`);
-  }
-  spare ??= buffer;
+  for (const table of tables) await checks.run(() => verifyTable(path, table));
 }
