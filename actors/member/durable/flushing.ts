@@ -11,12 +11,10 @@ import type { Journal } from '../../host/journal/journal.js';
 import { servedTablets } from '../../store/keeping/stored-state.js';
 import { type Stores, volumeKey } from '../../store/keeping/stores.js';
 import type { TabletData } from '../../store/tablet-types.js';
+import { flushLanes } from '../../store/tablets/flush-room.js';
 import type { Volume, VolumeName } from '../../store/volume.js';
 import { copyRows } from './cloning.js';
 import { volumesOf } from './volume-users.js';
-
-/** So many tablets are written at once, which lets them share the store's syncs. */
-const lanes = 16;
 
 /** One run over a capture. */
 export interface Flush {
@@ -43,17 +41,25 @@ export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<
   const waiting = tablets.entries();
   const run = async (): Promise<void> => {
     for (const [data, captured] of waiting) {
-      if (journal.isOver) return;
-      const key = data.base ? volumeKey(data.base) : '';
-      const isShared = shared.has(key) || keysOf(stores.held).has(key);
-      const isServed = servedTablets(member.membership.state).includes(data);
-      if (isServed && isShared && !flush.clones && !setAside.has(key)) continue;
-      if (isServed) await flushTablet(flush, data, captured, isShared);
+      const { turn, leave } = member.host.tablets.flushRoom.enter(captured.changes);
+      if (turn) await turn;
+      try {
+        if (journal.isOver) return;
+        const key = data.base ? volumeKey(data.base) : '';
+        const isShared = shared.has(key) || keysOf(stores.held).has(key);
+        const isServed = servedTablets(member.membership.state).includes(data);
+        if (isServed && isShared && !flush.clones && !setAside.has(key)) continue;
+        // a clone may take minutes
+        if (isShared) leave();
+        if (isServed) await flushTablet(flush, data, captured, isShared);
+      } finally {
+        leave();
+      }
       tablets.delete(data);
       flush.progress();
     }
   };
-  const runs = Array.from({ length: lanes }, run);
+  const runs = Array.from({ length: flushLanes }, run);
   await Promise.allSettled(runs);
   await Promise.all(runs);
 }

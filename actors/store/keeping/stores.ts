@@ -1,6 +1,6 @@
 /**
  * The stores of a node's folder: it opens those that logs name, makes volumes, and removes what nothing names any more.
- * The rules CP1 to CP9 are in docs/internals/store/checkpoints.md.
+ * The rules CP1 to CP10 are in docs/internals/store/checkpoints.md.
  *
  * Invariant: a volume that nothing names is never named again. So its removal needs no lock.
  */

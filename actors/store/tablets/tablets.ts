@@ -9,6 +9,7 @@ import { DiskFailed } from '../../types/disk-failed.js';
 import type { Tablet, TabletData } from '../tablet-types.js';
 import type { Volume, VolumeName } from '../volume.js';
 import { FetchRoom } from './fetch-room.js';
+import { FlushRoom } from './flush-room.js';
 import { GarbageWatch } from './garbage.js';
 import { CachedTablet, type Home } from './tablet.js';
 
@@ -24,6 +25,7 @@ export function emptyTablet(): TabletData {
 export class Tablets implements Home {
   readonly bytesMax: number;
   readonly fetchRoom: FetchRoom;
+  readonly flushRoom = new FlushRoom();
   /** Is asked at each read. */
   volumeOf: (name: VolumeName) => Volume | undefined;
   /** Must end the replica whose read has failed: its loads never settle. Without this they reject. */

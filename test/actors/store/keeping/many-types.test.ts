@@ -1,0 +1,48 @@
+/** The flushes of many types share one room. */
+import { dirname } from 'node:path';
+import test from 'ava';
+import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import { FlushRoom } from '../../../../actors/store/tablets/flush-room.js';
+import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
+import { testDomain } from '../../../../actors/testkit/index.js';
+import { secondTier } from '../../../harness/tiers.js';
+
+const rowOf = (length: number) => new Map([['key', ['x'.repeat(length), 1] as const]]);
+
+test('large tablets wait for room in their order, but never for one flush alone', async (t) => {
+  const room = new FlushRoom();
+  const large = rowOf(5_000_000);
+  const inside = Array.from({ length: 24 }, () => room.enter(large));
+  t.true(inside.every(({ turn }) => turn === undefined));
+  const entered: string[] = [];
+  void room.enter(large).turn?.then(() => entered.push('large'));
+  void room.enter(rowOf(1)).turn?.then(() => entered.push('small'));
+  inside[0]!.leave();
+  inside[0]!.leave();
+  await Promise.resolve();
+  t.deepEqual(entered, ['large']);
+  inside[1]!.leave();
+  await Promise.resolve();
+  t.deepEqual(entered, ['large', 'small']);
+});
+
+secondTier('types that flush at once take turns, and all reach their stores', async (t) => {
+  const names = Array.from({ length: 26 }, (_, i) => `texts${i}`);
+  const text = () =>
+    defineObject({ state: () => '', methods: { fill: (ctx) => void (ctx.state = 'x'.repeat(530_000)) } });
+  const domain = await testDomain({
+    nodes: 1,
+    groups: { directory: '/data' },
+    spawn: (system) => names.map((name) => spawnObjects(system, text(), name, { durable: true, shards: 1 })),
+  });
+  t.teardown(() => domain.stop());
+  const disk = domain.disk('a') as SimulatedDisk;
+  const stores = () => new Set(disk.files().flatMap((file) => (file.includes('.rows/') ? dirname(file) : []))).size;
+  const release = disk.hold(({ kind, path }) => kind === 'sync' && path.includes('.rows'));
+  await domain.until(Promise.all(domain.node('a').actors.map((type) => type.of('only').fill())));
+  await domain.advance(4000);
+  t.is(stores(), 24);
+  release();
+  await domain.advance(4000);
+  t.is(stores(), names.length);
+});
