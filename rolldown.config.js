@@ -97,6 +97,19 @@ const commonjsEntries = {
   },
 };
 
+/** Puts the other files of the inspector's page beside its script. See actors/inspector/files.ts. */
+const pageFiles = {
+  name: 'page-files',
+  buildStart() {
+    const folder = 'actors/inspector/page';
+    const emit = (file, name = path.basename(file)) =>
+      this.emitFile({ type: 'asset', fileName: `${folder}/${name}`, source: readFileSync(file, 'utf8') });
+    for (const name of ['index.html', 'page.css', 'icon.svg']) emit(`${folder}/${name}`);
+    for (const name of ['uPlot.iife.min.js', 'uPlot.min.css']) emit(`node_modules/uplot/dist/${name}`);
+    emit('node_modules/uplot/LICENSE', 'uPlot.LICENSE');
+  },
+};
+
 /** The options for a bundle of these modules. Each keeps its path. */
 function bundleOf(modules, { output, ...options } = {}) {
   return {
@@ -126,7 +139,8 @@ export default defineConfig([
       },
     },
   }),
-  ...[...smallPrograms, client, 'actors/inspector/page/main'].map((name) => bundleOf([name])),
+  ...[...smallPrograms, client].map((name) => bundleOf([name])),
+  bundleOf(['actors/inspector/page/main'], { plugins: [pageFiles] }),
   bundleOf(['actors/client/node'], { external: ['./index.js'] }),
   bundleOf(benchmarks, {
     external: (specifier, importer = '') =>

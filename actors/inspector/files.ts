@@ -1,6 +1,6 @@
 /**
  * The files of the inspector's page: its own, the pure parts of the library that it runs, such as the checker of
- * traces, and uPlot. The server takes all of them from the installed package.
+ * traces, and uPlot. The package has all of them in one folder, which the build fills.
  */
 import { readFileSync, existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -19,10 +19,17 @@ const types: Readonly<Record<string, string>> = {
 /** The folder that has the built `actors` and `lib`. */
 const compiled = fileURLToPath(new URL('../..', import.meta.url));
 
-const { resolve } = createRequire(import.meta.url);
-/** A file of the page that is not compiled. It lies beside the sources. */
-const source = (name: string): string =>
-  path.join(resolve('nact-groups/package.json'), '../actors/inspector/page', name);
+/** Tools that trace a server's files follow this form, and ship the whole folder. */
+const page = fileURLToPath(new URL('./page', import.meta.url));
+
+/** The files that are not compiled, by their address: the name in that folder, and the package and folder of the original. */
+const plainFiles: ReadonlyMap<string, readonly [name: string, owner: string, folder: string]> = new Map([
+  ['/', ['index.html', 'nact-groups', 'actors/inspector/page']],
+  ['/page.css', ['page.css', 'nact-groups', 'actors/inspector/page']],
+  ['/icon.svg', ['icon.svg', 'nact-groups', 'actors/inspector/page']],
+  ['/uplot.js', ['uPlot.iife.min.js', 'uplot', 'dist']],
+  ['/uplot.css', ['uPlot.min.css', 'uplot', 'dist']],
+]);
 /** The files that were read, so that no request holds up the node with the disk again. */
 const contents = new Map<string, Buffer>();
 
@@ -40,11 +47,16 @@ export function fileAt(url: URL, traces: ReadonlyMap<string, () => string>): [ty
 }
 
 function whereIs(address: string): string | null {
-  if (address === '/') return source('index.html');
-  if (address === '/page.css' || address === '/icon.svg') return source(address);
-  if (address === '/uplot.js') return resolve('uplot/dist/uPlot.iife.min.js');
-  if (address === '/uplot.css') return resolve('uplot/dist/uPlot.min.css');
+  const plain = plainFiles.get(address);
+  if (plain) return copyOrOriginal(...plain);
   // modules; the pattern allows only names, so that no path leads out of these folders
   if (/^\/(actors\/inspector\/page|lib)(\/[a-z][a-z0-9-]*)+\.js$/.test(address)) return path.join(compiled, address);
   return null;
+}
+
+/** The compiler's output has no copies. */
+function copyOrOriginal(name: string, owner: string, folder: string): string {
+  const copy = path.join(page, name);
+  if (existsSync(copy)) return copy;
+  return path.join(createRequire(import.meta.url).resolve(`${owner}/package.json`), '..', folder, name);
 }

@@ -32,9 +32,19 @@ function findProgram(): string {
   return join(dirname(manifest), 'dist/package/actors/store/engine/level-process.js');
 }
 
+/** Shows the engine's package to tools that trace a server's files. Turbopack copies a program without its imports. */
+function namePackage(): void {
+  try {
+    createRequire(import.meta.url).resolve('classic-level');
+  } catch {
+    // the program looks from its own place, and says what it lacks
+  }
+}
+
 function start(): ChildProcess {
   // a program that was compiled into its runtime would start itself without end
   if (process.env.NACT_ENGINE_PARENT) throw new Error('this runtime cannot start another program');
+  namePackage();
   const isNode = !process.versions.bun && !process.versions.deno;
   return fork(findProgram(), [], {
     execArgv: isNode ? ['--max-semi-space-size=4', '--max-old-space-size=1024'] : [],
