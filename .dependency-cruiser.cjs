@@ -146,7 +146,7 @@ module.exports = {
         [
           '^actors/(objects/|common/|(api|sharding)/index|api/tablets|store/tablet-types)',
           plainHelpers,
-          packages('nact', 'rxjs'),
+          packages('nact', 'rxjs', '@standard-schema/spec'),
         ],
         { builtins: true },
       ),

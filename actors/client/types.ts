@@ -166,6 +166,8 @@ export interface QueryPage<Value> {
   readonly items: { readonly key: string; readonly value: Json<Value> }[];
   /** Leads this user to the next page. Only the last page lacks it. */
   readonly cursor?: string;
+  /** Set if it may lack an object that the server's code cannot take. */
+  readonly isIncomplete?: true;
 }
 
 /**

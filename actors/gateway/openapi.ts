@@ -34,7 +34,7 @@ const pageItem = { type: 'object', required: ['key', 'value'], properties: { key
 const page = {
   type: 'object',
   required: ['items'],
-  properties: { items: { type: 'array', items: pageItem }, cursor: text },
+  properties: { items: { type: 'array', items: pageItem }, cursor: text, isIncomplete: { const: true } },
 };
 const keyParameter = { name: 'key', in: 'query', required: true, schema: text };
 const onceParameter = { name: 'Idempotency-Key', in: 'header', schema: { ...text, minLength: 1, maxLength: 255 } };

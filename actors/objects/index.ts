@@ -4,6 +4,7 @@
  * @module nact-groups/objects
  */
 export { watch, watchEntry } from '../sharding/index.js';
+export { migrate, type MigrationProgress } from './migrate.js';
 export { callAs } from './model/call-as.js';
 export { collection } from './model/collection.js';
 export type * from './model/collection-types.js';

@@ -3,15 +3,18 @@ import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
 import { domain, type FullEnvironment } from '../api/index.js';
 import { checkpointPausesOf } from '../api/tablets.js';
 import { layerBrowser } from '../common/browsing.js';
+import { type LayerChecks, layerChecks } from '../common/census.js';
 import { invalid } from '../common/checks.js';
 import { errorClassesOf } from '../common/error-classes.js';
 import { namesOf } from '../common/method-names.js';
 import type { Packed } from '../common/packing.js';
+import { Semaphore } from '../common/semaphore.js';
 import type { Cells, Connection, FullPort, KeyedContext, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { ObjectBrowser } from './browser.js';
 import type { QueryClient } from './client/query-client.js';
 import type { Found, IndexQuery } from './client/query-wire.js';
 import { type CallCounter, ShardClient } from './client/shard-client.js';
+import { UpgradeCheck } from './client/upgrade-check.js';
 import { decodeToCoordinator } from './client/wire.js';
 import { Backpressure, inboxReserve, isFull } from './coordinator/backpressure.js';
 import { Coordinator } from './coordinator/coordinator.js';
@@ -30,6 +33,7 @@ import type { ObjectType } from './model/definition.js';
 import { type Directory, directoryOf } from './model/directory.js';
 import { existence } from './model/exists.js';
 import { Notices } from './model/notices.js';
+import { mayFailToRead } from './model/readability.js';
 import type { Caller } from './model/types.js';
 import { asThrown } from './model/upgrading.js';
 import { Monitor } from './monitor.js';
@@ -48,6 +52,7 @@ import { removeAt } from './run/removing.js';
 import { callMethod, checkMessage, scopeOfCalls } from './run/stub.js';
 import { RecentTranscripts } from './run/transcript.js';
 import { whyFull } from './run/working-copy.js';
+import { CensusTaker } from './serving/census.js';
 import { Delivery } from './serving/delivery.js';
 import { EarlyConnections } from './serving/early-connections.js';
 import { Eraser } from './serving/eraser.js';
@@ -77,6 +82,9 @@ export interface Registry {
   readonly calls: CallCounter;
 }
 
+/** So many steps of one type's census are under way in a process. */
+const censusStepsMax = 2;
+
 /** The method by which a ref gives the client of its shard. */
 export const clientOf = Symbol('clientOf');
 
@@ -100,11 +108,17 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
   readonly isBlank = isBlank;
   readonly mayLag = mayLag;
   readonly [layerBrowser]: ObjectBrowser = new ObjectBrowser(this);
+  readonly upgradeCheck: UpgradeCheck = new UpgradeCheck(this);
+  readonly [layerChecks]: LayerChecks = {
+    readsIdleStates: () => this.type.hasIndexes || this.type.versions.some(mayFailToRead),
+    shortages: () => this.upgradeCheck.shortages(),
+  };
   /** The size of the transcripts that are kept after their runs. */
   transcriptBytes = 0;
   actors!: Sharded<unknown, Stored>;
   port!: FullPort;
   readonly #clients: ShardClient[] = [];
+  readonly #censusSteps = new Semaphore(censusStepsMax);
 
   constructor(
     readonly env: FullEnvironment,
@@ -124,6 +138,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     this.notices = new Notices(type);
     this.pauses = checkpointPausesOf(env.system);
     type.onUnreadable = (key, why) => this.notices.warnOfObject('upgrade', key, why);
+    type.onUnindexed = (key, why) => this.notices.warnOfObject('index function', key, why);
     type.onLacking = (why) => this.notices.warn('new field', why);
     this.report = new TransactionReport(type, this.notices, (place) => this.clientAt(place));
     this.monitor = new Monitor(env.codec, this.#clients, this);
@@ -314,7 +329,8 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     this.monitor.add(executor);
     takeOver(services, delivery);
     new Scheduler(coordinator, delivery, backpressure, this.slots, this.admitted, () => sweeper.wake());
-    term.onConnection = (connection) => serve(services, feed, eraser, this.queryServer, connection);
+    const census = new CensusTaker(indexer, this.#censusSteps);
+    term.onConnection = (connection) => serve({ ...services, feed, eraser, census }, this.queryServer, connection);
     early.admit(term.onConnection);
     if (!term.wasBlank) void sampleCollections(coordinator);
   }
@@ -336,7 +352,12 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
   }
 }
 
-function serve(services: Services, feed: Feed, eraser: Eraser, queryServer: QueryServer, connection: Connection): void {
+function serve(
+  services: Services & { feed: Feed; eraser: Eraser; census: CensusTaker },
+  queryServer: QueryServer,
+  connection: Connection,
+): void {
+  const { feed, eraser, census } = services;
   const session = new Session(services, connection);
   const stopInforming = services.backpressure.inform(connection);
   eraser.connections.add(connection);
@@ -351,7 +372,8 @@ function serve(services: Services, feed: Feed, eraser: Eraser, queryServer: Quer
     const message = decodeToCoordinator(cells);
     if (message.kind === 'call') session.take(message);
     else if (message.kind === 'transact') void services.transactions.take(connection, message);
-    else if (message.kind === 'index') void queryServer.take(services.coordinator, connection, message);
+    else if (message.kind === 'index')
+      void queryServer.take(services.coordinator, connection, message, ({ wish }) => census.report(wish));
     else if (message.kind === 'release') services.memos.release(message.id, message.ticket);
     else if (message.kind === 'lift') session.lift(message.number);
     else if (message.kind === 'rest') session.rest(message.lowest, message.had);

@@ -10,6 +10,7 @@ import { spawnSharded } from '../sharding/index.js';
 import type { ShardClient } from './client/shard-client.js';
 import { indexOf } from './indexes/handle.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
+import { censusClients, offerCensus } from './migrate.js';
 import type { RowOf, RowRange } from './model/collection-types.js';
 import { type Code, limitsIn, ObjectType } from './model/definition.js';
 import { forUser, titleOfMethod } from './model/describing.js';
@@ -100,13 +101,17 @@ export function spawnObjects<
     Object.defineProperty(layer.actors, 'index', { value: (index: string) => indexOf(layer, index) });
     const title: CallTitle = (key, method = '', user) => titleOfMethod(layer.type, key, method) + forUser(user);
     Object.defineProperty(layer.actors, titleOfCall, { value: title });
+    censusClients.set(layer.actors, layer);
     layer.port.whenEnded(offerImport(layer));
+    layer.port.whenEnded(offerCensus(layer));
     layer.port.whenEnded(env.onLeave(() => layer.finished()));
     layer.port.whenEnded(() => known.get(storedAs) === layer && known.delete(storedAs));
   }
+  const isRunning = (): boolean => known.get(storedAs) === layer;
+  layer.upgradeCheck.begin(isRunning);
   const mistake = idleUpgradeOf(layer.type);
   if (mistake) env.error(`idle upgrade ${storedAs}`, mistake);
-  directoryOf(env).add(storedAs, layer.type.versions, layer.actors, () => known.get(storedAs) === layer);
+  directoryOf(env).add(storedAs, layer.type.versions, layer.actors, isRunning);
   return layer.actors as unknown as SpawnedObjects<State, Methods, Event, Collections, Indexes & Unique>;
 }
 

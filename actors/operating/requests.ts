@@ -4,6 +4,7 @@
  * Users' values travel encoded, so that each may be as large and as deep as a message: see `values.ts`. Times are in
  * milliseconds since 1970.
  */
+import type { CensusReport } from '../common/census.js';
 import type { NodeId } from '../../lib/ids.js';
 import type { ImportBatch, ImportCheck, ObjectPage, PageQuery, PartOutcome } from '../common/object-records.js';
 import type { GroupOfShards } from '../types/domain.js';
@@ -264,6 +265,9 @@ export interface AdminActions extends BrowsingActions {
   /** These two go to any node that has spawned the type. An import may write only the first parts, and answers for those. */
   'objects.check': { args: Pick<ImportBatch, 'parts'>; answer: ImportCheck };
   'objects.import': { args: ImportBatch; answer: readonly PartOutcome[] };
+  /** So do these. They answer at once, with what the walks have found so far. */
+  'objects.census': { args: 'recount' | null; answer: CensusReport };
+  'objects.migrate': { args: null; answer: CensusReport };
   /** Answers whether the object was stored. */
   'actor.remove': { args: { readonly key: string }; answer: boolean };
   /** With a `timeout` it waits so many milliseconds for a reply, and answers with that. */
@@ -308,6 +312,7 @@ export const reads: ReadonlySet<string> = new Set<Action>([
   'actor.rows',
   'objects.page',
   'objects.check',
+  'objects.census',
   'group.confirm',
 ]);
 

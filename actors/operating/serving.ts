@@ -17,6 +17,8 @@ const impliedActions: ReadonlyMap<string, readonly string[]> = new Map([
   ['actor.rows', ['actor.get']],
   ['objects.page', ['actor.keys', 'actor.get', 'actor.rows']],
   ['objects.import', ['actor.send']],
+  ['objects.census', ['actor.keys', 'actor.get']],
+  ['objects.migrate', ['actor.keys', 'actor.get', 'actor.send']],
   ['actor.remove', ['actor.send']],
   ['shards.refusal', ['shards.list']],
 ]);

@@ -8,7 +8,8 @@ import { errorAnswer } from '../objects/model/answer.js';
 import type { Code, ObjectType } from '../objects/model/definition.js';
 import type { IndexFunctions } from '../objects/model/index-functions.js';
 import type { IndexRange, ObjectIndex } from '../objects/model/index-types.js';
-import { entryAt, positionsIn } from '../objects/model/listing.js';
+import { entryAt, failedTag, positionsIn } from '../objects/model/listing.js';
+import { encodeKey } from '../objects/model/row-keys.js';
 import { NotUnique } from '../objects/model/not-unique.js';
 import type { Effect } from '../objects/replica/records/shard.js';
 import type { Outcome } from '../objects/run/outcome.js';
@@ -49,7 +50,10 @@ export class Peers {
       const query = indexQueryOf(type, name, 'list', range);
       const hits = this.#hits(query);
       const found = { hits: hits.slice(0, query.limit), hasMore: hits.length > query.limit, count: hits.length };
-      return pageOf(type, found, query, range?.cursors);
+      const hasMarks = [...this.byKey.values()].some((peer) =>
+        this.#positions(peer, []).includes(failedTag + encodeKey(name)),
+      );
+      return pageOf(type, hasMarks ? { ...found, isIncomplete: true } : found, query, range?.cursors);
     };
     return {
       list,

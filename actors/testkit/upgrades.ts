@@ -1,6 +1,8 @@
 /** Objects are upgraded only as they are used. So a rehearsed deploy reads them all, and commits nothing. */
 import { firstValueFrom } from 'rxjs';
 import { read } from '../api/members.js';
+import { exists } from '../objects/model/exists.js';
+import { mayFailToRead } from '../objects/model/readability.js';
 import { asLogged } from '../objects/model/upgrading.js';
 import { type Page, queryOf } from '../objects/replica/rows/queries.js';
 import { RowCodec } from '../objects/replica/rows/row-codec.js';
@@ -16,18 +18,19 @@ interface Site {
   until(what: Promise<unknown>): Promise<unknown>;
 }
 
-/** Runs `upgrade` for each stored state and row of an earlier version. Rejects with the first failure, which names its key. */
+/** Runs `upgrade`, the schemas and the indexes for each stored state and row. Rejects with the first failure, which names its key. */
 export async function tryUpgrades(domain: Site): Promise<void> {
   const layers = domain.nodes.flatMap(({ system }) => layersOf(system));
   for (const layer of new Map(layers.map((each) => [each.type.name, each])).values()) {
-    const { version = 0, collections = {} } = layer.type.versions[0] as Code;
-    if (version === 0) continue;
+    const code = layer.type.versions[0] as Code;
+    const { collections = {} } = code;
+    if (!mayFailToRead(code) && !layer.type.hasIndexes) continue;
     const keys: string[] = [];
     await domain.until(collect(layer.actors.keys(), keys));
     for (const key of keys) {
       await domain.until(readState(layer, key));
-      for (const [name, { upgrade }] of Object.entries(collections as Record<string, CollectionDefinition>))
-        if (upgrade) await domain.until(readRows(layer, key, name));
+      for (const [name, { upgrade, schema }] of Object.entries(collections as Record<string, CollectionDefinition>))
+        if (upgrade ?? schema) await domain.until(readRows(layer, key, name));
     }
   }
 }
@@ -36,9 +39,13 @@ async function collect(keys: AsyncIterable<string>, into: string[]): Promise<voi
   for await (const key of keys) into.push(key);
 }
 
-async function readState({ actors }: ObjectLayer, key: string): Promise<void> {
+async function readState({ actors, type }: ObjectLayer, key: string): Promise<void> {
+  const [functions] = type.indexFunctions.values();
   try {
-    await read(actors.of(key), () => undefined);
+    const state = await read(actors.of(key), (each) => each);
+    // an object that was removed meanwhile reads as a new one
+    if (await exists(actors.of(key) as never))
+      for (const index of functions?.indexes ?? []) functions?.positionOf(index, key, state);
   } catch (error) {
     throw asLogged(error);
   }

@@ -80,7 +80,7 @@ export class Query {
     }
     const cursor = isFull ? shown[limit - 1]?.cursor : window.cursor;
     const items = shown.slice(0, limit).map(({ key, value }) => ({ key, value }));
-    return jsonOf({ items, cursor: cursor && (await seal(cursor)) });
+    return jsonOf({ items, cursor: cursor && (await seal(cursor)), isIncomplete: window.isIncomplete });
   }
 
   /** What a client may know of an index's failure. Undefined if that is nothing. */

@@ -1,14 +1,14 @@
-/** A process's queries of indexes to one shard's coordinator. */
+/** A process's queries of indexes, and of the census, to one shard's coordinator. */
 import type { FullEnvironment } from '../../api/index.js';
 import { unpack } from '../../common/packing.js';
 import type { Connection } from '../../sharding/index.js';
-import type { GroupQuery, IndexMessage, QueryReply } from './query-wire.js';
+import type { CensusQuery, GroupQuery, IndexMessage, QueryReply, ReplyTo } from './query-wire.js';
 import { encode } from './wire.js';
 
 /** Who has a query. */
-export interface Asker {
-  readonly query: GroupQuery;
-  onReply(reply: QueryReply): void;
+export interface Asker<Query extends GroupQuery | CensusQuery = GroupQuery | CensusQuery> {
+  readonly query: Query;
+  onReply(reply: ReplyTo<Query>): void;
   /** The reply to a `watch` may no longer be true. */
   onStale(): void;
   /** No coordinator will come. Without a fault, this process has left. */
@@ -32,7 +32,7 @@ export class QueryClient {
   }
 
   /** Returns a function that withdraws it. The asker hears nothing before that. */
-  ask(asker: Asker): () => void {
+  ask<Query extends GroupQuery | CensusQuery>(asker: Asker<Query>): () => void {
     const number = ++this.#last;
     this.#unanswered.set(number, asker);
     if (this.connection) this.#send(number, asker.query);
@@ -58,7 +58,7 @@ export class QueryClient {
       if (this.#unanswered.delete(number)) asker.onEnd(error, isFault);
   }
 
-  #send(number: number, query: GroupQuery | undefined): void {
+  #send(number: number, query: Asker['query'] | undefined): void {
     this.connection?.send(encode({ kind: 'index', number, data: query && JSON.stringify(query) }));
   }
 

@@ -1,4 +1,5 @@
 /** What a process asks a group about an index. It goes to the coordinator of the first shard. */
+import type { CensusReport, CensusWish } from '../../common/census.js';
 import type { Packed } from '../../common/packing.js';
 import type { Query } from '../replica/rows/queries.js';
 
@@ -21,6 +22,21 @@ export interface IndexQuery extends Query {
 export interface GroupQuery extends IndexQuery {
   readonly first: number;
   readonly end: number;
+  /** Release 0.5.0 lacks it, and would not show that a reply `isIncomplete`. */
+  readonly takesIncomplete?: true;
+}
+
+/** Asks one shard for its census. Release 0.5.0 takes it for a query of an index that it lacks, and puts it off. */
+export interface CensusQuery extends Pick<GroupQuery, 'first' | 'end'> {
+  readonly verb: 'census';
+  readonly wish: CensusWish | undefined;
+}
+
+/** The census of one shard. See `Census.floor`. It `hasReader` unless all holders lack `upgrade` in the version that it runs. */
+export interface ShardCensus extends CensusReport {
+  readonly kind: 'census';
+  readonly floor: number;
+  readonly hasReader: boolean;
 }
 
 /** An object at its entry. */
@@ -32,6 +48,8 @@ export interface Found {
   readonly hasMore: boolean;
   /** For `count`. For `holders`, the number of groups that may lack entries. For `drain`, of those that have given up. */
   readonly count: number;
+  /** True if some object has a mark in place of its entry (rule IX4). */
+  readonly isIncomplete?: true;
 }
 
 /** With `split`, the group ends at that shard. With `later`, the index cannot answer yet. `why` follows the index's title. */
@@ -39,6 +57,9 @@ export type QueryReply =
   | ({ readonly kind: 'found'; readonly stamp: string } & Found)
   | { readonly kind: 'split'; readonly at: number }
   | { readonly kind: 'later' | 'too-large' | 'unavailable' | 'unknown'; readonly why: string };
+
+/** The reply to either kind of query. */
+export type ReplyTo<Query> = Query extends CensusQuery ? ShardCensus | QueryReply : QueryReply;
 
 /** A query, or without `data` its withdrawal. Back comes a packed reply, and for `watch` later word without one. */
 export interface IndexMessage {

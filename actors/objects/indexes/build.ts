@@ -4,12 +4,12 @@
  *
  * Invariant: it waits for no method, since that may be waiting for the index.
  */
-import { isSame, type Packed, sizeOf } from '../../common/packing.js';
+import { isSame, type Packed } from '../../common/packing.js';
 import { Semaphore } from '../../common/semaphore.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Index } from '../model/index-functions.js';
-import { positionIn } from '../model/listing.js';
+import { positionIn, positionsIn, unreadableTag } from '../model/listing.js';
 import { listingIn } from '../replica/index-entries.js';
 import type { Effect } from '../replica/records/shard.js';
 import type { Messenger } from '../transactions/messenger.js';
@@ -17,9 +17,8 @@ import type { ShardCatalog } from './catalog.js';
 import type { IndexSet } from './index-set.js';
 import { type Held, locksAmong, outlast } from './intents.js';
 import { isUnbuilt } from './phases.js';
+import { Scan } from './scan.js';
 
-/** A step takes so many objects at first and at most, and aims at so many bytes of states. */
-const step = { first: 8, most: 256, bytes: 1024 * 1024 };
 /** So many steps of one type of objects are under way in a process. */
 const stepsMax = 4;
 /** A process takes a step of a scrub once in so many milliseconds, for each type. */
@@ -45,7 +44,6 @@ interface BuildOwner {
   readonly messenger: Messenger;
   readonly catalog: ShardCatalog;
   follow(activation: Activation, effects: readonly Effect[], remotePositions: string): Effect | undefined;
-  stateOf(key: string): Packed | undefined;
   suspect(index: Index): void;
 }
 
@@ -57,6 +55,10 @@ interface Mismatch {
   readonly wanted: string;
 }
 
+function isOfUnreadable({ found, wanted }: Mismatch): boolean {
+  return [found, wanted].flatMap(positionsIn).some((position) => position.startsWith(unreadableTag));
+}
+
 function differsIn(index: Index, { found, wanted }: Mismatch): boolean {
   return positionIn(index, found) !== positionIn(index, wanted);
 }
@@ -64,22 +66,17 @@ function differsIn(index: Index, { found, wanted }: Mismatch): boolean {
 /** The work of one term for one set of indexes: a sample, then the walk that mends listings, then a scrub. */
 export class Build {
   #earlierIntents: readonly Held[] = [];
-  #isStopped = false;
+  readonly #scan: Scan;
   /** The key from which on the scrub has yet to compare, while it lasts. */
   #scrubFrom: string | undefined;
   readonly #compared = new Set<string>();
-  #endStep: (() => void) | undefined;
-  #size = step.first;
-  /** For states in memory: the keys that are left. Later objects have their listings from the start. */
-  #keys: string[] | undefined;
-  /** For stored states: where a walk ends, for the same reason. */
-  #lastKey: string | undefined;
 
   constructor(
     private readonly indexer: BuildOwner,
     private readonly set: IndexSet,
     private readonly builds: Builds,
   ) {
+    this.#scan = new Scan(indexer.coordinator, builds.steps);
     void this.#run();
   }
 
@@ -89,8 +86,11 @@ export class Build {
   }
 
   stop(): void {
-    this.#isStopped = true;
-    this.#endStep?.();
+    this.#scan.stop();
+  }
+
+  get #isStopped(): boolean {
+    return this.#scan.isStopped;
   }
 
   /** Compares an object ahead of the scrub. */
@@ -99,7 +99,7 @@ export class Build {
     if (this.#compared.size === comparedMax) this.#compared.clear();
     this.#compared.add(key);
     const wanted = this.set.listingOf(key, stored, found, found);
-    if (found !== wanted) this.#report([{ key, data: stored, found, wanted }]);
+    if (found !== wanted) void this.#report([{ key, data: stored, found, wanted }]);
   }
 
   async #run(): Promise<void> {
@@ -119,61 +119,48 @@ export class Build {
     if (mayHaveIntents && set.unique.some((index) => this.#isUnbuilt(index)))
       this.#earlierIntents = locksAmong([indexer]).filter(({ hasIntents }) => hasIntents);
     let hasSeenAll = catalog.nextKey === '' || set.indexes.length === 0;
-    await this.#inTurn(async () => {
-      if ((await this.#sample()) < step.first) hasSeenAll = true;
+    await this.#scan.inTurn(async () => {
+      if (await this.#sample()) hasSeenAll = true;
     });
     await outlast(this.#earlierIntents, () => !this.#isStopped);
     this.#earlierIntents = [];
-    while (!this.#isStopped && catalog.isBuilding) await this.#inTurn(() => this.#advance());
+    while (!this.#isStopped && catalog.isBuilding) await this.#scan.inTurn(() => this.#advance());
     if (!hasSeenAll) await this.#scrub();
   }
 
   /** Compares all listings, since no stamp shows a change in the code that a function calls (rule IX9). */
   async #scrub(): Promise<void> {
     const { env } = this.indexer.coordinator;
-    this.#keys = undefined;
+    this.#scan.rewind();
     this.#scrubFrom = '';
     while (!this.#isStopped && this.#scrubFrom !== undefined) {
       const from = this.#scrubFrom;
-      // a stop drops the rest
-      await new Promise<void>((resolve) => {
-        this.#endStep = env.after(this.builds.book(env.elapsed()), resolve);
-      });
-      await this.#inTurn(async () => {
+      await this.#scan.pause(this.builds.book(env.elapsed()));
+      await this.#scan.inTurn(async () => {
         this.#scrubFrom = (await this.#compareFrom(from)).next;
       });
     }
     this.#compared.clear();
   }
 
-  /** The loads of a replica that has ended may never settle, and must not keep the turn. */
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    return this.builds.steps.run(
-      () =>
-        new Promise((resolve, reject) => {
-          this.#endStep = resolve;
-          if (this.#isStopped) resolve();
-          else work().then(resolve, reject);
-        }),
-    );
-  }
-
-  /** Compares the first few objects, and gives their number. */
-  async #sample(): Promise<number> {
-    const { rows, term } = this.indexer.coordinator;
-    const keys = rows.states ? await this.#keysFrom('', 'sample') : [];
-    for (const key of term.keys()) if (keys.push(key) >= step.first) break;
-    this.#report(await this.#mismatchesAmong(keys));
+  /** Compares the first few objects. True if the shard has no others. */
+  async #sample(): Promise<boolean> {
+    const { keys, isAll } = await this.#scan.sample();
+    await this.#report(await this.#mismatchesAmong(keys));
     if (!this.#isStopped) this.indexer.catalog.noteSample();
-    return keys.length;
+    return isAll;
   }
 
-  /** Warns of mismatches that the catalog does not explain. Another build then takes the place of this one. */
-  #report(mismatches: readonly Mismatch[]): void {
+  /**
+   * Warns of mismatches that the catalog does not explain. Another build then takes the place of this one. An object that
+   * has become unreadable, or readable again, says nothing of the functions: only its own listing is mended.
+   */
+  async #report(all: readonly Mismatch[]): Promise<void> {
     const { indexer, set } = this;
     const { type } = indexer.coordinator;
     if (this.#isStopped) return;
-    for (const index of set.unique) this.#noteShift(index, mismatches);
+    const mismatches = all.filter((each) => !isOfUnreadable(each));
+    for (const index of set.unique) this.#noteShift(index, all);
     for (const index of set.indexes) {
       const { nextKey = '' } = indexer.catalog;
       const mismatch = mismatches.find(
@@ -186,6 +173,9 @@ export class Build {
       indexer.coordinator.warn(`index ${index.name}`, `${what}: ${remedy}`);
       indexer.suspect(index);
     }
+    if (mismatches.length === all.length) return;
+    await Promise.all(all.filter(isOfUnreadable).map((mismatch) => this.#mend(mismatch)));
+    await indexer.coordinator.confirmed();
   }
 
   /** Once one value has changed, no lookup can go by the old entries. */
@@ -203,11 +193,10 @@ export class Build {
 
   /** Compares the objects of one step. The next begins at `next`, if there is one. */
   async #compareFrom(from: string) {
-    const size = this.#size;
-    const keys = await this.#keysFrom(from, 'walk');
+    const { keys, next } = await this.#scan.keysFrom(from);
     const mismatches = await this.#mismatchesAmong(keys);
-    this.#report(mismatches);
-    return { keys, mismatches, next: keys.length === size ? `${keys.at(-1) as string}\0` : undefined };
+    await this.#report(mismatches);
+    return { keys, mismatches, next };
   }
 
   async #advance(): Promise<void> {
@@ -221,30 +210,9 @@ export class Build {
     else catalog.advance(next);
   }
 
-  async #keysFrom(from: string, purpose: 'sample' | 'walk'): Promise<string[]> {
-    const { rows, term } = this.indexer.coordinator;
-    if (!rows.states) {
-      this.#keys ??= [...term.keys()].filter((key) => key >= from).sort();
-      return this.#keys.splice(0, this.#size);
-    }
-    try {
-      const keys = await rows.states.keys(from, this.#size);
-      if (purpose === 'walk' && keys.length === this.#size) this.#lastKey ??= await rows.states.lastKey();
-      return keys.filter((key) => key <= (this.#lastKey ?? key));
-    } catch {
-      // a failed read ends the replica, and another goes on
-      this.stop();
-      return [];
-    }
-  }
-
   async #mismatchesAmong(keys: readonly string[]): Promise<Mismatch[]> {
     const { indexer, set } = this;
-    const read = () =>
-      keys.map((key) => ({ key, data: indexer.stateOf(key), found: listingIn(indexer.coordinator.rows, key) }));
-    const objects = this.#isStopped ? [] : ((await indexer.coordinator.load(read, read)) ?? []);
-    const bytes = objects.reduce((sum, { data = '' }) => sum + sizeOf(data), 1);
-    this.#size = Math.min(step.most, 4 * this.#size, 1 + Math.floor((objects.length * step.bytes) / bytes));
+    const objects = await this.#scan.load(keys, (key) => ({ found: listingIn(indexer.coordinator.rows, key) }));
     // only a coordinator with its function compares an index that is built
     const needsRemote = set.remote.some((index) => this.#isUnbuilt(index));
     const remotePositions = needsRemote

@@ -6,7 +6,7 @@
  */
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { assert, must } from '../model/assert.js';
-import { type Catalog, catalogIn, type Stamps } from '../replica/index-entries.js';
+import { type Catalog, catalogIn, type Census, type Stamps } from '../replica/index-entries.js';
 import type { IndexSet } from './index-set.js';
 import { assertCatalog, assertTransition, type IndexState, type Phase, phaseOf, type Transition } from './phases.js';
 
@@ -38,7 +38,11 @@ export class ShardCatalog {
 
   /** False if the shard has no entries, and writes none. */
   get exists(): boolean {
-    return this.#state.stored !== undefined;
+    return this.stamps.length > 0 || this.isBuilding;
+  }
+
+  get census(): Census | undefined {
+    return this.#state.stored?.census;
   }
 
   get stamps(): Stamps {
@@ -83,6 +87,7 @@ export class ShardCatalog {
       unbuilt,
       shifted: uniqueNames.filter((name) => invalid.shifted.includes(name) || old?.shifted?.includes(name)),
       from: '',
+      census: old?.census,
     };
     this.#beginBuild({ stored });
   }
@@ -104,11 +109,13 @@ export class ShardCatalog {
     this.#apply('shift', { stored: { ...this.#stored, shifted: [...shifted, name] } });
   }
 
-  /** Records that all listings are mended. The catalog goes with the entries of its last index. */
+  /** Records that all listings are mended. The catalog goes with the entries of its last index, unless it has a census. */
   completeBuild(): void {
     assert(this.isBuilding && this.#state.hasSampled, 'a build completes once, after its sample');
-    const { isInDoubt, bound, stamps } = this.#stored;
-    this.#apply('completion', { stored: stamps.length > 0 ? { isInDoubt, bound, stamps, unbuilt: [] } : undefined });
+    const { isInDoubt, bound, stamps, census } = this.#stored;
+    const withoutEntries = census && { stamps, unbuilt: [], census };
+    const stored = stamps.length > 0 ? { isInDoubt, bound, stamps, unbuilt: [], census } : withoutEntries;
+    this.#apply('completion', { stored });
   }
 
   /** Binds a unique index, if `isDrained` tells that the present locks of values have gone in all groups (rule UQ7). */
@@ -128,6 +135,11 @@ export class ShardCatalog {
   /** Records whether a unique index may have duplicates (rule UQ6). */
   setDoubt(isInDoubt: boolean): void {
     if (this.exists && isInDoubt !== this.isInDoubt) this.#apply('doubt', { stored: { ...this.#stored, isInDoubt } });
+  }
+
+  /** Records how far the census has come. */
+  setCensus(census: Census): void {
+    this.#apply('census', { stored: { stamps: [], unbuilt: [], ...this.#state.stored, census } });
   }
 
   /** Its fields are in the order in which they are stored. */

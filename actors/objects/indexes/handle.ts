@@ -1,12 +1,12 @@
 /** `objects.index(name)`: checks ranges and cursors, and turns what a query finds into pages. */
 import { distinctUntilChanged, firstValueFrom, map, Observable } from 'rxjs';
-import { checkChoice, checkOptions, invalid } from '../../common/checks.js';
+import { checkChoice, checkFunction, checkOptions, invalid } from '../../common/checks.js';
 import { isSame } from '../../common/packing.js';
 import type { Found, IndexQuery } from '../client/query-wire.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import { type IndexCode, uniqueTag } from '../model/index-functions.js';
-import type { IndexPage, IndexRange, ObjectIndex } from '../model/index-types.js';
+import type { CountRange, IndexPage, IndexRange, ObjectIndex } from '../model/index-types.js';
 import { behindObjects, entryAt } from '../model/listing.js';
 import { digestOf } from '../model/origin.js';
 import { decodeKeys } from '../model/row-keys.js';
@@ -44,16 +44,29 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
     };
     return scope ? scope.run.give(ask(), () => `its query of the index '${name}' of '${type.name}'`) : ask();
   };
+  const warnOfCount = (): void =>
+    type.env.warn(
+      `incomplete ${type.name} ${name}`,
+      `a count of the index '${name}' of '${type.name}' may lack objects that it cannot take: explain at their holders names them`,
+    );
   codeOf(type, name);
   return {
     async get(key) {
       // as a bound, undefined would mean any object
       if (key === undefined)
         throw invalid(`the key to get from the index '${name}'`, 'a number, date, string or array', key);
-      return once('list', { from: key, to: key, limit: 1 }, (found, query) => pageOf(type, found, query).items[0]);
+      return once(
+        'list',
+        { from: key, to: key, limit: 1 },
+        ({ hits: [hit] }) => hit && { key: hit[1], state: type.stateIn(hit[2], hit[1]) },
+      );
     },
     list: (range) => once('list', range, (found, query) => pageOf(type, found, query, range?.cursors)),
-    count: (range) => once('count', range, ({ count }) => count),
+    count: (range) =>
+      once('count', range, ({ count, isIncomplete }) => {
+        if (isIncomplete) (range?.onIncomplete ?? warnOfCount)();
+        return count;
+      }),
     watch(range) {
       const query = indexQueryOf(type, name, 'watch', range);
       return gather(query).pipe(
@@ -67,7 +80,7 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
 /** What a caller gets of these hits. */
 export function pageOf(
   type: ObjectType,
-  { hits, hasMore }: Found,
+  { hits, hasMore, isIncomplete }: Found,
   query: IndexQuery,
   cursors = false,
 ): IndexPage<unknown> {
@@ -77,10 +90,9 @@ export function pageOf(
     state: type.stateIn(state, key),
     ...(cursors && { cursor: cursorAt(query, entry) }),
   });
-  return {
-    items: hits.flatMap((hit) => ifReadable(() => itemOf(hit)) ?? []),
-    cursor: last && cursorAt(query, last[0]),
-  };
+  const items = hits.flatMap((hit) => ifReadable(() => itemOf(hit)) ?? []);
+  const page = { items, cursor: last && cursorAt(query, last[0]) };
+  return isIncomplete || items.length < hits.length ? { ...page, isIncomplete: true } : page;
 }
 
 /** The newest index with this name. A method of the same type gets that of its own version. */
@@ -99,14 +111,15 @@ export function indexQueryOf(
   type: ObjectType,
   name: string,
   verb: IndexQuery['verb'],
-  range: IndexRange<unknown> = {},
+  range: IndexRange<unknown> & Pick<CountRange, 'onIncomplete'> = {},
 ): IndexQuery {
   checkOptions(
     `a ${verb} of the index '${name}'`,
     range,
-    verb === 'count' ? bounds : [...bounds, 'reverse', 'limit', 'cursor', 'cursors'],
+    verb === 'count' ? [...bounds, 'onIncomplete'] : [...bounds, 'reverse', 'limit', 'cursor', 'cursors'],
   );
-  const { cursor, cursors = false, ...rest } = range;
+  const { cursor, cursors = false, onIncomplete, ...rest } = range;
+  if (onIncomplete !== undefined) checkFunction('onIncomplete', onIncomplete);
   checkChoice('cursors', cursors);
   const { digest, stamp } = codeOf(type, name);
   const query = { ...queryOf(name, rest, behindObjects), verb, name, digest, isUnique: stamp.endsWith(uniqueTag) };
@@ -139,6 +152,7 @@ function entryIn(query: IndexQuery, cursor: unknown): string {
 }
 
 function isSamePage(one: Found, other: Found): boolean {
-  if (one.hasMore !== other.hasMore || one.hits.length !== other.hits.length) return false;
+  if (one.hasMore !== other.hasMore || one.isIncomplete !== other.isIncomplete || one.hits.length !== other.hits.length)
+    return false;
   return one.hits.every(([entry, , state], at) => other.hits[at]?.[0] === entry && isSame(state, other.hits[at][2]));
 }

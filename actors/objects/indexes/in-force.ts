@@ -58,6 +58,7 @@ export function differencesIn({ agreed, offers }: Agreement, type: string): stri
   const all = [...offers.values()];
   return [...new Set(all.flatMap((offer) => [...offer.keys()]))].flatMap((topic) => {
     const [version = '', name = '', sort = ''] = topic.split(' ');
+    if (sort !== 'plain' && sort !== 'unique') return [];
     const stamp = agreed.get(topic);
     const { length } = all.filter((offer) => (stamp ? offer.get(topic) !== stamp : !offer.has(topic)));
     const index = `the ${sort} index '${name}' of '${type}'`;

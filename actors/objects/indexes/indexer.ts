@@ -11,7 +11,7 @@ import type { Coordinator, Lister } from '../coordinator/coordinator.js';
 import { assert, must } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';
 import { type Index, uniqueTag } from '../model/index-functions.js';
-import { failedTag, separator } from '../model/listing.js';
+import { failedTag, isMark, positionsIn, unreadableTag } from '../model/listing.js';
 import type { Effect } from '../replica/records/shard.js';
 import type { Messenger } from '../transactions/messenger.js';
 import { Build, type Builds } from './build.js';
@@ -76,7 +76,7 @@ export class Indexer implements Lister {
 
   /** False if neither the shard nor the code has any index. */
   get isInUse(): boolean {
-    return this.hasEntries || this.coordinator.type.offer.size > 0;
+    return this.hasEntries || this.coordinator.type.hasIndexes;
   }
 
   #end(): void {
@@ -210,12 +210,6 @@ export class Indexer implements Lister {
     this.audit.add(this);
   }
 
-  /** An object's state, as far as the replica has applied it. It needs a load. */
-  stateOf(key: string): Packed | undefined {
-    const { rows, term } = this.coordinator;
-    return rows.states ? rows.states.get(key) : term.stateOf(key);
-  }
-
   /** The effect that brings an object's entries up to the state that it has staged, if they differ. It must be staged. */
   follow(activation: Activation, effects: readonly Effect[] = [], remotePositions?: string): Effect | undefined {
     const { coordinator, live, set } = this;
@@ -229,7 +223,7 @@ export class Indexer implements Lister {
     );
     if (before === '' && after === '') return undefined;
     if (set.unique.length > 0 && isUnchecked(set, before, after, effects)) this.#raiseDoubt();
-    if (after.startsWith(failedTag) || after.includes(separator + failedTag)) {
+    if ([before, after].some(hasMark)) {
       this.#unmarked = undefined;
       coordinator.whenConfirmed(() => live.touchAll(coordinator.term.shard));
     }
@@ -241,6 +235,10 @@ export class Indexer implements Lister {
     const { env, type, term } = this.coordinator;
     this.refresh();
     const isLast = term.version === (type.versions[0]?.version ?? 0);
-    if (!isLast && type.offer.size > 0) this.#cancelPoll = env.after(pollMillis, () => this.#poll());
+    if (!isLast && type.hasIndexes) this.#cancelPoll = env.after(pollMillis, () => this.#poll());
   }
+}
+
+function hasMark(listing: string): boolean {
+  return (listing.includes(failedTag) || listing.includes(unreadableTag)) && positionsIn(listing).some(isMark);
 }

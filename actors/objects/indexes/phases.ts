@@ -47,7 +47,16 @@ export interface IndexState {
 }
 
 /** What changes that state. Time alone leads from `building` to `overdue`. */
-export type Transition = 'new build' | 'sample' | 'step' | 'shift' | 'completion' | 'binding' | 'drain' | 'doubt';
+export type Transition =
+  | 'new build'
+  | 'sample'
+  | 'step'
+  | 'shift'
+  | 'completion'
+  | 'binding'
+  | 'drain'
+  | 'doubt'
+  | 'census';
 
 const fromBuilt = ['absent', 'sampling', 'building', 'shifted'] as const;
 
@@ -70,6 +79,7 @@ const nextPhases: Record<Transition, Partial<Record<Phase, readonly Phase[]>>> =
   binding: { unbound: ['binding'] },
   drain: { binding: ['ready', 'unbound'] },
   doubt: {},
+  census: {},
 };
 
 /** `isLate`: the build has taken longer than lookups wait for it, and waits for no intent. */

@@ -7,16 +7,17 @@
 import { pack } from '../../common/packing.js';
 import { nextTurn } from '../../common/sleep.js';
 import type { Connection } from '../../sharding/index.js';
-import type { GroupQuery, IndexMessage, QueryReply } from '../client/query-wire.js';
+import type { CensusQuery, GroupQuery, IndexMessage, QueryReply, ShardCensus } from '../client/query-wire.js';
 import { encode } from '../client/wire.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
+import { failedTag } from '../model/listing.js';
 import type { Messenger } from '../transactions/messenger.js';
 import { Builds } from './build.js';
 import { Indexer } from './indexer.js';
 import { awaitDecided } from './intents.js';
 import { LiveRange, LiveRanges } from './live-ranges.js';
 import { hasAllEntries } from './phases.js';
-import { countAmong, failureAmong, pageAmong } from './reading.js';
+import { countAmong, markAmong, pageAmong } from './reading.js';
 import type { IndexRuntime } from './runtime.js';
 import { ownersAmong, whyLookupWaits } from './unique-answering.js';
 import { Audit } from './unique-audit.js';
@@ -79,7 +80,13 @@ export class QueryServer {
     for (const indexer of this.#indexers.values()) indexer.refresh();
   }
 
-  async take(coordinator: Coordinator, connection: Connection, { number, data }: IndexMessage): Promise<void> {
+  /** `census` answers the queries that are not about an index. */
+  async take(
+    coordinator: Coordinator,
+    connection: Connection,
+    { number, data }: IndexMessage,
+    census: (query: CensusQuery) => Promise<ShardCensus | undefined>,
+  ): Promise<void> {
     const open = this.#open.get(connection) ?? new Map<number, LiveRange | undefined>();
     this.#open.set(connection, open);
     const close = (): void => {
@@ -87,12 +94,15 @@ export class QueryServer {
       open.delete(number);
     };
     if (data === undefined) return close();
-    const query = JSON.parse(data as string) as GroupQuery;
+    const query = JSON.parse(data as string) as GroupQuery | CensusQuery;
+    const send = (reply: object): void =>
+      connection.send(encode({ kind: 'index', number, data: pack(coordinator.env.codec, reply) }));
+    if (query.verb === 'census') return census(query).then((reply) => reply && send(reply));
     const range = query.verb === 'watch' ? new LiveRange(this.live, query) : undefined;
     open.set(number, range);
     const { next, ...reply } = await this.#answer(coordinator, query, () => open.has(number));
     if (!open.has(number)) return;
-    connection.send(encode({ kind: 'index', number, data: pack(coordinator.env.codec, reply) }));
+    send(reply);
     if (!range || reply.kind !== 'found') return close();
     range.narrow(next, () => {
       close();
@@ -137,11 +147,12 @@ export class QueryServer {
     if (!isWanted() || !holds()) return moving;
     if (obstacles[0]) return { kind: 'unavailable', why: obstacles[0] };
     const result = await this.#read(indexers, query, index.stamp, isWanted);
-    const failure = await failureAmong(indexers, set, index);
+    const [entry, key = '', state] = (await markAmong(indexers, index)) ?? [];
     if (!(await term.confirmed()) || !holds()) return moving;
-    return failure === undefined
-      ? result
-      : { kind: 'unknown', why: `lacks an object until that or the function is mended: ${failure}` };
+    if (entry === undefined || result.kind !== 'found') return result;
+    if (query.takesIncomplete || !entry.startsWith(failedTag)) return { ...result, isIncomplete: true };
+    const why = `lacks an object until that or the function is mended: ${set.whyFailed(index, key, state)}`;
+    return { kind: 'unknown', why };
   }
 
   async #lookUp(

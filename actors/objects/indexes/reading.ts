@@ -8,12 +8,12 @@ import { type Packed, sizeOf } from '../../common/packing.js';
 import { nextTurn } from '../../common/sleep.js';
 import type { Hit } from '../client/query-wire.js';
 import type { Index } from '../model/index-functions.js';
-import { failedTag } from '../model/listing.js';
+import { failedTag, unreadableTag } from '../model/listing.js';
 import { areas, under } from '../replica/rows/areas.js';
 import type { Query } from '../replica/rows/queries.js';
 import type { Later, Span } from '../replica/rows/rows.js';
-import type { IndexSet } from './index-set.js';
 import type { Indexer } from './indexer.js';
+import { stateOf } from './scan.js';
 
 /** A count reads so many entries of all shards at once, and then so many of one shard at a time. */
 const counted = { first: 64, most: 8192 };
@@ -56,7 +56,8 @@ function readSome(
     const found: Candidate[] = [];
     for (const [row, length] of coordinator.rows.items.range(span)) {
       const key = row.slice(row.length - (length as number));
-      if (found.push([row.slice(1), key, found.length < states ? indexer.stateOf(key) : undefined]) === most) break;
+      if (found.push([row.slice(1), key, found.length < states ? stateOf(coordinator, key) : undefined]) === most)
+        break;
     }
     return found;
   };
@@ -127,18 +128,15 @@ export async function countAmong(indexers: readonly Indexer[], span: Span, isWan
   return count;
 }
 
-/** Why some object has no entry, although it may need one. */
-export async function failureAmong(
-  indexers: readonly Indexer[],
-  set: IndexSet,
-  index: Index,
-): Promise<string | undefined> {
+/** Some object that has no entry although it may need one, with its state. That of a failed function comes first. */
+export async function markAmong(indexers: readonly Indexer[], index: Index): Promise<Candidate | undefined> {
   const unread = indexers.filter((indexer) => indexer.mayHaveMarks(index.name));
-  const inputs = unread.map((indexer): MergeInput => ({ indexer, most: 1, states: 1, candidates: [] }));
-  await fill(inputs, under(failedTag + index.start));
-  for (const { indexer, candidates } of inputs) {
-    if (candidates[0]) return set.whyFailed(index, candidates[0][1], candidates[0][2]);
-    indexer.noteUnmarked(index.name);
+  for (const tag of unread.length > 0 ? [failedTag, unreadableTag] : []) {
+    const inputs = unread.map((indexer): MergeInput => ({ indexer, most: 1, states: 1, candidates: [] }));
+    await fill(inputs, under(tag + index.start));
+    const marked = inputs.find(({ candidates }) => candidates.length > 0);
+    if (marked) return marked.candidates[0];
   }
+  for (const indexer of unread) indexer.noteUnmarked(index.name);
   return undefined;
 }

@@ -95,7 +95,7 @@ export class ScatterGather {
     part.found = undefined;
     part.isStale = false;
     part.cancel = groups.queryClientOf(first).ask({
-      query: { ...query, first, end, limit },
+      query: { ...query, first, end, limit, takesIncomplete: true },
       onReply: (reply) => this.#take(part, reply),
       onStale: () => {
         part.isStale = true;
@@ -157,7 +157,8 @@ export class ScatterGather {
     const hasMore = merged.length > hits.length || all.some((found) => found.hasMore);
     this.#hasShown = true;
     const count = all.reduce((sum, found) => sum + found.count, 0);
-    this.subscriber.next({ hits, hasMore, count });
+    const isIncomplete = all.some((found) => found.isIncomplete);
+    this.subscriber.next({ hits, hasMore, count, ...(isIncomplete && { isIncomplete }) });
     this.#beginRound();
   }
 

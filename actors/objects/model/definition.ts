@@ -9,6 +9,7 @@ import { checkDefaults } from './defaults.js';
 import { checkErrors, ErrorCodec } from './error-codec.js';
 import { CallFailed } from './errors.js';
 import { checkIndexes, IndexFunctions, offerOf } from './index-functions.js';
+import { lacksOf } from './readability.js';
 import { checkSchema } from './schema.js';
 import { States } from './states.js';
 import type { ObjectProps } from './types.js';
@@ -104,12 +105,15 @@ export class ObjectType {
   versions: readonly Code[] = [];
   /** Their indexes, by version. */
   indexFunctions: ReadonlyMap<number, IndexFunctions> = new Map();
-  /** What the other holders learn of those. */
+  hasIndexes = false;
+  /** What the other holders learn of those, and of `upgrade`. */
   offer = offerOf(this.indexFunctions);
   names = new MethodNames();
   readonly states: States = new States(this);
   /** Is told of each state or row that this process cannot read. `why` ends with the stack of `upgrade`. */
   onUnreadable: ((key: string, why: string) => void) | undefined;
+  /** The same for each stored state that an index cannot take. */
+  onUnindexed: ((key: string, why: string) => void) | undefined;
   /** Is told once of a stored state that lacks a field of a new one. */
   onLacking: ((why: string) => void) | undefined;
   limits = limitsIn({});
@@ -141,7 +145,8 @@ export class ObjectType {
     this.versions = from(code);
     this.names = new MethodNames(code);
     this.indexFunctions = new Map(this.versions.map((each) => [each.version ?? 0, new IndexFunctions(this, each)]));
-    this.offer = offerOf(this.indexFunctions);
+    this.hasIndexes = [...this.indexFunctions.values()].some(({ indexes }) => indexes.length > 0);
+    this.offer = new Map([...offerOf(this.indexFunctions), ...lacksOf(this.versions)]);
     this.isDurable = Boolean(props.durable);
     this.hasCollections = this.versions.some(({ collections }) => collections !== undefined);
     this.errors = new ErrorCodec(

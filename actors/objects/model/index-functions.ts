@@ -1,13 +1,13 @@
 /** Checks the indexes of a definition, and runs their functions. */
 import { types } from 'node:util';
-import { type Environment, InvalidOption } from '../../api/index.js';
+import { InvalidOption } from '../../api/index.js';
 import { checkCount, checkOptions, invalid } from '../../common/checks.js';
 import type { Packed } from '../../common/packing.js';
 import { framesOf, summaryOf, thrownOf } from '../../common/thrown.js';
 import type { Code } from './code.js';
 import { defaultsNamedIn } from './defaults.js';
 import type { IndexDefinition, IndexFunction } from './index-types.js';
-import { failedTag, positionsIn, separator } from './listing.js';
+import { failedTag, positionsIn, separator, unreadableTag } from './listing.js';
 import { digestOf } from './origin.js';
 import { encodeKey } from './row-keys.js';
 import { isUnreadable } from './upgrading.js';
@@ -18,8 +18,7 @@ export const uniqueTag = ' unique';
 
 /** What the functions need of their `ObjectType`. */
 interface StateReader {
-  readonly name: string;
-  readonly env: Pick<Environment, 'warn'>;
+  readonly onUnindexed: ((key: string, why: string) => void) | undefined;
   title(key: string): string;
   stateIn(stored: Packed | undefined, key: string, code: Code): unknown;
 }
@@ -112,8 +111,8 @@ export class IndexFunctions {
   }
 
   /**
-   * The listing for a stored state. It marks the indexes that cannot take it, since nobody is there to refuse. A state whose
-   * upgrade fails gets no marks if its `present` listing is given: it keeps only the unique values of that.
+   * The listing for a stored state. It marks the indexes that cannot take it, since nobody is there to refuse. A state that
+   * this code cannot read keeps the unique values of its `present` listing, if that is given.
    */
   listingOf(key: string, data: Packed | undefined, present?: string): string {
     if (data === undefined) return '';
@@ -124,10 +123,11 @@ export class IndexFunctions {
         state ??= this.kind.stateIn(data, key, this.code);
         return this.positionOf(index, key, state);
       } catch (error) {
-        // a failed upgrade has a warning of its own
-        if (!isUnreadable(error)) this.#warn(error);
+        // an unreadable state has a warning of its own
+        if (!isUnreadable(error)) this.#warn(key, error);
         if (present === undefined || !isUnreadable(error)) return failedTag + index.start;
-        return positionsIn(present).find((each) => this.unique.includes(index) && each.startsWith(index.start));
+        const kept = positionsIn(present).find((each) => this.unique.includes(index) && each.startsWith(index.start));
+        return kept ?? unreadableTag + index.start;
       }
     });
   }
@@ -154,10 +154,9 @@ export class IndexFunctions {
     }
   }
 
-  #warn(error: unknown): void {
-    const { env, name } = this.kind;
+  #warn(key: string, error: unknown): void {
     const thrown = error instanceof InvalidOption ? error.cause : error;
-    env.warn(`index function ${name}`, summaryOf(error) + framesOf(thrownOf(thrown)));
+    this.kind.onUnindexed?.(key, summaryOf(error) + framesOf(thrownOf(thrown)));
   }
 
   #listing(positionOf: (index: IndexCode) => string | undefined): string {

@@ -69,6 +69,21 @@ export interface IndexPage<State> {
   readonly items: { readonly key: string; readonly state: State; readonly cursor?: string }[];
   /** Undefined on the last page. It holds both keys of the last item, and is not encrypted. */
   readonly cursor: string | undefined;
+  /** Set if it may lack an object that `upgrade`, the schema or the index cannot take. The log and `explain` name those. */
+  readonly isIncomplete?: true;
+}
+
+/**
+ * What a count covers.
+ *
+ * @example
+ * ```ts
+ * const ofAnn: CountRange<[string, Date]> = { prefix: ['ann'], onIncomplete: () => console.log('at least') };
+ * ```
+ */
+export interface CountRange<Key = RowKey> extends Omit<RowRange<Key>, 'limit' | 'reverse'> {
+  /** Called before the result if that may lack objects, as a page that `isIncomplete`. Default: a warning in the log. */
+  readonly onIncomplete?: (() => void) | undefined;
 }
 
 /**
@@ -81,12 +96,12 @@ export interface IndexPage<State> {
  * ```
  */
 export interface ObjectIndex<Key, State> {
-  /** The first object with exactly this key: in a unique index, the holder of that value. */
+  /** The first object with exactly this key: in a unique index, the holder of that value. It fails if this code cannot read that. */
   get(this: void, key: Key): Promise<{ readonly key: string; readonly state: State } | undefined>;
-  /** It fails with `too-large` rather than leave any object out. */
+  /** It fails with `too-large` rather than cut a page short. */
   list(this: void, range?: IndexRange<Key>): Promise<IndexPage<State>>;
   /** Its time grows with its result. */
-  count(this: void, range?: Omit<RowRange<Key>, 'limit' | 'reverse'>): Promise<number>;
+  count(this: void, range?: CountRange<Key>): Promise<number>;
   /** The present page, and then later ones. It may skip some, and never goes back. Throws `InvalidOption`. */
   watch(this: void, range?: IndexRange<Key>): Observable<IndexPage<State>>;
 }

@@ -4,6 +4,8 @@
 export const separator = '\0;';
 /** Stands before the name in a position if the function has failed. No key follows. */
 export const failedTag = '!';
+/** The same if the code cannot read the state. Release 0.5.0 ignores this mark, and fails its queries for the other. */
+export const unreadableTag = '?';
 /** After a position, it comes behind the entries of all objects there. */
 export const behindObjects = ';';
 
@@ -14,7 +16,14 @@ export function positionsIn(listing: string): string[] {
 
 /** The position or the mark that a listing has for an index. */
 export function positionIn({ start }: { readonly start: string }, listing: string): string | undefined {
-  return positionsIn(listing).find((position) => position.startsWith(start) || position === failedTag + start);
+  return positionsIn(listing).find(
+    (position) => position.startsWith(start) || (isMark(position) && position.slice(1) === start),
+  );
+}
+
+/** True for what stands in place of a position, since the index cannot take the state. */
+export function isMark(position: string | undefined): boolean {
+  return position?.[0] === failedTag || position?.[0] === unreadableTag;
 }
 
 /** An object's entry at a position. Its row holds the length of the object's key. */

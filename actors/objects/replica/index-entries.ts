@@ -11,7 +11,24 @@ import type { Rows } from './rows/rows.js';
 /** By name: the stamp of the code that writes an index. */
 export type Stamps = readonly (readonly [name: string, stamp: string])[];
 
-/** What a shard's entries were made by. */
+/** The last walk that has checked a shard's states and rows, and may have rewritten them (rule SC4). */
+export interface Census {
+  /** Stands for the code that has read them. */
+  readonly stamp: string;
+  readonly isMigration?: boolean | undefined;
+  /** The key at which it goes on, while it lasts. */
+  readonly from?: string | undefined;
+  /** See `CensusReport`. */
+  readonly objects: number;
+  readonly rewritten: number;
+  readonly failed: number;
+  readonly states: readonly number[];
+  readonly rows: readonly number[];
+  /** No state has an earlier version. That stays true, so each walk takes it over from the last. */
+  readonly floor: number;
+}
+
+/** What a shard's entries were made by, and its census. Release 0.5.0 keeps the census or drops it. */
 export interface Catalog {
   readonly stamps: Stamps;
   /** The indexes whose entries may be missing or wrong. */
@@ -24,6 +41,7 @@ export interface Catalog {
   readonly bound?: readonly string[] | undefined;
   /** True while a unique index may have duplicates. */
   readonly isInDoubt?: boolean | undefined;
+  readonly census?: Census | undefined;
 }
 
 /** The listing of an object, as the replica has it. */
@@ -31,7 +49,7 @@ export function listingIn({ items }: Rows, key: string): string {
   return (items.get(areas.listing + key) as string | undefined) ?? '';
 }
 
-/** Undefined if the shard has no entries, and writes none. */
+/** Undefined if the shard has neither entries nor a census. */
 export function catalogIn({ items }: Rows): Catalog | undefined {
   const text = items.get(areas.catalog) as string | undefined;
   return text === undefined ? undefined : (JSON.parse(text) as Catalog);

@@ -1,4 +1,5 @@
 /** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/sharded-status.ts). */
+import { checksOf } from '../../common/census.js';
 import { listsBy } from '../../../lib/lists.js';
 import { isAhead } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus } from '../placement/describing.js';
@@ -103,7 +104,9 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   short.push(...sharding.heads.flatMap(({ clash }) => clash?.message ?? []));
   if (sharding.heads.some((shard) => lacksCode(sharding, shard)))
     short.push(`'${name}': ${sharding.standstillAt(sharding.host.incarnation.id) ?? 'its version has yet to switch'}`);
-  return isHost ? { awaited: short, others: lost } : { awaited: [], others: [...short, ...lost] };
+  const { awaited = [], others = [] } = checksOf(sharding.settings.layer)?.shortages() ?? {};
+  if (isHost) return { awaited: [...short, ...awaited], others: [...lost, ...others] };
+  return { awaited, others: [...short, ...lost, ...others] };
 }
 
 /** With `replicas: 1` no second copy ever comes by itself. So a host counts to which the leave can hand the shard over. */

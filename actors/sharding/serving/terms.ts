@@ -4,6 +4,7 @@
  *
  * Invariant: a dormant shard has applied nothing since it was found blank.
  */
+import { checksOf } from '../../common/census.js';
 import { partAt, partsOf } from '../shard/state.js';
 import type { Tenure } from './tenure.js';
 import { OwnTerm } from './term.js';
@@ -20,8 +21,9 @@ export class Terms {
   ) {
     const { layer } = tenure.sharding.settings;
     tenure.signal.addEventListener('abort', () => this.check());
-    partsOf(tenure.state).forEach(({ shared }, offset) => {
-      if (!layer?.isBlank?.(shared)) this.#begin(offset, false);
+    const readsStates = checksOf(layer)?.readsIdleStates() === true;
+    partsOf(tenure.state).forEach(({ shared, actors }, offset) => {
+      if (!layer?.isBlank?.(shared) || (readsStates && actors.size > 0)) this.#begin(offset, false);
     });
   }
 

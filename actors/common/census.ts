@@ -1,0 +1,52 @@
+/** What a census of stored objects has found, as programs, operators and the node's readiness learn it. */
+
+/** What to begin before the report. A `recount` only reads. Neither begins anew while it is under way. */
+export type CensusWish = 'recount' | 'migrate';
+
+/** The census of some shards. */
+export interface CensusReport {
+  readonly shards: number;
+  /** Those whose walk has ended. */
+  readonly shardsDone: number;
+  /** The objects that the walks have passed, those that they have rewritten, and those that the code cannot take. */
+  readonly objects: number;
+  readonly rewritten: number;
+  readonly failed: number;
+  /** Says why, for some of those. */
+  readonly failures: readonly string[];
+  /** The versions that the shards run, and the earlier ones in which states and rows were found and left. */
+  readonly running: readonly number[];
+  readonly states: readonly number[];
+  readonly rows: readonly number[];
+}
+
+/** The key of a layer's {@link LayerChecks}. */
+export const layerChecks = Symbol('layerChecks');
+
+/** What a layer of objects checks in its stored states. */
+export interface LayerChecks {
+  /** True if a shard that has states needs its term without any call. */
+  readsIdleStates(): boolean;
+  /** See `ShardedStatus.shortages`. */
+  shortages(): { readonly awaited: string[]; readonly others: string[] };
+}
+
+/** The checks of a layer that has any. */
+export function checksOf(layer: object | undefined): LayerChecks | undefined {
+  return (layer as { [layerChecks]?: LayerChecks } | undefined)?.[layerChecks];
+}
+
+/** Each of these versions once, in their order. */
+export function distinctVersions(...lists: (readonly number[])[]): number[] {
+  return [...new Set(lists.flat())].sort((one, other) => one - other);
+}
+
+/** What a migration whose walks have ended has left undone. */
+export function faultOfMigration(type: string, { failed, states, rows }: CensusReport): string | undefined {
+  const objects = failed === 1 ? '1 object' : `${failed} objects`;
+  if (failed > 0)
+    return `${objects} of '${type}' could not be migrated: mend the code or remove them, and migrate again`;
+  return states.length + rows.length > 0
+    ? `a deploy has interrupted the migration of '${type}': migrate again`
+    : undefined;
+}

@@ -1,0 +1,76 @@
+/**
+ * A process without `upgrade` cannot read a state of an earlier version. So it is not safe until it knows that none is stored,
+ * and not ready either while another process can read those (rule SC6).
+ */
+import { backoff } from '../../../lib/backoff.js';
+import { hasFormerNodes } from '../../api/tablets.js';
+import { distinctVersions, type LayerChecks } from '../../common/census.js';
+import { sleep } from '../../common/sleep.js';
+import { lacksUpgrade } from '../model/readability.js';
+import { type CensusClient, censusOfShard } from './census.js';
+import type { ShardCensus } from './query-wire.js';
+
+/** The pauses between two questions, and between two new counts, in milliseconds. They double. */
+const pauses = { asking: [50, 2000], counting: [10_000, 600_000] } as const;
+
+/** The shards that may have such states, with their last answers. Undefined during the first question, and null if that has failed. */
+type Doubts = Map<number, ShardCensus | null | undefined>;
+
+/** The check of one type in one process. */
+export class UpgradeCheck {
+  #doubts: Doubts = new Map();
+
+  constructor(private readonly client: CensusClient) {}
+
+  /** Call it when the process has got its code. `isRunning` is false once the type has ended. */
+  begin(isRunning: () => boolean): void {
+    const { type } = this.client;
+    const shards = type.versions.some(lacksUpgrade) ? type.shards : 0;
+    const doubts: Doubts = new Map(Array.from({ length: shards }, (_, shard) => [shard, undefined]));
+    this.#doubts = doubts;
+    for (const shard of doubts.keys()) void this.#watch(shard, doubts, () => isRunning() && this.#doubts === doubts);
+  }
+
+  /** Beside release 0.5.0 no census can be taken, and the process is as ready as one of that release. */
+  shortages(): ReturnType<LayerChecks['shortages']> {
+    const doubts = [...this.#doubts.values()];
+    if (doubts.length === 0 || hasFormerNodes(this.client.env.system)) return { awaited: [], others: [] };
+    const lines = [this.#describe()];
+    const isAwaited = doubts.some((census) => census === undefined || census?.hasReader);
+    return isAwaited ? { awaited: lines, others: [] } : { awaited: [], others: lines };
+  }
+
+  get #versions(): number[] {
+    return distinctVersions(...Array.from(this.#doubts.values(), (census) => census?.states ?? []));
+  }
+
+  #describe(): string {
+    const { name } = this.client.type;
+    const versions = this.#versions.join(' and ');
+    if (!versions) return `'${name}' has no upgrade here, and is still looking for states of earlier versions`;
+    const remedy = `deploy it with upgrade again, and drop that only after nact-groups migrate ${name}`;
+    return `'${name}' has no upgrade here, but has states of version ${versions}: ${remedy}`;
+  }
+
+  /** Calls upgrade objects, and operators remove them. So an earlier count proves nothing, and it asks for new ones. */
+  async #watch(shard: number, doubts: Doubts, isWanted: () => boolean): Promise<void> {
+    const { env, type } = this.client;
+    let counts = 0;
+    let countAt = 0;
+    for (let questions = 0; isWanted(); questions++) {
+      const wish = env.elapsed() >= countAt ? 'recount' : undefined;
+      const census = await censusOfShard(this.client, shard, wish).catch(() => undefined);
+      if (census && wish) countAt = env.elapsed() + backoff(...pauses.counting, counts++);
+      const code = type.versions.find(({ version = 0 }) => version === census?.running[0]);
+      if (census && code && (!lacksUpgrade(code) || census.floor >= (code.version ?? 0)))
+        return void doubts.delete(shard);
+      const last = doubts.get(shard);
+      const hasNews = census !== undefined && (census.shardsDone > 0 || !last?.states.length);
+      // a node that is not in its domain yet has asked nobody
+      if (hasNews || !hasFormerNodes(env.system)) doubts.set(shard, hasNews ? census : (last ?? null));
+      if (hasNews && census.shardsDone > 0 && !last?.shardsDone)
+        env.error(`lacking upgrade ${type.name}`, this.#describe());
+      await sleep(env, backoff(...pauses.asking, questions));
+    }
+  }
+}
