@@ -11,6 +11,7 @@ import { changeJobs, getJob, listJobs, pauseQueue } from './job-commands.js';
 import { listLocks, releaseLock } from './lock-commands.js';
 import { clearMap, deleteKeys, getKey, listKeys, setKey, valueToSet } from './map-commands.js';
 import { exportMap, importMap } from './map-files.js';
+import { runMigrate, withMigrateFlags } from './migration-commands.js';
 import { addNodeFlags } from './node-flags.js';
 import { runExport, withExportFlags, withImportFlags } from './object-commands.js';
 import { importObjects } from './object-import.js';
@@ -74,6 +75,7 @@ export function addOperatorCommands(cli: Command): void {
     .option('--keep <NODE>', 'keep the states of this node (default: those of most replicas, or else of the oldest)');
   addBackups(cli);
   addObjectFiles(cli);
+  addMigrate(cli);
   addHold(family('hold', 'show or release the held work of a copy that restore --domain has made'));
   addLock(family('lock', 'list locks and leaders, or release one'));
   addGroup(family('group', 'list groups, or delete one with its files'));
@@ -149,6 +151,14 @@ function addObjectFiles(cli: Command): void {
   withImportFlags(importing).addHelpText('after', valueHelp);
 }
 
+function addMigrate(cli: Command): void {
+  const command = cli
+    .command('migrate')
+    .description("rewrite a type's objects in their present version, or try that on a backup");
+  unfinished.push(command);
+  withMigrateFlags(command).action(() => runMigrate(command).catch(fail));
+}
+
 function addHold(command: Asking): void {
   command('show', 'list what holds the work from its backup', showHolds);
   command('release', 'let the timers, sends, calls and jobs from the backup begin; asks first', releaseHolds)
@@ -219,7 +229,7 @@ function addFailed(command: Asking): void {
 }
 
 function addVersions(command: Asking): void {
-  command('show', 'show which version runs, and which may go', showVersions);
+  command('show', 'show which version runs, which are stored, and which may go', showVersions);
   command('switch', 'switch to the newest version, for good', switchVersions);
 }
 

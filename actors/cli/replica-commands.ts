@@ -8,6 +8,7 @@ import { placedShard } from '../../lib/membership/shards.js';
 import { jsonOf } from '../operating/json.js';
 import type { FailedRow } from '../operating/requests.js';
 import { decodeShown } from '../operating/values.js';
+import { storedVersionsOf } from './migration-commands.js';
 import type { CommandContext } from './operating.js';
 import { counted, print } from './output.js';
 import { cutTo, printable } from './terminal.js';
@@ -82,12 +83,14 @@ async function change({ ask, flags }: CommandContext, group: string, step: 'retr
 export async function showVersions(context: CommandContext, name: string): Promise<void> {
   const versions = await context.ask(name, 'versions.show', null);
   const { current, nodes, unneeded, waiting } = versions;
+  const objects = current ? await storedVersionsOf(context, name) : undefined;
   const lines = [
     `'${name}' runs ${current === null ? 'no version yet' : `version ${current}`}${waiting ? `; ${waiting}` : ''}.`,
     ...Object.entries(nodes).map(([node, runs]) => `  ${node} has ${runs.join(', ')}`),
     ...unneeded.map((version) => `The function of version ${version} may go: no running process needs it.`),
+    ...(objects?.lines ?? []),
   ];
-  await context.say(lines, { name, ...versions });
+  await context.say(lines, { name, ...versions, stored: objects?.stored });
 }
 
 /** Switches to the newest version. */
