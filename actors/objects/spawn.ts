@@ -25,6 +25,7 @@ import { awaitTypesOfRefs } from './run/early-refs.js';
 import { removeAt } from './run/removing.js';
 import { offerImport } from './serving/import-actions.js';
 import { idleUpgradeOf } from './serving/stranded.js';
+import { witnessSwitch } from './transactions/sides.js';
 
 const shardProps =
   'shards replicas replica spreadBy durable snapshotEvery waitForHolders moves rebalanceAfter label switchWhen'.split(
@@ -109,6 +110,7 @@ export function spawnObjects<
   }
   const isRunning = (): boolean => known.get(storedAs) === layer;
   layer.upgradeCheck.begin(isRunning);
+  witnessSwitch(env, layer.type, layer.actors, isRunning);
   const mistake = idleUpgradeOf(layer.type);
   if (mistake) env.error(`idle upgrade ${storedAs}`, mistake);
   directoryOf(env).add(storedAs, layer.type.versions, layer.actors, isRunning);

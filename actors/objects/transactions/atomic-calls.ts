@@ -18,6 +18,7 @@ import {
   type ObjectId,
   type RestartReason,
   type Seen,
+  type Side,
   type Visit,
   type VisitReply,
 } from '../replica/records/transactions.js';
@@ -27,6 +28,7 @@ import type { Run } from '../run/run.js';
 import type { ObjectStorage } from '../run/working-copy.js';
 import { LockWaits } from './lock-waits.js';
 import type { Messenger } from './messenger.js';
+import { sideOf } from './sides.js';
 
 /** A transaction may lock so many objects, and its intents may have so many bytes. */
 const most = { objects: 500, bytes: 16 * 1024 * 1024 };
@@ -50,6 +52,8 @@ export interface Branch {
   onLocked?(address: string, place: ObjectId): void;
   /** So many milliseconds in the queue of a lock have not counted. */
   onQueued?(millis: number): void;
+  /** Gets the side of the run's code, and those of its calls. */
+  onSides(sides: readonly Side[]): void;
   /** Only at the root: the method has returned, and all its calls have ended. */
   addDecision?(touched: Iterable<LockedObject>): void;
 }
@@ -79,6 +83,8 @@ export class AtomicCalls implements InnerCalls {
     });
     this.looseEnds = new LooseEnds(run.runner.type.env, claimsOf(this));
     branch.attach(run, this);
+    const side = sideOf(branch.messenger.coordinator.env, run.runner.type, run.code);
+    if (side) branch.onSides([side]);
   }
 
   call({ client, key, address, method, call, origin, trace }: InnerCall): Promise<unknown> {
@@ -159,6 +165,7 @@ export class AtomicCalls implements InnerCalls {
       throw new CallFailed(reply.code, why, false, { cause: reply.cause });
     }
     for (const touch of reply.touched) this.#note(touch.place, touch.bytes);
+    if (reply.sides && run.isOpen) branch.onSides(reply.sides);
     const retreat = 'retreat' in reply ? reply.retreat : this.#adopt(reply.touched, reply.answer);
     if (retreat?.why === 'held' && run.isOpen) run.hold();
     if (retreat && run.isOpen) branch.abort(retreat);

@@ -214,7 +214,8 @@ export class Participant implements LockRequest {
         const retreat = branch.restartReason ?? this.#end;
         const own = retreat ? { retreat, touched: [] } : this.#stage(activation, base, outcome);
         // if the run has read its own object, that entry must come first
-        resolve({ ...own, touched: [...branch.touched, ...own.touched] });
+        const { sides } = branch;
+        resolve({ ...own, touched: [...branch.touched, ...own.touched], ...(sides.length > 0 && { sides }) });
       };
       const origin = { ...work.origin, kind: 'visit' } as const;
       hooks.runVisit(activation, { call: work.call, origin, source: { kind: 'method' }, end }, branch);

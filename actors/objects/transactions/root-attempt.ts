@@ -18,6 +18,7 @@ import {
   noIntent,
   type ObjectId,
   type RestartReason,
+  type Side,
   type VisitReply,
 } from '../replica/records/transactions.js';
 import type { Run } from '../run/run.js';
@@ -25,6 +26,7 @@ import { type Branch, readBack, visitOf } from './atomic-calls.js';
 import type { RunningAttempt, TransactionContext } from './context.js';
 import type { Lock, LockRequest, Root } from './lock.js';
 import type { Messenger } from './messenger.js';
+import { awaitedAmong, joined } from './sides.js';
 
 /** After so many milliseconds, the object that it waits for may be waiting for any call of the root. Earlier ones would starve the queue. */
 const asideMillis = 500;
@@ -48,6 +50,7 @@ export class RootAttempt implements LockRequest, Branch, RunningAttempt {
   #onGrant: (() => void) | undefined;
   #run: Run | undefined;
   #queuedMillis = 0;
+  #sides: readonly Side[] = [];
 
   constructor(
     private readonly context: TransactionContext,
@@ -123,6 +126,12 @@ export class RootAttempt implements LockRequest, Branch, RunningAttempt {
 
   onQueued(millis: number): void {
     this.#queuedMillis += millis;
+  }
+
+  onSides(sides: readonly Side[]): void {
+    this.#sides = joined(this.#sides, sides);
+    const awaited = awaitedAmong(this.#sides);
+    if (awaited !== undefined) this.abort({ why: 'switching', awaited });
   }
 
   onLocked(address: string, object: ObjectId): void {

@@ -14,8 +14,8 @@ import { RootAttempt } from './root-attempt.js';
 
 /** The first wait for a lock behind an ordinary method, in milliseconds. */
 const firstPatience = 50;
-/** The pause after an attempt that has met a full inbox, in milliseconds. */
-const fullMillis = 200;
+/** The pause after an attempt that has met a full inbox or a switch of versions, in milliseconds. */
+const pauseMillis = 200;
 
 /** Make it in the task of its root. That gives the key to the root's lock until {@link end}. */
 export class Transaction implements Root {
@@ -32,6 +32,8 @@ export class Transaction implements Root {
   #isSerial = false;
   /** The time that its earlier attempts have spent in the moving queues of locks. */
   #queuedMillis = 0;
+  /** Set if the last attempt has given way to a switch of versions. */
+  #awaitedSwitch: string | undefined;
   /** Set once a lock has refused it. */
   #busy: CallFailed | undefined;
 
@@ -71,7 +73,8 @@ export class Transaction implements Root {
     assert(!this.#current || reason !== undefined, 'an attempt follows only one that has given way');
     this.#queuedMillis += this.#current?.queuedMillis ?? 0;
     if (reason) this.#learnFrom(reason);
-    if (reason?.why === 'full') await this.#pause();
+    this.#awaitedSwitch = reason?.why === 'switching' ? reason.awaited : undefined;
+    if (reason?.why === 'full' || reason?.why === 'switching') await this.#pause();
     if (context.coordinator.isOver) return;
     const attempt = { id: context.freshId(), ...this.#identity };
     const options = { attempt, patience: this.#patience, isSerial: this.#isSerial, heedsInboxes: this.#mayWait() };
@@ -88,7 +91,11 @@ export class Transaction implements Root {
     const now = env.elapsed();
     const counted = now - this.#begunAt - this.#queuedMillis - (this.#current?.queuedMillis ?? 0);
     if (this.#busy || (counted <= millis && now <= (this.#deadline?.until ?? now))) return this.#busy;
-    const why = `has waited ${Math.min(millis, Math.round(now - this.#begunAt))} ms for locks or full inboxes, and commits nothing: explain names them`;
+    const [cause, remedy] =
+      this.#awaitedSwitch === undefined
+        ? ['locks or full inboxes', 'explain names them']
+        : [`the switch to ${this.#awaitedSwitch}`, 'other objects in it have switched, so finish that deploy'];
+    const why = `has waited ${Math.min(millis, Math.round(now - this.#begunAt))} ms for ${cause}, and commits nothing: ${remedy}`;
     return new CallFailed('busy', `${type.title(this.activation.key)}.${this.method} ${why}`);
   }
 
@@ -120,7 +127,7 @@ export class Transaction implements Root {
 
   #pause(): Promise<void> {
     this.invocation.onWait?.();
-    return sleep(this.context.coordinator.env, fullMillis);
+    return sleep(this.context.coordinator.env, pauseMillis);
   }
 
   /** As in rule B6: a key that others may be waiting for does not wait for an inbox, and a letter not for long. */

@@ -2,11 +2,12 @@
 import type { Packed } from '../../common/packing.js';
 import type { Deadline } from '../coordinator/shedding.js';
 import { must } from '../model/assert.js';
-import type { AttemptOptions, LockedObject, RestartReason, Visit } from '../replica/records/transactions.js';
+import type { AttemptOptions, LockedObject, RestartReason, Side, Visit } from '../replica/records/transactions.js';
 import type { Run } from '../run/run.js';
 import type { ObjectStorage } from '../run/working-copy.js';
 import type { AtomicCalls, Branch } from './atomic-calls.js';
 import type { Messenger } from './messenger.js';
+import { joined } from './sides.js';
 
 /** The branch of one visit. */
 export class VisitBranch implements Branch {
@@ -15,6 +16,7 @@ export class VisitBranch implements Branch {
   #run: Run | undefined;
   #calls: AtomicCalls | undefined;
   #restartReason: RestartReason | undefined;
+  #sides: readonly Side[] = [];
 
   constructor(
     { attempt, patience, isSerial, heedsInboxes = false, tips }: Visit,
@@ -43,6 +45,15 @@ export class VisitBranch implements Branch {
 
   get restartReason(): RestartReason | undefined {
     return this.#restartReason ?? (this.run.phase === 'held' ? { why: 'held' } : undefined);
+  }
+
+  /** Those of its own code and of its calls. */
+  get sides(): readonly Side[] {
+    return this.#sides;
+  }
+
+  onSides(sides: readonly Side[]): void {
+    this.#sides = joined(this.#sides, sides);
   }
 
   attach(run: Run, calls: AtomicCalls): void {

@@ -86,19 +86,31 @@ export interface LockedObject extends Tip {
  * - `full`: it would send to a full inbox.
  * - `held`: it has been a probe, and would have written. It has no next.
  * - `blocked`: it has waited too long behind an ordinary method.
+ * - `switching`: it has met code from before a switch of versions, and code from after it.
  */
 export type RestartReason =
   | { readonly why: 'wounded' | 'overlap' | 'unlocked' | 'full' | 'held' }
   /** The next attempt locks `at` first. A claim's rival is not named. */
   | { readonly why: 'blocked'; readonly at?: ObjectId }
+  /** Only a root finds it, so no packet has it. */
+  | { readonly why: 'switching'; readonly awaited: string }
   /** An overloaded lock has refused it. The call fails with this text. */
   | { readonly why: 'busy'; readonly text: string };
 
-/** The reply to a visit. For `queuedAgo` see `Delay`. */
-export type VisitReply = { readonly touched: readonly LockedObject[]; readonly queuedAgo?: number } & (
-  | { readonly answer: Answer }
-  | { readonly retreat: RestartReason }
-);
+/** Some code has run before or after a type's switch to its newest version: see transactions/sides.ts. */
+export interface Side {
+  /** Names that switch, and those that belong to the same release. */
+  readonly name: string;
+  readonly partners: readonly string[];
+  readonly isBefore: boolean;
+}
+
+/** The reply to a visit. For `queuedAgo` see `Delay`. `sides` are those of its call, at any depth; release 0.5.0 tells none. */
+export type VisitReply = {
+  readonly touched: readonly LockedObject[];
+  readonly queuedAgo?: number;
+  readonly sides?: readonly Side[];
+} & ({ readonly answer: Answer } | { readonly retreat: RestartReason });
 
 /** The root's word on one object. The reply says that it is applied. */
 export interface Settle {
