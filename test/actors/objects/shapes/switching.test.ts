@@ -1,0 +1,111 @@
+/** Old and new code never meet in silence. */
+import test from 'ava';
+import type { Ref } from 'nact';
+import { z } from 'zod';
+import { read, switchVersion } from '../../../../actors/index.js';
+import { collection, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import type { Code } from '../../../../actors/objects/model/code.js';
+import { domainOf } from '../scripted.js';
+
+type Card = Record<string, string>;
+
+const plain = {
+  state: (): Card => ({}),
+  methods: { put: (ctx: { state: Card }, card: Card) => void (ctx.state = card) },
+};
+const upgrade = ({ due = '' }: Card): Card => ({ dueAt: due });
+const oldCopy = defineObject(plain);
+const newCopy = defineObject({ ...plain, version: 1, upgrade, previous: oldCopy });
+/** It has no versions, and passes a call on. */
+const relay = defineObject({
+  state: () => 0,
+  methods: { put: (ctx, card: Card): Promise<void> => ctx.objects(oldCopy).of(ctx.key).put(card) },
+});
+
+const issueWith = (field: string) =>
+  defineObject({
+    state: (): Card => ({}),
+    atomic: ['create'],
+    methods: {
+      async create(ctx, isRelayed: boolean) {
+        ctx.state = { [field]: 'June' };
+        const target = isRelayed ? ctx.objects(relay) : ctx.objects(oldCopy);
+        await target
+          .of(ctx.key)
+          .put(ctx.state)
+          .catch(() => undefined);
+      },
+    },
+  });
+const oldIssue = issueWith('due');
+const newIssue = defineObject({ ...issueWith('dueAt'), version: 1, upgrade, previous: oldIssue });
+
+function program(issue: typeof oldIssue, copy: typeof oldCopy) {
+  const props = { shards: 1, durable: true, switchWhen: 'told' } as const;
+  return (system: Ref<never>) => ({
+    issues: spawnObjects(system, issue, 'issues', props),
+    copies: spawnObjects(system, copy, 'copies', props),
+    relays: spawnObjects(system, relay, 'relays', props),
+  });
+}
+
+const start = { nodes: 1, groups: { directory: 'data' }, spawn: program(oldIssue, oldCopy) };
+
+for (const [early, late] of [
+  ['issues', 'copies'],
+  ['copies', 'issues'],
+] as const)
+  test(`a transaction waits for ${late} if ${early} of the same release have switched`, async (t) => {
+    const domain = await (await domainOf(t, start)).deploy(program(newIssue, newCopy), { atOnce: true });
+    const { actors } = domain.node('a');
+    await domain.until(switchVersion(actors[early]));
+    await t.throwsAsync(domain.until(actors.issues.of('late').create(false), 30_000), {
+      code: 'busy',
+      message: new RegExp(`for the switch to version 1 of '${late}', and commits nothing`),
+    });
+    const created = Promise.all([false, true].map((isRelayed) => actors.issues.of(`${isRelayed}`).create(isRelayed)));
+    await domain.advance(3000);
+    await domain.until(Promise.all([switchVersion(actors[late]), created]));
+    const copies = await domain.until(
+      Promise.all(['late', 'false', 'true'].map((key) => read(actors.copies.of(key), (card) => card))),
+    );
+    t.deepEqual(copies, [{}, { dueAt: 'June' }, { dueAt: 'June' }]);
+  });
+
+test('a type that has kept its previous since an earlier release makes no transaction wait', async (t) => {
+  const earlier = await (await domainOf(t, start)).deploy(program(oldIssue, newCopy), { atOnce: true });
+  await earlier.until(switchVersion(earlier.node('a').actors.copies));
+  const domain = await earlier.deploy(program(newIssue, newCopy), { atOnce: true });
+  await t.notThrowsAsync(domain.until(domain.node('a').actors.issues.of('k').create(false), 1000));
+});
+
+test('previous gets from the present definition what it does not give itself', (t) => {
+  const [schema, old] = [z.object({ dueAt: z.string().default('') }), z.object({ due: z.string().default('') })];
+  const [kept, changed, former] = [() => 1, () => 2, () => 3];
+  const present = {
+    version: 2,
+    schema,
+    upgrade: () => ({}),
+    collections: { notes: collection() },
+    indexes: { kept, changed, added: changed },
+    atomic: ['kept', 'added'],
+    formerly: { added: 'gone' },
+    methods: { kept, changed, added: changed },
+  };
+  const previousOf = (previous: object) => (defineObject({ ...present, previous }) as Code).previous as Code;
+  const changes = { changed: former, added: undefined };
+  const previous = previousOf({ schema: old, methods: { ...changes, gone: former }, indexes: changes });
+  t.like(previous, { version: 1, schema: old, upgrade: undefined, atomic: ['kept'], collections: present.collections });
+  t.deepEqual(
+    [previous.methods, previous.indexes],
+    [
+      { kept, changed: former, gone: former },
+      { kept, changed: former },
+    ],
+  );
+  t.deepEqual(previous.state({ key: '' }), {});
+  t.is(previousOf({}).schema, schema);
+  t.is(previousOf({ state: () => 0 }).schema, undefined);
+  t.is(previousOf(oldCopy), oldCopy);
+  t.throws(() => previousOf({ method: {} }), { message: /previous has no option 'method'/ });
+});
