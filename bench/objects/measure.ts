@@ -7,7 +7,7 @@ import { millisOf } from '../shards/measure.js';
 import { outstanding } from '../shards/work.js';
 import { mean } from '../statistics.js';
 import type { ObjectsNode } from './node.js';
-import { type Load, sale, sized, type Target } from './work.js';
+import { type Load, sale, sized, stateBytes, type Target } from './work.js';
 
 /** What is measured, and for how long. */
 export interface ObjectsPlan {
@@ -152,6 +152,22 @@ export function measureSizes(plan: ObjectsPlan, sizes: readonly number[]): Promi
     for (const target of sizes) await cohort.call('open', target);
     const sides = sizes.flatMap((target) => [timeOf(cohort, target), rateOf(cohort, { target, lanes: sized.lanes })]);
     return inTurns({ ...plan, millis: plan.millis / 2 }, sides);
+  });
+}
+
+/** The time of one call and then the rate, first with a schema and then without. */
+export function measureSchema(plan: ObjectsPlan): Promise<number[][]> {
+  return inDomain(plan, async (cluster) => {
+    const nodes = [...cluster.hosts, cluster.caller];
+    const hasZod = (await Promise.all(nodes.map((node) => node.call('openChecked', null)))).every(Boolean);
+    if (!hasZod) throw new MeasurementFailed('it needs Zod: npm install zod');
+    const { cohort } = await rolesIn(cluster);
+    const targets = ['checked', stateBytes] as const;
+    for (const target of targets) await cohort.call('open', target);
+    return inTurns(
+      plan,
+      targets.flatMap((target) => [timeOf(cohort, target), rateOf(cohort, { target, lanes: sized.keys })]),
+    );
   });
 }
 

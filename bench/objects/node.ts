@@ -37,6 +37,7 @@ const counter = defineObject({
 const system = start(groups({ domain, detector: { timeout: 20_000 }, transport: udpMulticast({ address, port }) }));
 // by default the shards would settle only half a minute after a kill
 const counters = spawnObjects(system, counter, 'counters', { shards, replica, timeLimit: 60_000, rebalanceAfter: 0 });
+let checked: typeof counters | undefined;
 const add = (key: string): Promise<number> => counters.of(key).add();
 const probed = keysOfAll(shards, counters);
 const callers = new Map<Target, Caller>();
@@ -55,7 +56,8 @@ function keysOf(target: Target): string[] {
 
 function callerOf(target: Target): Caller {
   const keys = new Map(keysOf(target).map((key, n) => [keyOf(n), key]));
-  return new Caller((key) => add(keys.get(key) as string), keys.size);
+  const objects = target === 'checked' ? (checked as typeof counters) : counters;
+  return new Caller((key) => objects.of(keys.get(key) as string).add(), keys.size);
 }
 
 const served = {
@@ -122,6 +124,17 @@ const served = {
   async openSale(_: null): Promise<void> {
     sale = openSale(system, replica);
     await sale.ready();
+  },
+
+  /** Spawns the same counters with a schema. False if Zod is not installed. */
+  async openChecked(_: null): Promise<boolean> {
+    const { z } = (await import('zod').catch(() => undefined)) ?? {};
+    if (!z) return false;
+    const schema = z.object({ count: z.number().int().default(0), text: z.string() });
+    const definition = defineObject({ schema, state: counter.state, methods: counter.methods });
+    checked = spawnObjects(system, definition, 'checked', { shards, replica, timeLimit: 60_000, rebalanceAfter: 0 });
+    await checked.ready();
+    return true;
   },
 
   /** See {@link Sale.offer}. */

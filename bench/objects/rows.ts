@@ -10,6 +10,7 @@ import {
   measureKill,
   measureMemory,
   measureOverload,
+  measureSchema,
   measureSizes,
   measureSlow,
   type ObjectsPlan,
@@ -86,6 +87,13 @@ export const rows = {
       { what: `  calls/s, ${sized.lanes} under way`, sides: [3, 1] },
       { what: `µs of one call, 1 MB against ${stateBytes} B`, sides: [4, 0] },
       { what: `  calls/s, ${sized.lanes} under way`, sides: [5, 1] },
+    ],
+  },
+  schema: {
+    measure: measureSchema,
+    claims: [
+      { what: 'µs of one call with a schema, against none', sides: [0, 2], goal: ['<=', 1.1] },
+      { what: `  calls/s, ${sized.keys} under way`, sides: [1, 3], goal: ['>=', 0.9] },
     ],
   },
   inner: { measure: (plan) => measureInner(plan, false), claims: innerClaims },

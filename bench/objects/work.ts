@@ -15,8 +15,8 @@ export const sized = { keys: 64, lanes: 16 } as const;
 /** One object serves orders in so many milliseconds each. A short `timeout` lets an overload take hold soon. */
 export const sale = { serviceMillis: 10, timeout: 3000, lanes: 8, loads: [2, 10] } as const;
 
-/** Some keys: the hot one, others of its shard, or keys of any shard with states of so many bytes. */
-export type Target = 'hot' | 'neighbours' | number;
+/** Some keys: the hot one, others of its shard, keys of any shard with states of so many bytes, or small ones with a schema. */
+export type Target = 'hot' | 'neighbours' | number | 'checked';
 
 /** Keeps so many calls under way. Only one process may call a target, since it checks the answers by itself. */
 export interface Load {

@@ -90,7 +90,7 @@ export class WorkingCopy {
   get leavesObject(): boolean {
     if (this.#isRemoved || this.wasStored) return !this.#isRemoved;
     if (this.#allWrites().some(([, value]) => value !== null)) return true;
-    return this.#before !== undefined && !isSame(this.encode(), this.#unchanged);
+    return this.#before !== undefined && !isSame(this.#encode(this.#state), this.#unchanged);
   }
 
   /** Decodes the state. Throws what `state()` or `upgrade` throws. */
@@ -117,9 +117,11 @@ export class WorkingCopy {
     this.#before = stored;
   }
 
-  /** The bytes of the present state. Throws `NotEncodable`. */
+  /** The bytes that the run would store if it returned now. Throws `NotEncodable`, and `InvalidOption` if the schema refuses them. */
   encode(): Packed {
-    return this.type.stored(this.code, this.#state);
+    const data = this.#encode(this.#state);
+    const state = this.#admitted();
+    return state === this.#state ? data : this.#encode(state);
   }
 
   replaceState(state: unknown): void {
@@ -150,13 +152,14 @@ export class WorkingCopy {
     const { type, code, key } = this;
     const unchanged = this.#unchanged;
     this.#state = withDefaults(type.env.codec, this.#state, code.defaults);
-    let data = this.encode();
+    const given = this.#encode(this.#state);
     const isCreated = this.#writes !== undefined && this.#addWrites(revision);
-    if (isSame(data, unchanged) && !isCreated) return;
-    if (code.schema) data = this.#admit(data);
+    if (isSame(given, unchanged) && !isCreated) return;
+    const state = this.#admitted();
+    const data = state === this.#state ? given : this.#encode(state);
     const remedy = 'spread it over more keys, or raise stateBytesMax';
     type.checkSize(key, 'the state', sizeOf(data), type.limits.stateBytesMax, remedy);
-    if (code.indexes || code.unique) type.indexFunctions.get(code.version ?? 0)?.check(key, this.#state, data);
+    if (code.indexes || code.unique) type.indexFunctions.get(code.version ?? 0)?.check(key, state, data);
     this.add({ kind: 'state', data });
   }
 
@@ -166,14 +169,18 @@ export class WorkingCopy {
     return filled && filled.state === this.#state ? filled.data : must(this.#before, 'a run that returns has begun');
   }
 
-  /** Gives the bytes of the state as its schema takes it. */
-  #admit(data: Packed): Packed {
-    const { type, code, key, storedBefore } = this;
+  #encode(state: unknown): Packed {
+    return this.type.stored(this.code, state);
+  }
+
+  /** The state as its schema takes it. */
+  #admitted(): unknown {
+    const { type, code, key } = this;
+    if (!code.schema) return this.#state;
+    const { storedBefore } = this;
     const replaced = storedBefore === undefined ? undefined : replacing(type.env.codec, [storedBefore], this.#unknown);
-    const state = type.states.admit(code, key, this.#state, replaced, replaced ? undefined : this.#before);
-    if (state === this.#state) return data;
-    this.#state = state;
-    return this.encode();
+    const state = withDefaults(type.env.codec, this.#state, code.defaults);
+    return type.states.admit(code, key, state, replaced, replaced ? undefined : this.#before);
   }
 
   #watchDefaults(before: Packed): void {
@@ -183,7 +190,7 @@ export class WorkingCopy {
       this.#filled = undefined;
     };
     if (watchDefaults(this.#state, bare, onAssign) || this.code.schema)
-      this.#filled = { state: this.#state, data: this.encode() };
+      this.#filled = { state: this.#state, data: this.#encode(this.#state) };
   }
 
   /** True if they make the object exist, so that it needs a stored state. */

@@ -220,10 +220,12 @@ export function visitOf({ options, deadline, messenger }: Branch, tips: Visit['t
 }
 
 /** What a read of a run's object gives while that run waits for it: the state with its changes so far. */
-export function readBack({ runner, copy }: Run): VisitReply {
+export function readBack({ runner, code, copy }: Run): VisitReply {
   const { codec } = runner.type.env;
   try {
-    const seen: Seen = [copy.isRemoved ? undefined : copy.encode(), copy.leavesObject];
+    // a new state need not fit its schema
+    const isBlank = copy.isRemoved || (code.schema !== undefined && !copy.leavesObject);
+    const seen: Seen = [isBlank ? undefined : copy.encode(), copy.leavesObject];
     return { answer: resultAnswer(codec, seen), touched: [] };
   } catch (error) {
     return { answer: errorAnswer(codec, error), touched: [] };

@@ -143,11 +143,12 @@ for (const finder of ['a scrub', 'a call'])
     t.is(await keys({ limit: 1 }), 'k9');
   });
 
-test.serial('an old state that a new index cannot take fails its queries until it is mended', async (t) => {
+test.serial('an old state that a new index cannot take is left out until it is mended', async (t) => {
   const { domain, fill, set, keys } = await started(t, {}, reloading);
   await fill(3);
   program({ indexes: { x: byA, y: ({ a }) => (a === 2 ? fail('not two') : a) } })(domain.node('a').system, 'a');
-  await t.throwsAsync(keys({}, 'y'), { code: 'unknown', message: /cards.of\('k2'\).*not two/ });
+  t.is(await keys({}, 'y'), 'k1 k3');
+  t.regex(domain.log.join('\n'), /cards.of\('k2'\).*not two/);
   t.is(await keys(), 'k1 k2 k3');
   await set('k2', { a: 4 });
   t.is(await keys({}, 'y'), 'k1 k3 k2');

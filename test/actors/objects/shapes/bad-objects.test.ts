@@ -116,3 +116,17 @@ test('a changed default of the schema rebuilds the index that reads it, before a
   }
   t.notRegex(domain.log.join('\n'), /is built again/);
 });
+
+test('a state that a transaction may not commit is not named as a stored one', async (t) => {
+  const { domain, issues, restart } = await withIssues(t, []);
+  await restart({ ...withUniqueOwner, atomic: ['create'] });
+  await t.throwsAsync(
+    domain.until(
+      issues()
+        .of('k')
+        .create('ann', 5 as never, 0),
+    ),
+    { message: /state\.due is 5/ },
+  );
+  t.deepEqual(explain(issues()).waiting, []);
+});
