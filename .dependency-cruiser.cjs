@@ -105,10 +105,16 @@ module.exports = {
       ...only(
         'actors',
         { path: '^actors/', pathNot: '^actors/(cli|toolkit|gateway|inspector/page|telemetry|adapters)/' },
-        ['^actors/', '^lib/', '^transport/', packages('nact', 'rxjs', 'winston', 'cbor-x', 'ws', 'classic-level')],
+        [
+          '^actors/',
+          '^lib/',
+          '^transport/',
+          packages('nact', 'rxjs', 'winston', 'cbor-x', 'ws', 'classic-level', '@standard-schema/spec'),
+        ],
         { builtins: true },
       ),
-      comment: 'actors imports lib, transport, nact, rxjs, winston, cbor-x, ws, classic-level and node:*',
+      comment:
+        'actors imports lib, transport, nact, rxjs, winston, cbor-x, ws, classic-level, the types of Standard Schema and node:*',
     },
     {
       ...only(

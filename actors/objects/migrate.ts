@@ -21,7 +21,9 @@ export const censusClients = new WeakMap<object, CensusClient>();
  * ```
  */
 export interface MigrationProgress {
+  /** All shards of the type. */
   readonly shards: number;
+  /** Those that it has walked through. */
   readonly shardsDone: number;
   /** The objects that it has looked at. */
   readonly objects: number;

@@ -20,7 +20,7 @@ export function isPlain(value: unknown): value is Record<string, unknown> {
 
 /** The items of an array or a set, or the values of a map. */
 function itemsOf(value: unknown): readonly unknown[] | undefined {
-  if (Array.isArray(value)) return value;
+  if (Array.isArray(value)) return value as unknown[];
   return types.isMap(value) || types.isSet(value) ? [...value.values()] : undefined;
 }
 

@@ -68,7 +68,10 @@ export class RowCodec {
   rowIn([stored, data]: Item): [RowKey, unknown] {
     const key = this.#keyIn(stored);
     const { value, unknown } = readValue(this.type, this.#shapeOf(key), data);
-    if (unknown.length > 0) (this.#withUnknown ??= new Map()).set(stored, { data, unknown });
+    if (unknown.length > 0) {
+      this.#withUnknown ??= new Map();
+      this.#withUnknown.set(stored, { data, unknown });
+    }
     return [key, value];
   }
 

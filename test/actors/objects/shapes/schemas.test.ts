@@ -4,21 +4,34 @@ import test from 'ava';
 import * as v from 'valibot';
 import { z } from 'zod';
 import { InvalidOption } from '../../../../actors/index.js';
-import { collection, defineObject } from '../../../../actors/objects/index.js';
+import { type Collection, collection, defineObject } from '../../../../actors/objects/index.js';
 import { testObject } from '../../../../actors/testkit/index.js';
 
-/** A state as a method with untidy types sees it. */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any
-type Loose = any;
+/** A state or a row as a method with untidy types sees it. */
+interface Loose {
+  [field: string]: unknown;
+  views: number;
+  tags: unknown[];
+  owner: { id: number };
+  byId: Map<string, unknown>;
+  inner: { list: number[] };
+}
+
+/** Its context. */
+interface Context {
+  get state(): Loose;
+  set state(state: object);
+  readonly collections: { readonly lines: Collection<number, Record<string, unknown>> };
+}
 
 /** An object with this schema for its state and its rows, whose `act` runs the function that it was last given. */
-function objectOf(schema: StandardSchemaV1<Loose>, state?: unknown, rows: [number, unknown][] = []) {
-  let script: (ctx: Loose) => unknown = () => undefined;
+function objectOf(schema: StandardSchemaV1, state?: unknown, rows: [number, unknown][] = []) {
+  let script: (ctx: Context) => unknown = () => undefined;
   const definition = defineObject({
     schema,
     state: () => ({}),
-    collections: { lines: collection<number, Loose>({ schema }) },
-    methods: { act: (ctx) => script(ctx) },
+    collections: { lines: collection<number>({ schema }) },
+    methods: { act: (ctx) => script(ctx as Context) },
   });
   const stored = state === undefined ? undefined : { version: 0, state, rows: { lines: rows } };
   const object = testObject(definition, { key: 'k', ...(stored && { stored }) });
@@ -65,7 +78,7 @@ for (const [name, schema] of Object.entries(schemas)) {
 
   test(`${name} refuses a commit, and names key, path and value`, async (t) => {
     const { object, act } = objectOf(schema, blank);
-    const mistakes: [(ctx: Loose) => unknown, RegExp][] = [
+    const mistakes: [(ctx: Context) => unknown, RegExp][] = [
       [(ctx) => (ctx.state.views = NaN), /of\('k'\): state\.views is NaN/],
       [(ctx) => (ctx.state.note = 5), /of\('k'\): state\.note is 5/],
       [(ctx) => ctx.state.tags.push({ name: 7 }), /of\('k'\): state\.tags\[0\]\.name is 7/],
@@ -98,8 +111,8 @@ for (const [name, schema] of Object.entries(schemas)) {
     t.false('due' in (object.state as object));
     await act(async ({ collections: { lines } }) => {
       const row = await lines.get(1);
-      lines.set(1, { title: `${row.title}!` });
-      lines.set(2, row);
+      lines.set(1, { title: `${String(row?.title)}!` });
+      lines.set(2, row!);
     });
     t.deepEqual(object.collections.lines, [
       [1, { ...blank, title: '!', due: 'June', owner: { id: 1 } }],
@@ -189,24 +202,23 @@ test('a schema that is async, random or changes its own result is refused with i
 });
 
 test('no upgrade gives a state or a row that the schema refuses', async (t) => {
-  const schema = z.object({ dueAt: z.string(), views: z.number().default(0) });
-  const objectWith = (upgrade: (old: Loose) => Loose) => {
-    const methods = { view: (ctx: Loose) => ++ctx.state.views, rows: (ctx: Loose) => ctx.collections.lines.list() };
-    const collections = { lines: collection({ schema, upgrade }) };
+  const schema: StandardSchemaV1 = z.object({ dueAt: z.string(), views: z.number().default(0) });
+  const objectWith = (upgrade: (old: Loose) => object) => {
+    const collections = { lines: collection<number>({ schema, upgrade }) };
     const definition = defineObject({
       version: 1,
       schema,
       state: () => ({ dueAt: '' }),
       upgrade,
       collections,
-      methods,
+      methods: { view: (ctx) => ++(ctx.state as Loose).views, rows: (ctx) => ctx.collections.lines.list() },
     });
     const old = { due: 'June', legacy: 1 };
     return testObject(definition, { stored: { version: 0, state: old, rows: { lines: [[1, old]] } } });
   };
   const right = objectWith(({ due, ...rest }) => ({ ...rest, dueAt: due }));
   await right.ref.view();
-  t.deepEqual(right.state as unknown, { dueAt: 'June', legacy: 1, views: 1 });
+  t.deepEqual(right.state, { dueAt: 'June', legacy: 1, views: 1 });
   t.deepEqual(await right.ref.rows(), [[1, { dueAt: 'June', legacy: 1, views: 0 }]]);
   await t.throwsAsync(objectWith((old) => old).ref.view(), {
     message: /refuses the result of upgrade: state\.dueAt is undefined/,
