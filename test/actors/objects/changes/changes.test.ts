@@ -351,7 +351,7 @@ test('deploy runs the upgrades of rows', async (t) => {
     collections: { posts: collection({ upgrade: refuse }) },
   };
   await t.throwsAsync(domain.deploy(program(next), atOnce), {
-    message: /row in 'posts' of users.of\('ann'\).*no town/,
+    message: /row 1 in 'posts' of users.of\('ann'\).*no town/,
   });
 });
 

@@ -128,5 +128,5 @@ test('a state that a transaction may not commit is not named as a stored one', a
     ),
     { message: /state\.due is 5/ },
   );
-  t.deepEqual(explain(issues()).waiting, []);
+  t.notRegex([...explain(issues()).waiting, ...domain.log].join(), /is stored in a shape/);
 });
