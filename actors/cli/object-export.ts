@@ -1,6 +1,7 @@
 /** `nact-groups export`: writes a type's objects as JSON Lines or CSV. It holds one page at a time. */
 import type { ObjectPage, ObjectRecord, PageQuery } from '../common/object-records.js';
 import { csvOf, type Separator, type TableRow } from './csv.js';
+import { misleadingEnding } from './file-endings.js';
 import { lineOfObject, versionedIn } from './object-lines.js';
 import type { Source } from './object-sources.js';
 import { counted, print, printEvent, warn } from './output.js';
@@ -35,6 +36,8 @@ export async function exportObjects(source: Source, type: string, file: string, 
     const text = `Exported ${contentsText(tally, flags)} of '${type}' to ${file}.`;
     const left = hasOnlyStates ? ' The table has no collections, timers or sends.' : '';
     printEvent(flags.json, printable(text + left), { event: 'exported', type, file, ...tally });
+    const misleading = misleadingEnding(file, format ?? 'jsonl');
+    if (misleading !== undefined) warn(misleading);
   }
   if (collection !== undefined && tally.rows === 0) warn(`no object has a row in a collection '${collection}'`);
   if (tally.unfinished > 0)
@@ -109,10 +112,10 @@ function tableRow(keys: readonly unknown[], stored: Uint8Array): TableRow {
 
 function tableOfStates(pages: Pages, separator: Separator): AsyncIterable<string> {
   const all = tableRows(pages, ({ key, state }) => (state ? [tableRow([key], state)] : []));
-  return csvOf(all, { fixed: ['key', 'version'], value: 'state' }, separator);
+  return csvOf(all, { fixed: ['key', 'version'], value: 'state' }, separator, warn);
 }
 
 function tableOfRows(pages: Pages, separator: Separator): AsyncIterable<string> {
   const all = tableRows(pages, ({ key, rows }) => rows.map(([, row, value]) => tableRow([key, row], value)));
-  return csvOf(all, { fixed: ['key', 'row', 'version'], value: 'value' }, separator);
+  return csvOf(all, { fixed: ['key', 'row', 'version'], value: 'value' }, separator, warn);
 }

@@ -89,6 +89,17 @@ test('CSV has a column for each field, and keeps numbers as numbers', async (t) 
   t.is(await tableOf([1.5], ';'), '\ufeff"key";"state"\r\n0;1,5\r\n');
 });
 
+test('CSV marks a number as text if a spreadsheet would round it', async (t) => {
+  const table = await tableOf([2 ** 53 - 1, 0.1 + 0.2, 5e-324, 999_999_999_999_999, 1e21]);
+  t.deepEqual(table.split('\r\n').slice(1, -1), [
+    `0,"'9007199254740991"`,
+    `1,"'0.30000000000000004"`,
+    `2,"'5e-324"`,
+    '3,999999999999999',
+    '4,1e+21',
+  ]);
+});
+
 test('an export that fails leaves the old file, or a stream that no import takes', async (t) => {
   const at = join.bind(undefined, stageOf(t).folder);
   const page = { objects: [{ ...recordIn(ann), revision: '' }], next: null, failed: 0 };
