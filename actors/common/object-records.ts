@@ -73,8 +73,45 @@ export interface ImportBatch {
 /** What has become of a part. One that `isPassing` has failed for no fault of its own, and may yet commit. */
 export type PartOutcome = 'created' | 'replaced' | 'kept' | 'drafted' | 'started' | { why: string; isPassing: boolean };
 
-/** The first part that the type cannot take, and the most that one commit may have. */
+/** A cell of CSV, or a field of a row in JSON. */
+export interface PlainField {
+  /** Undefined for a state that has no fields. */
+  readonly name: string | undefined;
+  /** What it may mean, the likeliest first. `undefined` leaves the field out. */
+  readonly readings: readonly unknown[];
+  /** For a number in another notation than JavaScript's, such as `1.234,5`: `1234.5`. Null if its decimal mark is not clear. */
+  readonly numeral?: string | null;
+  readonly isEmpty?: boolean;
+  readonly isKey?: boolean;
+}
+
+/** A row of a user's table. Only the CSV of an export has a version. */
+export interface PlainRow {
+  readonly key: string;
+  readonly version?: number;
+  readonly origin: 'json' | 'csv' | 'export';
+  /** The encodings of {@link PlainField}s. */
+  readonly fields: readonly Uint8Array[];
+}
+
+/** What a node says of the part or the row at an index. */
+export interface ImportRemark {
+  readonly at: number;
+  readonly why: string;
+  readonly column?: string | undefined;
+}
+
+/** The command prints one warning of each kind. */
+export interface ImportWarning extends ImportRemark {
+  readonly kind: 'shape' | 'text' | 'null' | 'blank' | 'zone';
+}
+
+/** The first part or row that the type cannot take, and the most that one commit may have. */
 export interface ImportCheck {
-  readonly fault: { readonly at: number; readonly why: string } | null;
+  readonly fault: ImportRemark | null;
   readonly bytesMax: number;
+  /** Release 0.5.0 gives none. */
+  readonly warnings?: readonly ImportWarning[];
+  /** One for each plain row. Release 0.5.0 ignores such rows, and gives none. */
+  readonly states?: readonly Versioned[];
 }

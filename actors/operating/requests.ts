@@ -5,7 +5,14 @@
  * milliseconds since 1970.
  */
 import type { NodeId } from '../../lib/ids.js';
-import type { ImportBatch, ImportCheck, ObjectPage, PageQuery, PartOutcome } from '../common/object-records.js';
+import type {
+  ImportBatch,
+  ImportCheck,
+  ObjectPage,
+  PageQuery,
+  PartOutcome,
+  PlainRow,
+} from '../common/object-records.js';
 import type { GroupOfShards } from '../types/domain.js';
 import type { Versions } from '../types/versions.js';
 import type { ShardCounts, ShardStatus } from '../host/sharded-status.js';
@@ -262,7 +269,7 @@ export interface AdminActions extends BrowsingActions {
     answer: AdminRead & ObjectPage;
   };
   /** These two go to any node that has spawned the type. An import may write only the first parts, and answers for those. */
-  'objects.check': { args: Pick<ImportBatch, 'parts'>; answer: ImportCheck };
+  'objects.check': { args: Pick<ImportBatch, 'parts'> & { readonly rows?: readonly PlainRow[] }; answer: ImportCheck };
   'objects.import': { args: ImportBatch; answer: readonly PartOutcome[] };
   /** Answers whether the object was stored. */
   'actor.remove': { args: { readonly key: string }; answer: boolean };

@@ -1,17 +1,15 @@
 /** What `nact-groups import` asks of a node. Only these calls have `isImport`, so no message and no page can make one. */
 import { serveOperators } from '../../api/index.js';
-import type { ImportBatch, ImportCheck, ImportPart, PartOutcome } from '../../common/object-records.js';
+import type { ImportBatch, ImportPart, PartOutcome, PlainRow } from '../../common/object-records.js';
 import { pack, sizeOf } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
 import type { TypeRuntime } from '../coordinator/runtime.js';
-import { contentsOf } from '../executor/import-contents.js';
 import type { ImportCall } from '../executor/importing.js';
 import { isTransient, unwrap } from '../model/answer.js';
 import { must } from '../model/assert.js';
-import type { Code } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import type { OriginFields } from '../model/origin.js';
-import { checkFit } from './import-fitting.js';
+import { checkImport } from './import-check.js';
 
 /** So many parts are under way at a time. One that claims a unique value may read from the disk in every shard. */
 const writesMax = 64;
@@ -22,7 +20,9 @@ const requestMillis = 1000;
 export function offerImport(runtime: TypeRuntime): () => void {
   const { env, type } = runtime;
   return serveOperators(env.system, type.name, {
-    'objects.check': { run: ({ parts }: ImportBatch) => check(runtime, parts) },
+    'objects.check': {
+      run: ({ parts, rows }: ImportBatch & { rows?: readonly PlainRow[] }) => checkImport(type, parts, rows),
+    },
     'objects.import': {
       changes: ({ parts, overwrites, starts }: ImportBatch) =>
         starts
@@ -33,19 +33,6 @@ export function offerImport(runtime: TypeRuntime): () => void {
       },
     },
   });
-}
-
-function check({ type }: TypeRuntime, parts: readonly ImportPart[]): ImportCheck {
-  const { bytesMax, versions } = type;
-  for (const [at, part] of parts.entries()) {
-    try {
-      checkFit(type, versions[0] as Code, part);
-      contentsOf(type, versions[0] as Code, part);
-    } catch (error) {
-      return { fault: { at, why: summaryOf(error) }, bytesMax };
-    }
-  }
-  return { fault: null, bytesMax };
 }
 
 /** Writes the first parts, and gives their outcomes. */
