@@ -254,11 +254,11 @@ module.exports = {
           '^actors/',
           '^lib/',
           '^transport/',
-          packages('nact', 'rxjs', 'winston', 'cbor-x', 'commander', 'cli-progress'),
+          packages('nact', 'rxjs', 'winston', 'cbor-x', 'commander', 'cli-progress', 'csv-parse'),
         ],
         { builtins: true },
       ),
-      comment: 'the command line may also use commander and cli-progress',
+      comment: 'the command line may also use commander, cli-progress and csv-parse',
     },
     {
       ...only(

@@ -52,18 +52,27 @@ export class PartMaker {
 
   /** The parts that this line completes. */
   take(line: number, text: string): LinePart[] {
-    try {
-      return text.trim() === '' ? [] : [...this.#partsOf(recordIn(text), line)];
-    } catch (error) {
-      if (error instanceof NoValue || error instanceof NotEncodable)
-        throw new LineFault(this.file, line, error.message);
-      throw error;
-    }
+    return text.trim() === '' ? [] : this.#takeAt(line, () => recordIn(text));
+  }
+
+  /** The same for an object that is read already. */
+  takeRecord(line: number, record: ObjectRecord): LinePart[] {
+    return this.#takeAt(line, () => record);
   }
 
   /** Call it behind the last line. */
   end(): void {
     if (this.#open) throw new LineFault(this.file, this.#open.line, 'its object has "more", but the file is cut off');
+  }
+
+  #takeAt(line: number, read: () => ObjectRecord): LinePart[] {
+    try {
+      return [...this.#partsOf(read(), line)];
+    } catch (error) {
+      if (error instanceof NoValue || error instanceof NotEncodable)
+        throw new LineFault(this.file, line, error.message);
+      throw error;
+    }
   }
 
   *#partsOf(record: ObjectRecord, line: number): Iterable<LinePart> {

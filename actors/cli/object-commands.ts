@@ -13,10 +13,16 @@ run in part is also listed as "unfinished": only a backup has its journal.
 In a running domain each line is of its own moment. For one moment, export a backup.
 
 CSV has the states, or the rows of one collection, with a column for each field. Text that a spreadsheet might take for a
-formula, a number or a date begins with an apostrophe. So does a formula behind a line break or another separator.`;
+formula, a number or a date begins with an apostrophe. So does a number that it would round, and a formula behind a line
+break or another separator.`;
 
 const importHelp = `
 Each line is one object, as export writes it: {"key":"ann","version":0,"state":{}}. Older versions are upgraded.
+The states that export has written as CSV come back too.
+
+With --key-column, the file has plain rows of the present version: JSON Lines, a JSON array, or CSV with a header. The
+type's schema checks them. CSV has only text, so it needs a schema that coerces. The notation with $ is not for plain rows.
+
 A wrong line stops the command before it writes anything. An object whose unique value is taken is named and left out.
 
 Each object appears whole, but the import is not atomic. You can repeat it. Timers and sends are paused until an import
@@ -39,11 +45,19 @@ export function withExportFlags(command: Command): Command {
     .addHelpText('after', exportHelp);
 }
 
+function addName(name: string, earlier: readonly string[] = []): string[] {
+  return [...earlier, name];
+}
+
 /** The same for `import`. */
 export function withImportFlags(command: Command): Command {
   return command
     .argument('<type>', 'name of the objects')
     .argument('<file>', 'the file, or - for the standard input')
+    .option('--key-column <NAME>', 'read plain rows, whose keys are in this column or field')
+    .option('--skip-column <NAME>', 'with plain rows: leave this column out; you can repeat it', addName)
+    .addOption(new Option('--decimal <MARK>', 'with CSV: how to read 1,234 and 1.234').choices(['point', 'comma']))
+    .option('--null <TEXT>', 'with CSV: the text without quotes that stands for no value (default: an empty cell)')
     .option('--overwrite', 'replace existing objects, with all their rows and timers (default: keep them)')
     .option('--no-timers', "leave out the file's timers")
     .addOption(new Option('--sends <ACTION>', "what to do with the file's waiting sends").choices(['deliver', 'drop']))

@@ -4,22 +4,22 @@ import { createReadStream } from 'node:fs';
 import type { ImportBatch, PartOutcome } from '../common/object-records.js';
 import { RequestFailed } from '../operating/requests.js';
 import { decodeShown, encodeShown } from '../operating/values.js';
-import { type LinePart, PartMaker, type PendingFlags } from './import-parts.js';
+import { FileCheck } from './import-checking.js';
+import type { LinePart, PendingFlags } from './import-parts.js';
 import { isNotOffered } from './object-sources.js';
 import type { CommandContext, OperatorFlags } from './operating.js';
 import { counted, errorText, warn } from './output.js';
+import type { RowFlags } from './row-layout.js';
 import { shardsOf } from './shard-commands.js';
 import { Spool } from './spool.js';
 import { printable } from './terminal.js';
-import { LineFault, linesOf } from './text-lines.js';
+import { LineFault } from './text-lines.js';
 
-/** A request has at most so many parts. */
-const partsMax = 500;
 /** What the keys of objects with timers or sends may take in memory. */
 const pendingBytesMax = 8 * 1024 * 1024;
 
 /** The options of the command. */
-export interface ImportFlags extends OperatorFlags, PendingFlags {
+export interface ImportFlags extends OperatorFlags, PendingFlags, RowFlags {
   readonly overwrite?: boolean;
   readonly paused?: boolean;
   readonly start?: boolean;
@@ -99,36 +99,19 @@ function reportOf(type: string, { created, replaced, kept, timers, sends }: Tall
   return sentences.filter(Boolean).join(' ');
 }
 
-async function* batchesIn({ context, file, name }: Job, bytesMax: number): AsyncIterable<LinePart[]> {
-  const maker = new PartMaker(name, bytesMax, context.flags);
-  const batch: LinePart[] = [];
-  let bytes = 0;
-  for await (const [line, text] of linesOf(file === '-' ? process.stdin : createReadStream(file), name)) {
-    for (const each of maker.take(line, text)) {
-      bytes += each.bytes;
-      if (batch.push(each) < partsMax && bytes < bytesMax / 8) continue;
-      yield batch.splice(0);
-      bytes = 0;
-    }
-  }
-  maker.end();
-  if (batch.length > 0) yield batch;
-}
-
 /** Fills the spools. Returns the number of objects. */
 async function check(job: Job): Promise<number> {
-  const { context, type, name, spool, pending } = job;
-  const { bytesMax } = await context.ask(type, 'objects.check', { parts: [] });
+  const { context, type, file, name, spool, pending } = job;
+  const checking = new FileCheck(context, type, name);
   let objects = 0;
-  for await (const batch of batchesIn(job, bytesMax)) {
+  for await (const batch of checking.batches(() => (file === '-' ? process.stdin : createReadStream(file)))) {
     const parts = batch.map(({ part }) => part);
-    const { fault } = await context.ask(type, 'objects.check', { parts });
-    if (fault) throw new LineFault(name, (batch[fault.at] as LinePart).line, fault.why);
     objects += parts.filter(({ hasMore }) => !hasMore).length;
     await spool.add(encodeShown(batch));
     const keys = parts.filter(({ timers, sends }) => timers.length + sends.length > 0).map(({ key }) => key);
     if (keys.length > 0) await pending.add(encodeShown(keys));
   }
+  if (!context.flags.start) checking.warnings.forEach(warn);
   return objects;
 }
 

@@ -145,7 +145,7 @@ function addObjectFiles(cli: Command): void {
   withExportFlags(exporting)
     .addHelpText('after', valueHelp)
     .action(() => runExport(exporting).catch(fail));
-  const importing = askingIn(cli)('import', 'check a file of JSON Lines, and then write its objects', importObjects);
+  const importing = askingIn(cli)('import', 'check a file of JSON or CSV, and then write its objects', importObjects);
   withImportFlags(importing).addHelpText('after', valueHelp);
 }
 

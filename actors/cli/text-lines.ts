@@ -7,6 +7,7 @@ const [feed, back] = [0x0a, 0x0d];
 const notText = new Map([
   ['1f8b', 'it is compressed with gzip: unpack it first, or pipe it in through zcat'],
   ['504b0304', 'it is a ZIP file or a spreadsheet, not text'],
+  ['d0cf11e0', 'it is an old or encrypted spreadsheet, not text'],
 ]);
 
 /** A file has a fault in a line. */
@@ -16,7 +17,19 @@ export class LineFault extends Error {
   }
 }
 
-type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
+/** The encodings that a file may have. */
+export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
+
+/** The encoding that the first bytes of a file show. Throws {@link LineFault} if it is no text. */
+export function encodingOf(bytes: Buffer, file: string, ifSpreadsheet = ''): Encoding {
+  const start = bytes.toString('hex', 0, 4);
+  const packed = notText.get(start) ?? notText.get(start.slice(0, 4));
+  if (packed !== undefined)
+    throw new LineFault(file, 1, packed + (packed.includes('spreadsheet') ? ifSpreadsheet : ''));
+  const read = readUserText(bytes.subarray(0, 4), TextDecoder);
+  if (!read.ok) throw new LineFault(file, 1, read.fault.why);
+  return start.startsWith('fffe') ? 'utf-16le' : start.startsWith('feff') ? 'utf-16be' : 'utf-8';
+}
 
 /** The lines with their numbers from 1, without ends and byte order marks. Throws {@link LineFault}. */
 export async function* linesOf(
@@ -45,7 +58,7 @@ export class LineReader {
     if (this.#heldBytes > lineBytesMax) throw this.#fault(`the line has more than ${lineBytesMax} bytes`);
     if (this.#heldBytes < 4 || (this.#encoding && !chunk.includes(feed) && !chunk.includes(back))) return;
     const bytes = Buffer.concat(this.#held);
-    const end = endOfLastLine(bytes, (this.#encoding ??= this.#encodingOf(bytes)));
+    const end = endOfLastLine(bytes, (this.#encoding ??= encodingOf(bytes, this.file)));
     this.#held = [bytes.subarray(end)];
     this.#heldBytes = bytes.length - end;
     yield* this.#split(this.#decode(bytes.subarray(0, end)));
@@ -54,7 +67,7 @@ export class LineReader {
   /** The lines that are left. The last one needs no end. */
   *end(): Generator<readonly [number, string]> {
     const bytes = Buffer.concat(this.#held);
-    const encoding = (this.#encoding ??= this.#encodingOf(bytes));
+    const encoding = (this.#encoding ??= encodingOf(bytes, this.file));
     const text = this.#decode(bytes);
     const isWhole =
       encoding === 'utf-8'
@@ -68,15 +81,6 @@ export class LineReader {
     if (isCut) throw this.#fault('it is cut off within a character, or is not UTF-8', Math.max(1, lines.length));
     // concatenated files have a byte order mark at each beginning
     for (const line of lines) yield [++this.#lines, line.startsWith('\ufeff') ? line.slice(1) : line];
-  }
-
-  #encodingOf(bytes: Buffer): Encoding {
-    const start = bytes.toString('hex', 0, 4);
-    const packed = notText.get(start) ?? notText.get(start.slice(0, 4));
-    if (packed !== undefined) throw this.#fault(packed);
-    const read = readUserText(bytes.subarray(0, 4), TextDecoder);
-    if (!read.ok) throw this.#fault(read.fault.why);
-    return start.startsWith('fffe') ? 'utf-16le' : start.startsWith('feff') ? 'utf-16be' : 'utf-8';
   }
 
   /** Half a surrogate pair in UTF-16 stays as it is, and the reader of the line refuses it. */

@@ -6,6 +6,8 @@ import { PartialMessage } from '../../../actors/operating/encryption.js';
 import { entryIn, lineOf } from '../../../actors/cli/entry-lines.js';
 import { PartMaker } from '../../../actors/cli/import-parts.js';
 import { lineOfObject, recordIn } from '../../../actors/cli/object-lines.js';
+import { layoutOf } from '../../../actors/cli/row-layout.js';
+import { RowReader } from '../../../actors/cli/row-reader.js';
 import { LineFault, LineReader } from '../../../actors/cli/text-lines.js';
 import { adminRpc, isOfOperator, type Said } from '../../../lib/inspection/admin-rpc.js';
 import { drawShare } from '../../../transport/encryption/key-agreement.js';
@@ -114,6 +116,32 @@ const objectImports: Target = {
   },
 };
 
+const plainRows: Target = {
+  name: 'plain-rows',
+  shows: 'plain rows for import: a file is refused with a cause, or reads the same in two pieces',
+  bytesMax: 512,
+  words: ['sep=;\n', '""', '\r\n', '9007199254740993', '1.234,5', '\\"'].map((word) => [...Buffer.from(word)]),
+  seeds: () =>
+    [
+      'key,a,b\r\n007,"x\r\n""é""",\r\n\r\n2,"[1]","1,5"',
+      '[\n {"key": 9007199254740993, "a": ["}\\""]},\n {"key": "é"}\n]',
+      '\ufeff"key";"version";"a"\r\n"\'1";0;1,5\r\n',
+    ].flatMap((text) => [Buffer.from(text), Buffer.from(`\ufeff${text}`, 'utf16le')]),
+  run(input) {
+    const flags = { keyColumn: 'key' };
+    const read = (cut: number): unknown => {
+      try {
+        const reader = new RowReader('file', layoutOf(Buffer.from(input), 'file', flags), flags);
+        return [input.subarray(0, cut), input.subarray(cut), undefined].flatMap((bytes) => [...reader.take(bytes)]);
+      } catch (error) {
+        if (!(error instanceof LineFault)) throw error;
+        return 'refused';
+      }
+    };
+    deepStrictEqual(read(input.length >> 1), read(0));
+  },
+};
+
 const rowPages: Target = {
   name: 'row-pages',
   shows: "a backup's rows: a page is refused, or its rows are written and read as the same",
@@ -135,5 +163,5 @@ const rowPages: Target = {
   },
 };
 
-/** All four. */
-export const operatingTargets: readonly Target[] = [adminRpcs, imports, objectImports, rowPages];
+/** All five. */
+export const operatingTargets: readonly Target[] = [adminRpcs, imports, objectImports, plainRows, rowPages];

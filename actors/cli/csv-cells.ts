@@ -1,0 +1,69 @@
+/** What a cell of CSV may mean. The node takes the first of these readings that fits the type. */
+import type { PlainField } from '../common/object-records.js';
+import { jsonIn, NoValue, timeIn, valueIn } from '../operating/json-reading.js';
+import { textIn } from './csv.js';
+import type { Layout, RowFlags } from './row-layout.js';
+
+/** A cell without its quotes. */
+export interface Cell {
+  readonly text: string;
+  readonly isQuoted: boolean;
+}
+
+type Meaning = Omit<PlainField, 'name' | 'isKey'>;
+
+/** Numbers with each decimal mark, and perhaps with groups of thousands. */
+const notations = {
+  point: /^[+-]?(?:\d*|[1-9]\d{0,2}(?:[,'’ \u00a0\u202f]\d{3})+)(?:\.\d+)?(?:e[+-]?\d+)?$/i,
+  comma: /^[+-]?(?:\d*|[1-9]\d{0,2}(?:[.'’ \u00a0\u202f]\d{3})+)(?:,\d+)?(?:e[+-]?\d+)?$/i,
+};
+
+/** For a cell that somebody else has written. PostgreSQL writes NULL as nothing, and empty text as two quotes. */
+export function meaningOf({ text, isQuoted }: Cell, { separator }: Layout, flags: RowFlags): Meaning {
+  if (!isQuoted && text === flags.null) return { readings: [null, undefined], isEmpty: true };
+  if (text.trim() === '') {
+    const isText = isQuoted || text !== '' || flags.null !== undefined;
+    return { readings: isText ? [text, null, undefined] : [null, undefined, ''], isEmpty: true };
+  }
+  if (/^[[{]/.test(text)) return { readings: [text, ...parsed(text, jsonIn)] };
+  const numeral = numeralOf(text.trim(), separator, flags.decimal);
+  return numeral === undefined ? { readings: [text] } : { readings: [text], numeral };
+}
+
+/** For a cell that `export` has written. Text that looks like something else has an apostrophe there. */
+export function exportedMeaningOf({ text, isQuoted }: Cell, { separator, isUntouched }: Layout): Meaning {
+  if (text === '' && isQuoted && isUntouched) return { readings: [''] };
+  if (text === '') return { readings: isUntouched ? [null, undefined] : [null, undefined, ''], isEmpty: true };
+  const own = textIn(text, separator);
+  const digits = separator === ',' ? own : own.replace(',', '.');
+  const numbers = [
+    ...(String(Number(digits)) === digits || /^-?\d(?:\.\d+)?E[+-]\d+$/.test(digits) ? [Number(digits)] : []),
+    ...(/^-?[1-9]\d*$|^0$/.test(digits) ? [BigInt(digits)] : []),
+  ];
+  if (text.startsWith("'")) return { readings: [own, ...numbers] };
+  if (/^(?:true|false)$/i.test(text)) return { readings: [text.toLowerCase() === 'true', own] };
+  if (/^[[{]/.test(text)) return { readings: [...parsed(text, valueIn), own] };
+  if (/^\p{L}/u.test(text)) return { readings: [own, ...numbers] };
+  return { readings: [...numbers, ...(Number.isNaN(timeIn(text)) ? [] : [new Date(timeIn(text))]), own] };
+}
+
+function parsed(text: string, parse: (text: string) => unknown): unknown[] {
+  try {
+    return [parse(text)];
+  } catch (error) {
+    if (error instanceof NoValue) return [];
+    throw error;
+  }
+}
+
+/** See {@link PlainField.numeral}. Only those who write decimal commas separate by semicolons. */
+function numeralOf(text: string, separator: string, decimal: RowFlags['decimal']): string | null | undefined {
+  if (!/\d/.test(text) || !/[.,'’\s]/.test(text)) return undefined;
+  const point = notations.point.test(text) ? text.replace(/[,'’\s]/g, '') : undefined;
+  const comma = notations.comma.test(text) ? text.replace(/[.'’\s]/g, '').replace(',', '.') : undefined;
+  if (point === undefined && comma === undefined) return undefined;
+  const isOpen = point !== undefined && comma !== undefined && point !== comma;
+  const guess = isOpen ? (separator !== ';' && point === text ? point : null) : (point ?? comma);
+  const numeral = decimal === undefined ? guess : ({ point, comma }[decimal] ?? null);
+  return numeral === text ? undefined : numeral;
+}

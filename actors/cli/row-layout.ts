@@ -1,0 +1,55 @@
+/** Tells from the beginning of a file how its rows are written. Its name plays no part, since a pipe has none. */
+import { type Encoding, encodingOf } from './text-lines.js';
+
+/** The options of `import` for plain rows. */
+export interface RowFlags {
+  readonly keyColumn?: string | undefined;
+  readonly skipColumn?: readonly string[] | undefined;
+  readonly decimal?: 'point' | 'comma' | undefined;
+  readonly null?: string | undefined;
+}
+
+/** How a file is written. `export` is the CSV of that command. */
+export interface Layout {
+  readonly encoding: Encoding;
+  readonly format: 'json' | 'array' | 'csv' | 'export';
+  readonly separator: string;
+  /** True for an export that no spreadsheet has saved since. */
+  readonly isUntouched: boolean;
+  /** True if a space follows each separator. */
+  readonly isSpaced: boolean;
+}
+
+/** {@link layoutOf} needs no more. */
+export const headBytes = 64 * 1024;
+/** A first line by which Excel learns the separator. */
+export const separatorLine = /^"?sep=([^\r\n"])"?[,;\t]*(?=[\r\n])/i;
+const separators = [',', ';', '\t', '|'];
+
+/** Throws `LineFault` for a file that is no text. */
+export function layoutOf(head: Buffer, file: string, { keyColumn }: RowFlags): Layout {
+  const encoding = encodingOf(head, file, ': save the sheet as "CSV UTF-8", or unpack the file');
+  const marked = new TextDecoder(encoding, { ignoreBOM: true }).decode(head);
+  const text = marked.trimStart();
+  const plain = { encoding, separator: ',', isUntouched: false, isSpaced: false };
+  if (/^(?:\{|$)/.test(text)) return { ...plain, format: 'json' };
+  if (/^\[\s*(?:[{[\]"\d]|$)/.test(text)) return { ...plain, format: 'array' };
+  const [hint = '', named] = separatorLine.exec(text) ?? [];
+  const header = /^(?:"[^"]*"|[^"\r\n]+)*/.exec(text.slice(hint.length).replace(/^[\s,;]*[\r\n]/, ''))?.[0] ?? '';
+  const separator = named ?? separatorOf(header, keyColumn);
+  const heads = header.split(separator);
+  const isUntouched = /^\ufeff"key"[,;]"version"/.test(marked);
+  const isExport =
+    keyColumn === undefined ? /^"?key"?[,;\t]"?version"?(?:[,;\t]|$)/.test(header) : keyColumn === 'key' && isUntouched;
+  const isSpaced = heads.length > 1 && heads.slice(1).every((each) => /^ +\S/.test(each));
+  return { encoding, format: isExport ? 'export' : 'csv', separator, isUntouched, isSpaced };
+}
+
+/** The one that sets the key's column apart, or else the most frequent one. */
+function separatorOf(header: string, keyColumn: string | undefined): string {
+  const bare = header.replace(/"[^"]*"/g, '');
+  const frequent = separators.toSorted((one, other) => bare.split(other).length - bare.split(one).length);
+  const hasKey = (separator: string): boolean =>
+    header.split(separator).some((head) => head.replaceAll('"', '').trim() === keyColumn);
+  return frequent.find(hasKey) ?? (frequent[0] as string);
+}

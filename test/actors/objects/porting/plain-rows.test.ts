@@ -1,0 +1,223 @@
+// @alone because it listens to the standard error of its process
+/** Plain rows on their way into a type, and the warnings of `export` and `import`, in virtual time. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import test, { type ExecutionContext } from 'ava';
+import * as v from 'valibot';
+import { z } from 'zod';
+import { type ExportFlags, exportObjects } from '../../../../actors/cli/object-export.js';
+import { importObjects } from '../../../../actors/cli/object-import.js';
+import { recordIn, versionedIn } from '../../../../actors/cli/object-lines.js';
+import type { CommandContext } from '../../../../actors/cli/operating.js';
+import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import { jsonOf } from '../../../../actors/operating/json.js';
+import { stageOf } from '../../../harness/stage.js';
+import { askingAt } from '../../operating/asking.js';
+import { domainOf } from '../scripted.js';
+
+/** The standard error while it works. */
+async function warningsOf(work: () => Promise<unknown>): Promise<string> {
+  const write = process.stderr.write.bind(process.stderr);
+  let said = '';
+  process.stderr.write = (text) => Boolean((said += String(text)));
+  await work().finally(() => (process.stderr.write = write));
+  return said;
+}
+
+/** A type with this definition. `bring` imports a text, and gives the warnings. */
+async function typeWith(t: ExecutionContext, definition: object) {
+  const type = defineObject({ state: () => ({}), methods: { get: (ctx) => ctx.state }, ...definition });
+  const domain = await domainOf(t, {
+    nodes: ['a'],
+    spawn: (system) => spawnObjects(system, type, 'items', { shards: 1 }),
+  });
+  await domain.expectConverged();
+  const [ask, file] = [askingAt(domain, 'a'), join(stageOf(t).folder, 'file')];
+  const run = (flags: object): Promise<string> => {
+    const context = { ask, say: () => Promise.resolve(), flags: { overwrite: true, ...flags } };
+    return warningsOf(() => importObjects(context as unknown as CommandContext, 'items', file));
+  };
+  function bring(text: string, flags: object = { keyColumn: 'id' }): Promise<string> {
+    writeFileSync(file, text);
+    return run(flags);
+  }
+  async function stored(): Promise<Record<string, unknown>> {
+    const { groups } = await ask('items', 'shards.list', null);
+    const { objects } = await ask(groups[0]?.group ?? '', 'objects.page', { shard: 0 });
+    return Object.fromEntries(objects.map(({ key, state }) => [key, versionedIn(state!)[1]]));
+  }
+  return { bring, stored, run, file };
+}
+
+function exported(file: string, states: Record<string, unknown>, flags: ExportFlags): Promise<string> {
+  const objects = Object.entries(states).map(([key, state]) => ({
+    ...recordIn(jsonOf({ key, version: 0, state })),
+    revision: '',
+  }));
+  const source = Readable.from([() => Promise.resolve({ objects, next: null, failed: 0 })]);
+  return warningsOf(() => exportObjects(source, 'items', file, flags));
+}
+
+const coercing = z.object({
+  name: z.string().default('none'),
+  price: z.coerce.number().default(7),
+  stock: z.coerce.number().nullable().optional(),
+  isNew: z.coerce.boolean().optional(),
+  at: z.coerce.date().optional(),
+  serial: z.coerce.bigint().optional(),
+  tags: z.array(z.string()).optional(),
+});
+const blank = { name: 'none', price: 7 };
+
+test.serial('plain rows get the present version, in each format', async (t) => {
+  const upgrade = (): never => t.fail('a plain row is upgraded');
+  const { bring, stored } = await typeWith(t, { schema: coercing, version: 2, upgrade });
+  t.is(await bring('id,name,price,tags\n007,007,1.5,"[""a""]"\n'), '');
+  await bring('{"id":2,"serial":9007199254740993}\n');
+  await bring('[\n {\n  "id": "c",\n  "price": "3"\n }\n]');
+  t.deepEqual(await stored(), {
+    '007': { name: '007', price: 1.5, tags: ['a'] },
+    2: { ...blank, serial: 9007199254740993n },
+    c: { ...blank, price: 3 },
+  });
+});
+
+test.serial('a cell is stored as what it says, whatever JavaScript would make of it', async (t) => {
+  const { bring, stored } = await typeWith(t, { schema: coercing });
+  await bring('id,name,price,stock,isNew\na,,,,\nb,"","","",false\nc,[1], ,0,t\n');
+  t.regex(await bring('id;price;at;isNew\nd;1.234,5;2024-01-02 10:00:00;FALSCH\n'), /file:2: column "at".*UTC/);
+  await bring('id;price;name\ne;1.234;1.234\n', { keyColumn: 'id', decimal: 'comma' });
+  await bring('id,name,stock\nf,,\\N\n', { keyColumn: 'id', null: '\\N' });
+  t.deepEqual(await stored(), {
+    a: { ...blank, stock: null },
+    b: { name: '', price: 7, stock: null, isNew: false },
+    c: { name: '[1]', price: 7, stock: 0, isNew: true },
+    d: { ...blank, price: 1234.5, at: new Date('2024-01-02T10:00:00Z'), isNew: false },
+    e: { name: '1.234', price: 1234 },
+    f: { name: '', price: 7, stock: null },
+  });
+});
+
+test.serial('a value that would be stored wrong stops the import, with its line and column', async (t) => {
+  const { bring, stored } = await typeWith(t, { schema: coercing });
+  for (const [column, cell, why] of [
+    ['price', 'much', 'expected number'],
+    ['price', '9007199254740993', 'bigint'],
+    ['price', '0x10', 'decimal'],
+    ['price', '1.234', '--decimal'],
+    ['price', '1,234', '--decimal'],
+    ['price', 'NULL', '--null'],
+    ['isNew', 'maybe', 'true or false'],
+    ['at', '01/02/2024', '2030-01-31'],
+    ['at', '2024-02-31', '2030-01-31'],
+    ['tags', '[1]', 'tags\\[0\\]'],
+    ['other', 'x', '--skip-column'],
+  ] as const)
+    await t.throwsAsync(bring(`id;${column}\n\nb;${cell}\n`), {
+      message: new RegExp(`file:3: column "${column}": .*${why}.*nothing was imported`),
+    });
+  await t.throwsAsync(bring('{"id":1}\n{"id":2,"price":null}'), { message: /file:2: column "price".*nullable/ });
+  await t.throwsAsync(bring('{"key":"a","state":{"price":""}}', {}), { message: /file:1: .*price.*0/ });
+  await t.throwsAsync(bring('id,name\na,x\na,y'), { message: /file:3: line 2 has the key "a" too/ });
+  t.deepEqual(await stored(), {});
+});
+
+test.serial('CSV needs a schema that coerces, and a value where it has no default', async (t) => {
+  const strict = await typeWith(t, { schema: z.object({ n: z.number() }) });
+  await t.throwsAsync(strict.bring('id,n\na,1'), { message: /file:2: column "n".*z\.coerce\.number/ });
+  const needy = await typeWith(t, { schema: z.object({ n: z.coerce.number() }) });
+  await t.throwsAsync(needy.bring('id,n\na,'), { message: /file:2: column "n".*empty.*default/ });
+  const bare = await typeWith(t, { state: () => ({ n: 0, name: '' }) });
+  await t.throwsAsync(bare.bring('id,n,name\na,1,x'), { message: /file:2: column "n".*schema that coerces/ });
+});
+
+test.serial('NULL becomes empty text only with a warning, if the file tells them apart', async (t) => {
+  const { bring, stored } = await typeWith(t, { schema: z.object({ text: z.coerce.string() }) });
+  t.is(await bring('id,text\na,'), '');
+  t.regex(await bring('id,text\na,\nb,""'), /file:2: column "text".*nullable/);
+  t.regex(await bring('id,text\nc,NULL'), /file:2: column "text".*--null/);
+  t.deepEqual(await stored(), { a: { text: '' }, b: { text: '' }, c: { text: 'NULL' } });
+});
+
+test.serial('a check of plain rows ends, even if the type undoes each mend', async (t) => {
+  const schema = z.object({ is: z.preprocess(() => true, z.boolean()) });
+  const { bring } = await typeWith(t, { schema, defaults: { id: '' } });
+  await t.throwsAsync(bring('id,is\na,false'), { message: /no such field/ });
+  await t.notThrowsAsync((await typeWith(t, { schema })).bring('id,is\na,false'));
+});
+
+test.serial('the key column is a field only where the type has that field', async (t) => {
+  for (const [definition, state] of [
+    [{ schema: z.object({ id: z.coerce.number(), name: z.string() }) }, { id: 1, name: 'x' }],
+    [{ schema: z.strictObject({ name: z.string() }) }, { name: 'x' }],
+    [{ schema: v.strictObject({ name: v.string() }) }, { name: 'x' }],
+    [{ state: () => ({ id: '', name: '' }) }, { id: '1', name: 'x' }],
+    [{ state: () => ({ name: '' }) }, { name: 'x' }],
+  ] as const) {
+    const { bring, stored } = await typeWith(t, definition);
+    t.is(await bring('id,name\n1,x'), '');
+    t.deepEqual(await stored(), { 1: state });
+  }
+});
+
+test.serial('plain rows without --key-column get an error that shows the flag', async (t) => {
+  const { bring } = await typeWith(t, {});
+  for (const text of ['id,n\n1,2', '{"id":1}', '[{"id":1}]', '{\n"id":1\n}', '{"key":"a","n":1}', 'key,version\na,1.2'])
+    await t.throwsAsync(bring(text, {}), { message: /--key-column/ });
+  await t.throwsAsync(bring('{"key":"a","version":0,"state":{}}', { keyColumn: 'key' }), {
+    message: /leave out --key-column/,
+  });
+});
+
+test.serial('without a schema, states of another shape are imported with one warning', async (t) => {
+  const { bring, stored } = await typeWith(t, { state: () => ({ sum: 0, note: null }), defaults: { note: null } });
+  const lineOf = (state: unknown, key = 'a'): string => `${JSON.stringify({ key, state })}\n`;
+  t.is(await bring(lineOf({ sum: 1, note: 'x', more: 1 }) + lineOf({ sum: 2 }, 'b'), {}), '');
+  for (const [state, why] of [
+    [{ sum: '1' }, 'sum is text'],
+    [{ total: 1 }, 'sum is missing'],
+    ['{"sum":1}', 'JSON text'],
+  ] as const) {
+    const warning = new RegExp(`^warning: \\S*file:1: .*${why}.*schema.*\n$`);
+    t.regex(await bring(lineOf(state) + lineOf(state, 'b'), {}), warning);
+    t.deepEqual(Object.keys(await stored()), ['a', 'b']);
+  }
+  t.regex(await bring('{"id":1,"sum":"1"}'), /^warning: .*sum is text/);
+});
+
+test.serial('the CSV of export comes back as it was', async (t) => {
+  const first = { key: '', text: '', n: 0, big: 0n, is: false, at: new Date(0), deep: {}, none: null };
+  const schema = z.object({
+    ...{ key: z.string(), text: z.string(), n: z.number(), big: z.bigint(), is: z.boolean(), at: z.date() },
+    ...{ deep: z.unknown(), none: z.null() },
+  });
+  const states = {
+    '007': { ...first, text: "'=1;=2,-3\r\n'@", n: 0.1 + 0.2, big: 10n ** 20n, deep: { a: new Set([';=']) } },
+    b: { ...first, key: '[1]', text: 'true', n: -1.234, big: 5n, is: true },
+  };
+  for (const [definition, separator, flags] of [
+    [{ schema }, 'comma', { keyColumn: 'key' }],
+    [{ state: () => first }, 'semicolon', {}],
+  ] as const) {
+    const { run, stored, file } = await typeWith(t, definition);
+    await exported(file, states, { format: 'csv', separator });
+    t.is(await run(flags), '');
+    t.deepEqual(await stored(), states);
+  }
+  const counters = await typeWith(t, { state: () => 0 });
+  await exported(counters.file, { a: 5 }, { format: 'csv' });
+  await counters.run({});
+  t.deepEqual(await counters.stored(), { a: 5 });
+  await t.throwsAsync(counters.bring('key,version,state\na,3,5', {}), { message: /version 3.*JSON Lines/ });
+});
+
+test.serial('export warns of a misleading ending, and of a cell that a spreadsheet would cut', async (t) => {
+  const at = join.bind(undefined, stageOf(t).folder);
+  t.regex(await exported(at('a.XLSX'), { a: 1 }, { format: 'jsonl' }), /JSON Lines.*\.csv/);
+  t.regex(await exported(at('a.csv'), { a: 1 }, { format: 'jsonl' }), /JSON Lines/);
+  t.is(await exported(at('a.jsonl'), { a: 1 }, { format: 'jsonl' }), '');
+  t.is(await exported(at('a.csv'), { a: { text: 'x"'.repeat(16_383) } }, { format: 'csv' }), '');
+  const long = { text: 'x'.repeat(32_768) };
+  t.regex(await exported(at('a.csv'), { a: long, b: long }, { format: 'csv' }), /^warning: .*"text".*"a".*32,767.*\n$/);
+});

@@ -1,0 +1,100 @@
+/** The readers of plain rows. */
+import test from 'ava';
+import { layoutOf, type RowFlags } from '../../../../actors/cli/row-layout.js';
+import { RowReader } from '../../../../actors/cli/row-reader.js';
+import type { Row } from '../../../../actors/cli/rows.js';
+import { savedAs } from '../../../harness/saved-text.js';
+
+function readerOf(head: Buffer, flags: RowFlags = { keyColumn: 'id' }): RowReader {
+  return new RowReader('file', layoutOf(head, 'file', flags), flags);
+}
+
+/** Reads in pieces of so many bytes. */
+function rowsIn(given: string | Buffer, size = Infinity, flags?: RowFlags): Row[] {
+  const bytes = Buffer.from(given);
+  const [reader, rows] = [readerOf(bytes, flags), [] as Row[]];
+  for (let at = 0; at < bytes.length; at += size) rows.push(...reader.take(bytes.subarray(at, at + size)));
+  return [...rows, ...reader.take()];
+}
+
+/** The key and the likeliest value of each other field. */
+function valuesOf(rows: readonly Row[]): unknown[][] {
+  return rows.map(({ key, fields }) => [key, ...fields.flatMap(({ isKey, readings }) => (isKey ? [] : [readings[0]]))]);
+}
+
+test('plain rows read the same however they are saved, separated and cut into pieces', (t) => {
+  const rows = [
+    { id: '007', name: 'Köln 😀' },
+    { id: '2', name: 'a,;"}\\' },
+  ];
+  const table = (by: string): string => `id${by}name\n007${by}Köln 😀\n${by}\n2${by}"a,;""}\\"\n`;
+  const texts = [
+    ...[',', ';', '\t', '|', ', '].map(table),
+    `sep=:\n${table(':')}`.replace('\n:\n', '\n'),
+    'id,name,,\n007,Köln 😀,,\n2,"a,;""}\\",,,\n',
+    ...[JSON.stringify(rows), JSON.stringify(rows, null, 2)].map((text) => `${text}\n`),
+    ...[0, 1].map((indent) => rows.map((row) => `${JSON.stringify(row, null, indent)}\n`).join('')),
+  ];
+  for (const text of texts)
+    for (const [how, bytes] of Object.entries(savedAs(text)))
+      for (const size of [1, Infinity])
+        t.deepEqual(valuesOf(rowsIn(bytes, size)), rows.map(Object.values), `${how}: ${text}`);
+});
+
+test('a quoted line break stays as it is, and counts as one line', (t) => {
+  const rows = rowsIn('id,text\r\na,"1\r\n2\n3"\r\n\r\nb,\r\nc,""', 1);
+  t.deepEqual(valuesOf(rows), [
+    ['a', '1\r\n2\n3'],
+    ['b', null],
+    ['c', ''],
+  ]);
+  t.deepEqual(
+    rows.map(({ line }) => line),
+    [2, 6, 7],
+  );
+});
+
+test('plain JSON keeps the digits of large integers, and names that begin with $', (t) => {
+  const text = '{"id":9007199254740993,"a":{"$Date":"9007199254740993","$$b":[-9007199254740993,0.1234567890123456]}}';
+  t.deepEqual(valuesOf(rowsIn(text)), [
+    ['9007199254740993', { $Date: '9007199254740993', $$b: [-9007199254740993n, 0.1234567890123456] }],
+  ]);
+});
+
+test('an array gives each row before it ends', (t) => {
+  const start = Buffer.from('[{"id":1},{"id":2},{"id"');
+  t.deepEqual(valuesOf([...readerOf(start).take(start)]), [['1'], ['2']]);
+});
+
+test('--skip-column leaves out columns, even nameless and repeated ones', (t) => {
+  const flags = { keyColumn: 'id', skipColumn: ['', 'x'] };
+  for (const text of [',id,x,x,a\n0,k,1,2,3', '{"id":"k","x":1,"a":"3"}'])
+    t.deepEqual(valuesOf(rowsIn(text, Infinity, flags)), [['k', '3']]);
+});
+
+test('a wrong file of plain rows is refused with its line, its column and the way on', (t) => {
+  for (const [text, message] of [
+    [Buffer.from('id,a\r\n1,x\r\n2,K\xf6ln\r\n', 'latin1'), /:3: the byte f6 is not UTF-8.*CSV UTF-8/],
+    [Buffer.from('504b03041400', 'hex'), /:1: .*spreadsheet.*save the sheet/],
+    [Buffer.from('d0cf11e0a1b1', 'hex'), /:1: .*spreadsheet.*save the sheet/],
+    ['ID,a\n1,2', /:1: there is no column "id", but "ID", "a"/],
+    ['id,a,a\n1,2,3', /:1: column 3: column 2 is "a" too: rename/],
+    ['id,,a\n1,2,3', /:2: column 2: it has no name/],
+    ['id,a,b\n1,2', /:2: column "b": the row has 2 cells/],
+    ['id,a\n1,2,5', /:2: column 3: .*in quotes/],
+    ['id,a\n1,2\nid,a', /:3: the header comes again/],
+    ['id,a\n1,"x\ny"\n2,"z\n3,4', /:4: column "a": its quote is never closed/],
+    ['id,a\n1,5" disk\n2,x\n', /:2: column "a": .*each quote in it twice/],
+    ['id,a\n,1', /:2: column "id": the key is empty/],
+    ['id,a\n1.23457E+15,1', /:2: column "id": a spreadsheet has rounded/],
+    ['[{"id":1},{"id":1.5}]', /:1: row 2, column "id": the key is 1.5/],
+    ['[{"id":1},\n{"id":2}', /:2: the array has no closing/],
+    ['[{"id":1}\n{"id":2}]', /:2: it has .* in place of , or \]/],
+    ['[[1,2]]', /:1: .*write objects/],
+    ['{"id":1}\n{"id":2\n{"id":3}', /:2: the row is cut off/],
+    ['[{\n"id":1,\n"a":1,\n}]', /:4: it is not JSON/],
+    ['{"id":1,"a":1,"a":2}', /:1: .*"a" twice/],
+    ['{"data":[{"id":1}]}', /:1: the row has no "id".*jq/],
+  ] as const)
+    for (const size of [1, Infinity]) t.throws(() => rowsIn(text, size), { message });
+});
