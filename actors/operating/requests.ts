@@ -6,7 +6,14 @@
  */
 import type { CensusReport } from '../common/census.js';
 import type { NodeId } from '../../lib/ids.js';
-import type { ImportBatch, ImportCheck, ObjectPage, PageQuery, PartOutcome } from '../common/object-records.js';
+import type {
+  ImportBatch,
+  ImportCheck,
+  ObjectPage,
+  PageQuery,
+  PartOutcome,
+  PlainRow,
+} from '../common/object-records.js';
 import type { GroupOfShards } from '../types/domain.js';
 import type { Versions } from '../types/versions.js';
 import type { ShardCounts, ShardStatus } from '../host/sharded-status.js';
@@ -263,7 +270,7 @@ export interface AdminActions extends BrowsingActions {
     answer: AdminRead & ObjectPage;
   };
   /** These two go to any node that has spawned the type. An import may write only the first parts, and answers for those. */
-  'objects.check': { args: Pick<ImportBatch, 'parts'>; answer: ImportCheck };
+  'objects.check': { args: Pick<ImportBatch, 'parts'> & { readonly rows?: readonly PlainRow[] }; answer: ImportCheck };
   'objects.import': { args: ImportBatch; answer: readonly PartOutcome[] };
   /** So do these. They answer at once, with what the walks have found so far. */
   'objects.census': { args: 'recount' | null; answer: CensusReport };
