@@ -1,11 +1,12 @@
 /** Hashes of passwords. The server that takes the request makes them, so no password reaches an object or a disk. */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
+import { z } from 'zod';
+
+const bytes: z.ZodType<Uint8Array, Uint8Array> = z.instanceof(Uint8Array);
 
 /** What an account keeps of its password. */
-export interface Hashed {
-  readonly salt: Uint8Array;
-  readonly hash: Uint8Array;
-}
+export const hashedSchema = z.object({ salt: bytes, hash: bytes });
+export type Hashed = z.infer<typeof hashedSchema>;
 
 /** Hashes a password with scrypt, by default with a new salt. */
 export function hashed(password: string, salt: Uint8Array = randomBytes(16)): Promise<Hashed> {

@@ -1,21 +1,20 @@
 /** A member's account, from signing up to deleting it. */
 import { defineObject } from 'nact-groups/objects';
+import { z } from 'zod';
 import * as errors from '../errors.js';
-import type { Hashed } from '../passwords.js';
+import { type Hashed, hashedSchema } from '../passwords.js';
 import { payments } from '../payments.js';
 import { departure } from './departure.js';
 import { wallet } from './wallet.js';
 
-export interface Account {
-  email?: string;
-  password?: Hashed;
-  /** How the last payment stands. */
-  payment?: 'pending' | 'approved' | 'declined';
-}
-
 /** The key is the member's name. */
 export const account = defineObject({
-  state: (): Account => ({}),
+  schema: z.object({
+    email: z.string().optional(),
+    password: hashedSchema.optional(),
+    /** How the last payment stands. */
+    payment: z.enum(['pending', 'approved', 'declined']).optional(),
+  }),
   unique: { email: ({ email }) => email?.toLowerCase() },
   atomic: ['open', 'close'],
   errors,

@@ -1,24 +1,29 @@
 /** The chat of a listing. Each line is an event for those who listen, and a row for those who come later. */
 import { collection, defineObject, type ObjectContext, type User } from 'nact-groups/objects';
+import { z } from 'zod';
 import * as errors from '../errors.js';
 import { member } from '../users.js';
 import { listing } from './listing.js';
 
-type Said = { kind: 'text'; text: string } | { kind: 'offer'; to: string; price: number };
+const lineSchema = z.object({
+  /** A time that rises with each line, and so names it. A counter would tell everybody of the private offers. */
+  at: z.number(),
+  from: z.string(),
+  said: z.discriminatedUnion('kind', [
+    z.object({ kind: z.literal('text'), text: z.string() }),
+    z.object({ kind: z.literal('offer'), to: z.string(), price: z.int() }),
+  ]),
+});
 
 /** One line of a chat. */
-export interface Line {
-  /** A time that rises with each line, and so names it. A counter would tell everybody of the private offers. */
-  at: number;
-  from: string;
-  said: Said;
-}
+export type Line = z.infer<typeof lineSchema>;
+type Said = Line['said'];
 
 /** `emits` takes only its type. */
 const someLine: Line = { at: 0, from: '', said: { kind: 'text', text: '' } };
 
 /** A commit ships only the new line, however long the chat is. */
-const collections = { lines: collection<number, Line>() };
+const collections = { lines: collection<number, Line>({ schema: lineSchema }) };
 
 const pageLength = 30;
 
@@ -36,7 +41,7 @@ function append(ctx: ObjectContext<{ lastAt: number }, Line, typeof collections>
 
 /** A chat has the key of its listing. */
 export const chat = defineObject({
-  state: () => ({ lastAt: 0 }),
+  schema: z.object({ lastAt: z.number().default(0) }),
   collections,
   emits: someLine,
   errors,

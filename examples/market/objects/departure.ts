@@ -1,11 +1,12 @@
 /** Clears up after a deleted account. A member may have more listings than one transaction takes, so this uses sends. */
 import { defineObject } from 'nact-groups/objects';
+import { z } from 'zod';
 import { chat } from './chat.js';
 import { listing } from './listing.js';
 
 /** The key is the member's name. It stores nothing. */
 export const departure = defineObject({
-  state: () => null,
+  schema: z.object({}),
   methods: {
     async withdrawListings(ctx, cursor?: string) {
       const listings = ctx.objects(listing);

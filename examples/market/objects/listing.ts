@@ -1,26 +1,23 @@
 /** A listing is one thing for sale. */
 import { defineObject } from 'nact-groups/objects';
+import { z } from 'zod';
 import * as errors from '../errors.js';
 import { member } from '../users.js';
 import { wallet } from './wallet.js';
 
+const described = z.object({ title: z.string(), description: z.string(), price: z.int() });
+const listed = described.extend({ seller: z.string(), at: z.number(), isSold: z.boolean() });
+
 /** What a seller says about a thing. Prices are whole dollars. */
-export interface Goods {
-  title: string;
-  description: string;
-  price: number;
-}
+export type Goods = z.infer<typeof described>;
 
 /** What everybody may see. */
-export interface Listing extends Goods {
-  seller: string;
-  at: number;
-  isSold: boolean;
-}
+export type Listing = z.infer<typeof listed>;
 
 /** The seller's page makes up a UUID as the key. The state of any other key is null. */
 export const listing = defineObject({
-  state: (): Listing | null => null,
+  schema: listed.nullable(),
+  state: () => null,
   indexes: {
     forSale: (state) => (state && !state.isSold ? state.at : undefined),
     bySeller: (state) => (state ? [state.seller, state.at] : undefined),

@@ -1,22 +1,20 @@
 /** The checkout. It changes a listing, two wallets and an order: all of them, or after a throw or a crash none. */
 import { defineObject } from 'nact-groups/objects';
+import { z } from 'zod';
 import * as errors from '../errors.js';
 import { member } from '../users.js';
 import { listing } from './listing.js';
 import { wallet } from './wallet.js';
 
+const paid = z.object({ title: z.string(), price: z.int(), buyer: z.string(), seller: z.string(), at: z.number() });
+
 /** A thing that has been paid for. */
-export interface Order {
-  title: string;
-  price: number;
-  buyer: string;
-  seller: string;
-  at: number;
-}
+export type Order = z.infer<typeof paid>;
 
 /** A thing is sold once, so an order has the key of its listing. */
 export const order = defineObject({
-  state: (): Order | null => null,
+  schema: paid.nullable(),
+  state: () => null,
   atomic: ['place'],
   indexes: {
     byBuyer: (state) => (state ? [state.buyer, state.at] : undefined),

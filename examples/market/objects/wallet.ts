@@ -1,10 +1,11 @@
 /** A member's play money. A closed wallet stays, so that no newcomer gets the name, and with it the old orders. */
 import { defineObject } from 'nact-groups/objects';
+import { z } from 'zod';
 import * as errors from '../errors.js';
 
 /** The key is the member's name. */
 export const wallet = defineObject({
-  state: () => ({ dollars: 0, isOpen: false }),
+  schema: z.object({ dollars: z.int().min(0).default(0), isOpen: z.boolean().default(false) }),
   errors,
   methods: {
     open(ctx) {

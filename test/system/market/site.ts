@@ -37,7 +37,7 @@ export function addGifts(copy: string): void {
     const file = path.join(copy, name);
     writeFileSync(file, readFileSync(file, 'utf8').replace(old, text));
   };
-  edit('objects/wallet.js', 'methods: {', 'defaults: { gift: 5 }, methods: {');
+  edit('objects/wallet.js', 'z.object({', 'z.object({ gift: z.int().default(5),');
   edit('api.js', '({ dollars }) => dollars', '({ dollars, gift }) => dollars + gift');
 }
 
