@@ -127,6 +127,7 @@ const known: ReadonlyMap<string, readonly string[]> = new Map([
   ...[...reference].map(([entry, exported]) => [entry, [...exported.keys()]] as const),
   ['nact', ['dispatch', 'query', 'spawn', 'start', 'stop', 'type Ref']],
   ['rxjs', ['filter', 'firstValueFrom', 'map']],
+  ['zod', ['z']],
 ]);
 
 /** A module with this code in a function of its own, where it may give its own meaning to a name. */

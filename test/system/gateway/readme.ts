@@ -9,6 +9,7 @@ import type { AddressInfo } from 'node:net';
 import { compileFunction } from 'node:vm';
 import type { ExecutionContext } from 'ava';
 import { start } from 'nact';
+import { z } from 'zod';
 import { expose, gateway } from '../../../actors/gateway/index.js';
 import { groups, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
@@ -60,7 +61,7 @@ async function startSite(t: ExecutionContext, way: Way): Promise<Site> {
   const system = start(groups({ domain: freshDomain(), transport: memory(memoryHub()), logger }));
   t.teardown(() => leaveDomain(system));
   // the server below has a free port, and the page too
-  const scope = { system, defineObject, spawnObjects, expose, gateway, createServer: () => ({ listen: () => 0 }) };
+  const scope = { system, z, defineObject, spawnObjects, expose, gateway, createServer: () => ({ listen: () => 0 }) };
   const api = (
     compileFunction(`${serverCode}return api;`, [], { contextExtensions: [scope] }) as () => RequestListener
   )();
