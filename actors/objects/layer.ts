@@ -139,7 +139,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     this.pauses = checkpointPausesOf(env.system);
     type.onUnreadable = (key, why) => this.notices.warnOfObject('upgrade', key, why);
     type.onUnindexed = (key, why) => this.notices.warnOfObject('index function', key, why);
-    type.onLacking = (why) => this.notices.warn('new field', why);
+    type.onMisfit = (topic, why) => this.notices.warn(topic, why);
     this.report = new TransactionReport(type, this.notices, (place) => this.clientAt(place));
     this.monitor = new Monitor(env.codec, this.#clients, this);
   }

@@ -41,7 +41,7 @@ export class DryRun {
     this.#type = new ObjectType({ ...env, warn: (_, text) => onWarning(text) }, name).load(code, {
       stateBytesMax: Infinity,
     });
-    this.#type.onLacking = onWarning;
+    this.#type.onMisfit = (_, why) => onWarning(why);
     this.#functions = this.#type.indexFunctions.get(code.version ?? 0) as IndexFunctions;
   }
 

@@ -20,7 +20,7 @@ export function collection<Key extends RowKey = RowKey, Value = unknown>(
   options: Pick<CollectionDefinition<Key, Value>, 'schema' | 'upgrade' | 'defaults'> = {},
 ): CollectionDefinition<Key, Value> {
   checkOptions('collection', options, ['schema', 'upgrade', 'defaults']);
-  checkSchema(options.schema);
+  checkSchema(options);
   checkDefaults(options.defaults);
   if (options.upgrade !== undefined) checkFunction('upgrade', options.upgrade);
   return options;

@@ -47,7 +47,7 @@ export function checkCode(code: Code): void {
       throw new InvalidOption(`an object's ref needs the name '${name}' itself: give the method another`);
   }
   checkAtomic(code);
-  checkSchema(code.schema);
+  checkSchema(code);
   checkDefaults(code.defaults);
   checkFormerly(code);
   checkCollections(code.collections);
@@ -114,8 +114,8 @@ export class ObjectType {
   onUnreadable: ((key: string, why: string) => void) | undefined;
   /** The same for each stored state that an index cannot take. */
   onUnindexed: ((key: string, why: string) => void) | undefined;
-  /** Is told once of a stored state that lacks a field of a new one. */
-  onLacking: ((why: string) => void) | undefined;
+  /** Is told once of each kind of stored value that this code takes, although it seems to have another shape. */
+  onMisfit: ((topic: string, why: string) => void) | undefined;
   limits = limitsIn({});
   shards = 1;
   isDurable = false;

@@ -43,7 +43,7 @@ type Literals = '' | 0 | true | { readonly [name: string]: Literals } | readonly
  */
 type Literally<Schema> =
   | NoInfer<Given<Schema, unknown>>
-  | { readonly '~context': never; readonly [name: string]: Literals };
+  | { readonly 'a result that the schema takes': never; readonly [name: string]: Literals };
 
 /**
  * An `upgrade` with this result.

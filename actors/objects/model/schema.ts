@@ -46,9 +46,11 @@ export interface Replaced {
 type Issue = StandardSchemaV1.Issue & { readonly keys?: unknown };
 
 /** Throws `InvalidOption`. */
-export function checkSchema(schema: unknown): void {
-  if (schema !== undefined && typeof (schema as StandardSchemaV1 | null)?.['~standard']?.validate !== 'function')
+export function checkSchema({ schema, defaults }: { readonly schema?: unknown; readonly defaults?: unknown }): void {
+  if (schema === undefined) return;
+  if (typeof (schema as StandardSchemaV1 | null)?.['~standard']?.validate !== 'function')
     throw invalid('schema', 'a Standard Schema, such as z.object({ title: z.string() })', schema);
+  if (defaults !== undefined) throw invalid('defaults', 'left out beside a schema: move them into that', defaults);
 }
 
 /** Checks a stored value, and fills its defaults. It does not change the value, and shares no part with the schema. */

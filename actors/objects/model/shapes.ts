@@ -5,7 +5,7 @@ import { type Packed, unpack } from '../../common/packing.js';
 import { framesOf, thrownOf } from '../../common/thrown.js';
 import { withDefaults } from './defaults.js';
 import type { CallFailed } from './errors.js';
-import { spell } from './fields.js';
+import { type Field, spell } from './fields.js';
 import { admit, conform, type Conforming, type Replaced, Violation } from './schema.js';
 import { isUnreadable, type Refused, tryUpgrade, unreadable } from './upgrading.js';
 
@@ -13,6 +13,7 @@ import { isUnreadable, type Refused, tryUpgrade, unreadable } from './upgrading.
 export interface Owner {
   readonly env: { readonly codec: Codec };
   readonly onUnreadable: ((key: string, why: string) => void) | undefined;
+  readonly onMisfit: ((topic: string, why: string) => void) | undefined;
   title(key: string): string;
   stored(code: { readonly version?: number | undefined }, value: unknown, what: string): Packed;
 }
@@ -31,6 +32,9 @@ export interface Shape {
   readonly title: () => string;
 }
 
+/** The schemas for which a type has warned of a field that `upgrade` leaves. */
+const withLeftovers = new WeakMap<Owner, Set<StandardSchemaV1>>();
+
 const none: Conforming['unknown'] = [];
 
 /** A new copy of a stored value, in this shape. Throws `CallFailed`, and tells `onUnreadable`. */
@@ -39,9 +43,8 @@ export function readValue(owner: Owner, shape: Shape, data: Packed): Conforming 
   const [version, stored] = unpack(codec, data) as [number, unknown];
   if (version > shape.version || (version < shape.version && shape.upgrade))
     return readValue(owner, shape, upgraded(owner, shape, data, version, stored));
-  const value = withDefaults(codec, stored, shape.defaults);
-  if (!shape.schema) return { value, unknown: none };
-  const result = conform(codec, shape.schema, value);
+  if (!shape.schema) return { value: withDefaults(codec, stored, shape.defaults), unknown: none };
+  const result = conform(codec, shape.schema, stored);
   if (!(result instanceof Violation)) return result;
   const remedy =
     'deploy a schema that takes it, or a higher version whose upgrade mends it; or import or remove the object';
@@ -71,16 +74,29 @@ export function replacing(codec: Codec, stored: readonly Packed[], unknown?: Rep
 
 function upgraded(owner: Owner, shape: Shape, data: Packed, from: number, old: unknown): Packed {
   const { codec } = owner.env;
-  const { what, version: to, schema, defaults } = shape;
+  const { what, version: to, schema } = shape;
   const store = (value: unknown): Packed | Refused => {
-    const result = schema && admit(codec, schema, withDefaults(codec, value, defaults), replacing(codec, [data]));
+    const result = schema && admit(codec, schema, value, replacing(codec, [data]));
     if (result instanceof Violation)
       return { why: `the schema refuses the result of upgrade: ${result.describe(what)}` };
+    if (schema && result?.unknown[0]) warnOfLeftover(owner, shape, schema, result.unknown[0]);
     return owner.stored({ version: to }, value, what);
   };
   const result = tryUpgrade({ title: shape.title(), what, from, to, run: () => shape.upgrade?.(old, from) }, store);
   if (isUnreadable(result)) throw reported(owner, shape, result);
   return result;
+}
+
+/** An `upgrade` that forgets to move an optional field gives a valid value, in which nobody finds that field. */
+function warnOfLeftover(owner: Owner, { what, title }: Shape, schema: StandardSchemaV1, { path }: Field): void {
+  const schemas = withLeftovers.get(owner) ?? new Set();
+  if (schemas.has(schema)) return;
+  withLeftovers.set(owner, schemas.add(schema));
+  const remedy = 'it stays stored, so move or drop it in upgrade';
+  owner.onMisfit?.(
+    `leftover ${what}`,
+    `the upgrade of ${title()} leaves ${what}${spell(path)}, which the schema does not know: ${remedy}`,
+  );
 }
 
 function reported(owner: Owner, { key }: Shape, error: CallFailed): CallFailed {

@@ -14,7 +14,7 @@ export class States {
   /** For code without a schema: the fields of a new state. Empty once a warning has named one. */
   readonly #expected = new WeakMap<Code, readonly Path[]>();
 
-  constructor(private readonly type: Owner & { readonly onLacking: ((why: string) => void) | undefined }) {}
+  constructor(private readonly type: Owner) {}
 
   /** The bytes of a new object's state. As bytes it shares no part with a module's values. Throws what `state()` throws. */
   first(code: Code, key: string): Packed {
@@ -66,7 +66,7 @@ export class States {
     this.#expected.set(code, []);
     const names = lacking.map((path) => spell(path).replace(/^\./, '')).join(', ');
     const remedy = 'state() makes only new objects, so give a new field a default in a schema, or in defaults';
-    this.type.onLacking?.(`${this.type.title(key)} is stored without ${names}: ${remedy}`);
+    this.type.onMisfit?.('new field', `${this.type.title(key)} is stored without ${names}: ${remedy}`);
   }
 
   #learnFields(code: Code, key: string): readonly Path[] {

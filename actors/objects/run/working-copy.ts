@@ -179,8 +179,7 @@ export class WorkingCopy {
     if (!code.schema) return this.#state;
     const { storedBefore } = this;
     const replaced = storedBefore === undefined ? undefined : replacing(type.env.codec, [storedBefore], this.#unknown);
-    const state = withDefaults(type.env.codec, this.#state, code.defaults);
-    return type.states.admit(code, key, state, replaced, replaced ? undefined : this.#before);
+    return type.states.admit(code, key, this.#state, replaced, replaced ? undefined : this.#before);
   }
 
   #watchDefaults(before: Packed): void {

@@ -4,7 +4,6 @@ import { InvalidOption } from '../../../api/index.js';
 import { invalid } from '../../../common/checks.js';
 import { type Packed, sizeOf } from '../../../common/packing.js';
 import type { CollectionDefinition, RowKey } from '../../model/collection-types.js';
-import { withDefaults } from '../../model/defaults.js';
 import type { Code, ObjectType } from '../../model/definition.js';
 import { CallFailed } from '../../model/errors.js';
 import { decodeKeys, encodeKey } from '../../model/row-keys.js';
@@ -94,8 +93,7 @@ export class RowCodec {
     const { codec } = this.type.env;
     const own = this.#withUnknown?.get(stored);
     const read = own ? [own.data] : Array.from(this.#withUnknown?.values() ?? [], ({ data }) => data);
-    const filled = withDefaults(codec, value, this.#definition.defaults);
-    return admitValue(this.type, this.#shapeOf(this.#keyIn(stored)), filled, replacing(codec, read, own?.unknown));
+    return admitValue(this.type, this.#shapeOf(this.#keyIn(stored)), value, replacing(codec, read, own?.unknown));
   }
 
   #shapeOf(key: RowKey): Shape {

@@ -143,3 +143,9 @@ needing(secondTier.serial, lastRelease)(
     );
   },
 );
+
+test('an upgrade that leaves an old field behind gets one warning', async (t) => {
+  const { domain, restart } = await withIssues(t, keysOf(3));
+  await restart({ ...upgrading, upgrade: (old) => old });
+  t.is(domain.log.filter((line) => /upgrade of issues\.of\('k\d'\) leaves state\.due, /.test(line)).length, 1);
+});

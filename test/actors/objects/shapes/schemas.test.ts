@@ -198,6 +198,7 @@ test('a schema that is async, random or changes its own result is refused with i
       objectOf(schema).act((ctx) => (ctx.state.n = 1)),
       { message },
     );
+  t.throws(() => collection({ schema: z.object({}), defaults: {} }), { message: /left out beside a schema/ });
   t.throws(() => objectOf({ parse: () => 1 } as never), { message: /schema must be a Standard Schema/ });
 });
 
