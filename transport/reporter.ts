@@ -17,13 +17,19 @@ interface Window {
   held: number;
   last: string;
   fields: object | undefined;
-  timer: NodeJS.Timeout;
+  cancel: () => void;
 }
+
+/** Sets a timer that keeps no process alive. The result cancels it. */
+export type SetTimer = (millis: number, run: () => void) => () => void;
+
+const inRealTime: SetTimer = (millis, run) => clearTimeout.bind(undefined, setTimeout(run, millis).unref());
 
 /** A reporter that hands what gets through to `error`. `defer` says when the first failure of a kind gets there. */
 export function createReporter(
   error: (error: Error, fields?: object) => void,
   defer: (task: () => void) => unknown = setImmediate,
+  after: SetTimer = inRealTime,
 ): Reporter {
   const windows = new Map<string, Window>();
   let closed = false;
@@ -39,7 +45,7 @@ export function createReporter(
     const times = window.held === 1 ? '' : ` (${window.held} times in the last second)`;
     tell(`${window.last}${times}`, window.fields);
     window.held = 0;
-    window.timer = setTimeout(windowEnds, logWindowMillis, kind).unref();
+    window.cancel = after(logWindowMillis, () => windowEnds(kind));
   };
 
   return {
@@ -53,13 +59,13 @@ export function createReporter(
         window.fields = fields;
         return;
       }
-      const timer = setTimeout(windowEnds, logWindowMillis, kind).unref();
-      windows.set(kind, { held: 0, last: message, fields, timer });
+      const cancel = after(logWindowMillis, () => windowEnds(kind));
+      windows.set(kind, { held: 0, last: message, fields, cancel });
       defer(() => tell(message, fields));
     },
     close() {
       closed = true;
-      for (const window of windows.values()) clearTimeout(window.timer);
+      for (const window of windows.values()) window.cancel();
       windows.clear();
     },
   };

@@ -68,7 +68,10 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       options,
       runtime,
       log,
-      notes: limitedLog(log),
+      notes: limitedLog(log, (millis, run) => {
+        const timer = runtime.after(millis, run, 'background');
+        return () => runtime.cancel(timer);
+      }),
       actor: undefined,
       incarnation: newIncarnation({ options, runtime }),
       keys: undefined,

@@ -2,6 +2,8 @@
 import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { limitedLog } from '../../actors/host/logging/log-limit.js';
+import { environment } from '../../actors/index.js';
+import { testDomain } from '../../actors/testkit/index.js';
 import { rememberingLogger } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
@@ -38,4 +40,14 @@ test('the log tells only a limited number of kinds apart', async (t) => {
   for (let i = 1; i <= 10_000; i++) log.note('warn', `kind ${i}`, `line ${i}`);
   await eventually(() => lines.some((line) => line.includes('times in the last second')), 'the counts');
   t.true(lines.length <= 2 * 65, `${lines.length} lines`);
+});
+
+test("the test kit's log limits lines by its own seconds, however quickly those pass", async (t) => {
+  const domain = await testDomain({ nodes: 1, spawn: (system) => environment(system) });
+  t.teardown(() => domain.stop());
+  for (const text of ['first', 'second', 'third']) {
+    domain.node('a').actors.warn('one kind', text);
+    await domain.advance(5000);
+    t.regex(domain.log.at(-1) ?? '', new RegExp(`warn ${text}$`));
+  }
 });

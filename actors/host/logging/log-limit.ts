@@ -4,7 +4,7 @@
  * one line says how many more there were.
  */
 import type { Logger } from 'winston';
-import { createReporter } from '../../../transport/reporter.js';
+import { createReporter, type SetTimer } from '../../../transport/reporter.js';
 
 /** A log with a limit on lines of the same kind. */
 export interface LimitedLog {
@@ -17,11 +17,11 @@ export interface LimitedLog {
   close(): void;
 }
 
-/** Creates a limited log that writes to a logger. */
-export function limitedLog(log: Logger): LimitedLog {
+/** Creates a limited log that writes to a logger. By default its seconds are those of the real clock. */
+export function limitedLog(log: Logger, after?: SetTimer): LimitedLog {
   // the line is in the log before the program sees what it explains, and perhaps stops the node for it
   const at = (level: 'error' | 'warn') =>
-    createReporter(({ message }, fields) => void log.log(level, message, fields), queueMicrotask);
+    createReporter(({ message }, fields) => void log.log(level, message, fields), queueMicrotask, after);
   const reporters = { error: at('error'), warn: at('warn') };
   return {
     note: (level, kind, message, fields) => reporters[level].report(kind, message, fields),
