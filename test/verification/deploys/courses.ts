@@ -1,7 +1,8 @@
 /** The deploys of a run. */
 import { type GroupRef, switchVersion, versions } from '../../../actors/index.js';
-import { between, chance, integer, pick, shuffled } from '../../../transport/simulation/random.js';
+import { between, chance, pick, shuffled } from '../../../transport/simulation/random.js';
 import type { Program } from './actor.js';
+import { replaceAll, rollBack, strike } from './rollouts.js';
 import type { World } from './world.js';
 
 /** Deploys one version after the other. */
@@ -17,30 +18,6 @@ export async function withVersions(world: World): Promise<void> {
     await switchTo(world, next);
     program = chance(random, 0.7) ? await dropPrevious(world, next) : next;
   }
-}
-
-async function replaceAll(world: World, program: Program): Promise<void> {
-  const { plan, random } = world;
-  if (plan.isDurable && chance(random, 0.3)) return world.restartAll(program);
-  for (const name of shuffled(random, plan.nodes)) await world.restart(name, program);
-}
-
-async function rollBack(world: World, old: Program, next: Program): Promise<void> {
-  const { plan, random } = world;
-  const most = plan.nodes.length - (next.switchWhen === 'told' ? 0 : 1);
-  const names = shuffled(random, plan.nodes).slice(0, integer(random, 1, most));
-  for (const name of names) await world.restart(name, next);
-  await world.pass(between(random, 0, 1500));
-  if (chance(random, 0.5)) await strike(world);
-  world.note('rollbacks');
-  for (const name of names) await world.restart(name, old);
-}
-
-function strike(world: World): Promise<void> {
-  const { plan, random, domain } = world;
-  if (plan.isDurable && chance(random, 0.4)) return world.restartAll();
-  // the oldest sends the switch
-  return world.restart(chance(random, 0.5) ? domain.nodes[0]!.name : pick(random, plan.nodes), undefined, true);
 }
 
 async function switchTo(world: World, { version, switchWhen = 'ready' }: Program): Promise<void> {

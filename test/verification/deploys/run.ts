@@ -5,6 +5,7 @@ import { messageOf } from '../../../transport/errors.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
 import { phrases } from '../../harness/phrases.js';
 import { accounts } from './actor.js';
+import type { Cluster } from './cluster.js';
 import { withoutVersions, withVersions } from './courses.js';
 import { faultIn, type Sends } from './oracle.js';
 import { planOf } from './plan.js';
@@ -82,6 +83,6 @@ async function faultAtRest(world: World, sends: Sends): Promise<string | undefin
 }
 
 /** The plan, and the operator's deeds among the lines of the log. */
-export function storyOf({ plan, story, domain }: World): string[] {
+export function storyOf({ plan, story, domain }: Cluster): string[] {
   return [JSON.stringify(plan), ...[...story, ...domain.log].sort((one, other) => parseFloat(one) - parseFloat(other))];
 }
