@@ -9,6 +9,8 @@ import type { Cluster } from './cluster.js';
 import { withoutVersions, withVersions } from './courses.js';
 import { faultIn, type Sends } from './oracle.js';
 import { planOf } from './plan.js';
+import { withShapes } from './shapes/course.js';
+import { ShapesWorld } from './shapes/world.js';
 import { type Permit, withStops } from './stops.js';
 import { World } from './world.js';
 
@@ -17,13 +19,11 @@ export async function play(
   seed: number,
   hasVoters = false,
   permit: Permit = 'canStop',
-): Promise<{ world: World; violation: string | undefined }> {
+): Promise<{ world: Cluster; violation: string | undefined }> {
   const random = createRandom(seed);
-  const world = new World(seed, planOf(seed, fork(random), hasVoters), random);
-  const { change, onlyStops } = world.plan;
-  const judged = change
-    ? withoutVersions(world, change).then(() => judgeUnversioned(world))
-    : (onlyStops ? withStops(world, permit) : withVersions(world)).then(() => judgeVersioned(world));
+  const plan = planOf(seed, fork(random), hasVoters);
+  const world = plan.changesShapes ? new ShapesWorld(seed, plan, random) : new World(seed, plan, random);
+  const judged = world instanceof ShapesWorld ? withShapes(world) : playActors(world, permit);
   const violation = await judged.catch(messageOf);
   const complaint = world.domain.log.find(
     (line) =>
@@ -38,8 +38,15 @@ export async function play(
         'stops, because',
       ).test(line),
   );
-  for (const node of world.domain.nodes) world.domain.crash(node);
+  for (const node of world.domain.nodes) world.domain.crash(node.name);
   return { world, violation: world.faults[0] ?? complaint ?? violation };
+}
+
+function playActors(world: World, permit: Permit): Promise<string | undefined> {
+  const { change, onlyStops } = world.plan;
+  return change
+    ? withoutVersions(world, change).then(() => judgeUnversioned(world))
+    : (onlyStops ? withStops(world, permit) : withVersions(world)).then(() => judgeVersioned(world));
 }
 
 async function judgeVersioned(world: World): Promise<string | undefined> {
