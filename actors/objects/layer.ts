@@ -373,7 +373,7 @@ function serve(
     if (message.kind === 'call') session.take(message);
     else if (message.kind === 'transact') void services.transactions.take(connection, message);
     else if (message.kind === 'index')
-      void queryServer.take(services.coordinator, connection, message, ({ wish }) => census.report(wish));
+      void queryServer.take(services.coordinator, connection, message, (query) => census.report(query));
     else if (message.kind === 'release') services.memos.release(message.id, message.ticket);
     else if (message.kind === 'lift') session.lift(message.number);
     else if (message.kind === 'rest') session.rest(message.lowest, message.had);

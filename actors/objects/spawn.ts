@@ -110,7 +110,7 @@ export function spawnObjects<
   }
   const isRunning = (): boolean => known.get(storedAs) === layer;
   layer.upgradeCheck.begin(isRunning);
-  witnessSwitch(env, layer.type, layer.actors, isRunning);
+  void witnessSwitch(layer, layer.actors, isRunning);
   const mistake = idleUpgradeOf(layer.type);
   if (mistake) env.error(`idle upgrade ${storedAs}`, mistake);
   directoryOf(env).add(storedAs, layer.type.versions, layer.actors, isRunning);

@@ -5,7 +5,7 @@ import type { FullEnvironment } from '../../api/index.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import type { QueryClient } from './query-client.js';
-import type { ShardCensus } from './query-wire.js';
+import type { CensusQuery, ShardCensus } from './query-wire.js';
 
 /** A report says why for so many failed objects. */
 const failuresMax = 20;
@@ -18,7 +18,11 @@ export interface CensusClient {
 }
 
 /** The census of one shard. Rejects with `CallFailed`. */
-export function censusOfShard(client: CensusClient, shard: number, wish?: CensusWish): Promise<ShardCensus> {
+export function censusOfShard(
+  client: CensusClient,
+  shard: number,
+  given: Pick<CensusQuery, 'wish' | 'pairing'>,
+): Promise<ShardCensus> {
   const { env, type } = client;
   return new Promise((resolve, reject) => {
     const fail = (why: string, options?: ErrorOptions): void =>
@@ -32,7 +36,7 @@ export function censusOfShard(client: CensusClient, shard: number, wish?: Census
       fail(`shard ${shard} has not answered; see explain`);
     });
     const withdraw = client.queryClientOf(shard).ask({
-      query: { verb: 'census', wish, first: shard, end: shard + 1 },
+      query: { verb: 'census', ...given, first: shard, end: shard + 1 },
       onReply(reply) {
         cancelAlarm();
         if (reply.kind === 'census') resolve(reply);
@@ -50,7 +54,7 @@ export function censusOfShard(client: CensusClient, shard: number, wish?: Census
 /** The census of all shards. Rejects with `CallFailed`. */
 export async function censusOf(client: CensusClient, wish?: CensusWish): Promise<CensusReport> {
   const all = await Promise.all(
-    Array.from({ length: client.type.shards }, (_, shard) => censusOfShard(client, shard, wish)),
+    Array.from({ length: client.type.shards }, (_, shard) => censusOfShard(client, shard, { wish })),
   );
   const sum = (name: 'shardsDone' | 'objects' | 'rewritten' | 'failed'): number =>
     all.reduce((total, each) => total + each[name], 0);

@@ -1,6 +1,7 @@
 /** What a process asks a group about an index. It goes to the coordinator of the first shard. */
 import type { CensusReport, CensusWish } from '../../common/census.js';
 import type { Packed } from '../../common/packing.js';
+import type { Pairing } from '../replica/index-entries.js';
 import type { Query } from '../replica/rows/queries.js';
 
 /** A checked query. Its span is one of entries. */
@@ -29,14 +30,18 @@ export interface GroupQuery extends IndexQuery {
 /** Asks one shard for its census. Release 0.5.0 takes it for a query of an index that it lacks, and puts it off. */
 export interface CensusQuery extends Pick<GroupQuery, 'first' | 'end'> {
   readonly verb: 'census';
-  readonly wish: CensusWish | undefined;
+  readonly wish?: CensusWish | undefined;
+  /** It adds these partners to those that it has stored. */
+  readonly pairing?: Pairing | undefined;
 }
 
 /** The census of one shard. See `Census.floor`. It `hasReader` unless all holders lack `upgrade` in the version that it runs. */
 export interface ShardCensus extends CensusReport {
   readonly kind: 'census';
   readonly floor: number;
+  readonly rowFloor: number;
   readonly hasReader: boolean;
+  readonly partners: readonly string[];
 }
 
 /** An object at its entry. */

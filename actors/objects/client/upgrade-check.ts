@@ -6,7 +6,7 @@ import { backoff } from '../../../lib/backoff.js';
 import { hasFormerNodes } from '../../api/tablets.js';
 import { distinctVersions, type LayerChecks } from '../../common/census.js';
 import { sleep } from '../../common/sleep.js';
-import { lacksUpgrade } from '../model/readability.js';
+import { lacksUpgrade, readsAll } from '../model/readability.js';
 import { type CensusClient, censusOfShard } from './census.js';
 import type { ShardCensus } from './query-wire.js';
 
@@ -40,16 +40,14 @@ export class UpgradeCheck {
     return isAwaited ? { awaited: lines, others: [] } : { awaited: [], others: lines };
   }
 
-  get #versions(): number[] {
-    return distinctVersions(...Array.from(this.#doubts.values(), (census) => census?.states ?? []));
-  }
-
   #describe(): string {
     const { name } = this.client.type;
-    const versions = this.#versions.join(' and ');
+    const answers = [...this.#doubts.values()].flatMap((census) => census ?? []);
+    const what = answers.some(({ states }) => states.length > 0) ? 'states' : 'rows';
+    const versions = distinctVersions(...answers.map((census) => census[what])).join(' and ');
     if (!versions) return `'${name}' has no upgrade here, and is still looking for states of earlier versions`;
     const remedy = `deploy it with upgrade again, and drop that only after nact-groups migrate ${name}`;
-    return `'${name}' has no upgrade here, but has states of version ${versions}: ${remedy}`;
+    return `'${name}' has no upgrade here, but has ${what} of version ${versions}: ${remedy}`;
   }
 
   /** Calls upgrade objects, and operators remove them. So an earlier count proves nothing, and it asks for new ones. */
@@ -59,13 +57,12 @@ export class UpgradeCheck {
     let countAt = 0;
     for (let questions = 0; isWanted(); questions++) {
       const wish = env.elapsed() >= countAt ? 'recount' : undefined;
-      const census = await censusOfShard(this.client, shard, wish).catch(() => undefined);
+      const census = await censusOfShard(this.client, shard, { wish }).catch(() => undefined);
       if (census && wish) countAt = env.elapsed() + backoff(...pauses.counting, counts++);
       const code = type.versions.find(({ version = 0 }) => version === census?.running[0]);
-      if (census && code && (!lacksUpgrade(code) || census.floor >= (code.version ?? 0)))
-        return void doubts.delete(shard);
+      if (census && code && (!lacksUpgrade(code) || readsAll(code, census))) return void doubts.delete(shard);
       const last = doubts.get(shard);
-      const hasNews = census !== undefined && (census.shardsDone > 0 || !last?.states.length);
+      const hasNews = census !== undefined && (census.shardsDone > 0 || !last?.shardsDone);
       // a node that is not in its domain yet has asked nobody
       if (hasNews || !hasFormerNodes(env.system)) doubts.set(shard, hasNews ? census : (last ?? null));
       if (hasNews && census.shardsDone > 0 && !last?.shardsDone)

@@ -6,7 +6,7 @@
  */
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { assert, must } from '../model/assert.js';
-import { type Catalog, catalogIn, type Census, type Stamps } from '../replica/index-entries.js';
+import { type Catalog, catalogIn, type Notes, type Stamps } from '../replica/index-entries.js';
 import type { IndexSet } from './index-set.js';
 import { assertCatalog, assertTransition, type IndexState, type Phase, phaseOf, type Transition } from './phases.js';
 
@@ -41,8 +41,9 @@ export class ShardCatalog {
     return this.stamps.length > 0 || this.isBuilding;
   }
 
-  get census(): Census | undefined {
-    return this.#state.stored?.census;
+  get notes(): Notes {
+    const { census, pairing } = this.#state.stored ?? {};
+    return { census, pairing };
   }
 
   get stamps(): Stamps {
@@ -87,7 +88,7 @@ export class ShardCatalog {
       unbuilt,
       shifted: uniqueNames.filter((name) => invalid.shifted.includes(name) || old?.shifted?.includes(name)),
       from: '',
-      census: old?.census,
+      ...this.notes,
     };
     this.#beginBuild({ stored });
   }
@@ -109,13 +110,14 @@ export class ShardCatalog {
     this.#apply('shift', { stored: { ...this.#stored, shifted: [...shifted, name] } });
   }
 
-  /** Records that all listings are mended. The catalog goes with the entries of its last index, unless it has a census. */
+  /** Records that all listings are mended. The catalog goes with the entries of its last index, unless it has notes. */
   completeBuild(): void {
     assert(this.isBuilding && this.#state.hasSampled, 'a build completes once, after its sample');
-    const { isInDoubt, bound, stamps, census } = this.#stored;
-    const withoutEntries = census && { stamps, unbuilt: [], census };
-    const stored = stamps.length > 0 ? { isInDoubt, bound, stamps, unbuilt: [], census } : withoutEntries;
-    this.#apply('completion', { stored });
+    const { isInDoubt, bound, stamps } = this.#stored;
+    const { notes } = this;
+    const built = stamps.length > 0 ? { isInDoubt, bound, stamps, unbuilt: [] } : { stamps, unbuilt: [] };
+    const isNeeded = stamps.length > 0 || Object.values(notes).some(Boolean);
+    this.#apply('completion', { stored: isNeeded ? { ...built, ...notes } : undefined });
   }
 
   /** Binds a unique index, if `isDrained` tells that the present locks of values have gone in all groups (rule UQ7). */
@@ -137,9 +139,9 @@ export class ShardCatalog {
     if (this.exists && isInDoubt !== this.isInDoubt) this.#apply('doubt', { stored: { ...this.#stored, isInDoubt } });
   }
 
-  /** Records how far the census has come. */
-  setCensus(census: Census): void {
-    this.#apply('census', { stored: { stamps: [], unbuilt: [], ...this.#state.stored, census } });
+  /** Records some notes, and keeps the others. */
+  note(notes: Notes): void {
+    this.#apply('note', { stored: { stamps: [], unbuilt: [], ...this.#state.stored, ...notes } });
   }
 
   /** Its fields are in the order in which they are stored. */

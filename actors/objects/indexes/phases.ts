@@ -56,7 +56,7 @@ export type Transition =
   | 'binding'
   | 'drain'
   | 'doubt'
-  | 'census';
+  | 'note';
 
 const fromBuilt = ['absent', 'sampling', 'building', 'shifted'] as const;
 
@@ -79,7 +79,7 @@ const nextPhases: Record<Transition, Partial<Record<Phase, readonly Phase[]>>> =
   binding: { unbound: ['binding'] },
   drain: { binding: ['ready', 'unbound'] },
   doubt: {},
-  census: {},
+  note: {},
 };
 
 /** `isLate`: the build has taken longer than lookups wait for it, and waits for no intent. */

@@ -37,6 +37,17 @@ export function lacksUpgrade({ version = 0, upgrade }: Code): boolean {
   return version > 0 && !upgrade;
 }
 
+/** The same for the rows of a collection. Without a schema, they stay as they are whatever their version. */
+export function lacksRowUpgrade(code: Code, { schema, upgrade }: CollectionDefinition): boolean {
+  return lacksUpgrade(code) && schema !== undefined && !upgrade;
+}
+
+/** True if code that {@link lacksUpgrade} can read all that a shard with these floors has. */
+export function readsAll(code: Code, { floor, rowFloor }: Record<'floor' | 'rowFloor', number>): boolean {
+  const minds = collectionsOf(code).some(([, each]) => lacksRowUpgrade(code, each));
+  return (minds ? Math.min(floor, rowFloor) : floor) >= (code.version ?? 0);
+}
+
 function topicOf(version: number): string {
   return `${version} upgrade lacking`;
 }

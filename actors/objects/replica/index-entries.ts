@@ -24,12 +24,25 @@ export interface Census {
   readonly failed: number;
   readonly states: readonly number[];
   readonly rows: readonly number[];
-  /** No state has an earlier version. That stays true, so each walk takes it over from the last. */
+  /** No state has an earlier version, and no row. That stays true, so each walk takes these over from the last. */
   readonly floor: number;
+  readonly rowFloor: number;
 }
 
-/** What a shard's entries were made by, and its census. Release 0.5.0 keeps the census or drops it. */
-export interface Catalog {
+/** The latest switch of a type, and those that the same release has brought (rule Y11). */
+export interface Pairing {
+  readonly name: string;
+  readonly partners: readonly string[];
+}
+
+/** What a catalog has beside its indexes. Release 0.5.0 keeps these fields or drops them. */
+export interface Notes {
+  readonly census?: Census | undefined;
+  readonly pairing?: Pairing | undefined;
+}
+
+/** What a shard's entries were made by. */
+export interface Catalog extends Notes {
   readonly stamps: Stamps;
   /** The indexes whose entries may be missing or wrong. */
   readonly unbuilt: readonly string[];
@@ -41,7 +54,6 @@ export interface Catalog {
   readonly bound?: readonly string[] | undefined;
   /** True while a unique index may have duplicates. */
   readonly isInDoubt?: boolean | undefined;
-  readonly census?: Census | undefined;
 }
 
 /** The listing of an object, as the replica has it. */
@@ -49,7 +61,7 @@ export function listingIn({ items }: Rows, key: string): string {
   return (items.get(areas.listing + key) as string | undefined) ?? '';
 }
 
-/** Undefined if the shard has neither entries nor a census. */
+/** Undefined if the shard has neither entries nor notes. */
 export function catalogIn({ items }: Rows): Catalog | undefined {
   const text = items.get(areas.catalog) as string | undefined;
   return text === undefined ? undefined : (JSON.parse(text) as Catalog);

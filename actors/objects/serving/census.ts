@@ -8,14 +8,14 @@ import { type CensusWish, distinctVersions } from '../../common/census.js';
 import type { Packed } from '../../common/packing.js';
 import { Semaphore } from '../../common/semaphore.js';
 import { summaryOf } from '../../common/thrown.js';
-import type { ShardCensus } from '../client/query-wire.js';
+import type { CensusQuery, ShardCensus } from '../client/query-wire.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Indexer } from '../indexes/indexer.js';
 import { Scan } from '../indexes/scan.js';
 import { isBrokenInvariant } from '../model/assert.js';
 import { hasReader, mayFailToRead, stampOf } from '../model/readability.js';
 import { isUnreadable } from '../model/upgrading.js';
-import type { Census } from '../replica/index-entries.js';
+import type { Census, Pairing } from '../replica/index-entries.js';
 import { ObjectItems } from '../replica/rows/object-items.js';
 import { renewedRows, renewedState, versionOf } from '../replica/rows/renewing.js';
 import { rewriteRows, rewriteState, rowsFrom } from './migration.js';
@@ -49,7 +49,7 @@ export class CensusTaker {
     private readonly turns: Semaphore,
   ) {
     this.#coordinator = indexer.coordinator;
-    this.#census = indexer.catalog.census;
+    this.#census = indexer.catalog.notes.census;
     this.#coordinator.onEnd(() => {
       this.#scan?.stop();
       this.#cancelPoll?.();
@@ -61,16 +61,31 @@ export class CensusTaker {
   }
 
   /** Undefined if the term ends first. */
-  async report(wish: CensusWish | undefined): Promise<ShardCensus | undefined> {
+  async report({ wish, pairing }: CensusQuery): Promise<ShardCensus | undefined> {
     const { term, runtime } = this.#coordinator;
-    this.#follow(true);
+    const partners = pairing ? this.#pair(pairing) : [];
+    this.#follow(!pairing);
     if (wish) this.#grant(wish);
-    const { objects = 0, rewritten = 0, failed = 0, states = [], rows = [], floor = 0, from } = this.#census ?? {};
+    const { objects = 0, rewritten = 0, failed = 0, states = [], rows = [], from } = this.#census ?? {};
     const counts = { shards: 1, shardsDone: from === undefined ? 1 : 0, objects, rewritten, failed };
-    const versions = { running: [term.version], states, rows, floor };
-    const report = { ...counts, ...versions, failures: [...this.#failures] };
+    const versions = { running: [term.version], states, rows, ...this.#floors };
+    const report = { ...counts, ...versions, partners, failures: [...this.#failures] };
     if (!(await this.#coordinator.confirmed())) return undefined;
     return { kind: 'census', ...report, hasReader: hasReader(runtime.port.agreement(), term.version) };
+  }
+
+  get #floors(): Pick<Census, 'floor' | 'rowFloor'> {
+    const { floor = 0, rowFloor = 0 } = this.#census ?? {};
+    return { floor, rowFloor };
+  }
+
+  /** Stores further partners of a switch, and gives all. */
+  #pair({ name, partners: more }: Pairing): readonly string[] {
+    const { catalog } = this.indexer;
+    const known = catalog.notes.pairing?.name === name ? catalog.notes.pairing.partners : [name];
+    const partners = [...new Set([...known, ...more])];
+    if (partners.length > known.length) catalog.note({ pairing: { name, partners } });
+    return partners;
   }
 
   #poll(): void {
@@ -99,7 +114,7 @@ export class CensusTaker {
   #restart(isMigration: boolean): void {
     const counts = { objects: 0, rewritten: 0, failed: 0, states: [], rows: [] };
     const stamp = stampOf(this.#coordinator.code);
-    const census = { stamp, isMigration, from: '', ...counts, floor: this.#census?.floor ?? 0 };
+    const census = { stamp, isMigration, from: '', ...counts, ...this.#floors };
     this.#failures = [];
     if (isMigration) this.#record(census);
     this.#begin(census);
@@ -116,7 +131,7 @@ export class CensusTaker {
   #record(census: Census): void {
     const { catalog } = this.indexer;
     this.#census = census;
-    if (census.objects > 0 || census.isMigration || catalog.census) catalog.setCensus(census);
+    if (census.objects > 0 || census.isMigration || catalog.notes.census) catalog.note({ census });
   }
 
   async #walk(scan: Scan, start: Census): Promise<void> {
@@ -142,6 +157,8 @@ export class CensusTaker {
     if (!(await coordinator.confirmed()) || scan.isStopped) return;
     const failures = findings.flatMap(({ failure }) => failure ?? []);
     const states = distinctVersions(census.states, ...findings.map((each) => each.states));
+    const rows = distinctVersions(census.rows, ...findings.map((each) => each.rows));
+    const { version } = coordinator.term;
     this.#failures = [...this.#failures, ...failures].slice(0, failuresMax);
     this.#follow(false);
     if (scan.isStopped) return;
@@ -152,8 +169,8 @@ export class CensusTaker {
       rewritten: census.rewritten + findings.filter(({ isRewritten }) => isRewritten).length,
       failed: census.failed + failures.length,
       states,
-      rows: distinctVersions(census.rows, ...findings.map((each) => each.rows)),
-      floor: next === undefined ? (states[0] ?? coordinator.term.version) : census.floor,
+      rows,
+      ...(next === undefined && { floor: states[0] ?? version, rowFloor: rows[0] ?? version }),
     });
   }
 

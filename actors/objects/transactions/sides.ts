@@ -1,48 +1,78 @@
 /**
  * Keeps a transaction from running the old code of one type and the new code of another (rule Y11). The types of one
  * release switch a moment apart, and so do the groups of one type.
+ *
+ * Two switches are *partners* if some process has found both still to come. A type that has kept its `previous` since an
+ * earlier deploy is thus no partner of later ones. The first shard of a type stores its partners, for processes that start later.
  */
+import { backoff } from '../../../lib/backoff.js';
 import { type Environment, versions } from '../../api/index.js';
+import { hasFormerNodes } from '../../api/tablets.js';
+import { sleep } from '../../common/sleep.js';
+import { type CensusClient, censusOfShard } from '../client/census.js';
 import type { Code, ObjectType } from '../model/definition.js';
 import type { Side } from '../replica/records/transactions.js';
 
-/** A process looks for the version that a type runs after so many milliseconds, until it knows. */
-const pollMillis = 20;
+/** The first and the longest pause before a process looks or asks again, in milliseconds. */
+const pauses = [20, 1000] as const;
 
-/** By system: the switches that were still to come when it spawned their types. So one release has brought them. */
-const witnessed = new WeakMap<Environment, Set<string>>();
+/** A switch that was still to come when this process spawned its type. */
+interface Pending {
+  readonly client: CensusClient;
+  readonly isRunning: () => boolean;
+  /** Undefined until its first shard has told those that it has stored. */
+  stored?: readonly string[];
+}
+
+/** By system, and by their names. */
+const witnessed = new WeakMap<Environment, Map<string, Pending>>();
 
 function switchOf({ name, versions: [newest] }: ObjectType): string {
   return `version ${newest?.version ?? 0} of '${name}'`;
 }
 
-/** Call it when a type has been spawned. A type that has kept its `previous` since an earlier deploy is no partner of later ones. */
-export function witnessSwitch(
-  env: Environment,
-  type: ObjectType,
+/** Call it when a type has been spawned. */
+export async function witnessSwitch(
+  client: CensusClient,
   objects: Parameters<typeof versions>[0],
   isRunning: () => boolean,
-): void {
-  if (type.versions.length < 2 || !isRunning()) return;
-  const { current } = versions(objects);
-  if (current === null) env.after(pollMillis, () => witnessSwitch(env, type, objects, isRunning));
-  else if (current < (type.versions[0]?.version ?? 0))
-    witnessed.set(env, (witnessed.get(env) ?? new Set<string>()).add(switchOf(type)));
+): Promise<void> {
+  const { env, type } = client;
+  if (type.versions.length < 2) return;
+  while (isRunning() && versions(objects).current === null) await sleep(env, pauses[0]);
+  if (!isRunning() || versions(objects).current === type.versions[0]?.version) return;
+  const all = witnessed.get(env) ?? new Map<string, Pending>();
+  witnessed.set(env, all.set(switchOf(type), { client, isRunning }));
+  await Promise.all(Array.from(all, ([name, pending]) => exchange(name, pending, [...all.keys()])));
+}
+
+/** Lets the first shard store these partners, and learns those that it has. */
+async function exchange(name: string, pending: Pending, partners: readonly string[]): Promise<void> {
+  for (let tries = 0; pending.isRunning(); tries++) {
+    const census = await censusOfShard(pending.client, 0, { pairing: { name, partners } }).catch(() => undefined);
+    if (census) {
+      pending.stored = census.partners;
+      return;
+    }
+    await sleep(pending.client.env, backoff(...pauses, tries));
+  }
 }
 
 /** On which side of its type's switch some code is. Undefined for a type without `previous`. */
 export function sideOf(env: Environment, type: ObjectType, code: Code): Side | undefined {
   if (type.versions.length < 2) return undefined;
   const name = switchOf(type);
-  const partners = witnessed.get(env);
-  return { name, isBefore: code !== type.versions[0], partners: partners?.has(name) ? [...partners] : [] };
+  if (code === type.versions[0]) return { name, isBefore: false };
+  const all = witnessed.get(env);
+  const stored = all?.get(name)?.stored ?? (hasFormerNodes(env.system) ? [] : undefined);
+  return { name, isBefore: true, partners: stored && [name, ...stored, ...(all?.keys() ?? [])] };
 }
 
 /** The switch that a transaction has to wait for, if it has run code on both sides. */
 export function awaitedAmong(sides: readonly Side[]): string | undefined {
-  const belong = (one: Side, other: Side): boolean =>
-    one.name === other.name || one.partners.includes(other.name) || other.partners.includes(one.name);
-  return sides.find((one) => one.isBefore && sides.some((other) => !other.isBefore && belong(one, other)))?.name;
+  const after = sides.filter(({ isBefore }) => !isBefore);
+  return sides.find(({ isBefore, partners }) => isBefore && after.some(({ name }) => partners?.includes(name) ?? true))
+    ?.name;
 }
 
 /** These sides, each once. */

@@ -99,10 +99,11 @@ export type RestartReason =
 
 /** Some code has run before or after a type's switch to its newest version: see transactions/sides.ts. */
 export interface Side {
-  /** Names that switch, and those that belong to the same release. */
+  /** Names that switch. */
   readonly name: string;
-  readonly partners: readonly string[];
   readonly isBefore: boolean;
+  /** Before it: the switches of the same release. Undefined while they are unknown, so that any may be one. */
+  readonly partners?: readonly string[] | undefined;
 }
 
 /** The reply to a visit. For `queuedAgo` see `Delay`. `sides` are those of its call, at any depth; release 0.5.0 tells none. */

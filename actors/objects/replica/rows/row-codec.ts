@@ -6,6 +6,7 @@ import { type Packed, sizeOf } from '../../../common/packing.js';
 import type { CollectionDefinition, RowKey } from '../../model/collection-types.js';
 import type { Code, ObjectType } from '../../model/definition.js';
 import { CallFailed } from '../../model/errors.js';
+import { lacksRowUpgrade } from '../../model/readability.js';
 import { decodeKeys, encodeKey } from '../../model/row-keys.js';
 import type { Conforming } from '../../model/schema.js';
 import { admitValue, readValue, replacing, type Shape } from '../../model/shapes.js';
@@ -98,13 +99,14 @@ export class RowCodec {
 
   #shapeOf(key: RowKey): Shape {
     const { upgrade, defaults, schema } = this.#definition;
+    const isAsStored = !upgrade && !lacksRowUpgrade(this.code, this.#definition);
     return {
       key: this.key,
       what: 'value',
       version: this.code.version ?? 0,
       schema,
       defaults,
-      upgrade: upgrade && ((value, version) => upgrade(value as never, { key, version })),
+      upgrade: isAsStored ? undefined : (value, version) => upgrade?.(value as never, { key, version }),
       title: () => `the row ${inspect(key, { maxStringLength: 60, breakLength: Infinity })} in ${this.#title}`,
     };
   }

@@ -111,7 +111,7 @@ test('a process without upgrade is safe if calls have upgraded all states, or if
   const { domain, issues, restart } = await withIssues(t, ['k'], three);
   await restart(renamed);
   await domain.until(issues().of('k').view());
-  await restart(cleaned, ['a']);
+  await restart({ ...cleaned, collections: upgrading.collections }, ['a']);
   t.true(readiness(domain.node('a').system).isSafe);
   const fresh = await domainOf(t, { nodes: 1, groups: { directory: 'data' }, spawn: program(cleaned, { shards: 64 }) });
   await fresh.until(() => readiness(fresh.node('a').system).isSafe, 1000);
@@ -148,4 +148,13 @@ test('an upgrade that leaves an old field behind gets one warning', async (t) =>
   const { domain, restart } = await withIssues(t, keysOf(3));
   await restart({ ...upgrading, upgrade: (old) => old });
   t.is(domain.log.filter((line) => /upgrade of issues\.of\('k\d'\) leaves state\.due, /.test(line)).length, 1);
+});
+
+test('a process without any upgrade takes no old row for a new one, and is not safe', async (t) => {
+  const { domain, issues, restart } = await withIssues(t, ['k']);
+  await restart(upgrading);
+  await domain.until(issues().of('k').view());
+  await restart(cleaned);
+  await t.throwsAsync(domain.until(issues().of('k').days()), { message: /the row 1 in 'notes' .* has version 0/ });
+  t.regex(readiness(domain.node('a').system).reasons.join(), /has no upgrade here, but has rows of version 0/);
 });

@@ -72,6 +72,13 @@ for (const [early, late] of [
     t.deepEqual(copies, [{}, { dueAt: 'June' }, { dueAt: 'June' }]);
   });
 
+test('a transaction also waits if all processes have restarted between the two switches', async (t) => {
+  const before = await (await domainOf(t, start)).deploy(program(newIssue, newCopy), { atOnce: true });
+  await before.until(switchVersion(before.node('a').actors.copies));
+  const domain = await before.deploy(program(newIssue, newCopy), { atOnce: true });
+  await t.throwsAsync(domain.until(domain.node('a').actors.issues.of('k').create(false), 30_000), { code: 'busy' });
+});
+
 test('a type that has kept its previous since an earlier release makes no transaction wait', async (t) => {
   const earlier = await (await domainOf(t, start)).deploy(program(oldIssue, newCopy), { atOnce: true });
   await earlier.until(switchVersion(earlier.node('a').actors.copies));
