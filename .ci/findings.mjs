@@ -2,6 +2,8 @@
 
 /** Each row has the method, the release that mends the fault, the commit that tells of it, and the fault. */
 const findings = [
+  ['deploys', '0.6.0', 'd7fd8207', 'a restart between two switches let old code meet new code'],
+  ['deploys', '0.6.0', 'd7fd8207', 'a process without upgrade took an old row for a new one'],
   ['objects', '0.5.0', '063cfbe8', 'a watcher lacked the effect of an awaited inner call'],
   ['methods', '0.5.0', '0b213a9f', 'methods with inner calls went wrong after a crash'],
   ['transactions', '0.5.0', '955e4c3b', 'a leaving process failed its open queries'],
