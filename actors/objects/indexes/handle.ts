@@ -44,22 +44,20 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
     };
     return scope ? scope.run.give(ask(), () => `its query of the index '${name}' of '${type.name}'`) : ask();
   };
-  const warnOfCount = (): void =>
-    type.env.warn(
-      `incomplete ${type.name} ${name}`,
-      `a count of the index '${name}' of '${type.name}' may lack objects that it cannot take: explain at their holders names them`,
-    );
+  const mayLack = `the index '${name}' of '${type.name}' may lack objects that it cannot take`;
+  const remedy = 'explain at their holders names them';
+  const warnOfCount = (): void => type.env.warn(`incomplete ${type.name} ${name}`, `a count of ${mayLack}: ${remedy}`);
   codeOf(type, name);
   return {
     async get(key) {
       // as a bound, undefined would mean any object
       if (key === undefined)
         throw invalid(`the key to get from the index '${name}'`, 'a number, date, string or array', key);
-      return once(
-        'list',
-        { from: key, to: key, limit: 1 },
-        ({ hits: [hit] }) => hit && { key: hit[1], state: type.stateIn(hit[2], hit[1]) },
-      );
+      return once('list', { from: key, to: key, limit: 1 }, ({ hits: [hit], isIncomplete }) => {
+        if (!hit && isIncomplete)
+          throw new CallFailed('unknown', `${mayLack}, and has no other with this key: ${remedy}`);
+        return hit && { key: hit[1], state: type.stateIn(hit[2], hit[1]) };
+      });
     },
     list: (range) => once('list', range, (found, query) => pageOf(type, found, query, range?.cursors)),
     count: (range) =>

@@ -111,8 +111,8 @@ export class IndexFunctions {
   }
 
   /**
-   * The listing for a stored state. It marks the indexes that cannot take it, since nobody is there to refuse. A state that
-   * this code cannot read keeps the unique values of its `present` listing, if that is given.
+   * The listing for a stored state. It marks the indexes that cannot take it, since nobody is there to refuse. Such a state
+   * keeps the unique values of its `present` listing, if that is given.
    */
   listingOf(key: string, data: Packed | undefined, present?: string): string {
     if (data === undefined) return '';
@@ -125,9 +125,9 @@ export class IndexFunctions {
       } catch (error) {
         // an unreadable state has a warning of its own
         if (!isUnreadable(error)) this.#warn(key, error);
-        if (present === undefined || !isUnreadable(error)) return failedTag + index.start;
+        if (present === undefined) return failedTag + index.start;
         const kept = positionsIn(present).find((each) => this.unique.includes(index) && each.startsWith(index.start));
-        return kept ?? unreadableTag + index.start;
+        return kept ?? (isUnreadable(error) ? unreadableTag : failedTag) + index.start;
       }
     });
   }

@@ -1,6 +1,8 @@
 /** A `previous` that has only what has changed gets the rest from the present definition. */
+import { InvalidOption } from '../../api/index.js';
 import { checkOptions } from '../../common/checks.js';
 import type { Code } from './code.js';
+import type { CollectionDefinition } from './collection-types.js';
 import { isPlain } from './fields.js';
 
 /** What `previous` may give one by one. `undefined` there says that the earlier version lacks it. */
@@ -35,7 +37,7 @@ function withRestOf(present: Code, changes: Partial<Code>): Partial<Code> {
     'previous',
   ]);
   const { state, schema, defaults, version = 0 } = present;
-  // these three describe one shape
+  checkUpgradedRows(present, changes);
   const hasOwnShape = ['state', 'schema', 'defaults'].some((name) => name in changes);
   const parts = Object.fromEntries(byName.flatMap((name) => mergedEntry(name, present[name], changes[name])));
   const has = (method: string): boolean => Object.hasOwn(parts.methods ?? {}, method);
@@ -43,13 +45,23 @@ function withRestOf(present: Code, changes: Partial<Code>): Partial<Code> {
     ([name, earlier]) => has(name) && ![earlier].flat().some((each) => has(each as string)),
   );
   return {
-    ...(!hasOwnShape && { state, schema, defaults }),
+    state,
+    ...(!hasOwnShape && { schema, defaults }),
     version: Math.max(0, version - 1),
     atomic: present.atomic?.filter(has),
     ...changes,
     ...parts,
     formerly: Object.fromEntries(formerly) as Code['formerly'],
   };
+}
+
+/** Otherwise rows in the new shape might be stored with the old version, and be upgraded once more. */
+function checkUpgradedRows({ collections = {} }: Code, changes: Partial<Code>): void {
+  for (const [name, { upgrade }] of Object.entries(collections as Record<string, CollectionDefinition>))
+    if (upgrade && !Object.hasOwn(changes.collections ?? {}, name))
+      throw new InvalidOption(
+        `the collection '${name}' has an upgrade: give previous.collections.${name} as it was in that version`,
+      );
 }
 
 function mergedEntry(name: string, present: unknown, changes: unknown): [string, Record<string, unknown>][] {

@@ -32,6 +32,11 @@ export function stampOf(code: Code): string {
   return stamps.get(code) as string;
 }
 
+/** The names of the collections that have an `upgrade`. */
+export function upgradedIn(code: Code): string[] {
+  return collectionsOf(code).flatMap(([name, { upgrade }]) => (upgrade ? name : []));
+}
+
 /** True for code that can read no state of an earlier version, although there may be some. */
 export function lacksUpgrade({ version = 0, upgrade }: Code): boolean {
   return version > 0 && !upgrade;

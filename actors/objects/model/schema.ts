@@ -10,7 +10,7 @@ import type { Codec } from '../../api/index.js';
 import { invalid } from '../../common/checks.js';
 import { isSame, pack, unpack } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
-import { Comparison, type Field, isPlain, partAt, partsLike, type Path, spell, withPart } from './fields.js';
+import { Comparison, type Field, isPlain, partAt, type Path, spell, withPart } from './fields.js';
 
 /** Why a schema does not take a value. */
 export class Violation {
@@ -37,13 +37,33 @@ export interface Conforming {
 
 /** What a new value replaces. */
 export interface Replaced {
-  /** Decodes the stored values in which its unknown fields may be. */
-  readonly stored: () => readonly unknown[];
+  /** True for an unknown field that was stored already. */
+  readonly has: (field: Field) => boolean;
   /** The unknown fields of the copy that its method has got. */
   readonly unknown?: readonly Field[] | undefined;
 }
 
 type Issue = StandardSchemaV1.Issue & { readonly keys?: unknown };
+
+/** Some fields, known by their names and values. So one may move with its object, as from one list to another. */
+export class FieldSet {
+  readonly #texts = new Set<string>();
+
+  constructor(private readonly codec: Codec) {}
+
+  add(fields: readonly Pick<Field, 'path' | 'value'>[]): this {
+    for (const field of fields) this.#texts.add(this.#textOf(field));
+    return this;
+  }
+
+  has(field: Field): boolean {
+    return this.#texts.has(this.#textOf(field));
+  }
+
+  #textOf({ path, value }: Pick<Field, 'path' | 'value'>): string {
+    return Buffer.from(this.codec.encode([path.at(-1), value])).toString('latin1');
+  }
+}
 
 /** Throws `InvalidOption`. */
 export function checkSchema({ schema, defaults }: { readonly schema?: unknown; readonly defaults?: unknown }): void {
@@ -87,14 +107,7 @@ export function admit(
 ): Conforming | Violation {
   const result = conformKeeping(codec, schema, given, replaced?.unknown ?? []);
   if (result instanceof Violation || result.unknown.length === 0) return result;
-  const stored = replaced?.stored() ?? [];
-  const known = new Map<string, Set<string>>();
-  const textOf = (value: unknown): string => Buffer.from(codec.encode(value)).toString('latin1');
-  const added = result.unknown.find(({ path, value }) => {
-    const pattern = spell(path.map((step) => (typeof step === 'number' ? 0 : step)));
-    if (!known.has(pattern)) known.set(pattern, new Set(stored.flatMap((each) => partsLike(each, path)).map(textOf)));
-    return !known.get(pattern)?.has(textOf(value));
-  });
+  const added = result.unknown.find((field) => !replaced?.has(field));
   return added ? new Violation(added.path, added.value, 'the schema has no such field') : result;
 }
 

@@ -5,8 +5,8 @@ import { type Packed, unpack } from '../../common/packing.js';
 import { framesOf, thrownOf } from '../../common/thrown.js';
 import { withDefaults } from './defaults.js';
 import type { CallFailed } from './errors.js';
-import { type Field, spell } from './fields.js';
-import { admit, conform, type Conforming, type Replaced, Violation } from './schema.js';
+import { type Field, partsLike, spell } from './fields.js';
+import { admit, conform, type Conforming, FieldSet, type Replaced, Violation } from './schema.js';
 import { isUnreadable, type Refused, tryUpgrade, unreadable } from './upgrading.js';
 
 /** What this needs of an `ObjectType`. */
@@ -67,16 +67,26 @@ export function admitValue(
   throw Object.assign(new InvalidOption(why), { key: shape.key, path: spell(result.path).replace(/^\./, '') });
 }
 
-/** What some stored values are to the one that replaces them. */
-export function replacing(codec: Codec, stored: readonly Packed[], unknown?: Replaced['unknown']): Replaced {
-  return { stored: () => stored.map((data) => (unpack(codec, data) as [number, unknown])[1]), unknown };
+/** For the result of an upgrade: a field was stored already if the old value has it at that path, in any item of a list. */
+function beforeUpgrade(codec: Codec, data: Packed): Replaced {
+  const byPattern = new Map<string, FieldSet>();
+  const has = (field: Field): boolean => {
+    const { path } = field;
+    const pattern = spell(path.map((step) => (typeof step === 'number' ? 0 : step)));
+    if (!byPattern.has(pattern)) {
+      const values = partsLike((unpack(codec, data) as [number, unknown])[1], path);
+      byPattern.set(pattern, new FieldSet(codec).add(values.map((value) => ({ path, value }))));
+    }
+    return byPattern.get(pattern)?.has(field) === true;
+  };
+  return { has };
 }
 
 function upgraded(owner: Owner, shape: Shape, data: Packed, from: number, old: unknown): Packed {
   const { codec } = owner.env;
   const { what, version: to, schema } = shape;
   const store = (value: unknown): Packed | Refused => {
-    const result = schema && admit(codec, schema, value, replacing(codec, [data]));
+    const result = schema && admit(codec, schema, value, beforeUpgrade(codec, data));
     if (result instanceof Violation)
       return { why: `the schema refuses the result of upgrade: ${result.describe(what)}` };
     if (schema && result?.unknown[0]) warnOfLeftover(owner, shape, schema, result.unknown[0]);

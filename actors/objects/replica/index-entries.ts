@@ -24,6 +24,8 @@ export interface Census {
   readonly failed: number;
   readonly states: readonly number[];
   readonly rows: readonly number[];
+  /** The collections whose earlier rows some code has had an `upgrade` for. They stay here until no such row is left. */
+  readonly converting: readonly string[];
   /** No state has an earlier version, and no row. That stays true, so each walk takes these over from the last. */
   readonly floor: number;
   readonly rowFloor: number;

@@ -3,8 +3,8 @@ import { isSame, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { assert, must } from '../model/assert.js';
 import { watchDefaults, withDefaults } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';
-import type { Conforming } from '../model/schema.js';
-import { replacing } from '../model/shapes.js';
+import type { Field } from '../model/fields.js';
+import { type Conforming, FieldSet } from '../model/schema.js';
 import { asThrown } from '../model/upgrading.js';
 import type { Effect, Write } from '../replica/records/shard.js';
 import type { ObjectItems } from '../replica/rows/object-items.js';
@@ -178,8 +178,14 @@ export class WorkingCopy {
     const { type, code, key } = this;
     if (!code.schema) return this.#state;
     const { storedBefore } = this;
-    const replaced = storedBefore === undefined ? undefined : replacing(type.env.codec, [storedBefore], this.#unknown);
-    return type.states.admit(code, key, this.#state, replaced, replaced ? undefined : this.#before);
+    if (storedBefore === undefined) return type.states.admit(code, key, this.#state, undefined, this.#before);
+    let stored: FieldSet | undefined;
+    const has = (field: Field): boolean => {
+      // the method may have changed those of its own copy
+      stored ??= new FieldSet(type.env.codec).add(type.states.read(code, key, storedBefore).unknown);
+      return stored.has(field);
+    };
+    return type.states.admit(code, key, this.#state, { has, unknown: this.#unknown });
   }
 
   #watchDefaults(before: Packed): void {

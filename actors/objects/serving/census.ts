@@ -4,6 +4,7 @@
  *
  * Invariant: a walk begins behind all work that is under way. So nothing that earlier code has begun commits behind it.
  */
+import { InvalidOption } from '../../api/index.js';
 import { type CensusWish, distinctVersions } from '../../common/census.js';
 import type { Packed } from '../../common/packing.js';
 import { Semaphore } from '../../common/semaphore.js';
@@ -13,10 +14,12 @@ import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Indexer } from '../indexes/indexer.js';
 import { Scan } from '../indexes/scan.js';
 import { isBrokenInvariant } from '../model/assert.js';
-import { hasReader, mayFailToRead, stampOf } from '../model/readability.js';
+import { hasReader, mayFailToRead, stampOf, upgradedIn } from '../model/readability.js';
+import { encodeKey } from '../model/row-keys.js';
 import { isUnreadable } from '../model/upgrading.js';
 import type { Census, Pairing } from '../replica/index-entries.js';
 import { ObjectItems } from '../replica/rows/object-items.js';
+import type { Item } from '../replica/rows/queries.js';
 import { renewedRows, renewedState, versionOf } from '../replica/rows/renewing.js';
 import { rewriteRows, rewriteState, rowsFrom } from './migration.js';
 
@@ -114,7 +117,14 @@ export class CensusTaker {
   #restart(isMigration: boolean): void {
     const counts = { objects: 0, rewritten: 0, failed: 0, states: [], rows: [] };
     const stamp = stampOf(this.#coordinator.code);
-    const census = { stamp, isMigration, from: '', ...counts, ...this.#floors };
+    const census = {
+      stamp,
+      isMigration,
+      from: '',
+      ...counts,
+      converting: this.#census?.converting ?? [],
+      ...this.#floors,
+    };
     this.#failures = [];
     if (isMigration) this.#record(census);
     this.#begin(census);
@@ -170,6 +180,10 @@ export class CensusTaker {
       failed: census.failed + failures.length,
       states,
       rows,
+      converting:
+        next === undefined && rows.length === 0
+          ? []
+          : [...new Set([...census.converting, ...upgradedIn(coordinator.code)])],
       ...(next === undefined && { floor: states[0] ?? version, rowFloor: rows[0] ?? version }),
     });
   }
@@ -210,11 +224,24 @@ export class CensusTaker {
       await renew(
         rows.map(([, data]) => data),
         finding.rows,
-        () => renewedRows(type, code, key, rows).length > 0,
+        () => this.#areDue(key, rows),
         rewrite,
       );
     }
     return finding;
+  }
+
+  /** True if some of these rows are to be rewritten. That would hide for good that they have missed their `upgrade`. */
+  #areDue(key: string, rows: readonly Item[]): boolean {
+    const { type, code, term } = this.#coordinator;
+    const lost = this.#census?.converting.filter((name) => !upgradedIn(code).includes(name)) ?? [];
+    const name = lost.find((each) =>
+      rows.some(([at, data]) => at.startsWith(encodeKey(each)) && versionOf(type, data) < term.version),
+    );
+    if (name === undefined) return renewedRows(type, code, key, rows).length > 0;
+    throw new InvalidOption(
+      `${type.title(key)} has older rows in '${name}', whose upgrade has gone: put it back until after a migration`,
+    );
   }
 
   #describe(key: string, error: unknown): string {

@@ -8,8 +8,8 @@ import type { Code, ObjectType } from '../../model/definition.js';
 import { CallFailed } from '../../model/errors.js';
 import { lacksRowUpgrade } from '../../model/readability.js';
 import { decodeKeys, encodeKey } from '../../model/row-keys.js';
-import type { Conforming } from '../../model/schema.js';
-import { admitValue, readValue, replacing, type Shape } from '../../model/shapes.js';
+import { type Conforming, FieldSet, type Replaced } from '../../model/schema.js';
+import { admitValue, readValue, type Shape } from '../../model/shapes.js';
 import type { Item, Page } from './queries.js';
 
 /** Throws `InvalidOption` if the code has no such collection. */
@@ -24,8 +24,8 @@ export function definitionOf(type: ObjectType, name: string, code = type.version
 export class RowCodec {
   readonly #definition: CollectionDefinition;
   readonly #start: string;
-  /** By their stored keys: the rows that it has read, and that have fields which the schema does not know. */
-  #withUnknown: Map<string, { readonly data: Packed; readonly unknown: Conforming['unknown'] }> | undefined;
+  /** Of the rows that it has read: the fields that the schema does not know, all together and by their stored keys. */
+  #unknown: { readonly all: FieldSet; readonly byRow: Map<string, Conforming['unknown']> } | undefined;
 
   constructor(
     private readonly type: ObjectType,
@@ -69,8 +69,9 @@ export class RowCodec {
     const key = this.#keyIn(stored);
     const { value, unknown } = readValue(this.type, this.#shapeOf(key), data);
     if (unknown.length > 0) {
-      this.#withUnknown ??= new Map();
-      this.#withUnknown.set(stored, { data, unknown });
+      this.#unknown ??= { all: new FieldSet(this.type.env.codec), byRow: new Map() };
+      this.#unknown.all.add(unknown);
+      this.#unknown.byRow.set(stored, unknown);
     }
     return [key, value];
   }
@@ -91,10 +92,12 @@ export class RowCodec {
 
   /** A row that was read may move to another key with its unknown fields. */
   #admit(stored: string, value: unknown): unknown {
-    const { codec } = this.type.env;
-    const own = this.#withUnknown?.get(stored);
-    const read = own ? [own.data] : Array.from(this.#withUnknown?.values() ?? [], ({ data }) => data);
-    return admitValue(this.type, this.#shapeOf(this.#keyIn(stored)), value, replacing(codec, read, own?.unknown));
+    const read = this.#unknown;
+    const replaced: Replaced | undefined = read && {
+      has: (field) => read.all.has(field),
+      unknown: read.byRow.get(stored),
+    };
+    return admitValue(this.type, this.#shapeOf(this.#keyIn(stored)), value, replaced);
   }
 
   #shapeOf(key: RowKey): Shape {

@@ -158,3 +158,12 @@ test('a process without any upgrade takes no old row for a new one, and is not s
   await t.throwsAsync(domain.until(issues().of('k').days()), { message: /the row 1 in 'notes' .* has version 0/ });
   t.regex(readiness(domain.node('a').system).reasons.join(), /has no upgrade here, but has rows of version 0/);
 });
+
+test('a migration leaves the rows whose upgrade has gone too early', async (t) => {
+  const { domain, issues, restart } = await withIssues(t, ['k']);
+  await restart(upgrading);
+  await restart({ ...upgrading, collections: cleaned.collections });
+  await t.throwsAsync(domain.until(migrate(issues())), { message: /older rows in 'notes', whose upgrade has gone/ });
+  await restart(upgrading);
+  t.deepEqual(await domain.until(issues().of('k').days()), ['June', 'June', 'June']);
+});

@@ -226,3 +226,10 @@ test('no upgrade gives a state or a row that the schema refuses', async (t) => {
   });
   await t.throwsAsync(objectWith(({ due }) => ({ dueAt: due, typo: 1 })).ref.view(), { message: /state\.typo is 1/ });
 });
+
+test('an item moves to another list with its unknown fields', async (t) => {
+  const list = z.array(z.object({ name: z.string() }));
+  const { object, act } = objectOf(z.object({ tags: list, done: list }), { tags: [{ name: 'a', later: 1 }], done: [] });
+  await act(({ state }) => (state.done = state.tags.splice(0)));
+  t.deepEqual(object.state, { tags: [], done: [{ name: 'a', later: 1 }] });
+});

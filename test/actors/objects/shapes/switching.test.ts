@@ -111,6 +111,12 @@ test('previous gets from the present definition what it does not give itself', (
     ],
   );
   t.deepEqual(previous.state({ key: '' }), {});
+  const state = () => ({ dueAt: 'June' });
+  t.is((defineObject({ ...present, state, previous: { schema } }) as Code).previous?.state, state);
+  const collections = { notes: collection({ upgrade: () => 1 }) };
+  t.throws(() => defineObject({ ...present, collections, previous: {} }), {
+    message: /give previous\.collections\.notes/,
+  });
   t.is(previousOf({}).schema, schema);
   t.is(previousOf({ state: () => 0 }).schema, undefined);
   t.is(previousOf(oldCopy), oldCopy);
