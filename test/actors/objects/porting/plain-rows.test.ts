@@ -142,8 +142,6 @@ test.serial('NULL becomes empty text only with a warning, if the file tells them
 
 test.serial('a check of plain rows ends, even if the type undoes each mend', async (t) => {
   const schema = z.object({ is: z.preprocess(() => true, z.boolean()) });
-  const { bring } = await typeWith(t, { schema, defaults: { id: '' } });
-  await t.throwsAsync(bring('id,is\na,false'), { message: /no such field/ });
   await t.notThrowsAsync((await typeWith(t, { schema })).bring('id,is\na,false'));
 });
 

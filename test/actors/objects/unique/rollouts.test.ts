@@ -179,7 +179,7 @@ secondTier.serial('a renamed index binds while one group hears of it before anot
   }
 });
 
-test.serial('a dropped index that fails for a new state stops its queries, and no call', async (t) => {
+test.serial('a dropped index that fails for a new state leaves that out, and stops no call', async (t) => {
   const strict: Variant = { indexes: { email: ({ email }) => email!.toLowerCase() } };
   const options = { nodes: ['a', 'b', 'z'], groups: { reload: true } };
   const { domain, set, plain, listed } = await started(t, { shards: 1 }, options, strict);
@@ -187,5 +187,6 @@ test.serial('a dropped index that fails for a new state stops its queries, and n
   const coordinator = String(await domain.until(plain('ann', (_, { node }) => node)));
   program(none, { shards: 1 })(domain.node(coordinator).system, coordinator);
   t.is(await set('ann'), 'ok');
-  await t.throwsAsync(listed(), { code: 'unknown', message: /another holder has failed for users.of\('ann'\)/ });
+  t.is(await listed(), '');
+  t.regex(domain.log.join('\n'), /the index 'email' cannot take the state of users.of\('ann'\)/);
 });
