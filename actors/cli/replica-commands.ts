@@ -91,7 +91,7 @@ export async function showVersions(context: CommandContext, name: string): Promi
     ...unneeded.map((version) => `The function of version ${version}${previous} may go: no running process needs it.`),
     ...(objects?.lines ?? []),
   ];
-  await context.say(lines, { name, ...versions, stored: objects?.stored });
+  await context.say(lines, { name, ...versions, ...(objects?.stored && { stored: objects.stored }) });
 }
 
 /** Switches to the newest version. */

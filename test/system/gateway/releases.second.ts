@@ -39,7 +39,8 @@ for (const { release, old } of pairs) {
       for (const name of Object.keys(headers)) sent.add(name);
       if (headers['idempotency-key'] && !headers['idempotency-repeated'])
         response.end = (() => socket.destroy()) as never;
-      response.on('finish', () => exposed.add(response.getHeader('access-control-expose-headers')));
+      // a client probes a slow gateway without the headers of its page
+      if (headers.origin) response.on('finish', () => exposed.add(response.getHeader('access-control-expose-headers')));
       api(request, response);
     });
     const { connect } = old === 'client' ? released : present;
