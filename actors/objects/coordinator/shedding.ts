@@ -105,11 +105,6 @@ export class Shedder {
   }
 }
 
-/** The deadline of a transaction at a lock. `hasBegun`: its method runs. */
-export function deadlineAtLock(now: number, left: number, millis: number, hasBegun: boolean): Deadline {
-  return { until: now + left, millis, isUnderWay: hasBegun && left < (1 - share.reply) * millis };
-}
-
 /** The deadline, unless it is lifted. */
 export function inForce(deadline: Deadline | undefined): Deadline | undefined {
   return deadline?.isLifted ? undefined : deadline;

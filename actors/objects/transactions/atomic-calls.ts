@@ -39,6 +39,8 @@ export interface Branch {
   readonly messenger: Messenger;
   /** That of the root's caller, if a lock may refuse the attempt. */
   readonly deadline: Deadline | undefined;
+  /** True if others queue for something that the attempt has got before this run's calls. */
+  readonly isUnderWay: boolean;
   /** The tips with which the run begins. */
   readonly tips: ReadonlyMap<string, string>;
   /** The state with which it begins, and the rows if earlier calls of the attempt have changed the object. */
@@ -153,8 +155,9 @@ export class AtomicCalls implements InnerCalls {
     this.#checkTarget(client.type, place.key);
     if (run.isOpen) this.#note(place);
     if (!run.isOpen) throw run.refusal();
+    const isUnderWay = branch.isUnderWay || this.lockWaits.queuedUntil > -Infinity;
     const open = this.lockWaits.begin(client, place.key);
-    const reply = await branch.messenger.request<VisitReply>(place, visitOf(branch, this.#tips, work));
+    const reply = await branch.messenger.request<VisitReply>(place, visitOf(branch, this.#tips, work, isUnderWay));
     this.lockWaits.end(open, reply instanceof CallFailed ? undefined : reply.queuedAgo);
     // the term is about to end, and the next one begins afresh
     if (reply instanceof CallFailed && isDeparture(reply)) return new Promise(ignore);
@@ -213,9 +216,14 @@ export class AtomicCalls implements InnerCalls {
 }
 
 /** The message by which a branch locks another object, and has this work done there. */
-export function visitOf({ options, deadline, messenger }: Branch, tips: Visit['tips'], work: Visit['work']): Visit {
+export function visitOf(
+  { options, deadline, messenger }: Branch,
+  tips: Visit['tips'],
+  work: Visit['work'],
+  isUnderWay = false,
+): Visit {
   const now = messenger.coordinator.env.elapsed();
-  const callerTime = deadline && { left: Math.round(deadline.until - now), millis: deadline.millis };
+  const callerTime = deadline && { left: Math.round(deadline.until - now), millis: deadline.millis, isUnderWay };
   return { kind: 'visit', ...options, tips, work, callerTime };
 }
 

@@ -77,6 +77,10 @@ export class RootAttempt implements LockRequest, Branch, RunningAttempt {
     return this.#queuedMillis;
   }
 
+  get isUnderWay(): boolean {
+    return this.#queuedMillis > 0 || this.activation.tasks.length > 0 || this.lock.length > 0;
+  }
+
   /** See `Root.letsPass`. */
   get letsPass(): Root['letsPass'] {
     return this.#letsPass;

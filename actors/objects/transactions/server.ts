@@ -5,7 +5,7 @@ import type { Delay } from '../client/delays.js';
 import { encode, type TransactMessage } from '../client/wire.js';
 import type { Task, Work } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
-import { type Deadline, deadlineAtLock } from '../coordinator/shedding.js';
+import type { Deadline } from '../coordinator/shedding.js';
 import { assertNever } from '../model/assert.js';
 import {
   type Attempt,
@@ -21,8 +21,14 @@ import { Readers } from './catching-up.js';
 import type { TransactionContext } from './context.js';
 import { Participant, type Start } from './participant.js';
 
-function deadlineIn({ callerTime, work }: Visit, now: number): Deadline | undefined {
-  return callerTime && deadlineAtLock(now, callerTime.left, callerTime.millis, work !== 'lock');
+function deadlineIn({ callerTime }: Visit, now: number): Deadline | undefined {
+  return (
+    callerTime && {
+      until: now + callerTime.left,
+      millis: callerTime.millis,
+      isUnderWay: callerTime.isUnderWay === true,
+    }
+  );
 }
 
 /** Serves the visits of other roots, and answers inquiries about its own. At the end of its term it aborts both. */

@@ -29,6 +29,10 @@ export class VisitBranch implements Branch {
     this.tips = tips;
   }
 
+  get isUnderWay(): boolean {
+    return this.deadline?.isUnderWay === true;
+  }
+
   get run(): Run {
     return must(this.#run, 'the run of a visit begins at once');
   }

@@ -59,8 +59,8 @@ export interface AttemptOptions {
 export interface Visit extends AttemptOptions {
   readonly kind: 'visit';
   readonly tips: ReadonlyMap<string, string>;
-  /** The root's caller waits for `millis` in all, and has so many `left`. Without this, no lock refuses the visit. */
-  readonly callerTime?: { readonly left: number; readonly millis: number } | undefined;
+  /** The root's caller waits for `millis` in all, and has so many `left`. Without this, no lock refuses the visit. See `Deadline`. */
+  readonly callerTime?: { readonly left: number; readonly millis: number; readonly isUnderWay?: boolean } | undefined;
   /** `read-back` reads an object whose own run waits for this visit. `read-rival` is a claim's read, for which a pin will do. */
   readonly work:
     | { readonly call: Packed; readonly origin: Omit<VisitOrigin, 'kind'> }
