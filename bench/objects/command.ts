@@ -47,7 +47,7 @@ A call adds one to a counter in a state of ${stateBytes} bytes. Three processes 
   memory                 what an idle object takes at each holder
   kill                   in each round a fourth holder joins, and a coordinator is killed; an outsider calls all shards
   sizes                  one holder calls ${sized.keys} keys of each size
-  schema                 one holder calls ${sized.keys} small counters with a Zod schema, and as many without
+  schema                 an outsider calls ${sized.keys} small counters with a Zod schema, and as many without
   inner, inner-disk      methods with two inner calls and with none, beside --against if that is given
 
 ${acrossHelp}

@@ -161,12 +161,13 @@ export function measureSchema(plan: ObjectsPlan): Promise<number[][]> {
     const nodes = [...cluster.hosts, cluster.caller];
     const hasZod = (await Promise.all(nodes.map((node) => node.call('openChecked', null)))).every(Boolean);
     if (!hasZod) throw new MeasurementFailed('it needs Zod: npm install zod');
-    const { cohort } = await rolesIn(cluster);
+    // the two types may have different coordinators, so no host calls
+    const { caller } = cluster;
     const targets = ['checked', stateBytes] as const;
-    for (const target of targets) await cohort.call('open', target);
+    for (const target of targets) await caller.call('open', target);
     return inTurns(
       plan,
-      targets.flatMap((target) => [timeOf(cohort, target), rateOf(cohort, { target, lanes: sized.keys })]),
+      targets.flatMap((target) => [timeOf(caller, target), rateOf(caller, { target, lanes: sized.keys })]),
     );
   });
 }

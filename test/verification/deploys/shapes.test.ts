@@ -1,18 +1,17 @@
-/** One seed of `npm run verify -- deploys` that changes the shapes of objects, and a test of its oracle. */
+/** Seeds of `npm run verify -- deploys` that change the shapes of objects, and a test of its oracle. */
 import test from 'ava';
+import { sweep } from '../../harness/tiers.js';
 import { play } from './run.js';
 import type { Card } from './shapes/fields.js';
 import { faultsIn } from './shapes/oracle.js';
 import { firstRelease } from './shapes/releases.js';
 import type { Write } from './shapes/writes.js';
 
-const seed = 2425;
 const situations = [
   'releases that raise both versions',
   'changed units with a version',
   'transactions that met both sides of a switch',
   'added fields without a version',
-  'rewrites by old code of a value with a new field',
   'sends that met older code',
   'writes refused for an unknown field',
   'writes refused as not unique',
@@ -21,12 +20,16 @@ const situations = [
   'releases without upgrade after a migration',
 ];
 
-test.serial(`npm run verify -- deploys --seed ${seed}`, async (t) => {
-  const { world, violation } = await play(seed);
-  const missing = situations.filter((situation) => !world.counts.has(situation));
-  t.is(violation, undefined);
-  t.deepEqual(missing, []);
-});
+for (const [seed, wanted] of sweep<readonly [number, readonly string[]]>([
+  [2425, situations],
+  [165, ['rewrites by old code of a value with a new field']],
+]))
+  test.serial(`npm run verify -- deploys --seed ${seed}`, async (t) => {
+    const { world, violation } = await play(seed);
+    const missing = wanted.filter((situation) => !world.counts.has(situation));
+    t.is(violation, undefined);
+    t.deepEqual(missing, []);
+  });
 
 /** What differs from one card `k` that has taken one confirmed patch. */
 interface Flaws {
