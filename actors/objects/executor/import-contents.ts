@@ -7,6 +7,7 @@ import { withDefaults } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';
 import { pausedAt, pausedSendAt } from '../replica/paused-letters.js';
 import { type Effect, weightOf, type Write } from '../replica/records/shard.js';
+import { isOfVersion } from '../replica/rows/renewing.js';
 import { definitionOf, RowCodec } from '../replica/rows/row-codec.js';
 
 /** A part in the version of some code. */
@@ -50,18 +51,14 @@ function withVersion(type: ObjectType, { version: own = 0 }: Code, given: Versio
   throw new InvalidOption(`it has no "version": add "version":${own} if it has the present shape of '${type.name}'`);
 }
 
-/** A value of the present version is new here. So it may have no field that its schema does not know. */
-function isPresent({ env }: ObjectType, { version = 0 }: Code, data: Packed): boolean {
-  return (unpack(env.codec, data) as [number])[0] === version;
-}
-
 function valueIn({ env }: ObjectType, { defaults }: Pick<Code, 'defaults'>, data: Packed): unknown {
   return withDefaults(env.codec, (unpack(env.codec, data) as [number, unknown])[1], defaults);
 }
 
 function stateOf(type: ObjectType, code: Code, key: string, given: Versioned): Packed {
   const versioned = withVersion(type, code, given);
-  const state = isPresent(type, code, versioned)
+  // A value of the present version is new here. So it may have no field that its schema does not know.
+  const state = isOfVersion(type, code, versioned)
     ? type.states.admit(code, key, valueIn(type, code, versioned))
     : type.stateIn(versioned, key, code);
   const data = type.stored(code, state);
@@ -74,7 +71,7 @@ function writesOf(type: ObjectType, code: Code, { key, rows }: ImportPart): Writ
   return rows.map(([collection, rowKey, given]) => {
     const codec = new RowCodec(type, key, collection, code);
     const versioned = withVersion(type, code, given);
-    if (isPresent(type, code, versioned))
+    if (isOfVersion(type, code, versioned))
       return codec.writeOf(rowKey, valueIn(type, definitionOf(type, collection, code), versioned));
     return codec.writeOf(...codec.rowIn([codec.storedKey(rowKey), versioned]));
   });

@@ -8,6 +8,7 @@ import { type Conforming, FieldSet } from '../model/schema.js';
 import { asThrown } from '../model/upgrading.js';
 import type { Effect, Write } from '../replica/records/shard.js';
 import type { ObjectItems } from '../replica/rows/object-items.js';
+import { isOfVersion } from '../replica/rows/renewing.js';
 import type { OrderedTable } from '../replica/rows/rows.js';
 import { SortedPages } from '../replica/rows/sorted-pages.js';
 
@@ -210,8 +211,4 @@ export class WorkingCopy {
   #allWrites(): Write[] {
     return Array.from(this.#writes?.range({ from: '', to: '\uffff' }) ?? [], ([, write]) => write);
   }
-}
-
-function isOfVersion({ env }: ObjectType, { version = 0 }: Code, data: Packed): boolean {
-  return (unpack(env.codec, data) as [number])[0] === version;
 }

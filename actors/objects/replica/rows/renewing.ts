@@ -10,6 +10,11 @@ export function versionOf({ env }: ObjectType, data: Packed): number {
   return (unpack(env.codec, data) as [number])[0];
 }
 
+/** Whether a state or a row is stored in the version of some code, so that it needs no upgrade. */
+export function isOfVersion(type: ObjectType, { version = 0 }: Code, data: Packed): boolean {
+  return versionOf(type, data) === version;
+}
+
 /** A state with its upgrade and its defaults. Undefined if it is stored so. Throws if the code cannot take it. */
 export function renewedState(type: ObjectType, code: Code, key: string, stored: Packed): Packed | undefined {
   const data = type.stored(code, type.stateIn(stored, key, code));
