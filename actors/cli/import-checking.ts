@@ -3,7 +3,7 @@ import type { ImportCheck, ImportRemark, PlainRow } from '../common/object-recor
 import { NoValue } from '../operating/json-reading.js';
 import { encodeShown } from '../operating/values.js';
 import { NotEncodable } from '../types/errors.js';
-import { type LinePart, PartMaker, type PendingFlags } from './import-parts.js';
+import { type LinePart, PartMaker, type PartFlags } from './import-parts.js';
 import { recordIn } from './object-lines.js';
 import type { CommandContext } from './operating.js';
 import { headBytes, type Layout, layoutOf, type RowFlags } from './row-layout.js';
@@ -32,7 +32,7 @@ export class FileCheck {
 
   /** `file` is its name in errors. */
   constructor(
-    private readonly context: Pick<CommandContext, 'ask'> & { readonly flags: PendingFlags & RowFlags },
+    private readonly context: Pick<CommandContext, 'ask'> & { readonly flags: PartFlags & RowFlags },
     private readonly type: string,
     private readonly file: string,
   ) {}

@@ -15,8 +15,9 @@ const rowBytes = 100;
 /** One map takes only 16 million keys. */
 const keyMaps = 64;
 
-/** What becomes of the work that objects have pending. */
-export interface PendingFlags {
+/** What becomes of the work that objects have pending, and of the fields that their schema does not know. */
+export interface PartFlags {
+  readonly keepUnknown?: boolean;
   readonly timers?: boolean;
   readonly sends?: 'deliver' | 'drop';
   readonly afresh?: boolean;
@@ -47,7 +48,7 @@ export class PartMaker {
   constructor(
     private readonly file: string,
     private readonly bytesMax: number,
-    private readonly flags: PendingFlags,
+    private readonly flags: PartFlags,
   ) {}
 
   /** The parts that this line completes. */
@@ -67,7 +68,10 @@ export class PartMaker {
 
   #takeAt(line: number, read: () => ObjectRecord): LinePart[] {
     try {
-      return [...this.#partsOf(read(), line)];
+      const parts = [...this.#partsOf(read(), line)];
+      return this.flags.keepUnknown
+        ? parts.map((each) => ({ ...each, part: { ...each.part, keepsUnknown: true } }))
+        : parts;
     } catch (error) {
       if (error instanceof NoValue || error instanceof NotEncodable)
         throw new LineFault(this.file, line, error.message);

@@ -58,6 +58,12 @@ export function withImportFlags(command: Command): Command {
     .option('--skip-column <NAME>', 'with plain rows: leave this column out; you can repeat it', addName)
     .addOption(new Option('--decimal <MARK>', 'with CSV: how to read 1,234 and 1.234').choices(['point', 'comma']))
     .option('--null <TEXT>', 'with CSV: the text without quotes that stands for no value (default: an empty cell)')
+    .addOption(
+      new Option(
+        '--keep-unknown',
+        "with an export's JSON Lines: store the fields that the schema does not know",
+      ).conflicts('keyColumn'),
+    )
     .option('--overwrite', 'replace existing objects, with all their rows and timers (default: keep them)')
     .option('--no-timers', "leave out the file's timers")
     .addOption(new Option('--sends <ACTION>', "what to do with the file's waiting sends").choices(['deliver', 'drop']))

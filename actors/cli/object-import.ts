@@ -5,7 +5,7 @@ import type { ImportBatch, PartOutcome } from '../common/object-records.js';
 import { RequestFailed } from '../operating/requests.js';
 import { decodeShown, encodeShown } from '../operating/values.js';
 import { FileCheck } from './import-checking.js';
-import type { LinePart, PendingFlags } from './import-parts.js';
+import type { LinePart, PartFlags } from './import-parts.js';
 import { isNotOffered } from './object-sources.js';
 import type { CommandContext, OperatorFlags } from './operating.js';
 import { counted, errorText, warn } from './output.js';
@@ -19,7 +19,7 @@ import { LineFault } from './text-lines.js';
 const pendingBytesMax = 8 * 1024 * 1024;
 
 /** The options of the command. */
-export interface ImportFlags extends OperatorFlags, PendingFlags, RowFlags {
+export interface ImportFlags extends OperatorFlags, PartFlags, RowFlags {
   readonly overwrite?: boolean;
   readonly paused?: boolean;
   readonly start?: boolean;

@@ -59,6 +59,8 @@ export interface ObjectPage {
  */
 export interface ImportPart extends ObjectRecord {
   readonly number: number;
+  /** Stores the fields that the schema does not know, as the exporting domain did. */
+  readonly keepsUnknown?: boolean;
 }
 
 /** Some parts of one run of the command, which `id` names. */

@@ -5,6 +5,7 @@ import type { ImportPart, Versioned } from '../../common/object-records.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { withDefaults } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';
+import type { Replaced } from '../model/schema.js';
 import { pausedAt, pausedSendAt } from '../replica/paused-letters.js';
 import { type Effect, weightOf, type Write } from '../replica/records/shard.js';
 import { isOfVersion } from '../replica/rows/renewing.js';
@@ -37,7 +38,7 @@ export function contentsOf(type: ObjectType, code: Code, part: ImportPart): Cont
       every: undefined,
     });
   const writes = writesOf(type, code, part);
-  if (state) effects.push({ kind: 'state', data: stateOf(type, code, key, state) });
+  if (state) effects.push({ kind: 'state', data: stateOf(type, code, part, state) });
   const bytes = weightOf([writes, effects]);
   type.checkSize(key, 'the state, timers and sends, or a row', bytes, type.bytesMax, 'leave something out');
   return { writes, effects };
@@ -55,11 +56,16 @@ function valueIn({ env }: ObjectType, { defaults }: Pick<Code, 'defaults'>, data
   return withDefaults(env.codec, (unpack(env.codec, data) as [number, unknown])[1], defaults);
 }
 
-function stateOf(type: ObjectType, code: Code, key: string, given: Versioned): Packed {
+/** A value of the present version is new here. So it may have no field that its schema does not know, unless the user says so. */
+function replacedBy({ keepsUnknown = false }: ImportPart): Replaced {
+  return { has: () => keepsUnknown };
+}
+
+function stateOf(type: ObjectType, code: Code, part: ImportPart, given: Versioned): Packed {
+  const { key } = part;
   const versioned = withVersion(type, code, given);
-  // A value of the present version is new here. So it may have no field that its schema does not know.
   const state = isOfVersion(type, code, versioned)
-    ? type.states.admit(code, key, valueIn(type, code, versioned))
+    ? type.states.admit(code, key, valueIn(type, code, versioned), replacedBy(part))
     : type.stateIn(versioned, key, code);
   const data = type.stored(code, state);
   type.checkSize(key, 'the state', sizeOf(data), type.limits.stateBytesMax, 'raise stateBytesMax');
@@ -67,12 +73,12 @@ function stateOf(type: ObjectType, code: Code, key: string, given: Versioned): P
   return data;
 }
 
-function writesOf(type: ObjectType, code: Code, { key, rows }: ImportPart): Write[] {
-  return rows.map(([collection, rowKey, given]) => {
-    const codec = new RowCodec(type, key, collection, code);
+function writesOf(type: ObjectType, code: Code, part: ImportPart): Write[] {
+  return part.rows.map(([collection, rowKey, given]) => {
+    const codec = new RowCodec(type, part.key, collection, code);
     const versioned = withVersion(type, code, given);
     if (isOfVersion(type, code, versioned))
-      return codec.writeOf(rowKey, valueIn(type, definitionOf(type, collection, code), versioned));
+      return codec.writeOf(rowKey, valueIn(type, definitionOf(type, collection, code), versioned), replacedBy(part));
     return codec.writeOf(...codec.rowIn([codec.storedKey(rowKey), versioned]));
   });
 }

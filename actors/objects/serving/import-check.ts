@@ -36,11 +36,23 @@ export function checkImport(type: ObjectType, parts: readonly ImportPart[], rows
       } else checkPart(type, code, item, warn);
     } catch (error) {
       const fault =
-        error instanceof RowFault ? { why: error.message, column: error.column } : { why: summaryOf(error) };
+        error instanceof RowFault
+          ? { why: error.message, column: error.column }
+          : { why: summaryOf(error) + ('fields' in item ? '' : remedyOf(type, code, item)) };
       return { fault: { at, ...fault }, bytesMax };
     }
   }
   return { fault: null, bytesMax, warnings, ...(rows && { states }) };
+}
+
+/** An export also has the stored fields that a schema has dropped. */
+function remedyOf(type: ObjectType, code: Code, part: ImportPart): string {
+  try {
+    checkPart(type, code, { ...part, keepsUnknown: true }, () => undefined);
+    return '; delete it, or give --keep-unknown to store such fields as they are';
+  } catch {
+    return '';
+  }
 }
 
 function checkPart(type: ObjectType, code: Code, part: ImportPart, warn: Warn): void {

@@ -46,18 +46,20 @@ export class RowCodec {
     return this.#start + encodeKey(key, `a key of '${this.name}'`);
   }
 
-  /** A row as it is stored. Throws `InvalidOption`, `NotEncodable` and `CallFailed`. */
-  writeOf(key: unknown, value: unknown): Item {
+  /** A row as it is stored. By default it replaces the rows that were read. Throws `InvalidOption`, `NotEncodable` and `CallFailed`. */
+  writeOf(key: unknown, value: unknown, replaced?: Replaced): Item {
     const stored = this.storedKey(key);
-    return [stored, this.#storedValue(stored, value)];
+    return [stored, this.#storedValue(stored, value, replaced)];
   }
 
-  #storedValue(stored: string, value: unknown): Packed {
+  #storedValue(stored: string, value: unknown, replaced: Replaced | undefined): Packed {
     const { type } = this;
     if (value === undefined)
       throw new InvalidOption(`no row in ${this.#title} can be undefined: use null, or delete it`);
     let data = type.stored(this.code, value, 'value');
-    const admitted = this.#definition.schema ? this.#admit(stored, value) : value;
+    const admitted = this.#definition.schema
+      ? admitValue(type, this.#shapeOf(this.#keyIn(stored)), value, replaced ?? this.#rowsRead(stored))
+      : value;
     if (admitted !== value) data = type.stored(this.code, admitted, 'value');
     const remedy = 'spread it over more rows, or raise stateBytesMax';
     type.checkSize(this.key, `a row in '${this.name}'`, sizeOf(data), type.limits.stateBytesMax, remedy);
@@ -91,13 +93,9 @@ export class RowCodec {
   }
 
   /** A row that was read may move to another key with its unknown fields. */
-  #admit(stored: string, value: unknown): unknown {
+  #rowsRead(stored: string): Replaced | undefined {
     const read = this.#unknown;
-    const replaced: Replaced | undefined = read && {
-      has: (field) => read.all.has(field),
-      unknown: read.byRow.get(stored),
-    };
-    return admitValue(this.type, this.#shapeOf(this.#keyIn(stored)), value, replaced);
+    return read && { has: (field) => read.all.has(field), unknown: read.byRow.get(stored) };
   }
 
   #shapeOf(key: RowKey): Shape {

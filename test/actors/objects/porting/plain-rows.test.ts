@@ -10,7 +10,7 @@ import { type ExportFlags, exportObjects } from '../../../../actors/cli/object-e
 import { importObjects } from '../../../../actors/cli/object-import.js';
 import { recordIn, versionedIn } from '../../../../actors/cli/object-lines.js';
 import type { CommandContext } from '../../../../actors/cli/operating.js';
-import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import { collection, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { jsonOf } from '../../../../actors/operating/json.js';
 import { stageOf } from '../../../harness/stage.js';
 import { askingAt } from '../../operating/asking.js';
@@ -218,4 +218,18 @@ test.serial('export warns of a misleading ending, and of a cell that a spreadshe
   t.is(await exported(at('a.csv'), { a: { text: 'x"'.repeat(16_383) } }, { format: 'csv' }), '');
   const long = { text: 'x'.repeat(32_768) };
   t.regex(await exported(at('a.csv'), { a: long, b: long }, { format: 'csv' }), /^warning: .*"text".*"a".*32,767.*\n$/);
+});
+
+test.serial('the fields that a schema has dropped come back from an export, if the user says so', async (t) => {
+  const schema = z.object({ name: z.string().default('') });
+  const { bring, stored } = await typeWith(t, { schema, collections: { notes: collection({ schema }) } });
+  const state = { name: 'Ann', fax: '123' };
+  const withRow = { key: 'b', version: 0, state: {}, collections: { notes: [{ key: 1, version: 0, value: state }] } };
+  for (const line of [{ key: 'a', version: 0, state }, withRow]) {
+    await t.throwsAsync(bring(JSON.stringify(line), {}), { message: /\.fax is '123' .*give --keep-unknown/ });
+    await bring(JSON.stringify(line), { keepUnknown: true });
+  }
+  t.deepEqual(await stored(), { a: state, b: { name: '' } });
+  const wrong = JSON.stringify({ key: 'c', version: 0, state: { name: 1, fax: '123' } });
+  await t.throwsAsync(bring(wrong, { keepUnknown: true }), { message: /state\.name is 1 \([^)]*\); nothing was/ });
 });
