@@ -16,7 +16,7 @@ export interface TestObjectOptions<State, Collections = unknown, Unique = unknow
   ObjectProps,
   'timeLimit' | 'stateBytesMax'
 > {
-  /** It may leave out what `defaults` fills. */
+  /** It may leave out what the schema or `defaults` fills. */
   readonly initialState?: State;
   readonly initialRows?: { readonly [Name in keyof Collections]?: Iterable<Readonly<RowOf<Collections[Name]>>> };
   /** What an earlier program has stored, in place of those two. The object reads it through `upgrade` and `defaults`. */

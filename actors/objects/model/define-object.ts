@@ -6,7 +6,7 @@ import { checkCode } from './definition.js';
 import type { IndexDefinition } from './index-types.js';
 import type { EarlyThis, Fitting, LateThis, Method } from './inference.js';
 import { completed, defined } from './previous.js';
-import type { AfterError, Changes, FitsPrevious, Shaped, Shaping, StateOption } from './schema-types.js';
+import type { AfterError, Changes, Filling, FitsPrevious, Shaped, Shaping, StateOption } from './schema-types.js';
 import type { ObjectContext, ObjectDefinition } from './types.js';
 
 /**
@@ -91,7 +91,7 @@ export function defineObject<
   Collections,
   AfterError<Schema, Methods, Indexes, Record<string, (state: never) => Any>>,
   Unique,
-  Defaults & object
+  Filling<Schema, Defaults>
 > {
   const code =
     typeof definition === 'object' && definition !== null ? completed(definition as Partial<Code>) : definition;

@@ -22,6 +22,17 @@ export type Shaped<Schema, State, Defaults> = [Schema] extends [StandardSchemaV1
 type Given<Schema, Otherwise> = [Schema] extends [StandardSchemaV1] ? StandardSchemaV1.InferInput<Schema> : Otherwise;
 
 /**
+ * The fields that a stored state may lack: those that the schema fills, or without one the `defaults`.
+ *
+ * @inline
+ */
+export type Filling<Schema, Defaults> = [Schema] extends [StandardSchemaV1<infer Input, infer Output>]
+  ? {
+      [Name in keyof Output & keyof Input as undefined extends Input[Name] ? Name : never]: Output[Name];
+    }
+  : Defaults & object;
+
+/**
  * Demands `state`, unless the schema fills all fields.
  *
  * @inline

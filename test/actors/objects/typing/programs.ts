@@ -6,6 +6,7 @@ import type { Ref } from 'nact';
 import { connect, emitted, presence, readQuery, watchRange } from 'nact-groups/client';
 import { expose, gateway } from 'nact-groups/gateway';
 import { callAs, collection, defineObject, type ObjectContext, spawnObjects } from 'nact-groups/objects';
+import { testObject } from 'nact-groups/testkit';
 import { z } from 'zod';
 declare const system: Ref<never>;
 `;
@@ -229,7 +230,6 @@ emitted(page.actor, () => 1); // error: ~events
 
 const changed = `
 import type { ObjectDefinition } from 'nact-groups/objects';
-import { testObject } from 'nact-groups/testkit';
 const state = () => ({ n: 0, plan: 'free' as 'free' | 'paid', tags: [] as string[], home: null as { town: string } | null });
 const previous = defineObject({
   state,

@@ -19,6 +19,10 @@ const issues = spawnObjects(system, issue, 'issues');
 export const size: Promise<number> = issues.of('a').size();
 export const due: Promise<string | null | undefined> = issues.index('byDue').get('June').then((found) => found?.state.due);
 
+testObject(issue, { initialState: { kind: 'wish' } });
+testObject(issue, { initialState: { title: 'Tea' } }); // error: 'kind'
+export const copy = defineObject({ ...issue, version: 1, previous: issue });
+
 defineObject({ schema: z.object({ title }), methods: { size: (ctx) => ctx.state.title.length } });
 defineObject({ schema: z.object({ title: z.string() }), methods: { f() {} } }); // error: 'state'
 defineObject({ methods: { f() {} } }); // error: 'state'
