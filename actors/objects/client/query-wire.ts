@@ -35,12 +35,14 @@ export interface CensusQuery extends Pick<GroupQuery, 'first' | 'end'> {
   readonly pairing?: Pairing | undefined;
 }
 
-/** The census of one shard. See `Census.floor`. It `hasReader` unless all holders lack `upgrade` in the version that it runs. */
+/** The census of one shard. `Census` explains the floors and `converting`. */
 export interface ShardCensus extends CensusReport {
   readonly kind: 'census';
   readonly floor: number;
   readonly rowFloor: number;
-  readonly hasReader: boolean;
+  readonly converting: readonly string[];
+  /** See `upgradesHeld`. */
+  readonly upgrades: readonly string[];
   readonly partners: readonly string[];
 }
 

@@ -1,20 +1,25 @@
 /**
- * A process without `upgrade` cannot read a state of an earlier version. So it is not safe until it knows that none is stored,
+ * A process without `upgrade` cannot read a state or a row of an earlier version. So it is not safe until it knows that none is stored,
  * and not ready either while another process can read those (rule SC6).
  */
 import { backoff } from '../../../lib/backoff.js';
 import { hasFormerNodes } from '../../api/tablets.js';
 import { distinctVersions, type LayerChecks } from '../../common/census.js';
 import { sleep } from '../../common/sleep.js';
-import { lacksUpgrade, readsAll } from '../model/readability.js';
+import { mayLackUpgrade, ownUpgrade, upgradesMissed } from '../model/readability.js';
 import { type CensusClient, censusOfShard } from './census.js';
 import type { ShardCensus } from './query-wire.js';
 
 /** The pauses between two questions, and between two new counts, in milliseconds. They double. */
 const pauses = { asking: [50, 2000], counting: [10_000, 600_000] } as const;
 
-/** The shards that may have such states, with their last answers. Undefined during the first question, and null if that has failed. */
-type Doubts = Map<number, ShardCensus | null | undefined>;
+/** A shard's answer, with the upgrades that it needs and this process lacks. */
+interface Doubt extends ShardCensus {
+  readonly missed: readonly string[];
+}
+
+/** The shards that may have such values, with their last answers. Undefined during the first question, and null if that has failed. */
+type Doubts = Map<number, Doubt | null | undefined>;
 
 /** The check of one type in one process. */
 export class UpgradeCheck {
@@ -25,7 +30,7 @@ export class UpgradeCheck {
   /** Call it when the process has got its code. `isRunning` is false once the type has ended. */
   begin(isRunning: () => boolean): void {
     const { type } = this.client;
-    const shards = type.versions.some(lacksUpgrade) ? type.shards : 0;
+    const shards = type.versions.some(mayLackUpgrade) ? type.shards : 0;
     const doubts: Doubts = new Map(Array.from({ length: shards }, (_, shard) => [shard, undefined]));
     this.#doubts = doubts;
     for (const shard of doubts.keys()) void this.#watch(shard, doubts, () => isRunning() && this.#doubts === doubts);
@@ -36,18 +41,22 @@ export class UpgradeCheck {
     const doubts = [...this.#doubts.values()];
     if (doubts.length === 0 || hasFormerNodes(this.client.env.system)) return { awaited: [], others: [] };
     const lines = [this.#describe()];
-    const isAwaited = doubts.some((census) => census === undefined || census?.hasReader);
+    const isAwaited = doubts.some(
+      (doubt) => doubt === undefined || doubt?.missed.some((name) => doubt.upgrades.includes(name)),
+    );
     return isAwaited ? { awaited: lines, others: [] } : { awaited: [], others: lines };
   }
 
   #describe(): string {
     const { name } = this.client.type;
     const answers = [...this.#doubts.values()].flatMap((census) => census ?? []);
-    const what = answers.some(({ states }) => states.length > 0) ? 'states' : 'rows';
+    const missed = new Set(answers.flatMap((doubt) => doubt.missed));
+    const which = missed.has(ownUpgrade) ? '' : [...missed].map((each) => ` of '${each}'`).join(' and');
+    const what = !which && answers.some(({ states }) => states.length > 0) ? 'states' : 'rows';
     const versions = distinctVersions(...answers.map((census) => census[what])).join(' and ');
-    if (!versions) return `'${name}' has no upgrade here, and is still looking for states of earlier versions`;
+    if (!versions) return `'${name}' is still looking for data of earlier versions, which may need an upgrade`;
     const remedy = `deploy it with upgrade again, and drop that only after nact-groups migrate ${name}`;
-    return `'${name}' has no upgrade here, but has ${what} of version ${versions}: ${remedy}`;
+    return `'${name}' has no upgrade${which} here, but has ${what} of version ${versions}: ${remedy}`;
   }
 
   /** Calls upgrade objects, and operators remove them. So an earlier count proves nothing, and it asks for new ones. */
@@ -55,18 +64,23 @@ export class UpgradeCheck {
     const { env, type } = this.client;
     let counts = 0;
     let countAt = 0;
+    let isLogged = false;
     for (let questions = 0; isWanted(); questions++) {
-      const wish = env.elapsed() >= countAt ? 'recount' : undefined;
+      const wish = doubts.get(shard) && env.elapsed() >= countAt ? 'recount' : undefined;
       const census = await censusOfShard(this.client, shard, { wish }).catch(() => undefined);
       if (census && wish) countAt = env.elapsed() + backoff(...pauses.counting, counts++);
       const code = type.versions.find(({ version = 0 }) => version === census?.running[0]);
-      if (census && code && (!lacksUpgrade(code) || readsAll(code, census))) return void doubts.delete(shard);
+      const missed = census && code && upgradesMissed(code, census);
+      if (missed?.length === 0) return void doubts.delete(shard);
       const last = doubts.get(shard);
       const hasNews = census !== undefined && (census.shardsDone > 0 || !last?.shardsDone);
       // a node that is not in its domain yet has asked nobody
-      if (hasNews || !hasFormerNodes(env.system)) doubts.set(shard, hasNews ? census : (last ?? null));
-      if (hasNews && census.shardsDone > 0 && !last?.shardsDone)
+      if (hasNews || !hasFormerNodes(env.system))
+        doubts.set(shard, hasNews ? { ...census, missed: missed ?? [ownUpgrade] } : (last ?? null));
+      if (hasNews && census.shardsDone > 0 && counts > 0 && !isLogged) {
+        isLogged = true;
         env.error(`lacking upgrade ${type.name}`, this.#describe());
+      }
       await sleep(env, backoff(...pauses.asking, questions));
     }
   }

@@ -9,7 +9,7 @@ import { checkDefaults } from './defaults.js';
 import { checkErrors, ErrorCodec } from './error-codec.js';
 import { CallFailed } from './errors.js';
 import { checkIndexes, IndexFunctions, offerOf } from './index-functions.js';
-import { lacksOf } from './readability.js';
+import { upgradeOfferOf } from './readability.js';
 import { checkSchema } from './schema.js';
 import { States } from './states.js';
 import type { ObjectProps } from './types.js';
@@ -146,7 +146,7 @@ export class ObjectType {
     this.names = new MethodNames(code);
     this.indexFunctions = new Map(this.versions.map((each) => [each.version ?? 0, new IndexFunctions(this, each)]));
     this.hasIndexes = [...this.indexFunctions.values()].some(({ indexes }) => indexes.length > 0);
-    this.offer = new Map([...offerOf(this.indexFunctions), ...lacksOf(this.versions)]);
+    this.offer = new Map([...offerOf(this.indexFunctions), ...upgradeOfferOf(this.versions)]);
     this.isDurable = Boolean(props.durable);
     this.hasCollections = this.versions.some(({ collections }) => collections !== undefined);
     this.errors = new ErrorCodec(

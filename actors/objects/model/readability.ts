@@ -38,7 +38,7 @@ export function upgradedIn(code: Code): string[] {
 }
 
 /** True for code that can read no state of an earlier version, although there may be some. */
-export function lacksUpgrade({ version = 0, upgrade }: Code): boolean {
+function lacksUpgrade({ version = 0, upgrade }: Code): boolean {
   return version > 0 && !upgrade;
 }
 
@@ -47,22 +47,46 @@ export function lacksRowUpgrade(code: Code, { schema, upgrade }: CollectionDefin
   return lacksUpgrade(code) && schema !== undefined && !upgrade;
 }
 
-/** True if code that {@link lacksUpgrade} can read all that a shard with these floors has. */
-export function readsAll(code: Code, { floor, rowFloor }: Record<'floor' | 'rowFloor', number>): boolean {
-  const minds = collectionsOf(code).some(([, each]) => lacksRowUpgrade(code, each));
-  return (minds ? Math.min(floor, rowFloor) : floor) >= (code.version ?? 0);
+/** Stands for the `upgrade` of the definition itself, in a list of collections' names. */
+export const ownUpgrade = '';
+
+/** True if some stored value might need an `upgrade` that this code lacks. */
+export function mayLackUpgrade(code: Code): boolean {
+  return lacksUpgrade(code) || (Boolean(code.version) && collectionsOf(code).some(([, { upgrade }]) => !upgrade));
 }
 
-function topicOf(version: number): string {
-  return `${version} upgrade lacking`;
+/** The upgrades that this code lacks, and that a shard with this census needs. */
+export function upgradesMissed(
+  code: Code,
+  { floor, rowFloor, converting }: Record<'floor' | 'rowFloor', number> & { readonly converting: readonly string[] },
+): string[] {
+  const version = code.version ?? 0;
+  const older = rowFloor < version ? collectionsOf(code) : [];
+  const missesOwn = (lacksUpgrade(code) && floor < version) || older.some(([, each]) => lacksRowUpgrade(code, each));
+  const dropped = older.flatMap(([name, { upgrade }]) => (!upgrade && converting.includes(name) ? name : []));
+  return missesOwn ? [ownUpgrade, ...dropped] : dropped;
 }
 
-/** What a holder adds to its offer, so that others know where it lacks `upgrade`. */
-export function lacksOf(versions: readonly Code[]): [topic: string, value: string][] {
-  return versions.filter(lacksUpgrade).map(({ version = 0 }) => [topicOf(version), 'true']);
+/** Each names the rarer case, since `explain` of release 0.5.0 takes any topic for an index. */
+const topics = {
+  lacking: (version: number): string => `${version} upgrade lacking`,
+  ofRows: (version: number, name: string): string => `${version} upgrade of ${name}`,
+};
+
+/** What a holder adds to its offer, so that others know which upgrades it has. */
+export function upgradeOfferOf(versions: readonly Code[]): [topic: string, value: string][] {
+  return versions.flatMap((code) => {
+    const version = code.version ?? 0;
+    const ofRows = upgradedIn(code).map((name) => topics.ofRows(version, name));
+    return [...(lacksUpgrade(code) ? [topics.lacking(version)] : []), ...ofRows].map((topic) => [topic, 'true']);
+  });
 }
 
-/** False if it is known that all holders lack `upgrade` in this version. */
-export function hasReader(agreement: Agreement | undefined, version: number): boolean {
-  return !agreement || [...agreement.offers.values()].some((offer) => !offer.has(topicOf(version)));
+/** The upgrades that some holder may have in this version: its own, and those of these collections. */
+export function upgradesHeld(agreement: Agreement | undefined, version: number, names: readonly string[]): string[] {
+  const has = (offer: ReadonlyMap<string, string>, name: string): boolean =>
+    name === ownUpgrade ? !offer.has(topics.lacking(version)) : offer.has(topics.ofRows(version, name));
+  const isHeld = (name: string): boolean =>
+    !agreement || [...agreement.offers.values()].some((each) => has(each, name));
+  return [ownUpgrade, ...names].filter(isHeld);
 }

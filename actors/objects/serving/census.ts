@@ -14,7 +14,7 @@ import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Indexer } from '../indexes/indexer.js';
 import { Scan } from '../indexes/scan.js';
 import { isBrokenInvariant } from '../model/assert.js';
-import { hasReader, mayFailToRead, stampOf, upgradedIn } from '../model/readability.js';
+import { mayFailToRead, stampOf, upgradedIn, upgradesHeld } from '../model/readability.js';
 import { encodeKey } from '../model/row-keys.js';
 import { isUnreadable } from '../model/upgrading.js';
 import type { Census, Pairing } from '../replica/index-entries.js';
@@ -69,12 +69,20 @@ export class CensusTaker {
     const partners = pairing ? this.#pair(pairing) : [];
     this.#follow(!pairing);
     if (wish) this.#grant(wish);
-    const { objects = 0, rewritten = 0, failed = 0, states = [], rows = [], from } = this.#census ?? {};
+    const {
+      objects = 0,
+      rewritten = 0,
+      failed = 0,
+      states = [],
+      rows = [],
+      converting = [],
+      from,
+    } = this.#census ?? {};
     const counts = { shards: 1, shardsDone: from === undefined ? 1 : 0, objects, rewritten, failed };
-    const versions = { running: [term.version], states, rows, ...this.#floors };
+    const versions = { running: [term.version], states, rows, converting, ...this.#floors };
     const report = { ...counts, ...versions, partners, failures: [...this.#failures] };
     if (!(await this.#coordinator.confirmed())) return undefined;
-    return { kind: 'census', ...report, hasReader: hasReader(runtime.port.agreement(), term.version) };
+    return { kind: 'census', ...report, upgrades: upgradesHeld(runtime.port.agreement(), term.version, converting) };
   }
 
   get #floors(): Pick<Census, 'floor' | 'rowFloor'> {

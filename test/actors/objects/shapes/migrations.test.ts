@@ -167,3 +167,19 @@ test('a migration leaves the rows whose upgrade has gone too early', async (t) =
   await restart(upgrading);
   t.deepEqual(await domain.until(issues().of('k').days()), ['June', 'June', 'June']);
 });
+
+test("a process that lacks only a collection's upgrade is not ready beside one that has it, and never safe", async (t) => {
+  const { domain, issues, restart } = await withIssues(t, keysOf(4), three);
+  await restart(renamed);
+  const stateAt = (node: string) => readiness(domain.node(node).system);
+  const hasty = { ...upgrading, collections: cleaned.collections };
+  await restart(hasty, ['a']);
+  t.like(stateAt('a'), { isReady: false, isSafe: false });
+  t.regex(stateAt('a').reasons.join(), /'issues' has no upgrade of 'notes' here, but has rows of version 0/);
+  await restart(hasty, ['b', 'c']);
+  t.like(stateAt('a'), { isReady: true, isSafe: false });
+  await restart(upgrading);
+  await domain.until(migrate(issues()));
+  await restart(hasty, ['a']);
+  t.true(stateAt('a').isSafe);
+});
