@@ -28,7 +28,7 @@ import type { Run } from '../run/run.js';
 import type { ObjectStorage } from '../run/working-copy.js';
 import { LockWaits } from './lock-waits.js';
 import type { Messenger } from './messenger.js';
-import { sideOf } from './sides.js';
+import { pendingSideOf, sideOf } from './sides.js';
 
 /** A transaction may lock so many objects, and its intents may have so many bytes. */
 const most = { objects: 500, bytes: 16 * 1024 * 1024 };
@@ -157,6 +157,7 @@ export class AtomicCalls implements InnerCalls {
     if (!run.isOpen) throw run.refusal();
     const isUnderWay = branch.isUnderWay || this.lockWaits.queuedUntil > -Infinity;
     const open = this.lockWaits.begin(client, place.key);
+    const pending = typeof work === 'object' && 'call' in work ? pendingSideOf(client.env, client.type) : undefined;
     const reply = await branch.messenger.request<VisitReply>(place, visitOf(branch, this.#tips, work, isUnderWay));
     this.lockWaits.end(open, reply instanceof CallFailed ? undefined : reply.queuedAgo);
     // the term is about to end, and the next one begins afresh
@@ -168,7 +169,9 @@ export class AtomicCalls implements InnerCalls {
       throw new CallFailed(reply.code, why, false, { cause: reply.cause });
     }
     for (const touch of reply.touched) this.#note(touch.place, touch.bytes);
-    if (reply.sides && run.isOpen) branch.onSides(reply.sides);
+    const { sides = [] } = reply;
+    const isUntold = pending && 'answer' in reply && !sides.some(({ name }) => name === pending.name);
+    if (run.isOpen && (isUntold || sides.length > 0)) branch.onSides(isUntold ? [...sides, pending] : sides);
     const retreat = 'retreat' in reply ? reply.retreat : this.#adopt(reply.touched, reply.answer);
     if (retreat?.why === 'held' && run.isOpen) run.hold();
     if (retreat && run.isOpen) branch.abort(retreat);

@@ -27,6 +27,9 @@ interface Pending {
 /** By system, and by their names. */
 const witnessed = new WeakMap<Environment, Map<string, Pending>>();
 
+/** For each type with `previous`. */
+const hasSwitched = new WeakMap<ObjectType, () => boolean>();
+
 function switchOf({ name, versions: [newest] }: ObjectType): string {
   return `version ${newest?.version ?? 0} of '${name}'`;
 }
@@ -39,8 +42,10 @@ export async function witnessSwitch(
 ): Promise<void> {
   const { env, type } = client;
   if (type.versions.length < 2) return;
+  const isOver = (): boolean => !isRunning() || versions(objects).current === type.versions[0]?.version;
+  hasSwitched.set(type, isOver);
   while (isRunning() && versions(objects).current === null) await sleep(env, pauses[0]);
-  if (!isRunning() || versions(objects).current === type.versions[0]?.version) return;
+  if (isOver()) return;
   const all = witnessed.get(env) ?? new Map<string, Pending>();
   witnessed.set(env, all.set(switchOf(type), { client, isRunning }));
   await Promise.all(Array.from(all, ([name, pending]) => exchange(name, pending, [...all.keys()])));
@@ -66,6 +71,12 @@ export function sideOf(env: Environment, type: ObjectType, code: Code): Side | u
   const all = witnessed.get(env);
   const stored = all?.get(name)?.stored ?? (hasFormerNodes(env.system) ? [] : undefined);
   return { name, isBefore: true, partners: stored && [name, ...stored, ...(all?.keys() ?? [])] };
+}
+
+/** The side of a type whose switch is still to come, as this process sees it. A holder with only the old code tells none. */
+export function pendingSideOf(env: Environment, type: ObjectType): Side | undefined {
+  const previous = type.versions[1];
+  return previous && hasSwitched.get(type)?.() === false ? sideOf(env, type, previous) : undefined;
 }
 
 /** The switch that a transaction has to wait for, if it has run code on both sides. */

@@ -79,6 +79,31 @@ test('a transaction also waits if all processes have restarted between the two s
   await t.throwsAsync(domain.until(domain.node('a').actors.issues.of('k').create(false), 30_000), { code: 'busy' });
 });
 
+test('a transaction waits for a type whose holder has no new code yet', async (t) => {
+  let [issue, copy] = [oldIssue, oldCopy];
+  const props = { shards: 1, durable: true };
+  const domain = await domainOf(t, {
+    nodes: ['a', 'b'],
+    groups: { directory: 'data' },
+    spawn: (system, node) => ({
+      issues: node === 'a' ? spawnObjects(system, issue, 'issues', props) : undefined,
+      copies: spawnObjects(system, copy, 'copies', { ...props, replica: node === 'b' }),
+    }),
+  });
+  const create = (key: string) => domain.node('a').actors.issues!.of(key).create(false);
+  await domain.until(create('early'));
+  [issue, copy] = [newIssue, newCopy];
+  await domain.leave('a');
+  domain.start('a');
+  await domain.advance(4000);
+  const created = create('k');
+  await domain.advance(1000);
+  await domain.leave('b');
+  domain.start('b');
+  await domain.until(created);
+  t.deepEqual(await domain.until(read(domain.node('a').actors.copies.of('k'), (card) => card)), { dueAt: 'June' });
+});
+
 test('a type that has kept its previous since an earlier release makes no transaction wait', async (t) => {
   const earlier = await (await domainOf(t, start)).deploy(program(oldIssue, newCopy), { atOnce: true });
   await earlier.until(switchVersion(earlier.node('a').actors.copies));
