@@ -66,8 +66,8 @@ export function spell(path: Path): string {
 export class Comparison {
   /** The fields that the output lacks. */
   readonly stripped: Field[] = [];
-  /** The first place where the output has something else. */
-  changedAt: Path | undefined;
+  /** The places where the output has something else. */
+  readonly changed: Path[] = [];
   readonly #path: (string | number)[] = [];
 
   /** `given` with the output's changes, and with its stripped fields. Without changes it is `given` itself. */
@@ -81,7 +81,7 @@ export class Comparison {
       const merged = items.map((item, at) => this.#mergeAt(at, item, others[at]));
       return merged.every((item, at) => Object.is(item, items[at])) ? given : withItems(given, merged);
     }
-    this.changedAt ??= [...this.#path];
+    this.changed.push([...this.#path]);
     return output;
   }
 

@@ -45,6 +45,10 @@ export interface Replaced {
 
 type Issue = StandardSchemaV1.Issue & { readonly keys?: unknown };
 
+/** By schema: the names of the fields that it has filled alike at two times. A record's keys may be countless. */
+const constantFields = new WeakMap<StandardSchemaV1, Set<string>>();
+const triedMax = 200;
+
 /** Some fields, known by their names and values. So one may move with its object, as from one list to another. */
 export class FieldSet {
   readonly #texts = new Set<string>();
@@ -78,6 +82,9 @@ export function conform(codec: Codec, schema: StandardSchemaV1, given: unknown):
   const first = validate(schema, given);
   if (first instanceof Violation || first.value === given) return first;
   const data = pack(codec, first.value);
+  const untried = untriedAmong(schema, first.changed);
+  // within one millisecond, a clock would seem constant
+  if (untried.length > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
   const again = validate(schema, given);
   if (again instanceof Violation || !isSame(data, pack(codec, again.value))) {
     const path = again instanceof Violation ? again.path : placeOfChange(first.value, again.value);
@@ -87,6 +94,7 @@ export function conform(codec: Codec, schema: StandardSchemaV1, given: unknown):
       'the schema gives it another value each time: use constant defaults',
     );
   }
+  for (const name of untried) constantFields.get(schema)?.add(name);
   const filled = unpack(codec, data);
   const last = validate(schema, filled);
   if (!(last instanceof Violation) && last.value === filled) return { ...last, isFilled: true };
@@ -133,13 +141,21 @@ function conformKeeping(
   return conform(codec, schema, given);
 }
 
+/** The names of those fields that this schema changes for the first time. */
+function untriedAmong(schema: StandardSchemaV1, changed: readonly Path[]): string[] {
+  const tried = constantFields.get(schema) ?? new Set();
+  constantFields.set(schema, tried);
+  const names = changed.map((path) => path.findLast((step) => typeof step === 'string') ?? '');
+  return tried.size < triedMax ? names.filter((name) => !tried.has(name)) : [];
+}
+
 function placeOfChange(before: unknown, after: unknown): Path {
   const comparison = new Comparison();
   comparison.merge(before, after);
-  return comparison.changedAt ?? [];
+  return comparison.changed[0] ?? [];
 }
 
-function validate(schema: StandardSchemaV1, given: unknown): Conforming | Violation {
+function validate(schema: StandardSchemaV1, given: unknown): (Conforming & Pick<Comparison, 'changed'>) | Violation {
   let result = run(schema, given);
   if (result.issues) result = withoutUnknown(schema, given, result.issues);
   if (result.issues) {
@@ -147,7 +163,7 @@ function validate(schema: StandardSchemaV1, given: unknown): Conforming | Violat
     return new Violation(pathOf(issue), partAt(given, pathOf(issue)), issue.message);
   }
   const comparison = new Comparison();
-  return { value: comparison.merge(given, result.value), unknown: comparison.stripped };
+  return { value: comparison.merge(given, result.value), unknown: comparison.stripped, changed: comparison.changed };
 }
 
 function run(schema: StandardSchemaV1, value: unknown): StandardSchemaV1.Result<unknown> {

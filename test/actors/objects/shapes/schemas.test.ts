@@ -191,6 +191,10 @@ test('a schema that is async, random or changes its own result is refused with i
   const faults: [StandardSchemaV1, RegExp][] = [
     [z.object({ n: z.number().refine(() => Promise.resolve(true)) }), /the schema is async/],
     [z.object({ n: z.number(), id: z.number().default(() => ++count) }), /state\.id .*another value each time/],
+    [
+      z.object({ n: z.number(), tags: z.array(z.string()).default([]), at: z.date().default(() => new Date()) }),
+      /state\.at .*another value/,
+    ],
     [z.object({ n: z.number().transform((n) => 100 * n) }), /state\.n is 1 .*remove its transform/],
   ];
   for (const [schema, message] of faults)
