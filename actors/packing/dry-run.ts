@@ -1,11 +1,13 @@
 /** Tries a definition's `upgrade`, schemas and indexes on objects as a backup has them. It needs no node. */
 import type { ObjectRecord } from '../common/object-records.js';
+import type { Packed } from '../common/packing.js';
 import { summaryOf } from '../common/thrown.js';
 import { shownAt, valuesIn } from '../objects/indexes/unique-values.js';
 import type { Code } from '../objects/model/code.js';
 import { ObjectType } from '../objects/model/definition.js';
 import type { IndexFunctions } from '../objects/model/index-functions.js';
-import { declaredAmong, renewedRows, renewedState } from '../objects/replica/rows/renewing.js';
+import type { Item } from '../objects/replica/rows/queries.js';
+import { declaredAmong, renewedRows, renewedState, versionOf } from '../objects/replica/rows/renewing.js';
 import { encodeKey } from '../objects/model/row-keys.js';
 import { decodeShown, encodeShown } from '../operating/values.js';
 import { entryOf } from '../../lib/lists.js';
@@ -22,11 +24,7 @@ export class DryRun {
   readonly #owners = new Map<number, Map<string, string>>();
 
   /** `onWarning` gets what a node would log. Throws `InvalidOption`. */
-  constructor(
-    private readonly code: Code,
-    name: string,
-    onWarning: (text: string) => void,
-  ) {
+  constructor(code: Code, name: string, onWarning: (text: string) => void) {
     const ignore = (): void => undefined;
     const codec = { name: 'shown', encode: encodeShown, decode: decodeShown };
     const env = {
@@ -47,16 +45,31 @@ export class DryRun {
 
   /** Why the code cannot take this record. Undefined if it can. */
   faultOf({ key, state, rows }: ObjectRecord): string | undefined {
-    const { code } = this;
+    const items = rows.map(([name, at, value]): Item => [encodeKey(name) + encodeKey(at), value]);
+    let place = '';
     try {
-      const items = rows.map(([name, at, value]) => [encodeKey(name) + encodeKey(at), value] as const);
-      const data = state && (renewedState(this.#type, code, key, state) ?? state);
-      if (data !== undefined) this.#functions.check(key, this.#type.stateIn(data, key), data);
-      renewedRows(this.#type, code, key, declaredAmong(code, items));
-      return this.#duplicateOf(key, this.#functions.listingOf(key, data));
+      const duplicate = this.#duplicateOf(key, this.#listingBy(this.#functions, key, state, items));
+      // until the switch, `previous` serves all calls
+      place = 'in previous: ';
+      for (const functions of this.#type.indexFunctions.values()) {
+        if (functions === this.#functions) continue;
+        const fits = (data: Packed): boolean => versionOf(this.#type, data) <= (functions.code.version ?? 0);
+        const earlier = items.filter(([, data]) => fits(data));
+        this.#listingBy(functions, key, state && fits(state) ? state : undefined, earlier);
+      }
+      return duplicate;
     } catch (error) {
-      return error instanceof Error ? error.message : summaryOf(error);
+      return place + (error instanceof Error ? error.message : summaryOf(error));
     }
+  }
+
+  /** Throws if the code of these functions cannot take the state or a row. */
+  #listingBy(functions: IndexFunctions, key: string, state: Packed | undefined, rows: readonly Item[]): string {
+    const { code } = functions;
+    const data = state && (renewedState(this.#type, code, key, state) ?? state);
+    if (data !== undefined) functions.check(key, this.#type.stateIn(data, key, code), data);
+    renewedRows(this.#type, code, key, declaredAmong(code, rows));
+    return functions.listingOf(key, data);
   }
 
   #duplicateOf(key: string, listing: string): string | undefined {

@@ -34,9 +34,12 @@ test('the commands lead from a dry run on a backup to the end of upgrade', async
   await leaveDomain(old);
 
   const dryRun = (name: string) => said(`migrate issues --backup ${backup} --definition ${definitions}${name}`);
-  const [unnamed, failing, doubling] = await Promise.all(['', '#renamed', '#withUniqueOwner'].map(dryRun));
+  const [unnamed, failing, doubling, early] = await Promise.all(
+    ['', '#renamed', '#withUniqueOwner', '#forgetful'].map(dryRun),
+  );
   t.regex(unnamed!, /^1 error: .* exports the definitions cleaned, first, .*: name one/);
   t.regex(failing!, /^1 issues\.of\('odd'\) .*no day.*\nThe definition takes 2 of 3 objects of 'issues'/);
+  t.regex(early!, /^1 .*in previous: issues\.of\('plain'\) .* state\.dueAt is undefined.*takes 0 of 3/s);
   t.regex(doubling!, /^1 issues\.of\('\w+'\) and issues\.of\('\w+'\) both have "ann" in the unique index 'owner'/);
 
   const system = open(domain);

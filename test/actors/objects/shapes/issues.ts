@@ -57,6 +57,9 @@ export const upgrading = { ...cleaned, upgrade, collections: { notes: collection
 /** Version 1 as it is first deployed. */
 export const renamed = { ...upgrading, previous: first };
 
+/** The same with a `previous` that cannot read version 0. */
+export const forgetful = { ...renamed, previous: { ...first, schema: after.extend({ dueAt: z.string() }) } };
+
 /** A program with one of these definitions. */
 export function program(code: Code, props: ObjectProps = {}) {
   return (system: Ref<never>) =>
