@@ -1,13 +1,12 @@
 /** The objects under test that share a definition: their keys, indexes and unique values. */
-import { invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
 import type { Hit, IndexQuery } from '../objects/client/query-wire.js';
-import { indexQueryOf, pageOf } from '../objects/indexes/handle.js';
+import { indexQueryOf, queriesOf } from '../objects/indexes/handle.js';
 import { shownAt } from '../objects/indexes/unique-values.js';
 import { errorAnswer } from '../objects/model/answer.js';
 import type { Code, ObjectType } from '../objects/model/definition.js';
 import type { IndexFunctions } from '../objects/model/index-functions.js';
-import type { IndexRange, ObjectIndex } from '../objects/model/index-types.js';
+import type { ObjectIndex } from '../objects/model/index-types.js';
 import { entryAt, failedTag, positionsIn } from '../objects/model/listing.js';
 import { encodeKey } from '../objects/model/row-keys.js';
 import { NotUnique } from '../objects/model/not-unique.js';
@@ -46,22 +45,15 @@ export class Peers {
 
   /** As in a domain, it shows only what has committed. */
   index(type: ObjectType, name: string): ObjectIndex<unknown, unknown> {
-    const list = async (range?: IndexRange<unknown>) => {
-      const query = indexQueryOf(type, name, 'list', range);
-      const hits = this.#hits(query);
-      const found = { hits: hits.slice(0, query.limit), hasMore: hits.length > query.limit, count: hits.length };
-      const hasMarks = [...this.byKey.values()].some((peer) =>
-        this.#positions(peer, []).includes(failedTag + encodeKey(name)),
-      );
-      return pageOf(type, hasMarks ? { ...found, isIncomplete: true } : found, query, range?.cursors);
-    };
+    const mark = failedTag + encodeKey(name);
     return {
-      list,
-      async get(key) {
-        if (key === undefined) throw invalid(`the key to get from the index '${name}'`, 'defined', key);
-        return (await list({ from: key, to: key, limit: 1 })).items[0];
-      },
-      count: async (range) => this.#hits(indexQueryOf(type, name, 'count', range)).length,
+      ...queriesOf(type, name, async (verb, range, show) => {
+        const query = indexQueryOf(type, name, verb, range);
+        const hits = this.#hits(query);
+        const found = { hits: hits.slice(0, query.limit), hasMore: hits.length > query.limit, count: hits.length };
+        const hasMarks = [...this.byKey.values()].some((peer) => this.#positions(peer, []).includes(mark));
+        return show(hasMarks ? { ...found, isIncomplete: true } : found, query);
+      }),
       watch() {
         throw new Misused(`testObject cannot watch the index '${name}': use a testDomain`);
       },

@@ -19,17 +19,20 @@ const bounds = ['after', 'before', 'from', 'to', 'prefix'];
 /** No entry gives a longer cursor. */
 const cursorLengthMax = 32 * 1024;
 
+/** Makes one query, and gives what `show` makes of its result. */
+type AskOnce = <Result>(
+  verb: IndexQuery['verb'],
+  range: IndexRange<unknown> | undefined,
+  show: (found: Found, query: IndexQuery) => Result,
+) => Promise<Result>;
+
 /** Throws `InvalidOption`. */
 export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unknown> {
   const { type } = groups;
   const gather = (query: IndexQuery) => new Observable<Found>((each) => void new ScatterGather(groups, query, each));
-  const once = <Result>(
-    verb: IndexQuery['verb'],
-    range: IndexRange<unknown> | undefined,
-    show: (found: Found, query: IndexQuery) => Result,
-  ): Promise<Result> => {
+  const once: AskOnce = (verb, range, show) => {
     const scope = scopeOfCalls();
-    const ask = async (): Promise<Result> => {
+    const ask = async (): Promise<ReturnType<typeof show>> => {
       if (groups.env.isApplying())
         throw new CallFailed(
           'unavailable',
@@ -44,27 +47,9 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
     };
     return scope ? scope.run.give(ask(), () => `its query of the index '${name}' of '${type.name}'`) : ask();
   };
-  const mayLack = `the index '${name}' of '${type.name}' may lack objects that it cannot take`;
-  const remedy = 'explain at their holders names them';
-  const warnOfCount = (): void => type.env.warn(`incomplete ${type.name} ${name}`, `a count of ${mayLack}: ${remedy}`);
   codeOf(type, name);
   return {
-    async get(key) {
-      // as a bound, undefined would mean any object
-      if (key === undefined)
-        throw invalid(`the key to get from the index '${name}'`, 'a number, date, string or array', key);
-      return once('list', { from: key, to: key, limit: 1 }, ({ hits: [hit], isIncomplete }) => {
-        if (!hit && isIncomplete)
-          throw new CallFailed('unknown', `${mayLack}, and has no other with this key: ${remedy}`);
-        return hit && { key: hit[1], state: type.stateIn(hit[2], hit[1]) };
-      });
-    },
-    list: (range) => once('list', range, (found, query) => pageOf(type, found, query, range?.cursors)),
-    count: (range) =>
-      once('count', range, ({ count, isIncomplete }) => {
-        if (isIncomplete) (range?.onIncomplete ?? warnOfCount)();
-        return count;
-      }),
+    ...queriesOf(type, name, once),
     watch(range) {
       const query = indexQueryOf(type, name, 'watch', range);
       return gather(query).pipe(
@@ -75,8 +60,35 @@ export function indexOf(groups: Groups, name: string): ObjectIndex<unknown, unkn
   };
 }
 
+/** The queries of an index that have one answer. */
+export function queriesOf(type: ObjectType, name: string, once: AskOnce): Omit<ObjectIndex<unknown, unknown>, 'watch'> {
+  const warnOf = (verb: string): void =>
+    type.env.warn(
+      `incomplete ${verb} ${type.name} ${name}`,
+      `a ${verb} of the index '${name}' of '${type.name}' may lack objects that it cannot take: explain at their holders names them`,
+    );
+  return {
+    async get(key) {
+      // as a bound, undefined would mean any object
+      if (key === undefined)
+        throw invalid(`the key to get from the index '${name}'`, 'a number, date, string or array', key);
+      return once('list', { from: key, to: key, limit: 1 }, ({ hits: [hit], isIncomplete }) => {
+        if (!hit && isIncomplete) warnOf('get');
+        return hit && { key: hit[1], state: type.stateIn(hit[2], hit[1]) };
+      });
+    },
+    list: (range) => once('list', range, (found, query) => pageOf(type, found, query, range?.cursors)),
+    count: (range) =>
+      once('count', range, ({ count, isIncomplete }) => {
+        if (isIncomplete && range?.onIncomplete) range.onIncomplete();
+        else if (isIncomplete) warnOf('count');
+        return count;
+      }),
+  };
+}
+
 /** What a caller gets of these hits. */
-export function pageOf(
+function pageOf(
   type: ObjectType,
   { hits, hasMore, isIncomplete }: Found,
   query: IndexQuery,

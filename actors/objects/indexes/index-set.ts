@@ -7,7 +7,7 @@ import { sleep } from '../../common/sleep.js';
 import type { Cells, FullPort } from '../../sharding/index.js';
 import type { ObjectType } from '../model/definition.js';
 import { type Index, type IndexFunctions, uniqueTag } from '../model/index-functions.js';
-import { positionIn, separator } from '../model/listing.js';
+import { partsIn, separator } from '../model/listing.js';
 import { encodeKey } from '../model/row-keys.js';
 import type { Stamps } from '../replica/index-entries.js';
 import { encodeEvaluation, type EvaluationRequest } from './forwarded-request.js';
@@ -31,7 +31,7 @@ export function evaluate(type: ObjectType, request: EvaluationRequest): Cells | 
   const functions = type.indexFunctions.get(version);
   const index = functions?.find(name);
   return functions && index?.stamp === stamp
-    ? [positionIn(index, functions.listingOf(key, data, present)) ?? '']
+    ? [partsIn(index, functions.listingOf(key, data, present)).join(separator)]
     : undefined;
 }
 
@@ -78,9 +78,7 @@ export class IndexSet {
     if (data === undefined) return '';
     const own = remote.length < indexes.length ? functions.listingOf(key, data, present) : '';
     if (remote.length === 0 && indexes.length === functions.indexes.length) return own;
-    return indexes
-      .flatMap((index) => positionIn(index, remote.includes(index) ? remotePositions : own) ?? [])
-      .join(separator);
+    return indexes.flatMap((index) => partsIn(index, remote.includes(index) ? remotePositions : own)).join(separator);
   }
 
   /** The positions of a state in the remote indexes. Undefined until `learn` has cached them. */

@@ -112,7 +112,7 @@ export class IndexFunctions {
 
   /**
    * The listing for a stored state. It marks the indexes that cannot take it, since nobody is there to refuse. Such a state
-   * keeps the unique values of its `present` listing, if that is given.
+   * also keeps the unique values of its `present` listing, if that is given.
    */
   listingOf(key: string, data: Packed | undefined, present?: string): string {
     if (data === undefined) return '';
@@ -127,7 +127,8 @@ export class IndexFunctions {
         if (!isUnreadable(error)) this.#warn(key, error);
         if (present === undefined) return failedTag + index.start;
         const kept = positionsIn(present).find((each) => this.unique.includes(index) && each.startsWith(index.start));
-        return kept ?? (isUnreadable(error) ? unreadableTag : failedTag) + index.start;
+        const mark = (isUnreadable(error) ? unreadableTag : failedTag) + index.start;
+        return kept === undefined ? mark : kept + separator + mark;
       }
     });
   }

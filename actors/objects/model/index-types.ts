@@ -96,7 +96,7 @@ export interface CountRange<Key = RowKey> extends Omit<RowRange<Key>, 'limit' | 
  * ```
  */
 export interface ObjectIndex<Key, State> {
-  /** The first object with exactly this key: in a unique index, the holder of that value. It fails rather than miss a bad object. */
+  /** The first object with exactly this key: in a unique index, the holder of that value. It logs a warning if it may have missed a bad object. */
   get(this: void, key: Key): Promise<{ readonly key: string; readonly state: State } | undefined>;
   /** It fails with `too-large` rather than cut a page short. */
   list(this: void, range?: IndexRange<Key>): Promise<IndexPage<State>>;

@@ -14,11 +14,16 @@ export function positionsIn(listing: string): string[] {
   return listing === '' ? [] : listing.split(separator);
 }
 
-/** The position or the mark that a listing has for an index. */
-export function positionIn({ start }: { readonly start: string }, listing: string): string | undefined {
-  return positionsIn(listing).find(
+/** What a listing has for an index: a position or a mark, and for a unique index maybe both. */
+export function partsIn({ start }: { readonly start: string }, listing: string): string[] {
+  return positionsIn(listing).filter(
     (position) => position.startsWith(start) || (isMark(position) && position.slice(1) === start),
   );
+}
+
+/** The position that a listing has for an index, or else its mark. */
+export function positionIn(index: { readonly start: string }, listing: string): string | undefined {
+  return partsIn(index, listing)[0];
 }
 
 /** True for what stands in place of a position, since the index cannot take the state. */

@@ -29,7 +29,8 @@ for (const [cause, release] of Object.entries(releases)) {
     const pages = seen(index.watch({ prefix: 'ann' })) as IndexPage<unknown>[];
     const page = await domain.until(index.list({ prefix: 'ann' }));
     t.deepEqual([page.items.map(({ key }) => key), page.isIncomplete], [['plain'], true]);
-    await t.throwsAsync(domain.until(index.get('bob')), { message: /may lack objects/ });
+    t.is(await domain.until(index.get('carl')), undefined);
+    t.regex(domain.log.at(-1) ?? '', /a get of the index 'byOwner' of 'issues' may lack objects/);
     let told = 0;
     t.deepEqual([await domain.until(index.count({ onIncomplete: () => ++told })), told], [1, 1]);
     await domain.until(index.count());
@@ -132,10 +133,14 @@ test('a state that a transaction may not commit is not named as a stored one', a
   t.notRegex([...explain(issues()).waiting, ...domain.log].join(), /is stored in a shape/);
 });
 
-test('an object for which a unique function throws keeps its value', async (t) => {
+test('an object for which a unique function throws keeps its value, and pages say that they may lack it', async (t) => {
   const { domain, issues, restart } = await withIssues(t, []);
   await restart(withUniqueOwner);
   await domain.until(issues().of('odd').create('bob', 'never', 0));
   await restart({ ...first, unique: { owner: { by: byDay, revision: 2 } } });
   await t.throwsAsync(domain.until(issues().of('other').create('bob', 'June', 0)), { instanceOf: NotUnique });
+  const owners = issues().index('owner' as 'byOwner');
+  t.like(await domain.until(owners.list({ prefix: 'z' })), { items: [], isIncomplete: true });
+  await domain.until(issues().of('odd').create('bob', 'June', 0));
+  t.is((await domain.until(owners.list())).isIncomplete, undefined);
 });
