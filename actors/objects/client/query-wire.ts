@@ -1,6 +1,7 @@
 /** What a process asks a group about an index. It goes to the coordinator of the first shard. */
 import type { CensusReport, CensusWish } from '../../common/census.js';
 import type { Packed } from '../../common/packing.js';
+import type { Converting } from '../model/readability.js';
 import type { Pairing } from '../replica/index-entries.js';
 import type { Query } from '../replica/rows/queries.js';
 
@@ -40,7 +41,7 @@ export interface ShardCensus extends CensusReport {
   readonly kind: 'census';
   readonly floor: number;
   readonly rowFloor: number;
-  readonly converting: readonly string[];
+  readonly converting: Converting;
   /** See `upgradesHeld`. */
   readonly upgrades: readonly string[];
   readonly partners: readonly string[];

@@ -108,6 +108,8 @@ export class ObjectType {
   hasIndexes = false;
   /** What the other holders learn of those, and of `upgrade`. */
   offer = offerOf(this.indexFunctions);
+  /** By collection: a census has shown that rows below this version need an `upgrade`. */
+  readonly rowVersionsMin = new Map<string, number>();
   names = new MethodNames();
   readonly states: States = new States(this);
   /** Is told of each state or row that this process cannot read. `why` ends with the stack of `upgrade`. */

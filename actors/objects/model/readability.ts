@@ -6,6 +6,9 @@ import type { CollectionDefinition } from './collection-types.js';
 import { digestOf } from './origin.js';
 import { textOfSchema } from './schema-text.js';
 
+/** By collection: the latest version that has had an `upgrade` for its rows. */
+export type Converting = Readonly<Record<string, number>>;
+
 const stamps = new WeakMap<Code, string>();
 
 function collectionsOf({ collections = {} }: Code): [string, CollectionDefinition][] {
@@ -32,9 +35,10 @@ export function stampOf(code: Code): string {
   return stamps.get(code) as string;
 }
 
-/** The names of the collections that have an `upgrade`. */
-export function upgradedIn(code: Code): string[] {
-  return collectionsOf(code).flatMap(([name, { upgrade }]) => (upgrade ? name : []));
+/** The collections that have an `upgrade` in this code. */
+export function convertingIn(code: Code): Converting {
+  const names = collectionsOf(code).flatMap(([name, { upgrade }]) => (upgrade ? name : []));
+  return Object.fromEntries(names.map((name) => [name, code.version ?? 0]));
 }
 
 /** True for code that can read no state of an earlier version, although there may be some. */
@@ -58,12 +62,12 @@ export function mayLackUpgrade(code: Code): boolean {
 /** The upgrades that this code lacks, and that a shard with this census needs. */
 export function upgradesMissed(
   code: Code,
-  { floor, rowFloor, converting }: Record<'floor' | 'rowFloor', number> & { readonly converting: readonly string[] },
+  { floor, rowFloor, converting }: Record<'floor' | 'rowFloor', number> & { readonly converting: Converting },
 ): string[] {
   const version = code.version ?? 0;
   const older = rowFloor < version ? collectionsOf(code) : [];
   const missesOwn = (lacksUpgrade(code) && floor < version) || older.some(([, each]) => lacksRowUpgrade(code, each));
-  const dropped = older.flatMap(([name, { upgrade }]) => (!upgrade && converting.includes(name) ? name : []));
+  const dropped = older.flatMap(([name, { upgrade }]) => (!upgrade && rowFloor < (converting[name] ?? 0) ? name : []));
   return missesOwn ? [ownUpgrade, ...dropped] : dropped;
 }
 
@@ -77,7 +81,7 @@ const topics = {
 export function upgradeOfferOf(versions: readonly Code[]): [topic: string, value: string][] {
   return versions.flatMap((code) => {
     const version = code.version ?? 0;
-    const ofRows = upgradedIn(code).map((name) => topics.ofRows(version, name));
+    const ofRows = Object.keys(convertingIn(code)).map((name) => topics.ofRows(version, name));
     return [...(lacksUpgrade(code) ? [topics.lacking(version)] : []), ...ofRows].map((topic) => [topic, 'true']);
   });
 }

@@ -3,6 +3,7 @@
  *
  * Invariant: an object's *listing* names exactly its entries. So they go without the code that has made them.
  */
+import type { Converting } from '../model/readability.js';
 import { entryAt, positionsIn } from '../model/listing.js';
 import type { EffectOf } from './records/shard.js';
 import { areas } from './rows/areas.js';
@@ -24,8 +25,8 @@ export interface Census {
   readonly failed: number;
   readonly states: readonly number[];
   readonly rows: readonly number[];
-  /** The collections whose earlier rows some code has had an `upgrade` for. They stay here until no such row is left. */
-  readonly converting: readonly string[];
+  /** It stays until no earlier row is left. */
+  readonly converting: Converting;
   /** No state has an earlier version, and no row. That stays true, so each walk takes these over from the last. */
   readonly floor: number;
   readonly rowFloor: number;

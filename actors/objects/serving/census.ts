@@ -4,7 +4,6 @@
  *
  * Invariant: a walk begins behind all work that is under way. So nothing that earlier code has begun commits behind it.
  */
-import { InvalidOption } from '../../api/index.js';
 import { type CensusWish, distinctVersions } from '../../common/census.js';
 import type { Packed } from '../../common/packing.js';
 import { Semaphore } from '../../common/semaphore.js';
@@ -14,12 +13,10 @@ import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Indexer } from '../indexes/indexer.js';
 import { Scan } from '../indexes/scan.js';
 import { isBrokenInvariant } from '../model/assert.js';
-import { mayFailToRead, stampOf, upgradedIn, upgradesHeld } from '../model/readability.js';
-import { encodeKey } from '../model/row-keys.js';
+import { convertingIn, mayFailToRead, stampOf, upgradesHeld } from '../model/readability.js';
 import { isUnreadable } from '../model/upgrading.js';
 import type { Census, Pairing } from '../replica/index-entries.js';
 import { ObjectItems } from '../replica/rows/object-items.js';
-import type { Item } from '../replica/rows/queries.js';
 import { renewedRows, renewedState, versionOf } from '../replica/rows/renewing.js';
 import { rewriteRows, rewriteState, rowsFrom } from './migration.js';
 
@@ -53,6 +50,9 @@ export class CensusTaker {
   ) {
     this.#coordinator = indexer.coordinator;
     this.#census = indexer.catalog.notes.census;
+    const { rowVersionsMin } = this.#coordinator.type;
+    for (const [name, version] of Object.entries(this.#census?.converting ?? {}))
+      rowVersionsMin.set(name, Math.max(version, rowVersionsMin.get(name) ?? 0));
     this.#coordinator.onEnd(() => {
       this.#scan?.stop();
       this.#cancelPoll?.();
@@ -75,14 +75,18 @@ export class CensusTaker {
       failed = 0,
       states = [],
       rows = [],
-      converting = [],
+      converting = {},
       from,
     } = this.#census ?? {};
     const counts = { shards: 1, shardsDone: from === undefined ? 1 : 0, objects, rewritten, failed };
     const versions = { running: [term.version], states, rows, converting, ...this.#floors };
     const report = { ...counts, ...versions, partners, failures: [...this.#failures] };
     if (!(await this.#coordinator.confirmed())) return undefined;
-    return { kind: 'census', ...report, upgrades: upgradesHeld(runtime.port.agreement(), term.version, converting) };
+    return {
+      kind: 'census',
+      ...report,
+      upgrades: upgradesHeld(runtime.port.agreement(), term.version, Object.keys(converting)),
+    };
   }
 
   get #floors(): Pick<Census, 'floor' | 'rowFloor'> {
@@ -130,7 +134,7 @@ export class CensusTaker {
       isMigration,
       from: '',
       ...counts,
-      converting: this.#census?.converting ?? [],
+      converting: this.#census?.converting ?? {},
       ...this.#floors,
     };
     this.#failures = [];
@@ -189,9 +193,7 @@ export class CensusTaker {
       states,
       rows,
       converting:
-        next === undefined && rows.length === 0
-          ? []
-          : [...new Set([...census.converting, ...upgradedIn(coordinator.code)])],
+        next === undefined && rows.length === 0 ? {} : { ...census.converting, ...convertingIn(coordinator.code) },
       ...(next === undefined && { floor: states[0] ?? version, rowFloor: rows[0] ?? version }),
     });
   }
@@ -232,24 +234,11 @@ export class CensusTaker {
       await renew(
         rows.map(([, data]) => data),
         finding.rows,
-        () => this.#areDue(key, rows),
+        () => renewedRows(type, code, key, rows).length > 0,
         rewrite,
       );
     }
     return finding;
-  }
-
-  /** True if some of these rows are to be rewritten. That would hide for good that they have missed their `upgrade`. */
-  #areDue(key: string, rows: readonly Item[]): boolean {
-    const { type, code, term } = this.#coordinator;
-    const lost = this.#census?.converting.filter((name) => !upgradedIn(code).includes(name)) ?? [];
-    const name = lost.find((each) =>
-      rows.some(([at, data]) => at.startsWith(encodeKey(each)) && versionOf(type, data) < term.version),
-    );
-    if (name === undefined) return renewedRows(type, code, key, rows).length > 0;
-    throw new InvalidOption(
-      `${type.title(key)} has older rows in '${name}', whose upgrade has gone: put it back until after a migration`,
-    );
   }
 
   #describe(key: string, error: unknown): string {

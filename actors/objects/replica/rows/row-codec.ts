@@ -100,14 +100,19 @@ export class RowCodec {
 
   #shapeOf(key: RowKey): Shape {
     const { upgrade, defaults, schema } = this.#definition;
-    const isAsStored = !upgrade && !lacksRowUpgrade(this.code, this.#definition);
+    const { version = 0 } = this.code;
+    const versionMin = lacksRowUpgrade(this.code, this.#definition) ? version : this.type.rowVersionsMin.get(this.name);
+    const convert: Shape['upgrade'] = (value, from) => {
+      if (upgrade) return upgrade(value as never, { key, version: from });
+      return from < (versionMin ?? 0) ? undefined : value;
+    };
     return {
       key: this.key,
       what: 'value',
-      version: this.code.version ?? 0,
+      version,
       schema,
       defaults,
-      upgrade: isAsStored ? undefined : (value, version) => upgrade?.(value as never, { key, version }),
+      upgrade: upgrade || versionMin ? convert : undefined,
       title: () => `the row ${inspect(key, { maxStringLength: 60, breakLength: Infinity })} in ${this.#title}`,
     };
   }

@@ -159,11 +159,13 @@ test('a process without any upgrade takes no old row for a new one, and is not s
   t.regex(readiness(domain.node('a').system).reasons.join(), /has no upgrade here, but has rows of version 0/);
 });
 
-test('a migration leaves the rows whose upgrade has gone too early', async (t) => {
+test('no method and no migration takes a row whose upgrade has gone too early', async (t) => {
   const { domain, issues, restart } = await withIssues(t, ['k']);
   await restart(upgrading);
   await restart({ ...upgrading, collections: cleaned.collections });
-  await t.throwsAsync(domain.until(migrate(issues())), { message: /older rows in 'notes', whose upgrade has gone/ });
+  const message = /the row \d in 'notes' .* has version 0, and this code has 1/;
+  await t.throwsAsync(domain.until(issues().of('k').days()), { message });
+  await t.throwsAsync(domain.until(migrate(issues())), { message });
   await restart(upgrading);
   t.deepEqual(await domain.until(issues().of('k').days()), ['June', 'June', 'June']);
 });
@@ -182,4 +184,12 @@ test("a process that lacks only a collection's upgrade is not ready beside one t
   await domain.until(migrate(issues()));
   await restart(hasty, ['a']);
   t.true(stateAt('a').isSafe);
+});
+
+test('a later version needs no upgrade for the rows that calls have upgraded', async (t) => {
+  const { domain, issues, restart } = await withIssues(t, ['idle', 'k']);
+  await restart(upgrading);
+  await domain.until(issues().of('k').create('ann', 'May', 2));
+  await restart({ ...cleaned, version: 2, upgrade: (state) => state });
+  t.deepEqual(await domain.until(issues().of('k').days()), ['May', 'May', 'May']);
 });
