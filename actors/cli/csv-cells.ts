@@ -26,15 +26,21 @@ export function meaningOf({ text, isQuoted }: Cell, { separator }: Layout, flags
     return { readings: isText ? [text, null, undefined] : [null, undefined, ''], isEmpty: true };
   }
   if (/^[[{]/.test(text)) return { readings: [text, ...parsed(text, jsonIn)] };
-  const numeral = numeralOf(text.trim(), separator, flags.decimal);
-  return numeral === undefined ? { readings: [text] } : { readings: [text], numeral };
+  return { readings: [text], ...numeralOf(text.trim(), separator, flags.decimal) };
 }
 
 /** For a cell that `export` has written. Text that looks like something else has an apostrophe there. */
-export function exportedMeaningOf({ text, isQuoted }: Cell, { separator, isUntouched }: Layout): Meaning {
+export function exportedMeaningOf(
+  { text, isQuoted }: Cell,
+  { separator, isUntouched }: Layout,
+  flags: RowFlags,
+): Meaning {
   if (text === '' && isQuoted && isUntouched) return { readings: [''] };
   if (text === '') return { readings: isUntouched ? [null, undefined] : [null, undefined, ''], isEmpty: true };
   const own = textIn(text, separator);
+  const { numeral, mark } = isUntouched ? {} : numeralOf(text, separator, flags.decimal);
+  if (numeral === null) return { readings: [own], numeral, mark };
+  if (numeral !== undefined || mark) return { readings: [Number(numeral ?? text), own], mark };
   const digits = separator === ',' ? own : own.replace(',', '.');
   const numbers = [
     ...(String(Number(digits)) === digits || /^-?\d(?:\.\d+)?E[+-]\d+$/.test(digits) ? [Number(digits)] : []),
@@ -57,13 +63,15 @@ function parsed(text: string, parse: (text: string) => unknown): unknown[] {
 }
 
 /** See {@link PlainField.numeral}. Only those who write decimal commas separate by semicolons. */
-function numeralOf(text: string, separator: string, decimal: RowFlags['decimal']): string | null | undefined {
-  if (!/\d/.test(text) || !/[.,'’\s]/.test(text)) return undefined;
+function numeralOf(text: string, separator: string, decimal: RowFlags['decimal']): Pick<Meaning, 'numeral' | 'mark'> {
+  if (!/\d/.test(text) || !/[.,'’\s]/.test(text)) return {};
   const point = notations.point.test(text) ? text.replace(/[,'’\s]/g, '') : undefined;
   const comma = notations.comma.test(text) ? text.replace(/[.'’\s]/g, '').replace(',', '.') : undefined;
-  if (point === undefined && comma === undefined) return undefined;
+  if (point === undefined && comma === undefined) return {};
   const isOpen = point !== undefined && comma !== undefined && point !== comma;
   const guess = isOpen ? (separator !== ';' && point === text ? point : null) : (point ?? comma);
   const numeral = decimal === undefined ? guess : ({ point, comma }[decimal] ?? null);
-  return numeral === text ? undefined : numeral;
+  const seen = point === undefined ? 'comma' : isOpen ? 'guessed' : undefined;
+  const mark = decimal === undefined ? seen : numeral === null ? 'other' : undefined;
+  return { ...(numeral !== text && { numeral }), ...(mark && { mark }) };
 }

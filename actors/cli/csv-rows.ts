@@ -115,7 +115,7 @@ export class CsvRows implements RowCutter {
     const all = heads.flatMap((head, at): PlainField[] => {
       if (at < 2 || head === '' || flags.skipColumn?.includes(head)) return [];
       const name = head === 'state' ? undefined : head.replace(/^state\./, '');
-      return [{ name, ...exportedMeaningOf(cells[at] as Cell, layout) }];
+      return [{ name, ...exportedMeaningOf(cells[at] as Cell, layout, flags) }];
     });
     const whole = all.find(({ name, isEmpty }) => name === undefined && (!isEmpty || all.length === 1));
     const fields = whole ? [whole] : all.filter(({ name }) => name !== undefined);

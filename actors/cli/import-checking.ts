@@ -40,7 +40,7 @@ export class FileCheck {
   /** What the user should know, once all batches are read. */
   get warnings(): string[] {
     return [...this.#warnings]
-      .filter(([kind]) => kind !== 'blank' || this.#quotesBlanks)
+      .filter(([kind]) => (kind === 'blank' ? this.#quotesBlanks : kind !== 'comma' && kind !== 'guessed'))
       .map(([, { text, count }]) => (count > 1 ? `${text} (${count} objects in all)` : text));
   }
 
@@ -139,6 +139,8 @@ export class FileCheck {
       const first = this.#warnings.get(warning.kind) ?? { text: placed(warning).message, count: 0 };
       this.#warnings.set(warning.kind, { ...first, count: first.count + 1 });
     }
+    const guessed = this.#warnings.get('guessed');
+    if (guessed && this.#warnings.has('comma')) throw new Error(guessed.text);
   }
 }
 

@@ -15,7 +15,8 @@ export class RowReader {
     const isJson = layout.format === 'json' || layout.format === 'array';
     if (isJson && flags.keyColumn === undefined)
       throw new LineFault(file, 1, 'it is a JSON array: name the field that has the keys with --key-column NAME');
-    if (layout.format !== 'csv' && (flags.decimal ?? flags.null) !== undefined)
+    const isSavedAgain = layout.format === 'export' && !layout.isUntouched;
+    if (layout.format !== 'csv' && (flags.null ?? (isSavedAgain ? undefined : flags.decimal)) !== undefined)
       throw new LineFault(file, 1, 'its values have their types already: leave out --decimal and --null');
     this.#pieces = new PieceReader(file, layout.encoding);
     this.#cutter = isJson ? new JsonRows(file, flags) : new CsvRows(file, flags, layout);

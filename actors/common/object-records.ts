@@ -82,7 +82,9 @@ export interface PlainField {
   /** What it may mean, the likeliest first. `undefined` leaves the field out. */
   readonly readings: readonly unknown[];
   /** For a number in another notation than JavaScript's, such as `1.234,5`: `1234.5`. Null if its decimal mark is not clear. */
-  readonly numeral?: string | null;
+  readonly numeral?: string | null | undefined;
+  /** Its decimal mark is a `comma`, is `guessed` to be the point of `1.234`, or is `other` than the user has said. */
+  readonly mark?: 'comma' | 'guessed' | 'other' | undefined;
   readonly isEmpty?: boolean;
   readonly isKey?: boolean;
 }
@@ -103,9 +105,9 @@ export interface ImportRemark {
   readonly column?: string | undefined;
 }
 
-/** The command prints one warning of each kind. */
+/** The command prints one warning of each kind. `comma` and `guessed` only tell it the marks of numbers. */
 export interface ImportWarning extends ImportRemark {
-  readonly kind: 'shape' | 'text' | 'null' | 'blank' | 'zone';
+  readonly kind: 'shape' | 'text' | 'null' | 'blank' | 'zone' | 'comma' | 'guessed';
 }
 
 /** The first part or row that the type cannot take, and the most that one commit may have. */

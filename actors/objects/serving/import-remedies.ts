@@ -9,8 +9,10 @@ export function nullRemedy(value: unknown): string | undefined {
 }
 
 /** For a text such as 1,234. */
-export function ambiguity(text: unknown): string {
-  return `the decimal mark of ${text as string} is not clear: give --decimal point or --decimal comma, as the file has it`;
+export function ambiguity({ readings, mark }: PlainField): string {
+  const text = readings.at(-1) as string;
+  if (mark === 'other') return `${text} has another decimal mark than --decimal says: mend the cell, or the flag`;
+  return `the decimal mark of ${text} is not clear: give --decimal point or --decimal comma, as the file has it`;
 }
 
 /** `takes` tells whether the schema would take another value for the field. */
@@ -23,7 +25,7 @@ export function remedyOf(field: PlainField, origin: PlainRow['origin'], takes: (
   if (typeof text !== 'string' || origin === 'export') return general;
   const kind = takes('1') ? undefined : samplesFor(text, field.numeral).find(([, sample]) => takes(sample))?.[0];
   const cause = origin === 'csv' ? 'CSV has only text, so' : 'to take text,';
-  if (field.numeral === null && takes('1')) return ambiguity(text);
+  if (field.numeral === null && takes('1')) return ambiguity(field);
   if (kind !== undefined) return `${cause} the schema has to coerce it, as z.coerce.${kind}() does`;
   return (origin === 'csv' ? nullRemedy(text) : undefined) ?? general;
 }

@@ -31,9 +31,13 @@ export function stateOfRow(codec: Codec, code: Code, row: PlainRow, warn: Warn):
   }
   const fields = row.fields.map((field) => codec.decode(field) as PlainField);
   const choices = fields.map((field) => new Choice(field));
-  if (schema) new SchemaFitting(codec, code, schema, row, choices, warn).run();
-  else fitToNewState(code, row, choices, warn);
-  for (const { field, value } of choices) {
+  const unclear = fields.find(({ numeral }) => row.origin === 'export' && numeral === null);
+  if (unclear) throw new RowFault(ambiguity(unclear), unclear.name);
+  if (!schema) fitToNewState(code, row, choices, warn);
+  const made = schema ? new SchemaFitting(codec, code, schema, row, choices, warn).run() : stateOf(choices);
+  for (const { field, path, value } of choices) {
+    if (field.mark && field.mark !== 'other' && isNumeric(partAt(made, path)))
+      warn({ kind: field.mark, column: field.name, why: ambiguity(field) });
     const remedy = row.origin === 'csv' && !field.isKey ? nullRemedy(value) : undefined;
     if (remedy) warn({ kind: 'null', column: field.name, why: `${value as string} stays text: ${remedy}` });
     if (value !== '' || field.readings[0] !== null) continue;
@@ -41,6 +45,10 @@ export function stateOfRow(codec: Codec, code: Code, row: PlainRow, warn: Warn):
     warn({ kind: 'blank', column: field.name, why });
   }
   return stateOf(choices);
+}
+
+function isNumeric(value: unknown): boolean {
+  return typeof value === 'number' || typeof value === 'bigint';
 }
 
 /** A field, and the readings that are still open. */
@@ -110,14 +118,15 @@ class SchemaFitting {
     private readonly warn: Warn,
   ) {}
 
-  run(): void {
+  /** What the schema makes of the row. */
+  run(): unknown {
     this.#skipRefusedBlanks();
     for (;;) {
       const given = this.#given();
       const result = conform(this.codec, this.schema, given);
       if (result instanceof Violation) this.#passOver(result);
       else if (!this.#dropUnknown(result) && !this.#undistort(given, result.value) && !this.#readNumerals(result.value))
-        return;
+        return result.value;
     }
   }
 
@@ -203,11 +212,11 @@ class SchemaFitting {
     const misread = this.choices.filter(({ field, path, value }) => {
       if (field.numeral === undefined || value === undefined) return false;
       const made = isPlain(result) ? partAt(result, path) : result;
-      return value === field.numeral ? typeof made !== 'number' && typeof made !== 'bigint' : made === Number(value);
+      return value === field.numeral ? !isNumeric(made) : made === Number(value);
     });
     for (const choice of misread) {
       const { name, numeral, readings } = choice.field;
-      if (numeral === null) throw new RowFault(ambiguity(readings[0]), name);
+      if (numeral === null) throw new RowFault(ambiguity(choice.field), name);
       this.#passOver(new Violation(choice.path, readings[0], 'it has another decimal mark'));
     }
     return misread.length > 0;

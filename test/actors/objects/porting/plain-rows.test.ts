@@ -233,3 +233,24 @@ test.serial('the fields that a schema has dropped come back from an export, if t
   const wrong = JSON.stringify({ key: 'c', version: 0, state: { name: 1, fax: '123' } });
   await t.throwsAsync(bring(wrong, { keepUnknown: true }), { message: /state\.name is 1 \([^)]*\); nothing was/ });
 });
+
+test.serial('1.234 needs --decimal in a file that has decimal commas, whatever its separator', async (t) => {
+  const plain = await typeWith(t, { schema: coercing });
+  const saved = await typeWith(t, { schema: z.object({ price: z.number() }) });
+  for (const [{ bring, stored }, text, flags] of [
+    [plain, 'id\tprice\na\t1.234\nb\t12,5', { keyColumn: 'id' }],
+    [plain, 'id,price\na,1.234\nb,"1.234,50"', { keyColumn: 'id' }],
+    [saved, 'key\tversion\tprice\na\t0\t1.234\nb\t0\t1.234,50', {}],
+    [saved, 'key;version;price\na;0;1.234', {}],
+  ] as const) {
+    await t.throwsAsync(bring(text, flags), { message: /file:2: column "price": .*give --decimal.*nothing was/ });
+    t.is(await bring(text, { ...flags, decimal: 'comma' }), '');
+    t.like(await stored(), { a: { price: 1234 } });
+  }
+  t.is(await plain.bring('id,price,name\na,1.234,"1,5"'), '');
+  t.is(await plain.bring('id,price,name\nb,"1,5",1.234'), '');
+  t.like(await plain.stored(), { a: { price: 1.234 }, b: { price: 1.5 } });
+  await t.throwsAsync(plain.bring('id;price\na;1.5', { keyColumn: 'id', decimal: 'comma' }), {
+    message: /1\.5 has another decimal mark than --decimal/,
+  });
+});
