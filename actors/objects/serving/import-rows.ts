@@ -22,7 +22,7 @@ export class RowFault extends Error {
   }
 }
 
-/** The state, before its schema coerces it. Throws {@link RowFault}. */
+/** The state as its schema makes it, since the node that writes it may lack that schema. Throws {@link RowFault}. */
 export function stateOfRow(codec: Codec, code: Code, row: PlainRow, warn: Warn): unknown {
   const { version = 0, schema } = code;
   if (row.version !== undefined && row.version !== version) {
@@ -44,7 +44,7 @@ export function stateOfRow(codec: Codec, code: Code, row: PlainRow, warn: Warn):
     const why = 'an empty cell without quotes becomes empty text: if it stands for NULL, make the field nullable';
     warn({ kind: 'blank', column: field.name, why });
   }
-  return stateOf(choices);
+  return made;
 }
 
 function isNumeric(value: unknown): boolean {

@@ -11,6 +11,7 @@ import { importObjects } from '../../../../actors/cli/object-import.js';
 import { recordIn, versionedIn } from '../../../../actors/cli/object-lines.js';
 import type { CommandContext } from '../../../../actors/cli/operating.js';
 import { collection, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import { encodeShown } from '../../../../actors/operating/values.js';
 import { jsonOf } from '../../../../actors/operating/json.js';
 import { stageOf } from '../../../harness/stage.js';
 import { askingAt } from '../../operating/asking.js';
@@ -47,7 +48,7 @@ async function typeWith(t: ExecutionContext, definition: object) {
     const { objects } = await ask(groups[0]?.group ?? '', 'objects.page', { shard: 0 });
     return Object.fromEntries(objects.map(({ key, state }) => [key, versionedIn(state!)[1]]));
   }
-  return { bring, stored, run, file };
+  return { bring, stored, run, file, ask };
 }
 
 function exported(file: string, states: Record<string, unknown>, flags: ExportFlags): Promise<string> {
@@ -253,4 +254,11 @@ test.serial('1.234 needs --decimal in a file that has decimal commas, whatever i
   await t.throwsAsync(plain.bring('id;price\na;1.5', { keyColumn: 'id', decimal: 'comma' }), {
     message: /1\.5 has another decimal mark than --decimal/,
   });
+});
+
+test.serial('the check gives a row as its schema has made it, since the writer may lack that schema', async (t) => {
+  const { ask } = await typeWith(t, { schema: coercing });
+  const fields = [encodeShown({ name: 'price', readings: ['5'] })];
+  const { states } = await ask('items', 'objects.check', { parts: [], rows: [{ key: 'a', origin: 'csv', fields }] });
+  t.deepEqual(states?.map(versionedIn), [[0, { name: 'none', price: 5 }]]);
 });
