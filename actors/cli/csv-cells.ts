@@ -46,11 +46,15 @@ export function exportedMeaningOf(
     ...(String(Number(digits)) === digits || /^-?\d(?:\.\d+)?E[+-]\d+$/.test(digits) ? [Number(digits)] : []),
     ...(/^-?[1-9]\d*$|^0$/.test(digits) ? [BigInt(digits)] : []),
   ];
-  if (text.startsWith("'")) return { readings: [own, ...numbers] };
-  if (/^(?:true|false)$/i.test(text)) return { readings: [text.toLowerCase() === 'true', own] };
-  if (/^[[{]/.test(text)) return { readings: [...parsed(text, valueIn), own] };
-  if (/^\p{L}/u.test(text)) return { readings: [own, ...numbers] };
-  return { readings: [...numbers, ...(Number.isNaN(timeIn(text)) ? [] : [new Date(timeIn(text))]), own] };
+  // an untouched file has quotes around all text, and release 0.5.0 has them around these numbers too
+  const isText = isUntouched && isQuoted && !/^-?(?:\d{16,}|Infinity|NaN)$/.test(own);
+  const orText = (values: unknown[]): Meaning => ({
+    readings: isUntouched && values.length > 0 ? values : [...values, own],
+  });
+  if (/^(?:true|false)$/i.test(text)) return orText([text.toLowerCase() === 'true']);
+  if (/^[[{]/.test(text)) return orText(parsed(text, valueIn));
+  if (/^['\p{L}]/u.test(text) && (isQuoted || !isUntouched)) return { readings: isText ? [own] : [own, ...numbers] };
+  return orText([...numbers, ...(Number.isNaN(timeIn(text)) ? [] : [new Date(timeIn(text))])]);
 }
 
 function parsed(text: string, parse: (text: string) => unknown): unknown[] {

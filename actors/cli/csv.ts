@@ -65,16 +65,16 @@ function jsonCell(value: unknown, separator: Separator): string {
   return quoted(jsonOf(value).replace(jsonStrings, (text) => text.replace(innerFormulas[separator], escape)));
 }
 
+/** A number never has quotes, even with an apostrophe. So `import` can tell it from text. */
 function cellOf(value: unknown, separator: Separator): string {
   if (value === undefined || value === null) return '';
   if (typeof value === 'string') return textCell(value, separator);
   if (typeof value === 'boolean') return String(value);
-  if (typeof value === 'bigint')
-    return -exactMax < value && value < exactMax ? String(value) : textCell(String(value), separator);
+  if (typeof value === 'bigint') return -exactMax < value && value < exactMax ? String(value) : `'${value}`;
   if (value instanceof Date && value.toJSON()) return quoted(value.toJSON());
   if (typeof value !== 'number') return jsonCell(value, separator);
   const text = separator === ';' ? String(value).replace('.', ',') : String(value);
-  return isKept(value) ? text : textCell(text, separator);
+  return isKept(value) ? text : `'${text}`;
 }
 
 /** False for a number that a spreadsheet would round, or not take at all. */

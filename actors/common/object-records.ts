@@ -107,7 +107,7 @@ export interface ImportRemark {
 
 /** The command prints one warning of each kind. `comma` and `guessed` only tell it the marks of numbers. */
 export interface ImportWarning extends ImportRemark {
-  readonly kind: 'shape' | 'text' | 'null' | 'blank' | 'zone' | 'comma' | 'guessed';
+  readonly kind: 'shape' | 'text' | 'null' | 'blank' | 'missing' | 'zone' | 'comma' | 'guessed';
 }
 
 /** The first part or row that the type cannot take, and the most that one commit may have. */

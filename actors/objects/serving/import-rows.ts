@@ -35,6 +35,10 @@ export function stateOfRow(codec: Codec, code: Code, row: PlainRow, warn: Warn):
   if (unclear) throw new RowFault(ambiguity(unclear), unclear.name);
   if (!schema) fitToNewState(code, row, choices, warn);
   const made = schema ? new SchemaFitting(codec, code, schema, row, choices, warn).run() : stateOf(choices);
+  const open = row.origin === 'export' ? nullOrMissing(code, row.key, choices) : undefined;
+  const unsure =
+    'CSV does not tell null from a missing field: to get each back as it was, export and import JSON Lines';
+  if (open) warn({ kind: 'missing', column: open.field.name, why: unsure });
   for (const { field, path, value } of choices) {
     if (field.mark && field.mark !== 'other' && isNumeric(partAt(made, path)))
       warn({ kind: field.mark, column: field.name, why: ambiguity(field) });
@@ -45,6 +49,21 @@ export function stateOfRow(codec: Codec, code: Code, row: PlainRow, warn: Warn):
     warn({ kind: 'blank', column: field.name, why });
   }
   return made;
+}
+
+/** An empty cell for which the type would take both null and no field. */
+function nullOrMissing(code: Code, key: string, choices: readonly Choice[]): Choice | undefined {
+  const { schema, defaults } = code;
+  const blanks = choices.filter(
+    ({ field, path, value }) => field.isEmpty && path.length > 0 && (!schema || value === null),
+  );
+  if (blanks.length === 0) return undefined;
+  if (!schema) {
+    const fresh = newStateOf(code, key);
+    return blanks.find(({ path }) => partAt(defaults, path) !== null && partAt(fresh, path) !== null);
+  }
+  const needed = refusedPaths(schema, stateOf(choices.filter((choice) => !blanks.includes(choice))));
+  return blanks.find(({ path }) => !needed.some(([name]) => name === path[0]));
 }
 
 function isNumeric(value: unknown): boolean {

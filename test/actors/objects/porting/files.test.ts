@@ -82,7 +82,7 @@ test('CSV has a column for each field, and keeps numbers as numbers', async (t) 
   t.deepEqual((await tableOf(values)).split('\r\n'), [
     '\ufeff"key","n","state.key","at","tags","state"',
     '0,-1.5,5,,,',
-    `1,"'-Infinity","'100000000000000000000","1970-01-01T00:00:00.000Z","[""a""]",`,
+    `1,'-Infinity,'100000000000000000000,"1970-01-01T00:00:00.000Z","[""a""]",`,
     '2,,,,,true',
     '',
   ]);
@@ -92,9 +92,9 @@ test('CSV has a column for each field, and keeps numbers as numbers', async (t) 
 test('CSV marks a number as text if a spreadsheet would round it', async (t) => {
   const table = await tableOf([2 ** 53 - 1, 0.1 + 0.2, 5e-324, 999_999_999_999_999, 1e21]);
   t.deepEqual(table.split('\r\n').slice(1, -1), [
-    `0,"'9007199254740991"`,
-    `1,"'0.30000000000000004"`,
-    `2,"'5e-324"`,
+    "0,'9007199254740991",
+    "1,'0.30000000000000004",
+    "2,'5e-324",
     '3,999999999999999',
     '4,1e+21',
   ]);

@@ -262,3 +262,34 @@ test.serial('the check gives a row as its schema has made it, since the writer m
   const { states } = await ask('items', 'objects.check', { parts: [], rows: [{ key: 'a', origin: 'csv', fields }] });
   t.deepEqual(states?.map(versionedIn), [[0, { name: 'none', price: 5 }]]);
 });
+
+test.serial('an untouched export tells text from other values, whatever the type would prefer', async (t) => {
+  const values = [0.1 + 0.2, String(0.1 + 0.2), 5, '5', -Infinity, true, 'true'];
+  const states = Object.fromEntries(values.map((value, at) => [`k${at}`, { value }]));
+  const schema = z.object({ value: z.union([z.string(), z.number(), z.boolean(), z.literal(-Infinity)]) });
+  for (const definition of [{ schema }, { state: () => ({ value: '' }) }, { state: () => ({ value: 0 }) }])
+    for (const separator of ['comma', 'semicolon'] as const) {
+      const { run, stored, file } = await typeWith(t, definition);
+      await exported(file, states, { format: 'csv', separator });
+      await run({});
+      t.deepEqual(await stored(), states);
+    }
+  const { bring, stored } = await typeWith(t, { state: () => ({ big: 0n, n: 0 }) });
+  await bring(`\ufeff"key","version","big","n"\r\n"a",0,"'100000000000000000000","Infinity"\r\n`, {});
+  t.deepEqual(await stored(), { a: { big: 10n ** 20n, n: Infinity } }, 'as release 0.5.0 writes them');
+});
+
+test.serial('an empty cell of an export gets one warning if it may be null or a missing field', async (t) => {
+  const warning = /^warning: .*file:2: column "most": .*JSON Lines \(2 objects in all\)\n$/;
+  for (const [definition, said] of [
+    [{ schema: z.object({ most: z.number().nullable().default(5) }) }, warning],
+    [{ state: () => ({ most: 5 }), defaults: { most: 5 } }, warning],
+    [{}, warning],
+    [{ schema: z.object({ most: z.number().nullable() }) }, /^$/],
+    [{ schema: z.object({ most: z.number().default(5) }) }, /^$/],
+  ] as const) {
+    const { run, file } = await typeWith(t, definition);
+    await exported(file, { a: {}, b: { most: null } }, { format: 'csv' });
+    t.regex(await run({}), said);
+  }
+});
