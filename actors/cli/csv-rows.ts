@@ -105,20 +105,22 @@ export class CsvRows implements RowCutter {
   /** The column `state` has a state without fields. `state.` marks a field that is named like a fixed column. */
   #exportedRow({ line, cells }: CsvRecord, heads: readonly string[]): Row {
     const { file, flags, layout } = this;
-    const [keyCell, { text: version }] = cells as [Cell, Cell];
-    if (!/^\d{1,15}$/.test(version)) {
-      const why = `${excerpt(version)} is no version of export: if these are plain rows, give --key-column key`;
-      throw faultAt(file, { line }, why, 'version');
+    const { keyColumn = 'key', skipColumn = [] } = flags;
+    const textAt = (head: string): string => textIn((cells[heads.indexOf(head)] as Cell).text, layout.separator);
+    const version = skipColumn.includes('version') ? undefined : textAt('version');
+    if (version !== undefined && !/^\d{1,15}$/.test(version)) {
+      const remedy = flags.keyColumn === undefined ? 'if these are plain rows, give --key-column key' : 'mend it';
+      throw faultAt(file, { line }, `${excerpt(version)} is no version of export: ${remedy}`, 'version');
     }
-    const text = textIn(keyCell.text, layout.separator);
-    const key = readAt(file, { line }, 'key', () => (layout.isUntouched ? checkedKey(text) : keyIn(text)));
+    const keyOf = layout.isUntouched && keyColumn === 'key' ? checkedKey : keyIn;
+    const key = readAt(file, { line }, keyColumn, () => keyOf(textAt(keyColumn)));
     const all = heads.flatMap((head, at): PlainField[] => {
-      if (at < 2 || head === '' || flags.skipColumn?.includes(head)) return [];
+      if (['', 'version', ...skipColumn].includes(head) || (at === 0 && keyColumn === 'key')) return [];
       const name = head === 'state' ? undefined : head.replace(/^state\./, '');
-      return [{ name, ...exportedMeaningOf(cells[at] as Cell, layout, flags) }];
+      return [{ name, isKey: head === keyColumn, ...exportedMeaningOf(cells[at] as Cell, layout, flags) }];
     });
     const whole = all.find(({ name, isEmpty }) => name === undefined && (!isEmpty || all.length === 1));
     const fields = whole ? [whole] : all.filter(({ name }) => name !== undefined);
-    return { line, key, version: Number(version), origin: 'export', fields };
+    return { line, key, ...(version && { version: Number(version) }), origin: 'export', fields };
   }
 }

@@ -38,11 +38,17 @@ export function layoutOf(head: Buffer, file: string, { keyColumn }: RowFlags): L
   const header = /^(?:"[^"]*"|[^"\r\n]+)*/.exec(text.slice(hint.length).replace(/^[\s,;]*[\r\n]/, ''))?.[0] ?? '';
   const separator = named ?? separatorOf(header, keyColumn);
   const heads = header.split(separator);
-  const isUntouched = /^\ufeff"key"[,;]"version"/.test(marked);
-  const isExport =
-    keyColumn === undefined ? /^"?key"?[,;\t]"?version"?(?:[,;\t]|$)/.test(header) : keyColumn === 'key' && isUntouched;
+  const isUntouched = isAsExported(marked);
+  const isExport = keyColumn === undefined ? /^"?key"?[,;\t]"?version"?(?:[,;\t]|$)/.test(header) : isUntouched;
   const isSpaced = heads.length > 1 && heads.slice(1).every((each) => /^ +\S/.test(each));
   return { encoding, format: isExport ? 'export' : 'csv', separator, isUntouched, isSpaced };
+}
+
+/** Other programs quote their heads too. But then they also quote the version, or it is no whole number. */
+function isAsExported(marked: string): boolean {
+  const [, row = ''] = marked.replace(/"[^"]*"?/g, '').split('\n', 2);
+  if (/^\ufeff"key"[,;]"row"[,;]"version"/.test(marked)) return true;
+  return /^\ufeff"key"[,;]"version"/.test(marked) && /^(?:$|[,;]\d+(?:[,;\r]|$))/.test(row);
 }
 
 /** The one that sets the key's column apart, or else the most frequent one. */

@@ -27,7 +27,8 @@ export function stateOfRow(codec: Codec, code: Code, row: PlainRow, warn: Warn):
   const { version = 0, schema } = code;
   if (row.version !== undefined && row.version !== version) {
     const why = `the row has version ${row.version}, and the type has ${version}: export and import JSON Lines`;
-    throw new RowFault(`${why}, which are upgraded; or give --key-column if these are plain rows`, 'version');
+    const others = 'rows of the present shape need --skip-column version, and those of another program --key-column';
+    throw new RowFault(`${why}, which are upgraded; ${others}`, 'version');
   }
   const fields = row.fields.map((field) => codec.decode(field) as PlainField);
   const choices = fields.map((field) => new Choice(field));

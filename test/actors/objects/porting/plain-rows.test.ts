@@ -293,3 +293,21 @@ test.serial('an empty cell of an export gets one warning if it may be null or a 
     t.regex(await run({}), said);
   }
 });
+
+test.serial('an export loses its apostrophes with any key column, and quotes alone make no export', async (t) => {
+  const { bring, run, stored, file } = await typeWith(t, {
+    schema: z.looseObject({}),
+    version: 1,
+    upgrade: () => ({}),
+  });
+  await exported(file, { a: { sku: '007', phone: '+49 1' } }, { format: 'csv' });
+  await t.throwsAsync(run({ keyColumn: 'sku' }), { message: /version 0.*--skip-column version/ });
+  await run({ keyColumn: 'sku', skipColumn: ['key', 'version'] });
+  await bring('\ufeff"key","version","n"\r\n"b","1.2","3"\r\n', { keyColumn: 'key' });
+  await bring(`\ufeff"key","row","version","n"\r\n"a","'08",1,3\r\n`, { keyColumn: 'row' });
+  t.deepEqual(await stored(), {
+    '007': { sku: '007', phone: '+49 1' },
+    b: { key: 'b', version: '1.2', n: '3' },
+    '08': { key: 'a', row: '08', n: 3 },
+  });
+});
