@@ -7,7 +7,8 @@ import { textIn } from './csv.js';
 import { excerpt } from './entry-lines.js';
 import { counted } from './output.js';
 import type { Layout, RowFlags } from './row-layout.js';
-import { faultAt, keyIn, listed, readAt, type Row, type RowCutter } from './rows.js';
+import { type Doubt, faultAt, keyIn, listed, readAt, rounded, type Row, type RowCutter } from './rows.js';
+import type { LineFault } from './text-lines.js';
 
 const isBlank = ({ text }: Cell): boolean => text.trim() === '';
 
@@ -20,6 +21,7 @@ export class CsvRows implements RowCutter {
     private readonly file: string,
     private readonly flags: RowFlags,
     private readonly layout: Layout,
+    private readonly doubt?: Doubt,
   ) {
     this.#records = new CsvRecords(file, layout, (at) => this.#heads?.[at] || at + 1);
   }
@@ -38,6 +40,7 @@ export class CsvRows implements RowCutter {
       if (!this.#heads) this.#heads = this.#headsIn(record);
       else {
         this.#checkCells(record, this.#heads);
+        this.#checkTexts(record, this.#heads);
         yield this.layout.format === 'export' ? this.#exportedRow(record, this.#heads) : this.#row(record, this.#heads);
       }
     }
@@ -88,6 +91,29 @@ export class CsvRows implements RowCutter {
       throw faultAt(file, record, `it has no name: write one in the header, or give --skip-column ""`, nameless + 1);
     if (heads.length > 1 && heads.every((head, at) => head === cells[at]?.text.trim()))
       throw faultAt(file, record, 'the header comes again, as in files that were joined: delete this line');
+  }
+
+  /** Databases dump text with tabs, backslash escapes and `\N`, in which a quote is an ordinary character. */
+  #checkTexts({ line, cells }: CsvRecord, heads: readonly string[]): void {
+    const { file, flags, layout } = this;
+    const remark = (why: string, fits: (cell: Cell) => boolean): LineFault | undefined => {
+      const head = heads.find(
+        (name, at) => name !== '' && fits(cells[at] as Cell) && !flags.skipColumn?.includes(name),
+      );
+      return head === undefined ? undefined : faultAt(file, { line }, why, head);
+    };
+    const short = remark(
+      'a spreadsheet may have rounded it: format the column as text, and fill it again',
+      ({ text }) => rounded.test(text),
+    );
+    if (short) this.doubt?.('rounded', short);
+    if (layout.separator !== '\t' || layout.format !== 'csv') return;
+    const isDump = flags.null === '\\N';
+    const why =
+      "import does not read the escapes and quotes of a database's text format: write CSV with commas, as COPY does with FORMAT csv";
+    const escape = remark(why, ({ text, isQuoted }) => (isDump && isQuoted) || /\\(?:[\\0bfnrtvZ]|$)/.test(text));
+    if (escape && isDump) throw escape;
+    if (escape) this.doubt?.('escape', escape);
   }
 
   #row({ line, cells }: CsvRecord, heads: readonly string[]): Row {

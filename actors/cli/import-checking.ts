@@ -109,7 +109,7 @@ export class FileCheck {
 
   async *#rowsIn(bytes: Bytes, layout: Layout, bytesMax: number): AsyncIterable<EncodedRow> {
     const { RowReader } = await import('./row-reader.js');
-    const reader = new RowReader(this.file, layout, this.context.flags);
+    const reader = new RowReader(this.file, layout, this.context.flags, this.#count.bind(this));
     for await (const chunk of bytes) for (const row of reader.take(chunk)) yield this.#encode(row, bytesMax);
     for (const row of reader.take()) yield this.#encode(row, bytesMax);
   }
@@ -131,14 +131,16 @@ export class FileCheck {
     return { line, item, bytes, row: { ...row, fields: encoded } };
   }
 
+  #count(kind: string, { message }: LineFault): void {
+    const first = this.#warnings.get(kind) ?? { text: message, count: 0 };
+    this.#warnings.set(kind, { ...first, count: first.count + 1 });
+  }
+
   #note({ fault, warnings = [] }: ImportCheck, places: readonly Place[]): void {
     const placed = ({ at, why, column }: ImportRemark): LineFault =>
       faultAt(this.file, places[at] as Place, why, column);
     if (fault) throw placed(fault);
-    for (const warning of warnings) {
-      const first = this.#warnings.get(warning.kind) ?? { text: placed(warning).message, count: 0 };
-      this.#warnings.set(warning.kind, { ...first, count: first.count + 1 });
-    }
+    for (const warning of warnings) this.#count(warning.kind, placed(warning));
     const guessed = this.#warnings.get('guessed');
     if (guessed && this.#warnings.has('comma')) throw new Error(guessed.text);
   }

@@ -9,6 +9,9 @@ import { LineFault } from './text-lines.js';
 /** A reader holds no more of one row. So a quote or a bracket that is never closed does not fill the memory. */
 export const rowLengthMax = 64 * 1024 * 1024;
 
+/** How a spreadsheet writes a long number, such as an EAN. */
+export const rounded = /^-?\d(?:[.,]\d+)?E\+\d\d$/;
+
 /** Where a row begins. `item` counts the rows, and is given if the line has several. */
 export interface Place {
   readonly line: number;
@@ -19,6 +22,9 @@ export interface Place {
 export interface Row extends Place, Omit<PlainRow, 'fields'> {
   readonly fields: readonly PlainField[];
 }
+
+/** Hears of a cell that may not be what it seems. */
+export type Doubt = (kind: 'rounded' | 'escape', remark: LineFault) => void;
 
 /** Cuts the text of one file into rows. Its methods throw {@link LineFault}. */
 export interface RowCutter {
@@ -56,7 +62,7 @@ export function keyIn(value: unknown): string {
   if (value === null || (typeof value === 'string' && value.trim() === ''))
     throw new NoValue('the key is empty: give the row a key, or delete it');
   if (typeof value !== 'string') throw new NoValue(`the key is ${excerpt(value)}: it has to be text or a whole number`);
-  if (/^\d[.,]\d+E\+\d\d$/.test(value))
+  if (rounded.test(value))
     throw new NoValue(`a spreadsheet has rounded the key to ${value}: format the column as text, and fill it again`);
   return checkedKey(value);
 }

@@ -311,3 +311,22 @@ test.serial('an export loses its apostrophes with any key column, and quotes alo
     '08': { key: 'a', row: '08', n: 3 },
   });
 });
+
+test.serial('the text format of a database is refused where it differs from CSV, or gets a warning', async (t) => {
+  const { bring } = await typeWith(t, { schema: coercing });
+  const flags = { keyColumn: 'id', null: '\\N' };
+  for (const cell of ['one\\ntwo', '"quoted"'])
+    await t.throwsAsync(bring(`id\tname\na\t${cell}`, flags), { message: /file:2: column "name": .*FORMAT csv/ });
+  t.is(await bring('id\tname\tstock\na\tx\t\\N', flags), '');
+  t.is(await bring('id,name\na,"C:\\new"', flags), '');
+  t.is(await bring('id\tname\tx\na\tx\t\\n', { ...flags, skipColumn: ['x'] }), '');
+  t.regex(await bring('id\tname\na\tone\\ntwo'), /^warning: .*file:2: column "name": .*FORMAT csv.*\n$/);
+});
+
+test.serial('a number that a spreadsheet has rounded is refused as a key, and gets a warning elsewhere', async (t) => {
+  const { bring } = await typeWith(t, { schema: coercing });
+  await t.throwsAsync(bring('id,name\n1E+15,x'), { message: /rounded the key/ });
+  const warning = /^warning: .*file:2: column "name": .*rounded.*\n$/;
+  t.regex(await bring('id,name\na,4.00638E+12\nb,1E+15'), warning);
+  t.regex(await bring('key,version,name\na,0,4.00638E+12', {}), warning);
+});
