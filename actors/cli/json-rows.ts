@@ -137,6 +137,8 @@ export class JsonRows implements RowCutter {
 }
 
 function tagInteger(token: string): string {
+  if (/^-?\d+\.\d*[1-9]0*$/.test(token) && Math.abs(Number(token)) > Number.MAX_SAFE_INTEGER)
+    throw new NoValue(`the number ${token.slice(0, 60)} would become ${Number(token)}: write it in quotes`);
   return /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)) ? `{"${integerTag}":"${token}"}` : token;
 }
 

@@ -28,6 +28,8 @@ const decimal = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
 const isoTime = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|UTC|([+-]\d\d)(?::?(\d\d))?)?)?$/;
 /** As milliseconds this is in 1973. A smaller number may count seconds, or a spreadsheet's days. */
 const millisMin = 1e11;
+/** This is in 2286. A larger number may count microseconds, or be the digits of a date. */
+const millisMax = 1e13;
 
 /** The truth value for which a word stands. */
 export function truthIn(text: string): boolean | undefined {
@@ -76,16 +78,19 @@ function findingOf(given: unknown, made: unknown, takesAnyText: () => boolean): 
     return { why: `${makes}: give a value, leave the field out, or make it nullable and write null` };
   }
   if (types.isDate(made)) return types.isDate(given) ? undefined : ofTime(given, made);
+  // oxlint-disable-next-line typescript/no-base-to-string -- a schema that coerces makes [object Object] too
+  const text = String(given).trim();
   if (typeof given === 'object') {
-    const isNative = made === true || made === 0 || (typeof made === 'string' && made === coercedText(given));
+    const isNative = made === true || made === 0 || (typeof made === 'string' && made.trim() === text);
     return isNative ? { why: `${makes}: give a single value` } : undefined;
   }
-  const text = coercedText(given).trim();
   if (typeof given === 'boolean') return undefined;
   if (typeof made === 'boolean') {
     const meant = truthIn(text);
     return meant === made || !takesAnyText() ? undefined : { why: `${makes}: write true or false`, meant };
   }
+  if (made === text && typeof given === 'number' && !Number.isSafeInteger(given) && +given.toPrecision(15) !== given)
+    return { why: `${makes}, which may lack digits: write it in quotes` };
   if (typeof made === 'string' || Number(made) !== Number(text)) return undefined;
   if (typeof made === 'bigint' && typeof given === 'number' && !Number.isSafeInteger(given))
     return { why: `${makes}: write its digits as text` };
@@ -93,11 +98,6 @@ function findingOf(given: unknown, made: unknown, takesAnyText: () => boolean): 
   return typeof made === 'number' && losesDigits(text, made)
     ? { why: `${makes}: keep such a number as text or as a bigint` }
     : undefined;
-}
-
-/** What a schema that coerces makes of any value, such as `[object Object]`. */
-function coercedText(value: unknown): string {
-  return String(value);
 }
 
 /** Each fraction is rounded, in JSON too. But the whole part has to stay. */
@@ -112,7 +112,8 @@ function losesDigits(text: string, made: number): boolean {
 function ofTime(given: unknown, made: Date): Finding | undefined {
   if (+new Date(given as string) !== +made) return undefined;
   const why = `the schema makes ${made.toJSON()} of it: write it like 2030-01-31 or 2030-01-31T12:00:00Z`;
-  if (typeof given !== 'string') return Math.abs(+made) >= millisMin ? undefined : { why };
+  if (typeof given !== 'string')
+    return Math.abs(+made) >= millisMin && Math.abs(+made) < millisMax ? undefined : { why };
   const [, day = '', time, zone, hours = '+00', minutes = '00'] = isoTime.exec(given.trim()) ?? [];
   const meant = new Date(`${day}T${time ?? '00:00'}${hours}:${minutes}`);
   if (Number.isNaN(+meant) || new Date(day).getUTCDate() !== Number(day.slice(-2))) return { why };

@@ -43,8 +43,9 @@ export function stateOfRow(codec: Codec, code: Code, row: PlainRow, warn: Warn):
   for (const { field, path, value } of choices) {
     if (field.mark && field.mark !== 'other' && isNumeric(partAt(made, path)))
       warn({ kind: field.mark, column: field.name, why: ambiguity(field) });
-    const remedy = row.origin === 'csv' && !field.isKey ? nullRemedy(value) : undefined;
-    if (remedy) warn({ kind: 'null', column: field.name, why: `${value as string} stays text: ${remedy}` });
+    const text = field.isKey ? row.key : value;
+    const remedy = row.origin === 'csv' ? nullRemedy(text) : undefined;
+    if (remedy) warn({ kind: 'null', column: field.name, why: `${text as string} stays text: ${remedy}` });
     if (value !== '' || field.readings[0] !== null) continue;
     const why = 'an empty cell without quotes becomes empty text: if it stands for NULL, make the field nullable';
     warn({ kind: 'blank', column: field.name, why });
@@ -232,7 +233,10 @@ class SchemaFitting {
     const misread = this.choices.filter(({ field, path, value }) => {
       if (field.numeral === undefined || value === undefined) return false;
       const made = isPlain(result) ? partAt(result, path) : result;
-      return value === field.numeral ? !isNumeric(made) : made === Number(value);
+      if (value === field.numeral) return !isNumeric(made);
+      const isOther = isNumeric(made) && Number(made) !== Number(field.numeral ?? NaN);
+      // a schema that takes any text has given its fallback
+      return made === Number(value) || (isOther && takesAt(this.schema, this.#given(), path, '\0'));
     });
     for (const choice of misread) {
       const { name, numeral, readings } = choice.field;

@@ -330,3 +330,25 @@ test.serial('a number that a spreadsheet has rounded is refused as a key, and ge
   t.regex(await bring('id,name\na,4.00638E+12\nb,1E+15'), warning);
   t.regex(await bring('key,version,name\na,0,4.00638E+12', {}), warning);
 });
+
+test.serial('a number in JSON keeps its digits, and counts as a time only if milliseconds make sense', async (t) => {
+  const schema = coercing.extend({ name: z.coerce.string().default('') });
+  const { bring } = await typeWith(t, { schema });
+  for (const [field, message] of [
+    ['"name":12345678901234567890.50', /file:1: .*in quotes/],
+    ['"price":12345678901234567890.50', /file:1: .*in quotes/],
+    ['"name":12345678901234.567891', /column "name": .*in quotes/],
+    ['"at":1700000000000000', /column "at": .*2030-01-31/],
+    ['"at":20240102103000', /column "at": .*2030-01-31/],
+  ] as const)
+    await t.throwsAsync(bring(`{"id":1,${field}}`), { message });
+  t.is(await bring('{"id":1,"name":9007199254740991,"at":1700000000000}\n{"id":2,"name":1.5}'), '');
+});
+
+test.serial('a fallback of the schema does not swallow a decimal comma, and a key like NULL is named', async (t) => {
+  const { bring, stored } = await typeWith(t, { schema: z.object({ n: z.coerce.number().catch(0) }) });
+  await bring('id;n\na;1,5\nb;much');
+  t.deepEqual(await stored(), { a: { n: 1.5 }, b: { n: 0 } });
+  await t.throwsAsync(bring('id;n\na;1,234'), { message: /give --decimal/ });
+  t.regex(await bring('id,n\n\\N,1'), /file:2: column "id": .*--null/);
+});
