@@ -11,8 +11,10 @@ import { rowSize } from './weights.js';
 export const flushLanes = 16;
 /** A larger tablet is written piece by piece, and counts no more than this. */
 const tabletBytesMax = 256 * 1024;
-/** One flush never fills the room. So it never waits for itself, and a store that pauses does not stop the others. */
-const bytesMax = 1.5 * flushLanes * tabletBytesMax;
+/** One flush fits, so it never waits for itself. */
+const storeBytesMax = flushLanes * tabletBytesMax;
+/** One store never fills the room. So a store that pauses does not stop the others. */
+const bytesMax = 1.5 * storeBytesMax;
 
 /** The place of one tablet. */
 export interface FlushPlace {
@@ -31,31 +33,42 @@ function bytesOf(changes: ReadonlyMap<string, Change>): number {
   return bytes;
 }
 
-/** The room of one node. Tablets enter in the order in which they come. */
+/** The room of one node. Tablets enter in the order in which they come, but pass those whose store has its share. */
 export class FlushRoom {
   #bytes = 0;
-  readonly #waiting = new Set<{ readonly bytes: number; readonly begin: () => void }>();
+  readonly #bytesByStore = new Map<unknown, number>();
+  readonly #waiting = new Set<{ readonly store: unknown; readonly bytes: number; begin?: () => void }>();
 
-  /** Takes a place for a tablet with these changes. */
-  enter(changes: ReadonlyMap<string, Change>): FlushPlace {
+  /** Takes a place for a tablet with these changes. Without a `store`, it shares its store with no other. */
+  enter(changes: ReadonlyMap<string, Change>, store: unknown = changes): FlushPlace {
     let bytes = bytesOf(changes);
     const leave = (): void => {
-      this.#bytes -= bytes;
+      this.#count(store, -bytes);
       bytes = 0;
       this.#admit();
     };
-    if (this.#waiting.size > 0 || this.#bytes + bytes > bytesMax)
-      return { turn: new Promise((begin) => void this.#waiting.add({ bytes, begin })), leave };
+    const place: { store: unknown; bytes: number; begin?: () => void } = { store, bytes };
+    this.#waiting.add(place);
+    this.#admit();
+    return { turn: this.#waiting.has(place) ? new Promise((begin) => (place.begin = begin)) : undefined, leave };
+  }
+
+  #count(store: unknown, bytes: number): void {
+    const own = (this.#bytesByStore.get(store) ?? 0) + bytes;
+    if (own > 0) this.#bytesByStore.set(store, own);
+    else this.#bytesByStore.delete(store);
     this.#bytes += bytes;
-    return { turn: undefined, leave };
   }
 
   #admit(): void {
+    const full = new Set<unknown>();
     for (const next of this.#waiting) {
+      if ((this.#bytesByStore.get(next.store) ?? 0) + next.bytes > storeBytesMax) full.add(next.store);
+      if (full.has(next.store)) continue;
       if (this.#bytes + next.bytes > bytesMax) return;
       this.#waiting.delete(next);
-      this.#bytes += next.bytes;
-      next.begin();
+      this.#count(next.store, next.bytes);
+      next.begin?.();
     }
   }
 }

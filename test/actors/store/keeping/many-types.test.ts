@@ -12,11 +12,11 @@ const rowOf = (length: number) => new Map([['key', ['x'.repeat(length), 1] as co
 test('large tablets wait for room in their order, but never for one flush alone', async (t) => {
   const room = new FlushRoom();
   const large = rowOf(5_000_000);
-  const inside = Array.from({ length: 24 }, () => room.enter(large));
+  const inside = Array.from({ length: 24 }, (_, at) => room.enter(large, `type${at % 2}`));
   t.true(inside.every(({ turn }) => turn === undefined));
   const entered: string[] = [];
-  void room.enter(large).turn?.then(() => entered.push('large'));
-  void room.enter(rowOf(1)).turn?.then(() => entered.push('small'));
+  void room.enter(large, 'a').turn?.then(() => entered.push('large'));
+  void room.enter(rowOf(1), 'b').turn?.then(() => entered.push('small'));
   inside[0]!.leave();
   inside[0]!.leave();
   await Promise.resolve();
@@ -24,6 +24,22 @@ test('large tablets wait for room in their order, but never for one flush alone'
   inside[1]!.leave();
   await Promise.resolve();
   t.deepEqual(entered, ['large', 'small']);
+});
+
+test('the flushes of one store leave room for the others, and keep their order', async (t) => {
+  const room = new FlushRoom();
+  const large = rowOf(5_000_000);
+  const paused = Array.from({ length: 32 }, () => room.enter(large, 'paused'));
+  t.is(paused.filter(({ turn }) => turn === undefined).length, 16);
+  const others = Array.from({ length: 9 }, () => room.enter(large, 'other'));
+  t.is(others.filter(({ turn }) => turn === undefined).length, 8);
+  const entered: string[] = [];
+  void others[8]!.turn?.then(() => entered.push('other'));
+  for (const at of [16, 17]) void paused[at]!.turn?.then(() => entered.push(`paused ${at}`));
+  others[0]!.leave();
+  paused[0]!.leave();
+  await Promise.resolve();
+  t.deepEqual(entered, ['other', 'paused 16']);
 });
 
 secondTier('types that flush at once take turns, and all reach their stores', async (t) => {
