@@ -78,7 +78,7 @@ function notUtf8(bytes: Uint8Array, Decoder: TextDecoderClass): UserText {
   const text = new Decoder('utf-8', { fatal: false }).decode(bytes.subarray(0, at), { stream: true });
   const lines = text.split(/\r\n?|\n/);
   const byte = (bytes[at] ?? 0).toString(16).padStart(2, '0');
-  const why = `the byte ${byte} is not UTF-8: ${remedy}, or convert it, as with iconv -f CP1250 -t UTF-8 if it is Windows-1250`;
+  const why = `the byte ${byte} is not UTF-8: ${remedy}, or convert it, as with iconv -f CP1252 -t UTF-8 (CP1250 in Central Europe)`;
   return { ok: false, fault: { line: lines.length, why, before: (lines.at(-1) ?? '').slice(-beforeMax) } };
 }
 

@@ -25,7 +25,10 @@ test('the error for text that is not UTF-8 names the line, the byte, the text be
     Buffer.from([0x8e]),
     Buffer.from('ilina"}'),
   ]);
-  t.regex(faultOf(bytes), /^f:2: the byte 8e is not UTF-8: save it as UTF-8.*iconv.*after '\{"from":"'$/);
+  t.regex(
+    faultOf(bytes),
+    /^f:2: the byte 8e is not UTF-8: save it as UTF-8.*iconv -f CP1252.*CP1250.*after '\{"from":"'$/,
+  );
 });
 
 test('the error names the first byte that no character can have', (t) => {
