@@ -7,7 +7,8 @@ import { textIn } from './csv.js';
 import { excerpt } from './entry-lines.js';
 import { counted } from './output.js';
 import type { Layout, RowFlags } from './row-layout.js';
-import { faultAt, keyIn, listed, readAt, type Row, type RowCutter } from './rows.js';
+import { type Doubt, faultAt, keyIn, listed, readAt, rounded, type Row, type RowCutter } from './rows.js';
+import type { LineFault } from './text-lines.js';
 
 const isBlank = ({ text }: Cell): boolean => text.trim() === '';
 
@@ -20,6 +21,7 @@ export class CsvRows implements RowCutter {
     private readonly file: string,
     private readonly flags: RowFlags,
     private readonly layout: Layout,
+    private readonly doubt?: Doubt,
   ) {
     this.#records = new CsvRecords(file, layout, (at) => this.#heads?.[at] || at + 1);
   }
@@ -38,6 +40,7 @@ export class CsvRows implements RowCutter {
       if (!this.#heads) this.#heads = this.#headsIn(record);
       else {
         this.#checkCells(record, this.#heads);
+        this.#checkTexts(record, this.#heads);
         yield this.layout.format === 'export' ? this.#exportedRow(record, this.#heads) : this.#row(record, this.#heads);
       }
     }
@@ -90,6 +93,29 @@ export class CsvRows implements RowCutter {
       throw faultAt(file, record, 'the header comes again, as in files that were joined: delete this line');
   }
 
+  /** Databases dump text with tabs, backslash escapes and `\N`, in which a quote is an ordinary character. */
+  #checkTexts({ line, cells }: CsvRecord, heads: readonly string[]): void {
+    const { file, flags, layout } = this;
+    const remark = (why: string, fits: (cell: Cell) => boolean): LineFault | undefined => {
+      const head = heads.find(
+        (name, at) => name !== '' && fits(cells[at] as Cell) && !flags.skipColumn?.includes(name),
+      );
+      return head === undefined ? undefined : faultAt(file, { line }, why, head);
+    };
+    const short = remark(
+      'a spreadsheet may have rounded it: format the column as text, and fill it again',
+      ({ text }) => rounded.test(text),
+    );
+    if (short) this.doubt?.('rounded', short);
+    if (layout.separator !== '\t' || layout.format !== 'csv') return;
+    const isDump = flags.null === '\\N';
+    const why =
+      "import does not read the escapes and quotes of a database's text format: write CSV with commas, as COPY does with FORMAT csv";
+    const escape = remark(why, ({ text, isQuoted }) => (isDump && isQuoted) || /\\(?:[\\0bfnrtvZ]|$)/.test(text));
+    if (escape && isDump) throw escape;
+    if (escape) this.doubt?.('escape', escape);
+  }
+
   #row({ line, cells }: CsvRecord, heads: readonly string[]): Row {
     const { file, flags, layout } = this;
     const { text, isQuoted } = cells[heads.indexOf(flags.keyColumn ?? '')] as Cell;
@@ -105,20 +131,22 @@ export class CsvRows implements RowCutter {
   /** The column `state` has a state without fields. `state.` marks a field that is named like a fixed column. */
   #exportedRow({ line, cells }: CsvRecord, heads: readonly string[]): Row {
     const { file, flags, layout } = this;
-    const [keyCell, { text: version }] = cells as [Cell, Cell];
-    if (!/^\d{1,15}$/.test(version)) {
-      const why = `${excerpt(version)} is no version of export: if these are plain rows, give --key-column key`;
-      throw faultAt(file, { line }, why, 'version');
+    const { keyColumn = 'key', skipColumn = [] } = flags;
+    const textAt = (head: string): string => textIn((cells[heads.indexOf(head)] as Cell).text, layout.separator);
+    const version = skipColumn.includes('version') ? undefined : textAt('version');
+    if (version !== undefined && !/^\d{1,15}$/.test(version)) {
+      const remedy = flags.keyColumn === undefined ? 'if these are plain rows, give --key-column key' : 'mend it';
+      throw faultAt(file, { line }, `${excerpt(version)} is no version of export: ${remedy}`, 'version');
     }
-    const text = textIn(keyCell.text, layout.separator);
-    const key = readAt(file, { line }, 'key', () => (layout.isUntouched ? checkedKey(text) : keyIn(text)));
+    const keyOf = layout.isUntouched && keyColumn === 'key' ? checkedKey : keyIn;
+    const key = readAt(file, { line }, keyColumn, () => keyOf(textAt(keyColumn)));
     const all = heads.flatMap((head, at): PlainField[] => {
-      if (at < 2 || head === '' || flags.skipColumn?.includes(head)) return [];
+      if (['', 'version', ...skipColumn].includes(head) || (at === 0 && keyColumn === 'key')) return [];
       const name = head === 'state' ? undefined : head.replace(/^state\./, '');
-      return [{ name, ...exportedMeaningOf(cells[at] as Cell, layout) }];
+      return [{ name, isKey: head === keyColumn, ...exportedMeaningOf(cells[at] as Cell, layout, flags) }];
     });
     const whole = all.find(({ name, isEmpty }) => name === undefined && (!isEmpty || all.length === 1));
     const fields = whole ? [whole] : all.filter(({ name }) => name !== undefined);
-    return { line, key, version: Number(version), origin: 'export', fields };
+    return { line, key, ...(version && { version: Number(version) }), origin: 'export', fields };
   }
 }

@@ -22,25 +22,54 @@ export class RowFault extends Error {
   }
 }
 
-/** The state, before its schema coerces it. Throws {@link RowFault}. */
+/** The state as its schema makes it, since the node that writes it may lack that schema. Throws {@link RowFault}. */
 export function stateOfRow(codec: Codec, code: Code, row: PlainRow, warn: Warn): unknown {
   const { version = 0, schema } = code;
   if (row.version !== undefined && row.version !== version) {
     const why = `the row has version ${row.version}, and the type has ${version}: export and import JSON Lines`;
-    throw new RowFault(`${why}, which are upgraded; or give --key-column if these are plain rows`, 'version');
+    const others = 'rows of the present shape need --skip-column version, and those of another program --key-column';
+    throw new RowFault(`${why}, which are upgraded; ${others}`, 'version');
   }
   const fields = row.fields.map((field) => codec.decode(field) as PlainField);
   const choices = fields.map((field) => new Choice(field));
-  if (schema) new SchemaFitting(codec, code, schema, row, choices, warn).run();
-  else fitToNewState(code, row, choices, warn);
-  for (const { field, value } of choices) {
-    const remedy = row.origin === 'csv' && !field.isKey ? nullRemedy(value) : undefined;
-    if (remedy) warn({ kind: 'null', column: field.name, why: `${value as string} stays text: ${remedy}` });
+  const unclear = fields.find(({ numeral }) => row.origin === 'export' && numeral === null);
+  if (unclear) throw new RowFault(ambiguity(unclear), unclear.name);
+  if (!schema) fitToNewState(code, row, choices, warn);
+  const made = schema ? new SchemaFitting(codec, code, schema, row, choices, warn).run() : stateOf(choices);
+  const open = row.origin === 'export' ? nullOrMissing(code, row.key, choices) : undefined;
+  const unsure =
+    'CSV does not tell null from a missing field: to get each back as it was, export and import JSON Lines';
+  if (open) warn({ kind: 'missing', column: open.field.name, why: unsure });
+  for (const { field, path, value } of choices) {
+    if (field.mark && field.mark !== 'other' && isNumeric(partAt(made, path)))
+      warn({ kind: field.mark, column: field.name, why: ambiguity(field) });
+    const text = field.isKey ? row.key : value;
+    const remedy = row.origin === 'csv' ? nullRemedy(text) : undefined;
+    if (remedy) warn({ kind: 'null', column: field.name, why: `${text as string} stays text: ${remedy}` });
     if (value !== '' || field.readings[0] !== null) continue;
     const why = 'an empty cell without quotes becomes empty text: if it stands for NULL, make the field nullable';
     warn({ kind: 'blank', column: field.name, why });
   }
-  return stateOf(choices);
+  return made;
+}
+
+/** An empty cell for which the type would take both null and no field. */
+function nullOrMissing(code: Code, key: string, choices: readonly Choice[]): Choice | undefined {
+  const { schema, defaults } = code;
+  const blanks = choices.filter(
+    ({ field, path, value }) => field.isEmpty && path.length > 0 && (!schema || value === null),
+  );
+  if (blanks.length === 0) return undefined;
+  if (!schema) {
+    const fresh = newStateOf(code, key);
+    return blanks.find(({ path }) => partAt(defaults, path) !== null && partAt(fresh, path) !== null);
+  }
+  const needed = refusedPaths(schema, stateOf(choices.filter((choice) => !blanks.includes(choice))));
+  return blanks.find(({ path }) => !needed.some(([name]) => name === path[0]));
+}
+
+function isNumeric(value: unknown): boolean {
+  return typeof value === 'number' || typeof value === 'bigint';
 }
 
 /** A field, and the readings that are still open. */
@@ -110,14 +139,15 @@ class SchemaFitting {
     private readonly warn: Warn,
   ) {}
 
-  run(): void {
+  /** What the schema makes of the row. */
+  run(): unknown {
     this.#skipRefusedBlanks();
     for (;;) {
       const given = this.#given();
       const result = conform(this.codec, this.schema, given);
       if (result instanceof Violation) this.#passOver(result);
       else if (!this.#dropUnknown(result) && !this.#undistort(given, result.value) && !this.#readNumerals(result.value))
-        return;
+        return result.value;
     }
   }
 
@@ -203,11 +233,14 @@ class SchemaFitting {
     const misread = this.choices.filter(({ field, path, value }) => {
       if (field.numeral === undefined || value === undefined) return false;
       const made = isPlain(result) ? partAt(result, path) : result;
-      return value === field.numeral ? typeof made !== 'number' && typeof made !== 'bigint' : made === Number(value);
+      if (value === field.numeral) return !isNumeric(made);
+      const isOther = isNumeric(made) && Number(made) !== Number(field.numeral ?? NaN);
+      // a schema that takes any text has given its fallback
+      return made === Number(value) || (isOther && takesAt(this.schema, this.#given(), path, '\0'));
     });
     for (const choice of misread) {
       const { name, numeral, readings } = choice.field;
-      if (numeral === null) throw new RowFault(ambiguity(readings[0]), name);
+      if (numeral === null) throw new RowFault(ambiguity(choice.field), name);
       this.#passOver(new Violation(choice.path, readings[0], 'it has another decimal mark'));
     }
     return misread.length > 0;

@@ -11,6 +11,7 @@ import { importObjects } from '../../../../actors/cli/object-import.js';
 import { recordIn, versionedIn } from '../../../../actors/cli/object-lines.js';
 import type { CommandContext } from '../../../../actors/cli/operating.js';
 import { collection, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import { encodeShown } from '../../../../actors/operating/values.js';
 import { jsonOf } from '../../../../actors/operating/json.js';
 import { stageOf } from '../../../harness/stage.js';
 import { askingAt } from '../../operating/asking.js';
@@ -47,7 +48,7 @@ async function typeWith(t: ExecutionContext, definition: object) {
     const { objects } = await ask(groups[0]?.group ?? '', 'objects.page', { shard: 0 });
     return Object.fromEntries(objects.map(({ key, state }) => [key, versionedIn(state!)[1]]));
   }
-  return { bring, stored, run, file };
+  return { bring, stored, run, file, ask };
 }
 
 function exported(file: string, states: Record<string, unknown>, flags: ExportFlags): Promise<string> {
@@ -232,4 +233,122 @@ test.serial('the fields that a schema has dropped come back from an export, if t
   t.deepEqual(await stored(), { a: state, b: { name: '' } });
   const wrong = JSON.stringify({ key: 'c', version: 0, state: { name: 1, fax: '123' } });
   await t.throwsAsync(bring(wrong, { keepUnknown: true }), { message: /state\.name is 1 \([^)]*\); nothing was/ });
+});
+
+test.serial('1.234 needs --decimal in a file that has decimal commas, whatever its separator', async (t) => {
+  const plain = await typeWith(t, { schema: coercing });
+  const saved = await typeWith(t, { schema: z.object({ price: z.number() }) });
+  for (const [{ bring, stored }, text, flags] of [
+    [plain, 'id\tprice\na\t1.234\nb\t12,5', { keyColumn: 'id' }],
+    [plain, 'id,price\na,1.234\nb,"1.234,50"', { keyColumn: 'id' }],
+    [saved, 'key\tversion\tprice\na\t0\t1.234\nb\t0\t1.234,50', {}],
+    [saved, 'key;version;price\na;0;1.234', {}],
+  ] as const) {
+    await t.throwsAsync(bring(text, flags), { message: /file:2: column "price": .*give --decimal.*nothing was/ });
+    t.is(await bring(text, { ...flags, decimal: 'comma' }), '');
+    t.like(await stored(), { a: { price: 1234 } });
+  }
+  t.is(await plain.bring('id,price,name\na,1.234,"1,5"'), '');
+  t.is(await plain.bring('id,price,name\nb,"1,5",1.234'), '');
+  t.like(await plain.stored(), { a: { price: 1.234 }, b: { price: 1.5 } });
+  await t.throwsAsync(plain.bring('id;price\na;1.5', { keyColumn: 'id', decimal: 'comma' }), {
+    message: /1\.5 has another decimal mark than --decimal/,
+  });
+});
+
+test.serial('the check gives a row as its schema has made it, since the writer may lack that schema', async (t) => {
+  const { ask } = await typeWith(t, { schema: coercing });
+  const fields = [encodeShown({ name: 'price', readings: ['5'] })];
+  const { states } = await ask('items', 'objects.check', { parts: [], rows: [{ key: 'a', origin: 'csv', fields }] });
+  t.deepEqual(states?.map(versionedIn), [[0, { name: 'none', price: 5 }]]);
+});
+
+test.serial('an untouched export tells text from other values, whatever the type would prefer', async (t) => {
+  const values = [0.1 + 0.2, String(0.1 + 0.2), 5, '5', -Infinity, true, 'true'];
+  const states = Object.fromEntries(values.map((value, at) => [`k${at}`, { value }]));
+  const schema = z.object({ value: z.union([z.string(), z.number(), z.boolean(), z.literal(-Infinity)]) });
+  for (const definition of [{ schema }, { state: () => ({ value: '' }) }, { state: () => ({ value: 0 }) }])
+    for (const separator of ['comma', 'semicolon'] as const) {
+      const { run, stored, file } = await typeWith(t, definition);
+      await exported(file, states, { format: 'csv', separator });
+      await run({});
+      t.deepEqual(await stored(), states);
+    }
+  const { bring, stored } = await typeWith(t, { state: () => ({ big: 0n, n: 0 }) });
+  await bring(`\ufeff"key","version","big","n"\r\n"a",0,"'100000000000000000000","Infinity"\r\n`, {});
+  t.deepEqual(await stored(), { a: { big: 10n ** 20n, n: Infinity } }, 'as release 0.5.0 writes them');
+});
+
+test.serial('an empty cell of an export gets one warning if it may be null or a missing field', async (t) => {
+  const warning = /^warning: .*file:2: column "most": .*JSON Lines \(2 objects in all\)\n$/;
+  for (const [definition, said] of [
+    [{ schema: z.object({ most: z.number().nullable().default(5) }) }, warning],
+    [{ state: () => ({ most: 5 }), defaults: { most: 5 } }, warning],
+    [{}, warning],
+    [{ schema: z.object({ most: z.number().nullable() }) }, /^$/],
+    [{ schema: z.object({ most: z.number().default(5) }) }, /^$/],
+  ] as const) {
+    const { run, file } = await typeWith(t, definition);
+    await exported(file, { a: {}, b: { most: null } }, { format: 'csv' });
+    t.regex(await run({}), said);
+  }
+});
+
+test.serial('an export loses its apostrophes with any key column, and quotes alone make no export', async (t) => {
+  const { bring, run, stored, file } = await typeWith(t, {
+    schema: z.looseObject({}),
+    version: 1,
+    upgrade: () => ({}),
+  });
+  await exported(file, { a: { sku: '007', phone: '+49 1' } }, { format: 'csv' });
+  await t.throwsAsync(run({ keyColumn: 'sku' }), { message: /version 0.*--skip-column version/ });
+  await run({ keyColumn: 'sku', skipColumn: ['key', 'version'] });
+  await bring('\ufeff"key","version","n"\r\n"b","1.2","3"\r\n', { keyColumn: 'key' });
+  await bring(`\ufeff"key","row","version","n"\r\n"a","'08",1,3\r\n`, { keyColumn: 'row' });
+  t.deepEqual(await stored(), {
+    '007': { sku: '007', phone: '+49 1' },
+    b: { key: 'b', version: '1.2', n: '3' },
+    '08': { key: 'a', row: '08', n: 3 },
+  });
+});
+
+test.serial('the text format of a database is refused where it differs from CSV, or gets a warning', async (t) => {
+  const { bring } = await typeWith(t, { schema: coercing });
+  const flags = { keyColumn: 'id', null: '\\N' };
+  for (const cell of ['one\\ntwo', '"quoted"'])
+    await t.throwsAsync(bring(`id\tname\na\t${cell}`, flags), { message: /file:2: column "name": .*FORMAT csv/ });
+  t.is(await bring('id\tname\tstock\na\tx\t\\N', flags), '');
+  t.is(await bring('id,name\na,"C:\\new"', flags), '');
+  t.is(await bring('id\tname\tx\na\tx\t\\n', { ...flags, skipColumn: ['x'] }), '');
+  t.regex(await bring('id\tname\na\tone\\ntwo'), /^warning: .*file:2: column "name": .*FORMAT csv.*\n$/);
+});
+
+test.serial('a number that a spreadsheet has rounded is refused as a key, and gets a warning elsewhere', async (t) => {
+  const { bring } = await typeWith(t, { schema: coercing });
+  await t.throwsAsync(bring('id,name\n1E+15,x'), { message: /rounded the key/ });
+  const warning = /^warning: .*file:2: column "name": .*rounded.*\n$/;
+  t.regex(await bring('id,name\na,4.00638E+12\nb,1E+15'), warning);
+  t.regex(await bring('key,version,name\na,0,4.00638E+12', {}), warning);
+});
+
+test.serial('a number in JSON keeps its digits, and counts as a time only if milliseconds make sense', async (t) => {
+  const schema = coercing.extend({ name: z.coerce.string().default('') });
+  const { bring } = await typeWith(t, { schema });
+  for (const [field, message] of [
+    ['"name":12345678901234567890.50', /file:1: .*in quotes/],
+    ['"price":12345678901234567890.50', /file:1: .*in quotes/],
+    ['"name":12345678901234.567891', /column "name": .*in quotes/],
+    ['"at":1700000000000000', /column "at": .*2030-01-31/],
+    ['"at":20240102103000', /column "at": .*2030-01-31/],
+  ] as const)
+    await t.throwsAsync(bring(`{"id":1,${field}}`), { message });
+  t.is(await bring('{"id":1,"name":9007199254740991,"at":1700000000000}\n{"id":2,"name":1.5}'), '');
+});
+
+test.serial('a fallback of the schema does not swallow a decimal comma, and a key like NULL is named', async (t) => {
+  const { bring, stored } = await typeWith(t, { schema: z.object({ n: z.coerce.number().catch(0) }) });
+  await bring('id;n\na;1,5\nb;much');
+  t.deepEqual(await stored(), { a: { n: 1.5 }, b: { n: 0 } });
+  await t.throwsAsync(bring('id;n\na;1,234'), { message: /give --decimal/ });
+  t.regex(await bring('id,n\n\\N,1'), /file:2: column "id": .*--null/);
 });
