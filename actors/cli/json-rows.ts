@@ -1,7 +1,7 @@
 /** Reads plain rows from JSON: objects in an array, or one after another. It holds one row at a time, however it is laid out. */
 import { randomUUID } from 'node:crypto';
 import type { PlainField } from '../common/object-records.js';
-import { jsonIn, NoValue } from '../operating/json-reading.js';
+import { depthMax, jsonIn, NoValue } from '../operating/json-reading.js';
 import { excerpt } from './entry-lines.js';
 import { isPlain } from './object-lines.js';
 import type { RowFlags } from './row-layout.js';
@@ -9,8 +9,6 @@ import { faultAt, keyIn, listed, type Place, readAt, type Row, type RowCutter, r
 import { LineFault } from './text-lines.js';
 import { breaksIn } from './text-pieces.js';
 
-/** No message holds more levels. */
-const depthMax = 320;
 /** The one field of the object that stands for a large integer while a row is parsed. */
 const integerTag = randomUUID();
 const stringsAndNumbers = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;

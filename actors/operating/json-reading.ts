@@ -6,7 +6,7 @@ import { ShownRef } from './values.js';
 export class NoValue extends Error {}
 
 /** No message holds more levels, and each may take three in JSON. */
-const depthMax = 320;
+export const depthMax = 320;
 
 /** The value of a text. Throws {@link NoValue}. */
 export function valueIn(text: string): unknown {

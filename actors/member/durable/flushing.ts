@@ -41,7 +41,7 @@ export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<
   const waiting = tablets.entries();
   const run = async (): Promise<void> => {
     for (const [data, captured] of waiting) {
-      const { turn, leave } = member.host.tablets.flushRoom.enter(captured.changes);
+      const { turn, leave } = member.host.tablets.flushRoom.enter(captured.changes, familyOf(member.group));
       if (turn) await turn;
       try {
         if (journal.isOver) return;

@@ -36,24 +36,24 @@ function bytesOf(changes: ReadonlyMap<string, Change>): number {
 /** The room of one node. Tablets enter in the order in which they come, but pass those whose store has its share. */
 export class FlushRoom {
   #bytes = 0;
-  readonly #bytesByStore = new Map<unknown, number>();
-  readonly #waiting = new Set<{ readonly store: unknown; readonly bytes: number; begin?: () => void }>();
+  readonly #bytesByStore = new Map<string, number>();
+  readonly #waiting = new Set<{ readonly store: string; readonly bytes: number; begin?: () => void }>();
 
-  /** Takes a place for a tablet with these changes. Without a `store`, it shares its store with no other. */
-  enter(changes: ReadonlyMap<string, Change>, store: unknown = changes): FlushPlace {
+  /** Takes a place for a tablet with these changes. `store` is the same for all groups of a type. */
+  enter(changes: ReadonlyMap<string, Change>, store: string): FlushPlace {
     let bytes = bytesOf(changes);
     const leave = (): void => {
       this.#count(store, -bytes);
       bytes = 0;
       this.#admit();
     };
-    const place: { store: unknown; bytes: number; begin?: () => void } = { store, bytes };
+    const place: { store: string; bytes: number; begin?: () => void } = { store, bytes };
     this.#waiting.add(place);
     this.#admit();
     return { turn: this.#waiting.has(place) ? new Promise((begin) => (place.begin = begin)) : undefined, leave };
   }
 
-  #count(store: unknown, bytes: number): void {
+  #count(store: string, bytes: number): void {
     const own = (this.#bytesByStore.get(store) ?? 0) + bytes;
     if (own > 0) this.#bytesByStore.set(store, own);
     else this.#bytesByStore.delete(store);
@@ -61,7 +61,7 @@ export class FlushRoom {
   }
 
   #admit(): void {
-    const full = new Set<unknown>();
+    const full = new Set<string>();
     for (const next of this.#waiting) {
       if ((this.#bytesByStore.get(next.store) ?? 0) + next.bytes > storeBytesMax) full.add(next.store);
       if (full.has(next.store)) continue;
