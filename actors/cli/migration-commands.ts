@@ -44,6 +44,17 @@ export function runMigrate(command: Command): Promise<void> {
   return withContext(flags, (context) => migrate(context, type));
 }
 
+/** The node that it asks may crash. The second question goes to another. */
+async function progressOf(context: CommandContext, type: string): Promise<CensusReport> {
+  const ask = (): Promise<CensusReport> => context.ask(type, 'objects.census', null);
+  try {
+    return await ask().catch(ask);
+  } catch (error) {
+    if (!(error instanceof RequestFailed)) throw error;
+    throw new RequestFailed(error.code, `${error.message}; the migration goes on, so repeat this command to follow it`);
+  }
+}
+
 async function migrate(context: CommandContext, type: string): Promise<void> {
   let report = await context.ask(type, 'objects.migrate', null).catch((error: unknown) => {
     throw isNotOffered(error)
@@ -60,7 +71,7 @@ async function migrate(context: CommandContext, type: string): Promise<void> {
         lineAt = Date.now() + millis.line;
       }
       await sleep(millis.poll);
-      report = await context.ask(type, 'objects.census', null);
+      report = await progressOf(context, type);
     }
   } finally {
     progress.close();
