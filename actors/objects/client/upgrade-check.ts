@@ -48,15 +48,18 @@ export class UpgradeCheck {
   }
 
   #describe(): string {
-    const { name } = this.client.type;
+    const { type } = this.client;
+    const { name } = type;
     const answers = [...this.#doubts.values()].flatMap((census) => census ?? []);
     const missed = new Set(answers.flatMap((doubt) => doubt.missed));
     const which = missed.has(ownUpgrade) ? '' : [...missed].map((each) => ` of '${each}'`).join(' and');
     const what = !which && answers.some(({ states }) => states.length > 0) ? 'states' : 'rows';
     const versions = distinctVersions(...answers.map((census) => census[what])).join(' and ');
     if (!versions) return `'${name}' is still looking for data of earlier versions, which may need an upgrade`;
+    const isEarlier = answers.some(({ running: [version = 0] }) => version < (type.versions[0]?.version ?? 0));
+    const where = isEarlier ? 'in previous' : 'here';
     const remedy = `deploy it with upgrade again, and drop that only after nact-groups migrate ${name}`;
-    return `'${name}' has no upgrade${which} here, but has ${what} of version ${versions}: ${remedy}`;
+    return `'${name}' has no upgrade${which} ${where}, but has ${what} of version ${versions}: ${remedy}`;
   }
 
   /** Calls upgrade objects, and operators remove them. So an earlier count proves nothing, and it asks for new ones. */
