@@ -55,6 +55,13 @@ export function withPart(value: unknown, [step, ...rest]: Path, change: (part: u
   return items ? withItems(value, items.with(step as number, next)) : value;
 }
 
+/** A value without the field at the path. */
+export function withoutField(value: unknown, path: Path): unknown {
+  return withPart(value, path.slice(0, -1), (owner) =>
+    isPlain(owner) ? Object.fromEntries(Object.entries(owner).filter(([name]) => name !== path.at(-1))) : owner,
+  );
+}
+
 /** A path as code would write it, such as `.lines[2].sku`. */
 export function spell(path: Path): string {
   const isName = (step: string | number): boolean =>

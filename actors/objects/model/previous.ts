@@ -11,6 +11,9 @@ const byName = ['methods', 'collections', 'indexes', 'unique', 'errors', 'former
 /** The results of `defineObject`. */
 export const defined = new WeakSet<object>();
 
+/** Each `previous` that has its schema from the present definition. */
+export const withBorrowedSchema = new WeakSet<Code>();
+
 /** The state of a definition whose schema fills all fields. */
 const blank = (): object => ({});
 
@@ -21,7 +24,9 @@ export function completed(given: Partial<Code>): Code {
   if (!isPlain(previous) || defined.has(previous)) return code;
   // without a schema, a literal with a state and methods is a whole definition
   if (!code.schema && previous.state && previous.methods) return code;
-  return { ...code, previous: completed(withRestOf(code, previous)) };
+  const whole = completed(withRestOf(code, previous));
+  if (whole.schema && !previous.schema) withBorrowedSchema.add(whole);
+  return { ...code, previous: whole };
 }
 
 function withRestOf(present: Code, changes: Partial<Code>): Partial<Code> {

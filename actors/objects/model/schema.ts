@@ -10,7 +10,7 @@ import type { Codec } from '../../api/index.js';
 import { invalid } from '../../common/checks.js';
 import { isSame, pack, unpack } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
-import { Comparison, type Field, isPlain, partAt, type Path, spell, withPart } from './fields.js';
+import { Comparison, type Field, isPlain, partAt, type Path, spell, withoutField, withPart } from './fields.js';
 
 /** Why a schema does not take a value. */
 export class Violation {
@@ -31,8 +31,8 @@ export class Violation {
 export interface Conforming {
   readonly value: unknown;
   readonly unknown: readonly Field[];
-  /** True if the schema has added or changed something. */
-  readonly isFilled?: boolean;
+  /** Where the schema has added or changed something. */
+  readonly changed?: readonly Path[];
 }
 
 /** What a new value replaces. */
@@ -48,6 +48,10 @@ type Issue = StandardSchemaV1.Issue & { readonly keys?: unknown };
 /** By schema: the names of the fields that it has filled alike at two times. A record's keys may be countless. */
 const constantFields = new WeakMap<StandardSchemaV1, Set<string>>();
 const triedMax = 200;
+/** Defaults may lie so deep within each other. */
+const depthMax = 8;
+/** See {@link strictFormOf}. */
+const strictForms = new WeakMap<StandardSchemaV1, StandardSchemaV1>();
 
 /** Some fields, known by their names and values. So one may move with its object, as from one list to another. */
 export class FieldSet {
@@ -78,7 +82,7 @@ export function checkSchema({ schema, defaults }: { readonly schema?: unknown; r
 }
 
 /** Checks a stored value, and fills its defaults. It does not change the value, and shares no part with the schema. */
-export function conform(codec: Codec, schema: StandardSchemaV1, given: unknown): Conforming | Violation {
+export function conform(codec: Codec, schema: StandardSchemaV1, given: unknown, depth = 0): Conforming | Violation {
   const first = validate(schema, given);
   if (first instanceof Violation || first.value === given) return first;
   const data = pack(codec, first.value);
@@ -97,7 +101,16 @@ export function conform(codec: Codec, schema: StandardSchemaV1, given: unknown):
   for (const name of untried) constantFields.get(schema)?.add(name);
   const filled = unpack(codec, data);
   const last = validate(schema, filled);
-  if (!(last instanceof Violation) && last.value === filled) return { ...last, isFilled: true };
+  if (!(last instanceof Violation) && last.value === filled) return { ...last, changed: first.changed };
+  // Zod does not fill the fields of a default
+  if (
+    !(last instanceof Violation) &&
+    depth < depthMax &&
+    last.changed.every((at) => partAt(filled, at) === undefined)
+  ) {
+    const deeper = conform(codec, schema, filled, depth + 1);
+    return deeper instanceof Violation ? deeper : { ...deeper, changed: [...first.changed, ...last.changed] };
+  }
   const path = last instanceof Violation ? last.path : placeOfChange(filled, last.value);
   return new Violation(
     path,
@@ -166,9 +179,18 @@ function validate(schema: StandardSchemaV1, given: unknown): (Conforming & Pick<
   return { value: comparison.merge(given, result.value), unknown: comparison.stripped, changed: comparison.changed };
 }
 
+/** ArkType's objects pass all undeclared fields by default, so no comparison would find the unknown ones. */
+function strictFormOf(
+  schema: StandardSchemaV1 & { onDeepUndeclaredKey?(how: 'reject'): StandardSchemaV1 },
+): StandardSchemaV1 {
+  if (!schema.onDeepUndeclaredKey) return schema;
+  if (!strictForms.has(schema)) strictForms.set(schema, schema.onDeepUndeclaredKey('reject'));
+  return strictForms.get(schema) as StandardSchemaV1;
+}
+
 function run(schema: StandardSchemaV1, value: unknown): StandardSchemaV1.Result<unknown> {
   try {
-    const result = schema['~standard'].validate(value);
+    const result = strictFormOf(schema)['~standard'].validate(value);
     if (!('then' in result)) return result;
     result.then(undefined, () => undefined);
     return { issues: [{ message: 'the schema is async, or a check in it has thrown: use only synchronous checks' }] };
@@ -198,7 +220,9 @@ function withoutUnknown(
 ): StandardSchemaV1.Result<unknown> {
   const isField = (path: Path): boolean =>
     path.length > 0 && isPlain(partAt(given, path.slice(0, -1))) && partAt(given, path) !== undefined;
-  const suspects = issues.filter((issue) => fieldsOf(issue).every(isField));
+  // ArkType complains alike of any wrong value of an optional field
+  const isOfName = ({ message }: Issue): boolean => !strictForms.has(schema) || message.endsWith('must be removed');
+  const suspects = issues.filter((issue) => fieldsOf(issue).every(isField) && isOfName(issue));
   if (suspects.length === 0) return { issues };
   const blanked = suspects.flatMap(fieldsOf).reduce((value, path) => withPart(value, path, () => undefined), given);
   const textOf = (issue: Issue): string => spell(pathOf(issue)) + issue.message;
@@ -215,10 +239,4 @@ function withoutUnknown(
   if (isKnown) return { issues };
   // some libraries name only the first
   return result.issues ? withoutUnknown(schema, known, result.issues) : result;
-}
-
-function withoutField(value: unknown, path: Path): unknown {
-  return withPart(value, path.slice(0, -1), (owner) =>
-    isPlain(owner) ? Object.fromEntries(Object.entries(owner).filter(([name]) => name !== path.at(-1))) : owner,
-  );
 }

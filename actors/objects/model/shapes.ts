@@ -1,11 +1,11 @@
 /** What states and rows have in common: a stored value is upgraded, filled and checked as it is read, and checked as it is written. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { type Codec, InvalidOption } from '../../api/index.js';
-import { type Packed, unpack } from '../../common/packing.js';
+import { isSame, pack, type Packed, unpack } from '../../common/packing.js';
 import { framesOf, thrownOf } from '../../common/thrown.js';
 import { withDefaults } from './defaults.js';
 import type { CallFailed } from './errors.js';
-import { type Field, partsLike, spell } from './fields.js';
+import { type Field, isPlain, partAt, partsLike, spell } from './fields.js';
 import { admit, conform, type Conforming, FieldSet, type Replaced, Violation } from './schema.js';
 import { isUnreadable, type Refused, tryUpgrade, unreadable } from './upgrading.js';
 
@@ -45,7 +45,10 @@ export function readValue(owner: Owner, shape: Shape, data: Packed): Conforming 
     return readValue(owner, shape, upgraded(owner, shape, data, version, stored));
   if (!shape.schema) return { value: withDefaults(codec, stored, shape.defaults), unknown: none };
   const result = conform(codec, shape.schema, stored);
-  if (!(result instanceof Violation)) return result;
+  if (!(result instanceof Violation)) {
+    if (version < shape.version) warnOfLeftover(owner, shape, result);
+    return result;
+  }
   const remedy =
     'deploy a schema that takes it, or a higher version whose upgrade mends it; or import or remove the object';
   const why = `${shape.title()} is stored in a shape that its schema refuses: ${result.describe(shape.what)}; ${remedy}`;
@@ -89,7 +92,9 @@ function upgraded(owner: Owner, shape: Shape, data: Packed, from: number, old: u
     const result = schema && admit(codec, schema, value, beforeUpgrade(codec, data));
     if (result instanceof Violation)
       return { why: `the schema refuses the result of upgrade: ${result.describe(what)}` };
-    if (schema && result?.unknown[0]) warnOfLeftover(owner, shape, schema, result.unknown[0]);
+    const reset = result && resetIn(codec, data, value, result);
+    if (reset) return { why: reset.describe(what) };
+    if (result) warnOfLeftover(owner, shape, result);
     return owner.stored({ version: to }, value, what);
   };
   const result = tryUpgrade({ title: shape.title(), what, from, to, run: () => shape.upgrade?.(old, from) }, store);
@@ -97,16 +102,26 @@ function upgraded(owner: Owner, shape: Shape, data: Packed, from: number, old: u
   return result;
 }
 
-/** An `upgrade` that forgets to move an optional field gives a valid value, in which nobody finds that field. */
-function warnOfLeftover(owner: Owner, { what, title }: Shape, schema: StandardSchemaV1, { path }: Field): void {
-  const schemas = withLeftovers.get(owner) ?? new Set();
-  if (schemas.has(schema)) return;
+/** A stored field that the result of `upgrade` lacks, and to which the schema gives another value. */
+function resetIn(codec: Codec, data: Packed, result: unknown, filled: Conforming): Violation | undefined {
+  for (const path of filled.changed ?? []) {
+    const owner = partAt(result, path.slice(0, -1));
+    if (path.some((step) => typeof step === 'number') || !isPlain(owner) || (path.at(-1) as string) in owner) continue;
+    const stored = partAt((unpack(codec, data) as [number, unknown])[1], path);
+    if (stored !== undefined && !isSame(pack(codec, stored), pack(codec, partAt(filled.value, path))))
+      return new Violation(path, stored, 'upgrade leaves it out, so its default would replace it: return the field');
+  }
+  return undefined;
+}
+
+/** An `upgrade` that forgets to move an optional field gives a valid value, in which nobody finds that field. So does a missing one. */
+function warnOfLeftover(owner: Owner, { what, title, schema, upgrade }: Shape, { unknown: [field] }: Conforming): void {
+  const schemas = field && schema && (withLeftovers.get(owner) ?? new Set());
+  if (!schemas || schemas.has(schema)) return;
   withLeftovers.set(owner, schemas.add(schema));
+  const who = upgrade ? `the upgrade of ${title()} leaves` : `${title()} is of an earlier version, and has`;
   const remedy = 'it stays stored, so move or drop it in upgrade';
-  owner.onMisfit?.(
-    `leftover ${what}`,
-    `the upgrade of ${title()} leaves ${what}${spell(path)}, which the schema does not know: ${remedy}`,
-  );
+  owner.onMisfit?.(`leftover ${what}`, `${who} ${what}${spell(field.path)}, which the schema does not know: ${remedy}`);
 }
 
 function reported(owner: Owner, { key }: Shape, error: CallFailed): CallFailed {

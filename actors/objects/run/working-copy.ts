@@ -106,7 +106,7 @@ export class WorkingCopy {
       const read = isNew ? type.states.readNew(code, before) : type.states.read(code, key, before);
       this.#state = read.value;
       this.#unknown = read.unknown;
-      if (code.defaults || read.isFilled) this.#watchDefaults(before);
+      if (code.defaults || read.changed?.length) this.#watchDefaults(before);
     } catch (error) {
       throw asThrown(error);
     }
@@ -158,6 +158,8 @@ export class WorkingCopy {
     if (isSame(given, unchanged) && !isCreated) return;
     const state = this.#admitted();
     const data = state === this.#state ? given : this.#encode(state);
+    const newest = type.versions[0] as Code;
+    if (code !== newest) type.states.checkUpgradable(code, newest, key, unchanged, state);
     const remedy = 'spread it over more keys, or raise stateBytesMax';
     type.checkSize(key, 'the state', sizeOf(data), type.limits.stateBytesMax, remedy);
     if (code.indexes || code.unique) type.indexFunctions.get(code.version ?? 0)?.check(key, state, data);

@@ -124,6 +124,16 @@ export const mutants: readonly Mutant[] = [
     title: 'a process without upgrade is not ready beside one that has it, and never safe',
   },
   {
+    rule: 'SC7',
+    name: 'previous may write a field that upgrade overwrites',
+    why: 'A confirmed write is gone after the switch.',
+    file: 'actors/objects/model/states.ts',
+    find: 'if (!fault) return;',
+    replace: 'if (true) return;',
+    test: 'test/actors/objects/shapes/switching.test.ts',
+    title: 'code without a schema adds no field that the next version would overwrite',
+  },
+  {
     rule: 'Y11',
     name: 'a transaction runs code from both sides of a switch',
     why: 'Old code stores the old shape in the new version.',

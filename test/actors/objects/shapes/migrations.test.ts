@@ -150,6 +150,12 @@ test('an upgrade that leaves an old field behind gets one warning', async (t) =>
   t.is(domain.log.filter((line) => /upgrade of issues\.of\('k\d'\) leaves state\.due, /.test(line)).length, 1);
 });
 
+test('a field that a new version of rows has dropped without an upgrade gets one warning', async (t) => {
+  const { domain, restart } = await withIssues(t, keysOf(3));
+  await restart({ ...upgrading, collections: cleaned.collections });
+  t.is(domain.log.filter((line) => /the row \d in 'notes' .* has value\.due, .*upgrade/.test(line)).length, 1);
+});
+
 test('a process without any upgrade takes no old row for a new one, and is not safe', async (t) => {
   const { domain, issues, restart } = await withIssues(t, ['k']);
   await restart(upgrading);

@@ -1,5 +1,6 @@
 /** A schema fills new fields, refuses what does not fit, and loses no field that it does not know. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { type } from 'arktype';
 import test from 'ava';
 import * as v from 'valibot';
 import { z } from 'zod';
@@ -62,6 +63,14 @@ const schemas: Record<string, StandardSchemaV1> = {
   'strict Zod': zodOf(z.strictObject),
   Valibot: valibotOf(v.object),
   'strict Valibot': valibotOf(v.strictObject as never),
+  ArkType: type({
+    title: "string = ''",
+    views: 'number = 0',
+    'note?': 'string',
+    tags: type({ name: 'string', isHot: 'boolean = false' })
+      .array()
+      .default(() => []),
+  }),
 };
 const blank = { title: '', views: 0, tags: [] };
 
@@ -229,6 +238,34 @@ test('no upgrade gives a state or a row that the schema refuses', async (t) => {
     message: /refuses the result of upgrade: state\.dueAt is undefined/,
   });
   await t.throwsAsync(objectWith(({ due }) => ({ dueAt: due, typo: 1 })).ref.view(), { message: /state\.typo is 1/ });
+});
+
+test('no upgrade leaves out a stored field, so that its default would replace it', async (t) => {
+  const viewsAfter = (upgrade: () => object, views: number) => {
+    const schema = z.object({ stats: z.object({ views: z.number().default(0) }).prefault({}) });
+    const definition = defineObject({ version: 1, schema, upgrade, methods: { get: (ctx) => ctx.state.stats.views } });
+    return testObject(definition, { stored: { version: 0, state: { stats: { views } } } }).ref.get();
+  };
+  await t.throwsAsync(
+    viewsAfter(() => ({ stats: {} }), 500),
+    { message: /state\.stats\.views is 500 .*leaves it out/ },
+  );
+  await t.throwsAsync(
+    viewsAfter(() => ({}), 500),
+    { message: /state\.stats is { views: 500 } .*leaves it out/ },
+  );
+  t.is(await viewsAfter(() => ({}), 0), 0);
+  t.is(await viewsAfter(() => ({ stats: { views: 0 } }), 500), 0);
+});
+
+test('a default gets the defaults of its own fields', async (t) => {
+  const owner = z.object({ id: z.number().default(7) }).default({} as never);
+  t.deepEqual(await objectOf(z.object({ owner }), {}).act((ctx) => ctx.state), { owner: { id: 7 } });
+  const shrinking = z.object({ n: z.number().transform((n) => Math.floor(n / 100)) });
+  await t.throwsAsync(
+    objectOf(shrinking, { n: 500 }).act((ctx) => ctx.state),
+    { message: /remove its transform/ },
+  );
 });
 
 test('an item moves to another list with its unknown fields', async (t) => {

@@ -111,6 +111,61 @@ test('a type that has kept its previous since an earlier release makes no transa
   await t.notThrowsAsync(domain.until(domain.node('a').actors.issues.of('k').create(false), 1000));
 });
 
+test('code without a schema adds no field that the next version would overwrite', async (t) => {
+  const methods = { update: (ctx: { state: object }, patch: object) => void Object.assign(ctx.state, patch) };
+  const old = defineObject({ state: () => ({ title: '', seen: 0 }), methods });
+  const renamed = defineObject({
+    version: 1,
+    schema: z.object({ title: z.string(), seen: z.number(), dueAt: z.string().optional(), cents: z.number() }),
+    state: () => ({ title: '', seen: 0, cents: 0 }),
+    upgrade: ({ title, due, cents = 0 }: { title: string; due?: string; cents?: number }) => ({
+      title,
+      seen: 0,
+      dueAt: due,
+      cents: Math.round(cents),
+    }),
+    previous: old,
+    methods,
+  });
+  const props = { shards: 1, durable: true, switchWhen: 'told' } as const;
+  const first = await domainOf(t, { ...start, spawn: (system) => spawnObjects(system, old, 'issues', props) });
+  await first.until(first.node('a').actors.of('k').update({ title: 'Login' }));
+  const domain = await first.deploy((system) => spawnObjects(system, renamed, 'issues', props), { atOnce: true });
+  const issues = domain.node('a').actors;
+  for (const key of ['k', 'new'])
+    await t.throwsAsync(domain.until(issues.of(key).update({ dueAt: 'June' })), {
+      message: /state\.dueAt is 'June' .*upgrade would overwrite/,
+    });
+  await domain.until(issues.of('k').update({ due: 'July', seen: 3, cents: 0.2 }));
+  t.deepEqual(await domain.until(read(issues.of('k'), (state) => state)), {
+    title: 'Login',
+    seen: 0,
+    dueAt: 'July',
+    cents: 0,
+  });
+});
+
+test('previous with the new schema writes no field that upgrade would overwrite', async (t) => {
+  const methods = { update: (ctx: { state: object }, patch: object) => void Object.assign(ctx.state, patch) };
+  const title = z.string().default('');
+  const old = defineObject({ schema: z.object({ title, due: title }), methods });
+  const renamed = defineObject({
+    version: 1,
+    schema: z.object({ title, dueAt: title }),
+    upgrade: ({ due, ...rest }: { due: string }) => ({ ...rest, dueAt: due }),
+    previous: {},
+    methods,
+  });
+  const props = { shards: 1, durable: true, switchWhen: 'told' } as const;
+  const first = await domainOf(t, { ...start, spawn: (system) => spawnObjects(system, old, 'issues', props) });
+  await first.until(first.node('a').actors.of('k').update({ due: 'May' }));
+  const domain = await first.deploy((system) => spawnObjects(system, renamed, 'issues', props), { atOnce: true });
+  const issue = domain.node('a').actors.of('k');
+  await domain.until(issue.update({ title: 'Login' }));
+  await t.throwsAsync(domain.until(issue.update({ dueAt: 'June' })), { message: /upgrade would overwrite/ });
+  t.deepEqual(await domain.until(read(issue, (state) => state)), { title: 'Login', dueAt: 'May' });
+});
+
 test('previous gets from the present definition what it does not give itself', (t) => {
   const [schema, old] = [z.object({ dueAt: z.string().default('') }), z.object({ due: z.string().default('') })];
   const [kept, changed, former] = [() => 1, () => 2, () => 3];
