@@ -57,7 +57,11 @@ export const upgrading = { ...cleaned, upgrade, collections: { notes: collection
 /** Version 1 as it is first deployed. */
 export const renamed = { ...upgrading, previous: first };
 
-/** The same with a `previous` that cannot read version 0. */
+/**
+ * The same with a `previous` that cannot read version 0.
+ *
+ * @public
+ */
 export const forgetful = { ...renamed, previous: { ...first, schema: after.extend({ dueAt: z.string() }) } };
 
 /** A program with one of these definitions. */
