@@ -9,7 +9,7 @@ import { Semaphore } from '../../common/semaphore.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Index } from '../model/index-functions.js';
-import { positionIn, positionsIn, unreadableTag } from '../model/listing.js';
+import { partsIn, positionIn, positionsIn, unreadableTag } from '../model/listing.js';
 import { listingIn } from '../replica/index-entries.js';
 import type { Effect } from '../replica/records/shard.js';
 import type { Messenger } from '../transactions/messenger.js';
@@ -60,7 +60,7 @@ function isOfUnreadable({ found, wanted }: Mismatch): boolean {
 }
 
 function differsIn(index: Index, { found, wanted }: Mismatch): boolean {
-  return positionIn(index, found) !== positionIn(index, wanted);
+  return partsIn(index, found).join() !== partsIn(index, wanted).join();
 }
 
 /** The work of one term for one set of indexes: a sample, then the walk that mends listings, then a scrub. */
@@ -183,8 +183,9 @@ export class Build {
     const { catalog } = this.indexer;
     const phase = catalog.phaseOf(index.name);
     if (phase !== 'building' && phase !== 'overdue') return;
-    if (mismatches.some((each) => positionIn(index, each.found) !== undefined && differsIn(index, each)))
-      catalog.shift(index.name);
+    const hasMoved = ({ found, wanted }: Mismatch): boolean =>
+      ![undefined, positionIn(index, wanted)].includes(positionIn(index, found));
+    if (mismatches.some(hasMoved)) catalog.shift(index.name);
   }
 
   #isUnbuilt({ name }: Index): boolean {

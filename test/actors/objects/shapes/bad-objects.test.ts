@@ -144,3 +144,22 @@ test('an object for which a unique function throws keeps its value, and pages sa
   await domain.until(issues().of('odd').create('bob', 'June', 0));
   t.is((await domain.until(owners.list())).isIncomplete, undefined);
 });
+
+test('a unique index is complete again once a helper of its function is mended', async (t) => {
+  const { domain, issues, restart } = await withIssues(t, []);
+  await restart(withUniqueOwner);
+  await domain.until(issues().of('odd').create('bob', 'never', 0));
+  let helper = byDay;
+  const release = { ...first, unique: { owner: { by: (s: Parameters<typeof byDay>[0]) => helper(s), revision: 2 } } };
+  const page = () =>
+    domain.until(
+      issues()
+        .index('owner' as 'byOwner')
+        .list(),
+    );
+  await restart(release);
+  t.true((await page()).isIncomplete);
+  helper = ({ owner }) => owner;
+  await restart(release);
+  t.is((await page()).isIncomplete, undefined);
+});
