@@ -50,6 +50,8 @@ const constantFields = new WeakMap<StandardSchemaV1, Set<string>>();
 const triedMax = 200;
 /** Defaults may lie so deep within each other. */
 const depthMax = 8;
+/** What ArkType says of an undeclared field. */
+const removal = 'must be removed';
 /** See {@link strictFormOf}. */
 const strictForms = new WeakMap<StandardSchemaV1, StandardSchemaV1>();
 
@@ -171,6 +173,9 @@ function placeOfChange(before: unknown, after: unknown): Path {
 function validate(schema: StandardSchemaV1, given: unknown): (Conforming & Pick<Comparison, 'changed'>) | Violation {
   let result = run(schema, given);
   if (result.issues) result = withoutUnknown(schema, given, result.issues);
+  // the strict form of a union does not tell which field it rejects
+  if (result.issues?.some(({ message }) => strictForms.has(schema) && message.includes(removal)))
+    result = run(schema, given, false);
   if (result.issues) {
     const [issue = { message: 'refused' }] = result.issues;
     return new Violation(pathOf(issue), partAt(given, pathOf(issue)), issue.message);
@@ -188,9 +193,9 @@ function strictFormOf(
   return strictForms.get(schema) as StandardSchemaV1;
 }
 
-function run(schema: StandardSchemaV1, value: unknown): StandardSchemaV1.Result<unknown> {
+function run(schema: StandardSchemaV1, value: unknown, isStrict = true): StandardSchemaV1.Result<unknown> {
   try {
-    const result = strictFormOf(schema)['~standard'].validate(value);
+    const result = (isStrict ? strictFormOf(schema) : schema)['~standard'].validate(value);
     if (!('then' in result)) return result;
     result.then(undefined, () => undefined);
     return { issues: [{ message: 'the schema is async, or a check in it has thrown: use only synchronous checks' }] };
@@ -221,7 +226,8 @@ function withoutUnknown(
   const isField = (path: Path): boolean =>
     path.length > 0 && isPlain(partAt(given, path.slice(0, -1))) && partAt(given, path) !== undefined;
   // ArkType complains alike of any wrong value of an optional field
-  const isOfName = ({ message }: Issue): boolean => !strictForms.has(schema) || message.endsWith('must be removed');
+  const isOfName = ({ message }: Issue): boolean =>
+    !strictForms.has(schema) || (message.endsWith(removal) && !message.includes(' or '));
   const suspects = issues.filter((issue) => fieldsOf(issue).every(isField) && isOfName(issue));
   if (suspects.length === 0) return { issues };
   const blanked = suspects.flatMap(fieldsOf).reduce((value, path) => withPart(value, path, () => undefined), given);

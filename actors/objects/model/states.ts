@@ -47,10 +47,9 @@ export class States {
   }
 
   /** For a commit of `previous`. Throws `InvalidOption` if it writes a field that `next` would overwrite. */
-  checkUpgradable(code: Code, next: Code, key: string, replaced: Packed, after: unknown): void {
+  checkUpgradable(code: Code, next: Code, key: string, readBefore: () => Conforming, after: unknown): void {
     if (!next.schema || (code.schema && !withBorrowedSchema.has(code))) return;
-    const { value: before } = readValue(this.type, this.#shapeOf(code, key), replaced);
-    const fault = overwrittenIn(this.type.env.codec, next, { key, code, before, after });
+    const fault = overwrittenIn(this.type.env.codec, next, { key, code, before: readBefore().value, after });
     if (!fault) return;
     const remedy = 'write it after the switch, or give previous the schema of its version';
     throw new InvalidOption(`${this.type.title(key)} has not switched yet: ${fault.describe('state')}; ${remedy}`);

@@ -274,3 +274,13 @@ test('an item moves to another list with its unknown fields', async (t) => {
   await act(({ state }) => (state.done = state.tags.splice(0)));
   t.deepEqual(object.state, { tags: [], done: [{ name: 'a', later: 1 }] });
 });
+
+test("a stored field in a member of ArkType's union leaves its object readable", async (t) => {
+  const schema = type({ part: type({ name: 'string' }).or({ size: 'number' }) });
+  const stored = { part: { name: 'nut', later: 1 } };
+  t.deepEqual(await objectOf(schema, stored).act((ctx) => ctx.state), stored);
+  await t.throwsAsync(
+    objectOf(schema, { part: { later: 1 } }).act(() => t.fail()),
+    { message: /schema refuses/ },
+  );
+});

@@ -151,19 +151,21 @@ test('previous with the new schema writes no field that upgrade would overwrite'
   const old = defineObject({ schema: z.object({ title, due: title }), methods });
   const renamed = defineObject({
     version: 1,
-    schema: z.object({ title, dueAt: title }),
-    upgrade: ({ due, ...rest }: { due: string }) => ({ ...rest, dueAt: due }),
+    schema: z.object({ title: z.string().min(1), dueAt: title, note: title }),
+    state: () => ({ title: '' }),
+    upgrade: ({ due, ...rest }: { title: string; due?: string }) => ({ ...rest, dueAt: due }),
     previous: {},
     methods,
   });
   const props = { shards: 1, durable: true, switchWhen: 'told' } as const;
   const first = await domainOf(t, { ...start, spawn: (system) => spawnObjects(system, old, 'issues', props) });
-  await first.until(first.node('a').actors.of('k').update({ due: 'May' }));
+  await first.until(first.node('a').actors.of('k').update({ title: 'Draft', due: 'May' }));
   const domain = await first.deploy((system) => spawnObjects(system, renamed, 'issues', props), { atOnce: true });
   const issue = domain.node('a').actors.of('k');
   await domain.until(issue.update({ title: 'Login' }));
+  await domain.until(domain.node('a').actors.of('new').update({ title: 'Logout' }));
   await t.throwsAsync(domain.until(issue.update({ dueAt: 'June' })), { message: /upgrade would overwrite/ });
-  t.deepEqual(await domain.until(read(issue, (state) => state)), { title: 'Login', dueAt: 'May' });
+  t.deepEqual(await domain.until(read(issue, (state) => state)), { title: 'Login', dueAt: 'May', note: '' });
 });
 
 test('previous gets from the present definition what it does not give itself', (t) => {
