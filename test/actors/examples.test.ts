@@ -36,7 +36,8 @@ async function samplesFor(t: ExecutionContext): Promise<(name: keyof typeof samp
   const domain = freshDomain();
   const port = String(await freePort());
   return (name) => {
-    const text = samples[name].replace(/domain: '\w+'/, `domain: '${domain}'`).replace('8080', port);
+    // the port first, since the domain's name has a process id, which may be 8080
+    const text = samples[name].replace('8080', port).replace(/domain: '\w+'/, `domain: '${domain}'`);
     const { code } = transformSync(text, { loader: 'ts' });
     const child = stage.start(name, process.execPath, ['--input-type=module', '--eval', code]);
     return {

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 
-/** Below those that systems give to who asks for any (32768 and up on Linux, 49152 and up elsewhere). */
-const portFirst = 10_000;
+/** Above 10080, which `fetch` refuses, and below those that systems give to who asks for any (32768 and up on Linux). */
+const portFirst = 10_100;
 const portCount = 10_000;
 
 /** Listens on a port of this machine; `null` if somebody has it. */
