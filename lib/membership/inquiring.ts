@@ -77,7 +77,9 @@ function tell(m: Control, config: Config, to: Profile, about: readonly Seat[]): 
     .map(({ id }) => ({ id, ...fateOf(m, config, id) }))
     .filter((fate) => fate.hasEnded || fate.process !== '')
     .slice(-fatesPerMessageMax);
-  if (fates.length > 0) unicast(m, wayTo(to), { kind: 'fates', domain: config.id, who: callerOf(m), fates });
+  // a leaver cannot repeat this, so it sends by both ways, as it does its goodbye
+  const isLast = m.phase.kind === 'departing';
+  if (fates.length > 0) unicast(m, wayTo(to), { kind: 'fates', domain: config.id, who: callerOf(m), fates }, isLast);
 }
 
 /** Takes in what another node knows of missing ones. */

@@ -46,7 +46,14 @@ export type ControlOutput =
   /** The domain refuses this node, and would refuse its other incarnations too. */
   | { readonly kind: 'refused'; readonly why: string }
   | { readonly kind: 'group-refused'; readonly group: string; readonly why: string }
-  | { readonly kind: 'suspect'; readonly who: NodeId; readonly why: string; readonly address: string }
+  /** `hasCrashed` is true if more than silence speaks against the node: its stream or its port has closed. */
+  | {
+      readonly kind: 'suspect';
+      readonly who: NodeId;
+      readonly why: string;
+      readonly address: string;
+      readonly hasCrashed: boolean;
+    }
   | { readonly kind: 'unsuspect'; readonly who: NodeId }
   /** This node has lost touch with a quorum, or is in touch with one again. */
   | { readonly kind: 'quorate' }

@@ -134,16 +134,17 @@ export function judge(m: Control, now: Millis): void {
     if (peer.exemptUntil === Infinity && peer.goneAt === null) continue;
     const due = Math.max(suspectAt(m.detector, peer), suspectedFrom(m, m.config, node, peer));
     if (due > now) wake(m, due);
-    else suspect(m, node, reasonToSuspect(m, peer, now));
+    else suspect(m, node, peer, now);
   }
   sayWhetherQuorate(m, m.config, now);
   if (m.suspicion.quorate) m.detector.resumedAt = null;
 }
 
-function suspect(m: Control, node: NodeInfo, why: string): void {
+function suspect(m: Control, node: NodeInfo, peer: Peer, now: Millis): void {
+  const why = reasonToSuspect(m, peer, now);
   m.suspects.add(node.id);
   m.beats.news = true;
-  m.outputs.push({ kind: 'suspect', who: node.id, why, address: node.address });
+  m.outputs.push({ kind: 'suspect', who: node.id, why, address: node.address, hasCrashed: peer.goneAt !== null });
 }
 
 function reasonToSuspect(m: Control, peer: Peer, now: Millis): string {

@@ -36,8 +36,8 @@ import { holdSends } from './resuming-sends.js';
 import { keepCopy, judgeCopies } from './former.js';
 
 /** What the log says of a suspect. No setting helps a node whose death is known. */
-function suspicionLine(why: string): string {
-  return why.startsWith('crashed')
+function suspicionLine(hasCrashed: boolean): string {
+  return hasCrashed
     ? 'suspected: that node has crashed. Start it again, unless it has restarted'
     : 'suspected: check that node and its network. If it only stalls, raise detector.timeout';
 }
@@ -85,7 +85,7 @@ function carryOutOne(node: Node, output: ControlOutput): void {
     case 'suspect':
       node.suspicions++;
       trace(node, { e: 'suspect', who: output.who, why: output.why });
-      log(node, stopsWithOthers(node.membership) ? 'info' : 'warn', suspicionLine(output.why), {
+      log(node, stopsWithOthers(node.membership) ? 'info' : 'warn', suspicionLine(output.hasCrashed), {
         peer: output.who,
         address: output.address,
         why: output.why,
