@@ -75,10 +75,31 @@ export class Amnesia {
   }
 
   /**
+   * True if a second history explains why a result lacks a write. Such a history begins empty, from the state of a voter
+   * that founds it, or from the state of the first member that joins it. No other source of a state exists.
+   */
+  explains(write: string, told: Result, result: Result, holders: readonly Incarnation[]): boolean {
+    return (
+      this.#beginsEmpty(told, result) ||
+      this.#beginsFromVoter(holders, told.at, result.at) ||
+      this.#beginsFromJoiner(write, told.at, result.at)
+    );
+  }
+
+  /** True if the two results belong to different histories, which have not met yet, or of which the earlier has lost. */
+  #beginsEmpty(earlier: Result, later: Result): boolean {
+    const origin = this.#origins.get(earlier);
+    if (origin === this.#origins.get(later)) return false;
+    return this.#episodes.some(
+      ({ from, to, winner }) => from <= later.at && earlier.asked <= to && (later.asked <= to || origin !== winner),
+    );
+  }
+
+  /**
    * True if all voters have met in this time, most of them without memory, and the rest had never heard of these holders.
    * They then go on from the state of the rest.
    */
-  hides(holders: readonly Incarnation[], from: number, to: number): boolean {
+  #beginsFromVoter(holders: readonly Incarnation[], from: number, to: number): boolean {
     const { conditions, group } = this;
     const knows = (machine: string, at: number): boolean =>
       holders.some((holder) => holder.machine === machine) ||
@@ -101,7 +122,7 @@ export class Amnesia {
    * True if no founder of a second history is a member of this group in memory, and nobody has got the write since that
    * history began. It goes on from the first member that joins it, whose state may be older. `SET-ASIDE` guards the other.
    */
-  passesOver(write: string, told: number, at: number): boolean {
+  #beginsFromJoiner(write: string, told: number, at: number): boolean {
     const { conditions, group } = this;
     if (group.isDurable) return false;
     return this.#episodes.some(({ from, to }) => {
@@ -126,15 +147,6 @@ export class Amnesia {
     const votes = conditions.votersAmong(machines).flatMap(originOf);
     const isOfMost = (origin: string): boolean => votes.filter((each) => each === origin).length >= conditions.majority;
     return this.touches(at, at) && new Set(machines.flatMap(originOf)).size > 1 && !votes.some(isOfMost);
-  }
-
-  /** True if the two results belong to different histories, which have not met yet, or of which the earlier has lost. */
-  separates(earlier: Result, later: Result): boolean {
-    const origin = this.#origins.get(earlier);
-    if (origin === this.#origins.get(later)) return false;
-    return this.#episodes.some(
-      ({ from, to, winner }) => from <= later.at && earlier.asked <= to && (later.asked <= to || origin !== winner),
-    );
   }
 }
 

@@ -16,9 +16,7 @@ export function* lossesOf(group: Group, conditions: Conditions): Iterable<Findin
       // a write that was only read need not be on any disk
       told.kind === 'wrote' ? group.holders.left(told, at) : group.holders.running(write, at);
     if (holdersAt(result.at).length === 0) return excuses.allGone;
-    if (amnesia.separates(told, result) || amnesia.hides(holdersAt(result.at), told.at, result.at))
-      return excuses.amnesia;
-    if (amnesia.passesOver(write, told.at, result.at)) return excuses.amnesia;
+    if (amnesia.explains(write, told, result, holdersAt(result.at))) return excuses.amnesia;
     const givesUp = ({ at, machines }: Fact<'forced'>): boolean =>
       at >= told.asked &&
       at <= result.at &&
