@@ -2,7 +2,7 @@
 // @alone because it loads the bundle
 import assert from 'node:assert';
 import { readFileSync } from 'node:fs';
-import test, { type ExecutionContext } from 'ava';
+import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { read } from 'nact-groups';
 import { type ObjectContext, type ObjectDefinition, spawnObjects } from 'nact-groups/objects';
@@ -116,7 +116,7 @@ async function firstRelease(t: ExecutionContext, load: Load): Promise<TestDomain
   return domain;
 }
 
-test("the guide's rename keeps each confirmed write, from the first release to the clean-up", async (t) => {
+secondTier("the guide's rename keeps each confirmed write, from the first release to the clean-up", async (t) => {
   const load = new Load();
   const { during } = load;
   const domain = await firstRelease(t, load);

@@ -9,6 +9,7 @@ import { build } from 'esbuild';
 import ts from 'typescript';
 import { run } from '../../harness/commands.js';
 import { root } from '../../harness/stage.js';
+import { secondTier } from '../../harness/tiers.js';
 import { toolFile } from '../../harness/tools.js';
 
 type Conditions = { default: string; require?: Record<string, string> };
@@ -68,7 +69,7 @@ function literalsOf(text: string): string[] {
   return found;
 }
 
-test("Jest's loader gives each module the exports that it has, and changes no string", async (t) => {
+secondTier("Jest's loader gives each module the exports that it has, and changes no string", async (t) => {
   const loader = createRequire(import.meta.url)('../../../package/commonjs/library.cjs') as {
     entry(file: string): object;
     convert(source: string): string;

@@ -4,7 +4,7 @@ import { secondTier, sweep } from '../../harness/tiers.js';
 import { faultIn } from './oracle.js';
 import { play } from './run.js';
 
-for (const seed of sweep([1, 2, 3])) {
+for (const seed of sweep([1, 2, 3], [])) {
   test.serial(`npm run verify -- deploys --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);
