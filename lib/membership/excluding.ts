@@ -4,7 +4,7 @@
  * The proposer proposes to exclude a node in three cases:
  *
  * - The proposer suspects the node itself.
- * - Most nodes that the proposer hears suspect the node.
+ * - Most nodes that the proposer hears suspect the node, and the domain can spare it.
  * - One node has reported another for a timeout, while the proposer hears both: their link is broken. Then one of the
  *   two goes. Otherwise their groups would never agree again.
  *
@@ -14,7 +14,7 @@ import type { Millis, NodeId } from '../ids.js';
 import { signalsOf, type Control } from './control.js';
 import { silentSince, unheardSince } from './detector.js';
 import { isStranded, isSurelyGone } from './suspicion.js';
-import { isQuorum, votersOf } from './quorum.js';
+import { isQuorum, keepsWeight, votersOf } from './quorum.js';
 import { exclusionOf, ageRank, nodeOf, type Config, type Exclusion, type NodeInfo } from './configuration.js';
 
 /**
@@ -61,19 +61,29 @@ export function exclusions(m: Control, config: Config, now: Millis): readonly Ex
   const failed = dead.map(({ id }) => exclusionOf(id, 'failed', m.deaths.confirmed.has(id)));
   const accused = new Set([...m.suspicion.reports.values()].flatMap((report) => [...report.keys()]));
   if (accused.size === 0 || isDeafItself) return failed;
-  const outvoted = config.nodes.filter(
-    (node) =>
-      node.id !== m.id &&
-      !dead.includes(node) &&
-      (isDeaf(m, config, node) || (accused.has(node.id) && isOutvoted(m, config, node))),
-  );
-  const rest = config.nodes.filter((node) => !dead.includes(node) && !outvoted.includes(node));
+  const living = config.nodes.filter((node) => !dead.includes(node));
+  let rest = living;
+  for (const node of living.filter(({ id }) => id !== m.id)) {
+    const isReported = accused.has(node.id) && isOutvoted(m, config, node);
+    if (isDeaf(m, config, node) || (isReported && canSpare(config, rest, node)))
+      rest = rest.filter((other) => other !== node);
+  }
+  const outvoted = living.filter((node) => !rest.includes(node));
   const unlucky = rest.some(({ id }) => accused.has(id)) ? losers(m, config, rest, now) : [];
   return [
     ...failed,
     ...outvoted.map((node) => exclusionOf(node.id, causeOf(m, config, node, now))),
     ...unlucky.map(({ id }) => exclusionOf(id, 'excluded')),
   ];
+}
+
+/**
+ * True if the other nodes keep the quorum and the weight without this one. If not, its exclusion could not be proposed.
+ * To blame it for a broken link would then stop the domain for good.
+ */
+function canSpare(config: Config, nodes: readonly NodeInfo[], node: NodeInfo): boolean {
+  const stay = nodes.filter((other) => other !== node);
+  return isQuorum(config, (id) => stay.some((other) => other.id === id)) && keepsWeight(config, stay);
 }
 
 /**
@@ -118,8 +128,7 @@ function reportersOf(m: Control, reporters: readonly NodeInfo[], who: NodeId): n
 /**
  * The nodes that have to go, until none of the given nodes has reported another for a timeout. The node in most such
  * pairs goes first. By then all nodes have reported one that has failed, so the pairs that are left are broken links.
- *
- * A node that the quorum needs goes last. Its exclusion could not be proposed, so the link would stop the domain for good.
+ * A node that the domain cannot spare goes last.
  */
 function losers(m: Control, config: Config, nodes: readonly NodeInfo[], now: Millis): readonly NodeInfo[] {
   const long = now - m.options.timeout;
@@ -129,9 +138,7 @@ function losers(m: Control, config: Config, nodes: readonly NodeInfo[], now: Mil
     const left = nodes.filter((node) => !lost.includes(node));
     const feudsOf = (node: NodeInfo) => left.filter((other) => deaf(node, other) || deaf(other, node)).length;
     const feuding = left.filter((node) => node.id !== m.id && feudsOf(node) > 0);
-    const spare = feuding.filter((node) =>
-      isQuorum(config, (id) => id !== node.id && left.some((each) => each.id === id)),
-    );
+    const spare = feuding.filter((node) => canSpare(config, left, node));
     let loser: NodeInfo | null = null;
     let most = 0;
     for (const node of spare.length > 0 ? spare : feuding) {

@@ -37,3 +37,28 @@ for (const cuts of ['bn nb', 'bn', 'nb']) {
     t.is(site.domain.node('a').actors.nodes, 'ab');
   });
 }
+
+const needed = [
+  { why: 'the quorum', options: { voters: 3 }, light: 'nm', cuts: 'bn nb bm mb' },
+  { why: 'minimumWeight', options: { minimumWeight: 1 }, light: 'n', cuts: 'bn nb' },
+  { why: 'minimumWeight', options: { minimumWeight: 1 }, light: 'nm', cuts: 'bn nb bm mb' },
+];
+
+for (const { why, options, light, cuts } of needed) {
+  test(`E7: a node that ${why} needs stays, however many report it: ${cuts}`, async (t) => {
+    const site = await Site.open('ac', options, {}, 1);
+    site.start(light, { weights: 0 });
+    for (const name of light) await site.write(name, `first at ${name}`);
+    site.start('b');
+    await site.write('b', 'second');
+    site.domain.crash('c');
+    await site.write('a', 'before');
+    cutOnly(
+      site.domain,
+      cuts.split(' ').map(([from = '', to = '']) => [from, to]),
+    );
+    await site.domain.advance(4000);
+    await site.write('b', 'after');
+    t.is(site.domain.node('a').actors.nodes, 'ab');
+  });
+}
