@@ -291,14 +291,15 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
 
   readonly checkMessage = checkMessage;
 
-  /** A method's `read` is an entry of its journal, or takes a lock. */
+  /** A method's `read` is an entry of its journal, or takes a lock. Within a step it only waits for a quorum. */
   intercept(
     key: string,
     read: () => Promise<unknown>,
     readingOf: (state: Stored, exists: boolean) => unknown,
   ): Promise<unknown> | undefined {
     const scope = scopeOfCalls();
-    if (!scope?.run.isOpen || scope.step) return undefined;
+    if (!scope?.run.isOpen) return undefined;
+    if (scope.step) return read();
     const inner = scope.run.innerCalls();
     const locked = inner.stateOf?.(this.clientFor(key), key);
     const reading = locked?.then((seen) => readingOf(...seen)) ?? inner.read(this.type, key, read);

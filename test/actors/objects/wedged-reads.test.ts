@@ -26,3 +26,24 @@ for (const [how, reader] of Object.entries(readers)) {
     t.is(await domain.until(call), true);
   });
 }
+
+test('a read within a step waits too', async (t) => {
+  const { domain, lists, act, coordinator } = await started(t, {}, { nodes: ['a', 'b', 'z'], groups: { voters: 3 } });
+  await domain.until(lists.of('other').add(1));
+  domain.crash(coordinator === 'a' ? 'b' : 'a');
+  await domain.advance(3000);
+  const call = act('k', (ctx, here) => {
+    const look = async (): Promise<boolean> => {
+      await here.sleep(1000);
+      // by now the node has noticed its stall
+      await here.sleep(5);
+      return exists(here.lists.of('other'));
+    };
+    return ctx.step('look', look).finally(() => here.sleep(1000));
+  });
+  await domain.advance(300);
+  domain.pause(coordinator);
+  await domain.advance(3000);
+  domain.resume(coordinator);
+  t.is(await domain.until(call), true);
+});
