@@ -3,7 +3,7 @@
  * begins a second history. This file finds the times in which two may exist, and tells to which a result belongs.
  */
 import type { Conditions, Incarnation, Stretch } from './conditions.js';
-import type { Fact } from './facts.js';
+import { type Fact, only } from './facts.js';
 import type { Group } from './findings.js';
 
 /** What a caller was told about a group's state. */
@@ -119,18 +119,24 @@ export class Amnesia {
   }
 
   /**
-   * True if no founder of a second history is a member of this group in memory, and nobody has got the write since that
-   * history began. It goes on from the first member that joins it, whose state may be older. `SET-ASIDE` guards the other.
+   * True if no founder of a second history is a member of this group in memory, a member lacked the write then, and nobody
+   * has got it since. The history goes on from the first member that joins it. `SET-ASIDE` guards the others.
    */
   #beginsFromJoiner(write: string, told: number, at: number): boolean {
     const { conditions, group } = this;
     if (group.isDurable) return false;
+    const isSetAside = only(group.facts, 'setAside').some(({ writes }) => writes.includes(write));
     return this.#episodes.some(({ from, to }) => {
       const awake = conditions.during(from, from).at(-1)?.awake;
       const isBlank = (machine: string): boolean =>
         awake?.has(machine) === true && !conditions.remembers(machine, from);
-      if (told > to || at < from || (group.members ?? conditions.machines).some(isBlank)) return false;
-      return group.holders.ever(write, at).length === group.holders.ever(write, Math.max(from, told)).length;
+      const members = group.members ?? conditions.machines;
+      // late packets can feign a quorum at the last member of the first history, which then has to set its writes aside
+      if (told > (isSetAside ? to : from) || at < from || members.some(isBlank)) return false;
+      const holders = group.holders.ever(write, Math.max(from, told));
+      const lacks = (machine: string): boolean =>
+        conditions.remembers(machine, from) && !holders.some((holder) => holder.machine === machine);
+      return members.some(lacks) && group.holders.ever(write, at).length === holders.length;
     });
   }
 

@@ -152,6 +152,10 @@ test('KEPT: a second history without a member of the group may go on from the ol
   t.deepEqual(broke(heal(50), read(60, 'a1', ['x'])), ['KEPT']);
   t.deepEqual(broke(...anew, heal(50), ...show(55, ['d1'], [], ['y']), read(60, 'd1', ['x'])), ['SET-ASIDE']);
   t.deepEqual(broke(...anew, heal(50), ...show(55, ['a1'], ['y']), read(60, 'a1', ['x'])), ['KEPT']);
+  // no member has an older state
+  t.deepEqual(broke(...show(15, ['a1'], ['y']), ...anew, heal(50), read(60, 'a1', ['x'])), ['KEPT']);
+  // the write is younger than the second history, and nobody sets it aside
+  t.deepEqual(broke(...anew, heal(50), ...write(60, 'z', 'd1'), read(70, 'a1', ['x'])), ['KEPT']);
 });
 
 test('SET-ASIDE: the loser of two histories keeps its writes', (t) => {
