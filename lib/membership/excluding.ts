@@ -4,17 +4,21 @@
  * The proposer proposes to exclude a node in three cases:
  *
  * - The proposer suspects the node itself.
- * - Most nodes that the proposer hears suspect the node, and the domain can spare it.
+ * - Most nodes that the proposer hears suspect the node.
  * - One node has reported another for a timeout, while the proposer hears both: their link is broken. Then one of the
  *   two goes. Otherwise their groups would never agree again.
  *
+ * A living node goes only if the domain can spare it. Any other exclusion could not be proposed, and the proposer would
+ * insist on it for good. So the nodes that do not hear a needed node go instead.
+ *
+ * A proposer that no quorum hears excludes only its own suspects.
  * A proposer that seems to have stopped hearing the others excludes only nodes that have surely crashed (E10).
  */
 import type { Millis, NodeId } from '../ids.js';
 import { signalsOf, type Control } from './control.js';
 import { silentSince, unheardSince } from './detector.js';
 import { isStranded, isSurelyGone } from './suspicion.js';
-import { isQuorum, keepsWeight, votersOf } from './quorum.js';
+import { canGoOn, isQuorum, keepsQuorum, keepsWeight, votersOf } from './quorum.js';
 import { exclusionOf, ageRank, nodeOf, type Config, type Exclusion, type NodeInfo } from './configuration.js';
 
 /**
@@ -60,30 +64,54 @@ export function exclusions(m: Control, config: Config, now: Millis): readonly Ex
   const dead = isDeafItself ? suspects.filter(({ id }) => isSurelyGone(m, id)) : suspects;
   const failed = dead.map(({ id }) => exclusionOf(id, 'failed', m.deaths.confirmed.has(id)));
   const accused = new Set([...m.suspicion.reports.values()].flatMap((report) => [...report.keys()]));
-  if (accused.size === 0 || isDeafItself) return failed;
-  const living = config.nodes.filter((node) => !dead.includes(node));
-  let rest = living;
-  for (const node of living.filter(({ id }) => id !== m.id)) {
-    const isReported = accused.has(node.id) && isOutvoted(m, config, node);
-    if (isDeaf(m, config, node) || (isReported && canSpare(config, rest, node)))
-      rest = rest.filter((other) => other !== node);
-  }
-  const outvoted = living.filter((node) => !rest.includes(node));
-  const unlucky = rest.some(({ id }) => accused.has(id)) ? losers(m, config, rest, now) : [];
-  return [
-    ...failed,
-    ...outvoted.map((node) => exclusionOf(node.id, causeOf(m, config, node, now))),
-    ...unlucky.map(({ id }) => exclusionOf(id, 'excluded')),
-  ];
+  if (accused.size === 0 || isDeafItself || !isHeardByMost(m, config)) return failed;
+  const going = [...failed];
+  for (const exclusion of remedy(m, config, failed, accused, now))
+    if (keepsQuorum(config, { changes: [...going, exclusion] })) going.push(exclusion);
+  return going;
 }
 
 /**
- * True if the other nodes keep the quorum and the weight without this one. If not, its exclusion could not be proposed.
- * To blame it for a broken link would then stop the domain for good.
+ * The living nodes that have to go until the rest hear each other. They may be too many for one change. There are none
+ * if a link between two needed nodes would stay broken: a view change could not end then.
  */
-function canSpare(config: Config, nodes: readonly NodeInfo[], node: NodeInfo): boolean {
-  const stay = nodes.filter((other) => other !== node);
-  return isQuorum(config, (id) => stay.some((other) => other.id === id)) && keepsWeight(config, stay);
+function remedy(
+  m: Control,
+  config: Config,
+  failed: readonly Exclusion[],
+  accused: ReadonlySet<NodeId>,
+  now: Millis,
+): readonly Exclusion[] {
+  const going: Exclusion[] = [];
+  let left = config.nodes.filter(({ id }) => !failed.some(({ node }) => node === id));
+  const remove = (node: NodeInfo, cause: Exclusion['cause']): void => {
+    going.push(exclusionOf(node.id, cause));
+    left = left.filter((other) => other !== node);
+  };
+  for (const node of left) {
+    const isUnheard = isDeaf(m, config, node) || (accused.has(node.id) && isOutvoted(m, config, node));
+    if (isUnheard && canSpare(m, config, left, node)) remove(node, causeOf(m, config, node, now));
+  }
+  const isAnyAccused = (): boolean => left.some(({ id }) => accused.has(id));
+  while (isAnyAccused()) {
+    const loser = loserOf(m, config, left, now);
+    if (loser === null) break;
+    remove(loser, 'excluded');
+  }
+  const needed = isAnyAccused() ? left.filter((node) => !canSpare(m, config, left, node)) : [];
+  if (needed.some(({ id }) => reportersOf(m, needed, id) > 0)) return [];
+  return going;
+}
+
+/** True if no node of some quorum reports this one. If not, the fault may lie here, and a proposal would only wait. */
+function isHeardByMost(m: Control, config: Config): boolean {
+  return isQuorum(config, (id) => !m.suspects.has(id) && m.suspicion.reports.get(id)?.has(m.id) !== true);
+}
+
+/** True if this node could go on with the others of these nodes: they have enough voters and enough weight. */
+function canSpare(m: Control, config: Config, nodes: readonly NodeInfo[], node: NodeInfo): boolean {
+  const rest = nodes.filter((other) => other !== node);
+  return node.id !== m.id && canGoOn(config, rest) && keepsWeight(config, rest);
 }
 
 /**
@@ -126,32 +154,29 @@ function reportersOf(m: Control, reporters: readonly NodeInfo[], who: NodeId): n
 }
 
 /**
- * The nodes that have to go, until none of the given nodes has reported another for a timeout. The node in most such
- * pairs goes first. By then all nodes have reported one that has failed, so the pairs that are left are broken links.
- * A node that the domain cannot spare goes last.
+ * The next node that has to go, since one of these has reported another for a timeout. It is the node in most
+ * such pairs. By then all nodes have reported one that has failed, so the pairs that are left are broken links.
+ *
+ * Only time with a quorum counts. When a partition heals, some links come back a little later than others.
  */
-function losers(m: Control, config: Config, nodes: readonly NodeInfo[], now: Millis): readonly NodeInfo[] {
+function loserOf(m: Control, config: Config, left: readonly NodeInfo[], now: Millis): NodeInfo | null {
   const long = now - m.options.timeout;
-  const deaf = (a: NodeInfo, b: NodeInfo) => (m.suspicion.reports.get(a.id)?.get(b.id) ?? Infinity) <= long;
-  const lost: NodeInfo[] = [];
-  for (;;) {
-    const left = nodes.filter((node) => !lost.includes(node));
-    const feudsOf = (node: NodeInfo) => left.filter((other) => deaf(node, other) || deaf(other, node)).length;
-    const feuding = left.filter((node) => node.id !== m.id && feudsOf(node) > 0);
-    const spare = feuding.filter((node) => canSpare(config, left, node));
-    let loser: NodeInfo | null = null;
-    let most = 0;
-    for (const node of spare.length > 0 ? spare : feuding) {
-      // at a tie the fault is likelier at a node whose multicasts do not come here either, and else at one that is deaf
-      const isMute = unheardSince(signalsOf(m, node)) < long;
-      const blame = 4 * feudsOf(node) + 2 * Number(isMute) + Number(left.some((other) => deaf(node, other)));
-      // if that does not tell, the younger goes, which comes later in the list
-      if (blame >= most) {
-        most = blame;
-        loser = node;
-      }
+  const { quorate, quorateSince, reports } = m.suspicion;
+  if (!quorate || quorateSince > long) return null;
+  const deaf = (a: NodeInfo, b: NodeInfo) => (reports.get(a.id)?.get(b.id) ?? Infinity) <= long;
+  let loser: NodeInfo | null = null;
+  let most = 0;
+  for (const node of left) {
+    const feuds = left.filter((other) => deaf(node, other) || deaf(other, node)).length;
+    if (feuds === 0 || !canSpare(m, config, left, node)) continue;
+    // at a tie the fault is likelier at a node whose multicasts do not come here either, and else at one that is deaf
+    const isMute = unheardSince(signalsOf(m, node)) < long;
+    const blame = 4 * feuds + 2 * Number(isMute) + Number(left.some((other) => deaf(node, other)));
+    // if that does not tell, the younger goes, which comes later in the list
+    if (blame >= most) {
+      most = blame;
+      loser = node;
     }
-    if (loser === null) return lost;
-    lost.push(loser);
   }
+  return loser;
 }

@@ -102,6 +102,8 @@ export class Suspicion {
   readonly reports = new Map<NodeId, Map<NodeId, Millis>>();
   /** True if this node was in touch with a quorum at its last check. Serves to log a change. */
   quorate = true;
+  /** When this node last came back in touch with a quorum. */
+  quorateSince: Millis = -Infinity;
 }
 
 /** What the operating system has said: `deaths.ts`. */

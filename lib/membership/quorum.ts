@@ -146,7 +146,7 @@ function areDead({ deaths }: Evidence, config: Config, ids: readonly NodeId[]): 
  * two could exclude the older *with the older's own vote*. If the older had only been slow, it could not contradict the
  * configuration in which the younger goes on.
  */
-export function keepsQuorum(config: Config, configChange: ConfigChange): boolean {
+export function keepsQuorum(config: Config, configChange: Pick<ConfigChange, 'changes'>): boolean {
   const left = new Set<NodeId>();
   const excluded = new Set<NodeId>();
   for (const change of configChange.changes) {

@@ -179,6 +179,7 @@ export function sayWhetherQuorate(m: Control, config: Config, now: Millis): void
   const quorate = isQuorate(m);
   if (quorate === m.suspicion.quorate) return;
   m.suspicion.quorate = quorate;
+  if (quorate) m.suspicion.quorateSince = now;
   m.outputs.push({ kind: 'quorate' });
   if (!quorate) {
     const line = 'not in touch with a quorum: waiting. Start the missing nodes, or repair the network';

@@ -182,8 +182,7 @@ test('half of the nodes are a quorum only with the oldest', (t) => {
 });
 
 test('leavers do not count for the quorum of those who stay', (t) => {
-  const keeps = (names: string, ...changes: Change[]) =>
-    keepsQuorum(domainOf(...names.split('')), { number: names.length + 1, changes });
+  const keeps = (names: string, ...changes: Change[]) => keepsQuorum(domainOf(...names.split('')), { changes });
   t.true(keeps('ab', exclude('b')));
   t.false(keeps('ab', exclude('a')));
   t.true(keeps('ab', leave('a')));

@@ -1,5 +1,6 @@
 /** One broken link takes the quorum from two nodes of a bare majority. The third has to let the next voter in. */
 import test from 'ava';
+import { phrases } from '../../harness/phrases.js';
 import { cutOnly } from '../../harness/simulated-faults.js';
 import { Site } from './site.js';
 
@@ -8,10 +9,7 @@ for (const cuts of ['ab ba', 'ac ca', 'bc cb', 'ab', 'ba', 'ac', 'ca']) {
   test(`E7: a voter joins a bare majority in which nothing passes on ${cuts}`, async (t) => {
     const site = await Site.open('abc', { voters: 5 }, {}, 1);
     await site.write('a', 'before');
-    cutOnly(
-      site.domain,
-      cuts.split(' ').map(([from = '', to = '']) => [from, to]),
-    );
+    cut(site, cuts);
     await site.domain.advance(4000);
     site.start('d');
     await site.write('d', 'after');
@@ -19,46 +17,67 @@ for (const cuts of ['ab ba', 'ac ca', 'bc cb', 'ab', 'ba', 'ac', 'ca']) {
   });
 }
 
-for (const cuts of ['bn nb', 'bn', 'nb']) {
-  test(`E7: a node without a vote goes, and not a younger voter that the quorum needs: ${cuts}`, async (t) => {
-    const site = await Site.open('ac', { voters: 3 }, {}, 1);
-    site.start('n', { weights: 0 });
-    await site.write('n', 'first');
-    site.start('b');
-    await site.write('b', 'second');
-    site.domain.crash('c');
-    await site.write('a', 'before');
-    cutOnly(
-      site.domain,
-      cuts.split(' ').map(([from = '', to = '']) => [from, to]),
-    );
-    await site.domain.advance(4000);
-    await site.write('b', 'after');
-    t.is(site.domain.node('a').actors.nodes, 'ab');
-  });
+/** `c` has crashed, so the domain needs `a` and `b`. The `light` nodes weigh nothing, and are older than `b`. */
+async function needingBoth(options: Parameters<typeof Site.open>[1], light: string): Promise<Site> {
+  const site = await Site.open('ac', options, {}, 1);
+  site.start(light, { weights: 0 });
+  for (const name of light) await site.write(name, `first at ${name}`);
+  site.start('b');
+  await site.write('b', 'second');
+  site.domain.crash('c');
+  await site.write('a', 'before');
+  return site;
 }
 
-const needed = [
-  { why: 'the quorum', options: { voters: 3 }, light: 'nm', cuts: 'bn nb bm mb' },
-  { why: 'minimumWeight', options: { minimumWeight: 1 }, light: 'n', cuts: 'bn nb' },
-  { why: 'minimumWeight', options: { minimumWeight: 1 }, light: 'nm', cuts: 'bn nb bm mb' },
+function cut(site: Site, cuts: string): void {
+  cutOnly(
+    site.domain,
+    cuts.split(' ').map(([from = '', to = '']) => [from, to]),
+  );
+}
+
+const needs = { 'the quorum': { voters: 3 }, minimumWeight: { minimumWeight: 1 } };
+const faults = [
+  { light: 'n', cuts: 'bn nb' },
+  { light: 'n', cuts: 'bn' },
+  { light: 'n', cuts: 'nb' },
+  { light: 'nm', cuts: 'bn nb bm mb' },
+  { light: 'nmk', cuts: 'bn nb bm mb bk kb' },
+  { light: 'nmkjl', cuts: 'bn bm bk bj bl' },
 ];
 
-for (const { why, options, light, cuts } of needed) {
-  test(`E7: a node that ${why} needs stays, however many report it: ${cuts}`, async (t) => {
-    const site = await Site.open('ac', options, {}, 1);
-    site.start(light, { weights: 0 });
-    for (const name of light) await site.write(name, `first at ${name}`);
-    site.start('b');
-    await site.write('b', 'second');
-    site.domain.crash('c');
-    await site.write('a', 'before');
-    cutOnly(
-      site.domain,
-      cuts.split(' ').map(([from = '', to = '']) => [from, to]),
-    );
-    await site.domain.advance(4000);
-    await site.write('b', 'after');
-    t.is(site.domain.node('a').actors.nodes, 'ab');
-  });
+for (const [why, options] of Object.entries(needs)) {
+  for (const { light, cuts } of faults) {
+    test(`E7: a node that ${why} needs stays, and the other ends of its broken links go: ${cuts}`, async (t) => {
+      const site = await needingBoth(options, light);
+      cut(site, cuts);
+      await site.domain.advance(4000);
+      await site.write('b', 'after');
+      t.is(site.domain.node('a').actors.nodes, 'ab');
+    });
+  }
 }
+
+test('E7: nobody goes if a needed voter is cut off, and its links come back one by one', async (t) => {
+  const site = await needingBoth({ voters: 3 }, 'nm');
+  await site.domain.advance(1500);
+  const lines = site.domain.log.length;
+  cut(site, 'ab ba bn nb bm mb');
+  await site.domain.advance(4000);
+  cut(site, 'bn nb bm mb');
+  await site.domain.advance(400);
+  site.split();
+  await site.domain.advance(4000);
+  await site.write('b', 'after');
+  t.notRegex(site.domain.log.slice(lines).join('\n'), phrases('starts anew'));
+});
+
+test('E7: nobody goes while a link between two needed voters is broken', async (t) => {
+  const site = await Site.open('abc', { voters: 5 }, {}, 1);
+  site.start('n', { weights: 0 });
+  await site.write('n', 'before');
+  cut(site, 'bc bn');
+  await site.domain.advance(8000);
+  await site.write('a', 'after');
+  t.is(site.domain.node('a').actors.nodes, 'abcn');
+});
