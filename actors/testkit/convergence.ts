@@ -73,7 +73,11 @@ export function unrestOf(member: LocalMember, hosts: readonly Host[]): string | 
   const core = member.host.incarnation.core as Node;
   // calls that wait for an absent target never end, but those in a slow start do
   if (member.gate && !isHeldForGood(member, hosts)) return `'${member.group}' still holds calls back`;
-  const what = missingMember(member, hosts) ?? undelivered(core, member.group) ?? unwritten(core, member);
+  const what =
+    missingMember(member, hosts) ??
+    uninstalled(core, member.group) ??
+    undelivered(core, member.group) ??
+    unwritten(core, member);
   // a member of a lost shard waits for a holder, which only the test can bring back
   return what !== undefined && lossOf(member.host, member.group) ? undefined : what;
 }
@@ -124,6 +128,11 @@ function missingMember(member: LocalMember, hosts: readonly Host[]) {
   if (!mailbox.isEmpty || batch === 'running') return `its function has ${mailbox.length} items before it`;
   if (outbox.stable < outbox.last) return `${outbox.last - outbox.stable} of its multicasts are not stable`;
   return undefined;
+}
+
+/** Views that are agreed and not installed yet. They may have the present members, as after a joiner's crash. */
+function uninstalled({ groups }: Node, group: string): string | undefined {
+  return (groups.get(group)?.targets.length ?? 0) > 0 ? 'a view change is under way' : undefined;
 }
 
 /**
