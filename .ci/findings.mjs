@@ -2,6 +2,7 @@
 
 /** Each row has the method, the release that mends the fault, the commit that tells of it, and the fault. */
 const findings = [
+  ['programs', '0.6.0', '19a087a4', 'the test kit saw convergence in the middle of a view change'],
   ['programs', '0.6.0', '4f7e4789', 'a newcomer waited for a crashed holder that only a leaver had known'],
   ['transactions', '0.6.0', '372c05ab', "a method's read failed after a stall of its process"],
   ['history', '0.6.0', '89fd42b1', 'a broken link to a node without a vote stopped a bare majority'],
