@@ -1,5 +1,6 @@
-/** The last node that has known a crashed holder leaves. A newcomer must still find out that the holder has ended (J14). */
+/** A node leaves while another holder of its state crashes. */
 import test from 'ava';
+import { excuses } from './programs/excuses.js';
 import { play } from './programs/play.js';
 
 test('a leaver tells the newcomer that stays which process held the state', async (t) => {
@@ -16,4 +17,27 @@ test('a leaver tells the newcomer that stays which process held the state', asyn
   });
   t.deepEqual(problems, []);
   t.regex(log.join('\n'), /a \w+ suspected[^]*c info in the domain[^]*a#1 has left/);
+});
+
+test('a process that was excluded before a write is no keeper of it when one holder leaves and the other crashes', async (t) => {
+  const { problems, excused, log } = await play({
+    seed: 1,
+    begin: 2,
+    quorum: 'majority',
+    minimumNodes: 1,
+    voters: 3,
+    steps: [
+      { when: 'in view', do: 'start', count: 1 },
+      { when: 0, who: 'second', do: 'cut', way: 'out' },
+      { when: 4142, who: 'oldest', do: 'cut', way: 'in' },
+      { when: 3111, do: 'start', count: 5 },
+      { when: 702, who: 'newcomers', do: 'say', how: 'stable' },
+      { when: 30, do: 'start again' },
+      { when: 'discovering', who: 'newcomers', do: 'leave' },
+      { when: 'discovering', who: 'youngest', do: 'crash' },
+    ],
+  });
+  t.deepEqual(problems, []);
+  t.deepEqual(excused, [{ name: excuses.allGone, covers: ['c1.1'] }]);
+  t.regex(log.join('\n'), /a#1 starts anew[^]*c#3 has left[^]*a error 'log' goes on with the state of a#5/);
 });

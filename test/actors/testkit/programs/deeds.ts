@@ -11,6 +11,7 @@ import {
   type View,
   views,
 } from '../../../../actors/index.js';
+import { hostOf } from '../../../../actors/host/registry.js';
 import { cutOnly } from '../../../harness/simulated-faults.js';
 import { mayDie, mayLeave, mayStandStill } from './guard.js';
 import type { Said } from './ledger.js';
@@ -200,8 +201,9 @@ function successorsOf({ incarnations }: Stage, incarnation: Incarnation): () => 
   const members = incarnations.filter(
     (other) => other !== incarnation && other.phase === 'up' && other.log && isInView(other),
   );
-  // a member of another history counts once it has come over into the leaver's view
-  const apart = new Set(members.filter((member) => areApart(member, incarnation)));
+  // a member of another history, or one that the group has left behind, counts once it has come into the leaver's view
+  const view = hostOf(incarnation.node.system).members.get('log')?.stream.view;
+  const apart = new Set(members.filter((member) => areApart(member, incarnation) || isLeftBehind(member, view)));
   const { id } = incarnation.node;
   let last: View | undefined;
   if (incarnation.log)
