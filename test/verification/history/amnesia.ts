@@ -74,15 +74,12 @@ export class Amnesia {
     return this.#episodes.some((episode) => episode.from <= to && episode.to >= from);
   }
 
-  /**
-   * True if a second history explains why a result lacks a write. Such a history begins empty, from the state of a voter
-   * that founds it, or from the state of the first member that joins it. No other source of a state exists.
-   */
+  /** True if a second history explains why a result lacks a write. `holders` still have the write at that time. */
   explains(write: string, told: Result, result: Result, holders: readonly Incarnation[]): boolean {
     return (
       this.#beginsEmpty(told, result) ||
       this.#beginsFromVoter(holders, told.at, result.at) ||
-      this.#beginsFromJoiner(write, told.at, result.at)
+      this.#isGivenUp(write, holders, told.at, result.at)
     );
   }
 
@@ -119,24 +116,20 @@ export class Amnesia {
   }
 
   /**
-   * True if no founder of a second history is a member of this group in memory, a member lacked the write then, and nobody
-   * has got it since. The history goes on from the first member that joins it. `SET-ASIDE` guards the others.
+   * True if the write has lost with its history: before the histories have met, each holder sets it aside or ends.
+   * The history that wins may go on from any older state, even from one of the loser.
    */
-  #beginsFromJoiner(write: string, told: number, at: number): boolean {
-    const { conditions, group } = this;
-    if (group.isDurable) return false;
-    const isSetAside = only(group.facts, 'setAside').some(({ writes }) => writes.includes(write));
+  #isGivenUp(write: string, holders: readonly Incarnation[], told: number, at: number): boolean {
+    if (this.group.isDurable) return false;
+    const asides = only(this.group.facts, 'setAside').filter(({ writes }) => writes.includes(write));
     return this.#episodes.some(({ from, to }) => {
-      const awake = conditions.during(from, from).at(-1)?.awake;
-      const isBlank = (machine: string): boolean =>
-        awake?.has(machine) === true && !conditions.remembers(machine, from);
-      const members = group.members ?? conditions.machines;
-      // late packets can feign a quorum at the last member of the first history, which then has to set its writes aside
-      if (told > (isSetAside ? to : from) || at < from || members.some(isBlank)) return false;
-      const holders = group.holders.ever(write, Math.max(from, told));
-      const lacks = (machine: string): boolean =>
-        conditions.remembers(machine, from) && !holders.some((holder) => holder.machine === machine);
-      return members.some(lacks) && group.holders.ever(write, at).length === holders.length;
+      const givesUp = ({ process, leaves }: Incarnation): boolean =>
+        asides.some((aside) => aside.process === process && aside.at >= from && aside.at <= to) ||
+        (told <= from && leaves < to);
+      const hasReturned = this.group.facts.some(
+        (fact) => fact.kind === 'shows' && fact.at > Math.max(from, told) && fact.gained.includes(write),
+      );
+      return told <= to && at >= from && !hasReturned && holders.every(givesUp);
     });
   }
 

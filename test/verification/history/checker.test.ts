@@ -132,7 +132,7 @@ test('KEPT: that excuse covers no loss within one history, and none of the winne
   t.deepEqual(broken(plain, secondHistory, meeting, aside, read(100, 'c1', [])), ['KEPT']);
 });
 
-test('KEPT: a second history without a member of the group may go on from the older member, but not drop a write that it got', (t) => {
+test('KEPT: a second history may go on from an older state, if each holder of a later write sets that aside or ends', (t) => {
   const five = ['a', 'b', 'c', 'd', 'e'];
   const setup: Setup = { ...plain, machines: five, groups: [{ name: 'g', isDurable: false, members: ['a', 'd'] }] };
   const pairs = ['a', 'd'].flatMap((one) => five.map((other) => [one, other] as const));
@@ -148,14 +148,17 @@ test('KEPT: a second history without a member of the group may go on from the ol
   const anew = [...kill(20, 'b1', 'c1', 'e1'), ...start(30, 'b2', 'c2', 'e2')];
   const broke = (...facts: Fact[]): string[] =>
     judge([...before, ...facts], setup).violations.map(({ property }) => property);
-  t.deepEqual(broke(...anew, heal(50), read(60, 'a1', ['x'])), []);
-  t.deepEqual(broke(heal(50), read(60, 'a1', ['x'])), ['KEPT']);
-  t.deepEqual(broke(...anew, heal(50), ...show(55, ['d1'], [], ['y']), read(60, 'd1', ['x'])), ['SET-ASIDE']);
-  t.deepEqual(broke(...anew, heal(50), ...show(55, ['a1'], ['y']), read(60, 'a1', ['x'])), ['KEPT']);
-  // no member has an older state
-  t.deepEqual(broke(...show(15, ['a1'], ['y']), ...anew, heal(50), read(60, 'a1', ['x'])), ['KEPT']);
-  // the write is younger than the second history, and nobody sets it aside
-  t.deepEqual(broke(...anew, heal(50), ...write(60, 'z', 'd1'), read(70, 'a1', ['x'])), ['KEPT']);
+  const older = read(60, 'a1', ['x']);
+  const givesUp: Fact[] = [...show(65, ['d1'], [], ['y']), { ...aside, at: 65, process: 'd1', writes: ['y'] }];
+  t.deepEqual(broke(...anew, heal(50), older, ...givesUp), []);
+  t.deepEqual(broke(...anew, heal(50), older, ...kill(65, 'd1')), []);
+  t.deepEqual(broke(heal(50), older, ...givesUp), ['KEPT'], 'there is no second history');
+  t.deepEqual(broke(...anew, heal(50), older), ['KEPT'], 'its holder keeps it');
+  t.deepEqual(broke(...anew, heal(50), older, ...show(65, ['d1'], [], ['y'])), ['KEPT'], 'it goes in silence');
+  t.deepEqual(broke(...show(15, ['a1'], ['y']), ...anew, heal(50), older, ...givesUp), ['KEPT'], 'one holder keeps it');
+  t.deepEqual(broke(...anew, heal(50), older, ...givesUp, ...show(70, ['a1'], ['y'])), ['KEPT'], 'it comes back');
+  const younger = [...write(55, 'z', 'd1'), read(60, 'a1', ['x', 'y']), ...kill(65, 'd1')];
+  t.deepEqual(broke(...anew, heal(50), ...younger), ['KEPT'], 'it is younger than the second history');
 });
 
 test('SET-ASIDE: the loser of two histories keeps its writes', (t) => {
