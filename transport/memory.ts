@@ -221,7 +221,8 @@ function sendDatagram(hub: MemoryHub, kind: Packet['kind'], from: Endpoint, to: 
       to.bytesUnderWay -= bytes.length;
       if (!to.closed) to.handlers.datagram(bytes.slice(), from.address);
     };
-    if (verdict.kind === 'delay') setTimeout(deliver, verdict.millis);
+    // after a stall, timers run before the next turn: a delayed datagram must not overtake those that wait for it
+    if (verdict.kind === 'delay') setTimeout(() => hub.later(deliver), verdict.millis);
     else hub.later(deliver);
   }
 }

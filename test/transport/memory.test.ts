@@ -1,4 +1,5 @@
 /** The transport in memory does what every transport must, and follows the rules of its hub. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import test from 'ava';
 import { memory, memoryHub, pass } from '../../transport/memory.js';
 import type { Packet, Verdict } from '../../transport/memory.js';
@@ -24,7 +25,10 @@ test('memory: a rule can drop, delay and duplicate datagrams', async (t) => {
     twice: { kind: 'duplicate', copies: 2 },
   });
   const [a, b] = await nodes(t, open, 2, freshDomain());
+  await nextTurn();
   for (const text of ['lost', 'late', 'twice', 'plain']) a.transport.multicast(bytesOf(text));
+  // the process stalls for longer than the delay, so that its timer is due before the next turn
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
   await b.until(() => b.datagrams.length === 4);
   t.deepEqual(b.datagrams.map(textOf), ['twice', 'twice', 'plain', 'late']);
   t.deepEqual(
