@@ -79,7 +79,7 @@ export class Amnesia {
     return (
       this.#beginsEmpty(told, result) ||
       this.#beginsFromVoter(holders, told.at, result.at) ||
-      this.#isGivenUp(write, holders, told.at, result.at)
+      this.#isGivenUp(write, holders, told.at, result)
     );
   }
 
@@ -117,19 +117,25 @@ export class Amnesia {
 
   /**
    * True if the write has lost with its history: before the histories have met, each holder sets it aside or ends.
-   * The history that wins may go on from any older state, even from one of the loser.
+   * The result is of the history that wins, which may go on from any older state, even from one of the loser.
    */
-  #isGivenUp(write: string, holders: readonly Incarnation[], told: number, at: number): boolean {
-    if (this.group.isDurable) return false;
-    const asides = only(this.group.facts, 'setAside').filter(({ writes }) => writes.includes(write));
+  #isGivenUp(write: string, holders: readonly Incarnation[], told: number, { process, at }: Result): boolean {
+    const { facts, isDurable } = this.group;
+    if (isDurable) return false;
+    const asides = only(facts, 'setAside');
+    const setsAside = (who: string, from: number, to: number): boolean =>
+      asides.some((one) => one.process === who && one.at >= from && one.at <= to && one.writes.includes(write));
     return this.#episodes.some(({ from, to }) => {
-      const givesUp = ({ process, leaves }: Incarnation): boolean =>
-        asides.some((aside) => aside.process === process && aside.at >= from && aside.at <= to) ||
-        (told <= from && leaves < to);
-      const hasReturned = this.group.facts.some(
+      const isOfLoser = holders.some((holder) => holder.process === process)
+        ? !setsAside(process, from, at)
+        : asides.some((one) => one.process === process && one.at > at && one.at <= to);
+      if (told > to || at < from || isOfLoser) return false;
+      const givesUp = (holder: Incarnation): boolean =>
+        setsAside(holder.process, from, to) || (told <= from && holder.leaves < to && !holder.isRefused);
+      const hasReturned = facts.some(
         (fact) => fact.kind === 'shows' && fact.at > Math.max(from, told) && fact.gained.includes(write),
       );
-      return told <= to && at >= from && !hasReturned && holders.every(givesUp);
+      return !hasReturned && holders.every(givesUp);
     });
   }
 

@@ -157,8 +157,23 @@ test('KEPT: a second history may go on from an older state, if each holder of a 
   t.deepEqual(broke(...anew, heal(50), older, ...show(65, ['d1'], [], ['y'])), ['KEPT'], 'it goes in silence');
   t.deepEqual(broke(...show(15, ['a1'], ['y']), ...anew, heal(50), older, ...givesUp), ['KEPT'], 'one holder keeps it');
   t.deepEqual(broke(...anew, heal(50), older, ...givesUp, ...show(70, ['a1'], ['y'])), ['KEPT'], 'it comes back');
+  t.deepEqual(broke(...anew, heal(50), read(60, 'd1', ['x']), ...givesUp), ['KEPT'], 'its holder reads without it');
+  const refusal: Fact = { kind: 'ended', at: 55, process: 'd1', how: 'refused' };
+  t.true(broke(...anew, heal(50), refusal, older).includes('KEPT'), 'its holder is refused');
   const younger = [...write(55, 'z', 'd1'), read(60, 'a1', ['x', 'y']), ...kill(65, 'd1')];
   t.deepEqual(broke(...anew, heal(50), ...younger), ['KEPT'], 'it is younger than the second history');
+});
+
+test('KEPT: a history that loses later has no excuse for a loss within itself', (t) => {
+  const within = [...write(44, 'z', 'a2'), read(48, 'b2', ['y'])];
+  const loses: Fact[] = [
+    heal(50),
+    ...show(60, ['a2'], ['x'], ['y', 'z']),
+    ...show(60, ['b2'], ['x'], ['y']),
+    { ...aside, process: 'a2', writes: ['y', 'z'] },
+    { ...aside, process: 'b2', writes: ['y'] },
+  ];
+  t.deepEqual(broken(plain, secondHistory, within, loses), ['KEPT']);
 });
 
 test('SET-ASIDE: the loser of two histories keeps its writes', (t) => {
