@@ -2,13 +2,12 @@
 // @alone because it loads the bundle
 import assert from 'node:assert';
 import { readFileSync } from 'node:fs';
-import type { ExecutionContext } from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { read } from 'nact-groups';
 import { type ObjectContext, type ObjectDefinition, spawnObjects } from 'nact-groups/objects';
 import { NotInTime, type TestDomain, testDomain, type TestNode } from 'nact-groups/testkit';
 import ts from 'typescript';
-import { secondTier } from '../harness/tiers.js';
 
 /** An issue in any release. */
 interface State {
@@ -116,7 +115,7 @@ async function firstRelease(t: ExecutionContext, load: Load): Promise<TestDomain
   return domain;
 }
 
-secondTier("the guide's rename keeps each confirmed write, from the first release to the clean-up", async (t) => {
+test("the guide's rename keeps each confirmed write, from the first release to the clean-up", async (t) => {
   const load = new Load();
   const { during } = load;
   const domain = await firstRelease(t, load);
@@ -142,7 +141,7 @@ secondTier("the guide's rename keeps each confirmed write, from the first releas
   t.true(load.confirmed.size > 200);
 });
 
-secondTier("the guide's clean-up halts without its migration", async (t) => {
+test("the guide's clean-up halts without its migration", async (t) => {
   const domain = await firstRelease(t, new Load());
   await domain.deploy(await programOf(rename));
   await t.throwsAsync(domain.deploy(await programOf(cleanUp)), {
