@@ -53,7 +53,7 @@ async function programOf(code: string): Promise<(system: Ref<unknown>) => Issues
 
 /** Runs the guide's migration, and resolves with the count that it has printed last. */
 async function migrateAsShown(issues: Issues): Promise<number | undefined> {
-  const [imports, body] = migration.split('\n\n');
+  const [imports = '', body = ''] = migration.split('\n\n');
   const { run } = await load<{ run: (issues: Issues, console: object) => Promise<void> }>(
     `${imports}\nexport async function run(issues, console) {\n${body}}`,
   );
