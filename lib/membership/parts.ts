@@ -100,7 +100,7 @@ export class LastCopy {
 export class Suspicion {
   /** The suspects that each node reports, and since when it does. */
   readonly reports = new Map<NodeId, Map<NodeId, Millis>>();
-  /** True if this node was in touch with a quorum at its last check. Serves to log a change. */
+  /** True if this node was in touch with a quorum at its last check. */
   quorate = true;
   /** When this node last came back in touch with a quorum. */
   quorateSince: Millis = -Infinity;
