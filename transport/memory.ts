@@ -207,6 +207,12 @@ function transportOf(hub: MemoryHub, own: Endpoint): Transport {
   };
 }
 
+/** Delivers in a later turn, after the verdict's delay. After a stall timers run first, so a delayed packet queues too. */
+function whenDue(hub: MemoryHub, verdict: Verdict, deliver: () => void): void {
+  if (verdict.kind === 'delay') setTimeout(() => hub.later(deliver), verdict.millis);
+  else hub.later(deliver);
+}
+
 function sendDatagram(hub: MemoryHub, kind: Packet['kind'], from: Endpoint, to: Endpoint, bytes: Uint8Array): void {
   const verdict = hub.rule({ kind, domain: from.domain, from: from.address, to: to.address, bytes });
   if (verdict.kind === 'drop') return;
@@ -221,9 +227,7 @@ function sendDatagram(hub: MemoryHub, kind: Packet['kind'], from: Endpoint, to: 
       to.bytesUnderWay -= bytes.length;
       if (!to.closed) to.handlers.datagram(bytes.slice(), from.address);
     };
-    // after a stall, timers run before the next turn: a delayed datagram must not overtake those that wait for it
-    if (verdict.kind === 'delay') setTimeout(() => hub.later(deliver), verdict.millis);
-    else hub.later(deliver);
+    whenDue(hub, verdict, deliver);
   }
 }
 
@@ -241,22 +245,19 @@ function schedule(hub: MemoryHub, from: Endpoint, to: string, stream: StreamStat
   if (bytes === undefined) return;
   stream.scheduled = true;
   const verdict = hub.rule({ kind: 'stream', domain: from.domain, from: from.address, to, bytes });
-  const arrive = (): void => deliverStream(hub, from, to, stream, verdict);
-  if (verdict.kind === 'delay') setTimeout(arrive, verdict.millis);
-  else hub.later(arrive);
+  whenDue(hub, verdict, () => deliverStream(hub, from, to, stream, verdict));
 }
 
 /** Delivers the first message, whose verdict is `first`, and the messages behind it that pass, as one read from a socket would. */
 function deliverStream(hub: MemoryHub, from: Endpoint, to: string, stream: StreamState, first: Verdict): void {
   const queue = stream.queue;
   stream.queue = [];
-  let verdict = first;
   for (const [i, bytes] of queue.entries()) {
     if (from.streams.get(to) !== stream) return;
-    if (i > 0) verdict = hub.rule({ kind: 'stream', domain: from.domain, from: from.address, to, bytes });
+    const verdict = i > 0 ? hub.rule({ kind: 'stream', domain: from.domain, from: from.address, to, bytes }) : first;
     if (i > 0 && verdict.kind === 'delay') {
       stream.queue = [...queue.slice(i), ...stream.queue];
-      setTimeout(deliverStream, verdict.millis, hub, from, to, stream, verdict);
+      whenDue(hub, verdict, () => deliverStream(hub, from, to, stream, verdict));
       return;
     }
     const target = hub.endpoints.get(to);

@@ -18,6 +18,10 @@ function faulty(verdicts: Readonly<Record<string, Verdict>>) {
   return { open: memory(hub), seen };
 }
 
+function stall(millis: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, millis);
+}
+
 test('memory: a rule can drop, delay and duplicate datagrams', async (t) => {
   const { open, seen } = faulty({
     lost: { kind: 'drop' },
@@ -28,7 +32,7 @@ test('memory: a rule can drop, delay and duplicate datagrams', async (t) => {
   await nextTurn();
   for (const text of ['lost', 'late', 'twice', 'plain']) a.transport.multicast(bytesOf(text));
   // the process stalls for longer than the delay, so that its timer is due before the next turn
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+  stall(10);
   await b.until(() => b.datagrams.length === 4);
   t.deepEqual(b.datagrams.map(textOf), ['twice', 'twice', 'plain', 'late']);
   t.deepEqual(
@@ -50,6 +54,15 @@ test('memory: a rule can delay a stream, or break it at both ends', async (t) =>
   await b.until(() => b.messages.length === 5);
   t.deepEqual(b.messages.map(textOf).slice(3), ['good', 'anew']);
   t.is(a.downs.length, 1);
+});
+
+test('memory: with one delay for all packets, a stream does not overtake a datagram', async (t) => {
+  const [a, b] = await nodes(t, memory(memoryHub(() => ({ kind: 'delay', millis: 5 }))), 2, freshDomain());
+  a.transport.unicast(b.address, bytesOf('first'));
+  a.transport.stream(b.address, bytesOf('second'));
+  stall(10);
+  await b.until(() => b.messages.length === 1);
+  t.deepEqual(b.datagrams.map(textOf), ['first']);
 });
 
 test('memory: a receiver that is too slow loses datagrams, and says so', async (t) => {
