@@ -81,3 +81,17 @@ test('E7: nobody goes while a link between two needed voters is broken', async (
   await site.write('a', 'after');
   t.is(site.domain.node('a').actors.nodes, 'abcn');
 });
+
+test('E7: nobody goes if no quorum hears a needed proposer for a while', async (t) => {
+  const site = await Site.open('a', { minimumWeight: 1, weights: 2 }, {}, 1);
+  site.start('nm', { weights: 0 });
+  for (const name of 'nm') await site.write(name, `first at ${name}`);
+  await site.domain.advance(1500);
+  const lines = site.domain.log.length;
+  cut(site, 'an am');
+  await site.domain.advance(4000);
+  site.split();
+  await site.domain.advance(4000);
+  await site.write('m', 'after');
+  t.notRegex(site.domain.log.slice(lines).join('\n'), phrases('starts anew'));
+});
