@@ -174,6 +174,8 @@ test('KEPT: a history that loses later has no excuse for a loss within itself', 
     { ...aside, process: 'b2', writes: ['y'] },
   ];
   t.deepEqual(broken(plain, secondHistory, within, loses), ['KEPT']);
+  const ofWriter = loses.filter((fact) => !('process' in fact) || fact.process === 'a2');
+  t.deepEqual(broken(plain, secondHistory, within, ofWriter, kill(55, 'b2')), ['KEPT'], 'the reader ends first');
 });
 
 test('SET-ASIDE: the loser of two histories keeps its writes', (t) => {
