@@ -29,17 +29,14 @@ function isAmnesic({ from, to, awake, carries }: Stretch, conditions: Conditions
   return to > from && knowing.length > 0 && conditions.majorities({ from, to, awake: blank, carries }).length > 0;
 }
 
-/** A process that the domain has refused does not count: the domain cannot get rid of a holder in that way. */
-function endsBefore({ leaves, isRefused }: Incarnation, at: number): boolean {
-  return leaves < at && !isRefused;
-}
-
-/** The writes of a replica after a change. Reuses the list if the replica has lost nothing. */
-function changed(state: string[], { gained, lost }: Fact<'shows'>): string[] {
-  const gone = new Set(lost);
-  const kept = gone.size > 0 ? state.filter((write) => !gone.has(write)) : state;
-  for (const write of gained) kept.push(write);
-  return kept;
+/** The writes that the replica of a result's process shows at that time, the oldest first. */
+function stateOf(shows: readonly Fact<'shows'>[], { process, at }: Result): string[] {
+  const state = new Set<string>();
+  for (const { gained, lost } of shows.filter((one) => one.process === process && one.at <= at)) {
+    for (const write of lost) state.delete(write);
+    for (const write of gained) state.add(write);
+  }
+  return [...state];
 }
 
 /** The second histories of one group. */
@@ -47,8 +44,6 @@ export class Amnesia {
   readonly #episodes: readonly Episode[];
   /** The *origin* of a result is the first write of its state. All states of one history have the same. */
   readonly #origins = new Map<Result, string | undefined>();
-  /** The last write of a result's state. */
-  readonly #tips = new Map<Result, string | undefined>();
   /** Each time that a replica has taken up a history. */
   readonly #entries: Fact<'shows'>[] = [];
 
@@ -57,19 +52,13 @@ export class Amnesia {
     private readonly conditions: Conditions,
   ) {
     const firsts = new Map<string, string | undefined>();
-    const states = new Map<string, string[]>();
     for (const fact of group.facts) {
       const first = firsts.get(fact.process);
-      const state = states.get(fact.process) ?? [];
-      if (fact.kind === 'shows') states.set(fact.process, changed(state, fact));
       if (fact.kind === 'shows' && (first === undefined || fact.lost.includes(first))) {
         firsts.set(fact.process, fact.gained[0]);
         this.#entries.push(fact);
       }
-      if (!('asked' in fact)) continue;
-      const saw = 'about' in fact ? undefined : fact.saw;
-      this.#origins.set(fact, saw ? saw[0] : first);
-      this.#tips.set(fact, (saw ?? state).at(-1));
+      if ('asked' in fact) this.#origins.set(fact, fact.saw && !('about' in fact) ? fact.saw[0] : first);
     }
     this.#episodes = conditions.stretches
       .filter((stretch) => isAmnesic(stretch, conditions))
@@ -141,40 +130,34 @@ export class Amnesia {
    * The result is of the history that wins, which may go on from any older state, even from one of the loser.
    */
   #isGivenUp(write: string, holders: readonly Incarnation[], told: number, result: Result): boolean {
-    if (this.group.isDurable) return false;
     const { process, at } = result;
+    const { facts, isDurable } = this.group;
+    if (isDurable) return false;
+    const asides = only(facts, 'setAside');
+    const setsAside = (who: string, from: number, to: number): boolean =>
+      asides.some((one) => one.process === who && one.at >= from && one.at <= to && one.writes.includes(write));
     return this.#episodes.some(({ from, to }) => {
-      if (told > to || at < from) return false;
-      const setsAside = (who: string, until: number): boolean =>
-        this.#asides(from, until).some((one) => one.process === who && one.writes.includes(write));
       const isOfLoser = holders.some((holder) => holder.process === process)
-        ? !setsAside(process, at)
-        : this.#asides(at, to).some((one) => one.process === process && one.at > at);
-      if (isOfLoser || this.#losesLater(result, to)) return false;
+        ? !setsAside(process, from, at)
+        : asides.some((one) => one.process === process && one.at > at && one.at <= to);
+      if (told > to || at < from || isOfLoser || this.#losesWith(write, result, to)) return false;
       const givesUp = (holder: Incarnation): boolean =>
-        setsAside(holder.process, to) || (told <= from && endsBefore(holder, to));
-      return holders.every(givesUp) && !this.#returns(write, Math.max(from, told));
+        setsAside(holder.process, from, to) || (told <= from && holder.leaves < to && !holder.isRefused);
+      const hasReturned = facts.some(
+        (fact) => fact.kind === 'shows' && fact.at > Math.max(from, told) && fact.gained.includes(write),
+      );
+      return !hasReturned && holders.every(givesUp);
     });
   }
 
-  /** True if the last write of this result is set aside by this time, and neither stays anywhere nor returns. */
-  #losesLater(result: Result, to: number): boolean {
-    const tip = this.#tips.get(result);
-    if (tip === undefined) return false;
-    const asides = this.#asides(result.at, to).filter(({ writes }) => writes.includes(tip));
-    const [first] = asides;
-    if (first === undefined || this.#returns(tip, first.at)) return false;
-    return this.group.holders
-      .ever(tip, first.at)
-      .every((holder) => asides.some((one) => one.process === holder.process) || endsBefore(holder, to));
-  }
-
-  #asides(from: number, to: number): Fact<'setAside'>[] {
-    return only(this.group.facts, 'setAside').filter(({ at }) => at >= from && at <= to);
-  }
-
-  #returns(write: string, after: number): boolean {
-    return this.group.facts.some((fact) => fact.kind === 'shows' && fact.at > after && fact.gained.includes(write));
+  /** True if a replica gives up both the write and the result's last one for another history: they were of one history. */
+  #losesWith(write: string, result: Result, until: number): boolean {
+    const shows = only(this.group.facts, 'shows');
+    const state = ('about' in result ? undefined : result.saw) ?? stateOf(shows, result);
+    const both = [write, state.at(-1)];
+    return shows
+      .filter(({ at, gained }) => at > result.at && at <= until && gained.length > 0)
+      .some(({ lost }) => both.every((each) => each !== undefined && lost.includes(each)));
   }
 
   /** True if these machines belong to different histories at this time, and no history has a majority among them. */

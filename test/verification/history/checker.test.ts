@@ -152,6 +152,9 @@ test('KEPT: a second history may go on from an older state, if each holder of a 
   const givesUp: Fact[] = [...show(65, ['d1'], [], ['y']), { ...aside, at: 65, process: 'd1', writes: ['y'] }];
   t.deepEqual(broke(...anew, heal(50), older, ...givesUp), []);
   t.deepEqual(broke(...anew, heal(50), older, ...kill(65, 'd1')), []);
+  const whole: Fact = { ...aside, at: 65, process: 'd1', writes: ['x', 'y'] };
+  const shared = [leased(60, 'a1', ['x']), ...show(65, ['d1'], [], ['y']), whole, ...kill(70, 'a1')];
+  t.deepEqual(broke(...anew, heal(50), ...shared), [], 'both histories have the older state');
   t.deepEqual(broke(heal(50), older, ...givesUp), ['KEPT'], 'there is no second history');
   t.deepEqual(broke(...anew, heal(50), older), ['KEPT'], 'its holder keeps it');
   t.deepEqual(broke(...anew, heal(50), older, ...show(65, ['d1'], [], ['y'])), ['KEPT'], 'it goes in silence');
