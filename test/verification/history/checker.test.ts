@@ -287,6 +287,19 @@ test('RESUMES: without a stated size, more than half of the last nodes owe write
   t.deepEqual(excused(unstated, twoRestart, finish(1500)), [[excuses.noVoters, "the wait of 'g' from 0.030 s"]]);
 });
 
+test('RESUMES: without voters, a group waits while a broken link keeps its only member out of a small domain', (t) => {
+  const groups = [...plain.groups, { name: 'few', isDurable: false, members: ['d'] }];
+  const setup: Setup = { ...unstated, machines: [...machines, 'd'], groups };
+  const after = (hasVoters: boolean, ...links: string[]) => {
+    const cuts = links.map(([from = '', to = '']) => [from, to] as const);
+    const facts: Fact[] = [...start(0, 'd1'), { kind: 'network', at: 20, cuts }, ...write(900, 'y', 'c1', 'b1')];
+    return broken({ ...setup, hasVoters }, facts, finish(1500));
+  };
+  t.deepEqual(after(false, 'ab', 'bd'), []);
+  t.deepEqual(after(false, 'ab'), ['RESUMES'], 'the member could join');
+  t.deepEqual(after(true, 'ab', 'bd'), ['RESUMES'], 'the voters are a majority');
+});
+
 test('RESUMES: only without voters may a durable group wait for the disk that has stopped last', (t) => {
   const stop = (at: number, ...names: string[]): Fact[] =>
     names.map((process) => ({ kind: 'ended', at, process, how: 'stopped' }));

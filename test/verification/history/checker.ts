@@ -133,6 +133,26 @@ function gapIn(writes: readonly Fact<'wrote'>[], { from, to }: Stretch, bound: n
   return times.find((at, i) => (times[i + 1] ?? to) - at > bound);
 }
 
+/**
+ * Without voters the domain may have shrunk to half of the machines or fewer. These are its machines, if they write
+ * within the bound after `since`, and a broken link keeps each other machine out.
+ */
+function shrunkDomains(
+  groups: readonly Group[],
+  conditions: Conditions,
+  { awake }: Stretch,
+  since: number,
+): string[][] {
+  const { hasVoters, notice, bound } = conditions.setup;
+  const everywhere = groups.find(({ members }) => members === undefined);
+  const wrote = everywhere?.writes.find(({ asked, at }) => asked > since + notice && at < since + bound);
+  if (hasVoters || !everywhere || !wrote) return [];
+  const inside = everywhere.holders.running(wrote.write, since + bound).map(({ machine }) => machine);
+  const couldJoin = (machine: string): boolean =>
+    !inside.includes(machine) && conditions.couldTalk([...inside, machine], since, since + bound);
+  return inside.length >= conditions.majority || [...awake.keys()].some(couldJoin) ? [] : [inside];
+}
+
 function* resumes(group: Group, groups: readonly Group[], conditions: Conditions): Iterable<Finding> {
   const { bound, hasVoters } = conditions.setup;
   for (const stretch of conditions.stretches) {
@@ -156,7 +176,7 @@ function* resumes(group: Group, groups: readonly Group[], conditions: Conditions
           wrote.at < at &&
           first.includes(conditions.incarnationOf(wrote.process).machine),
       );
-      const [name] = majorities.flatMap(
+      const [name] = [...majorities, ...shrunkDomains(groups, conditions, stretch, gap)].flatMap(
         (machines) => new Majority(machines, at, conditions, groups).excuseFor(group, gap) ?? [],
       );
       if (name && isWaiting) {
