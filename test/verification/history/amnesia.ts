@@ -140,7 +140,7 @@ export class Amnesia {
       const isOfLoser = holders.some((holder) => holder.process === process)
         ? !setsAside(process, from, at)
         : asides.some((one) => one.process === process && one.at > at && one.at <= to);
-      if (told > to || at < from || isOfLoser || this.#losesWith(write, result, to)) return false;
+      if (told > to || at < from || isOfLoser || this.#losesWith(write, result, { from, to })) return false;
       const givesUp = (holder: Incarnation): boolean =>
         setsAside(holder.process, from, to) || (told <= from && holder.leaves < to && !holder.isRefused);
       const hasReturned = facts.some(
@@ -150,14 +150,17 @@ export class Amnesia {
     });
   }
 
-  /** True if a replica gives up both the write and the result's last one for another history: they were of one history. */
-  #losesWith(write: string, result: Result, until: number): boolean {
+  /**
+   * True if a replica gives up both the write and the result's last one for another history: they were of one history.
+   * A write from before the episode proves nothing, since both histories may have it.
+   */
+  #losesWith(write: string, result: Result, { from, to }: Episode): boolean {
     const shows = only(this.group.facts, 'shows');
-    const state = ('about' in result ? undefined : result.saw) ?? stateOf(shows, result);
-    const both = [write, state.at(-1)];
+    const last = (('about' in result ? undefined : result.saw) ?? stateOf(shows, result)).at(-1);
+    if (last === undefined || this.group.holders.ever(last, from).length > 0) return false;
     return shows
-      .filter(({ at, gained }) => at > result.at && at <= until && gained.length > 0)
-      .some(({ lost }) => both.every((each) => each !== undefined && lost.includes(each)));
+      .filter(({ at, gained }) => at > result.at && at <= to && gained.length > 0)
+      .some(({ lost }) => lost.includes(write) && lost.includes(last));
   }
 
   /** True if these machines belong to different histories at this time, and no history has a majority among them. */

@@ -155,6 +155,8 @@ test('KEPT: a second history may go on from an older state, if each holder of a 
   const whole: Fact = { ...aside, at: 65, process: 'd1', writes: ['x', 'y'] };
   const shared = [leased(60, 'a1', ['x']), ...show(65, ['d1'], [], ['y']), whole, ...kill(70, 'a1')];
   t.deepEqual(broke(...anew, heal(50), ...shared), [], 'both histories have the older state');
+  const emptied = [...kill(44, 'a1'), ...start(45, 'a2'), heal(50), ...show(65, ['d1'], ['z'], ['x', 'y']), whole];
+  t.deepEqual(broke(...anew, leased(40, 'a1', ['x']), ...emptied), [], 'the winner loses the older state later');
   t.deepEqual(broke(heal(50), older, ...givesUp), ['KEPT'], 'there is no second history');
   t.deepEqual(broke(...anew, heal(50), older), ['KEPT'], 'its holder keeps it');
   t.deepEqual(broke(...anew, heal(50), older, ...show(65, ['d1'], [], ['y'])), ['KEPT'], 'it goes in silence');
@@ -288,16 +290,25 @@ test('RESUMES: without a stated size, more than half of the last nodes owe write
 });
 
 test('RESUMES: without voters, a group waits while a broken link keeps its only member out of a small domain', (t) => {
-  const groups = [...plain.groups, { name: 'few', isDurable: false, members: ['d'] }];
-  const setup: Setup = { ...unstated, machines: [...machines, 'd'], groups };
-  const after = (hasVoters: boolean, ...links: string[]) => {
-    const cuts = links.map(([from = '', to = '']) => [from, to] as const);
-    const facts: Fact[] = [...start(0, 'd1'), { kind: 'network', at: 20, cuts }, ...write(900, 'y', 'c1', 'b1')];
-    return broken({ ...setup, hasVoters }, facts, finish(1500));
-  };
-  t.deepEqual(after(false, 'ab', 'bd'), []);
-  t.deepEqual(after(false, 'ab'), ['RESUMES'], 'the member could join');
-  t.deepEqual(after(true, 'ab', 'bd'), ['RESUMES'], 'the voters are a majority');
+  const withFew = (...members: string[]): Setup => ({
+    ...unstated,
+    machines: [...machines, 'd'],
+    groups: [...plain.groups, { name: 'few', isDurable: false, members }],
+  });
+  const course = (...links: string[]): Fact[] => [
+    ...start(0, 'd1'),
+    ...show(10, ['d1'], ['x']),
+    { kind: 'network', at: 20, cuts: links.map(([from = '', to = '']) => [from, to] as const) },
+    ...write(900, 'y', 'c1', 'b1'),
+    finish(1500),
+  ];
+  const shutOut = course('ab', 'bd');
+  t.deepEqual(broken(withFew('d'), shutOut), []);
+  t.deepEqual(broken(withFew('d'), course('ab')), ['RESUMES'], 'the member could join');
+  t.deepEqual(broken({ ...withFew('d'), hasVoters: true }, shutOut), ['RESUMES'], 'the voters are a majority');
+  const held = write(15, 'f', 'c1', 'd1').map((fact) => ({ ...fact, group: 'few' }));
+  t.deepEqual(broken(withFew('c', 'd'), held, shutOut), ['RESUMES'], 'a member is inside');
+  t.true(broken(withFew('d'), shutOut, write(950, 'z', 'd1')).includes('RESUMES'), 'the member is in a domain');
 });
 
 test('RESUMES: only without voters may a durable group wait for the disk that has stopped last', (t) => {

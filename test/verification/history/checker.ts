@@ -134,23 +134,24 @@ function gapIn(writes: readonly Fact<'wrote'>[], { from, to }: Stretch, bound: n
 }
 
 /**
- * Without voters the domain may have shrunk to half of the machines or fewer. These are its machines, if they write
- * within the bound after `since`, and a broken link keeps each other machine out.
+ * Without voters the domain may have shrunk to half of the machines or fewer. True if only such a domain writes within
+ * the bound after `since`, it has no member of the group, and a broken link keeps each other machine out.
  */
-function shrunkDomains(
-  groups: readonly Group[],
-  conditions: Conditions,
-  { awake }: Stretch,
-  since: number,
-): string[][] {
+function isShutOut(group: Group, groups: readonly Group[], conditions: Conditions, since: number): boolean {
   const { hasVoters, notice, bound } = conditions.setup;
+  const until = since + bound;
   const everywhere = groups.find(({ members }) => members === undefined);
-  const wrote = everywhere?.writes.find(({ asked, at }) => asked > since + notice && at < since + bound);
-  if (hasVoters || !everywhere || !wrote) return [];
-  const inside = everywhere.holders.running(wrote.write, since + bound).map(({ machine }) => machine);
-  const couldJoin = (machine: string): boolean =>
-    !inside.includes(machine) && conditions.couldTalk([...inside, machine], since, since + bound);
-  return inside.length >= conditions.majority || [...awake.keys()].some(couldJoin) ? [] : [inside];
+  if (hasVoters || !everywhere || !group.members) return false;
+  const writes = everywhere.writes.filter(({ asked, at }) => asked > since + notice && at < until);
+  const holders = writes.flatMap(({ write }) => everywhere.holders.running(write, until));
+  const inside = [...new Set(holders.map(({ machine }) => machine))];
+  const outside = conditions.machines.filter((machine) => !inside.includes(machine));
+  return (
+    inside.length > 0 &&
+    inside.length < conditions.majority &&
+    group.members.every((machine) => outside.includes(machine)) &&
+    !outside.some((machine) => conditions.couldTalk([...inside, machine], since, until))
+  );
 }
 
 function* resumes(group: Group, groups: readonly Group[], conditions: Conditions): Iterable<Finding> {
@@ -176,9 +177,10 @@ function* resumes(group: Group, groups: readonly Group[], conditions: Conditions
           wrote.at < at &&
           first.includes(conditions.incarnationOf(wrote.process).machine),
       );
-      const [name] = [...majorities, ...shrunkDomains(groups, conditions, stretch, gap)].flatMap(
+      const [ofMajority] = majorities.flatMap(
         (machines) => new Majority(machines, at, conditions, groups).excuseFor(group, gap) ?? [],
       );
+      const name = ofMajority ?? (isShutOut(group, groups, conditions, gap) ? excuses.holders : undefined);
       if (name && isWaiting) {
         yield { name, covers: [`the wait of '${group.name}' from ${time(gap)}`] };
         // nodes of two domains miss different voters
