@@ -91,6 +91,9 @@ export class SimulatedProcess implements Station {
     if (!apart?.isSameSystem) this.predecessors = [];
     this.node = this;
     this.incarnation += 1;
+    // a test may have paused the last incarnation while it closed its files
+    this.paused = false;
+    this.overdue = [];
   }
 
   /** Ends an incarnation. Its connections break, as when a process ends. */

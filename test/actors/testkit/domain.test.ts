@@ -125,6 +125,24 @@ test('a node survives a short pause, and is excluded for a long one', async (t) 
   domain.stop();
 });
 
+test('a pause in the last moment of a leave does not pass to the next node of that name', async (t) => {
+  const domain = await shop({
+    groups: { directory: 'data' },
+    spawn: (system) => ({ stock: spawnReplicated(system, stock, 'stock', { initialState: {}, durable: true }) }),
+  });
+  // the node has closed its transport, and still closes its files
+  domain.disk('b').syncDelay = [200, 200];
+  dispatch(domain.node('b').actors.stock, tea(1));
+  void leaveDomain(domain.node('b').system);
+  const process = domain.simulation.processOf('b');
+  await domain.until(() => process.node === null);
+  domain.pause('b');
+  domain.crash('b');
+  t.false(domain.start('b').isPaused);
+  await domain.expectConverged();
+  domain.stop();
+});
+
 test('asks take simulated time, which passes only on request', async (t) => {
   const domain = await testDomain({
     nodes: ['x', 'y'],
