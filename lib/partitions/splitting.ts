@@ -20,7 +20,7 @@ import type { Component } from '../state/partition.js';
 import { log, type Node, trace } from '../state/node.js';
 import type { Split } from '../wire/component-messages.js';
 import { beginClosing } from './closing.js';
-import { moveGroups, noteSplitOff } from './moving.js';
+import { failSentRequests, followsGroups, moveGroups, noteSplitOff } from './moving.js';
 import { tellComponent } from './announcements.js';
 
 /** True unless this node has split off from the present configuration of the core before. */
@@ -65,6 +65,7 @@ function firstConfig(before: Config, { ranks, isLast }: Split): Config {
 /** Looks for a component, for members that are in no view. With `bootstraps`, it bootstraps one at once. */
 export function findComponent(node: Node, from: Node, bootstraps: boolean): void {
   const { core } = openComponent(node, componentId(`${node.self} ${node.partition.cores}`), null, bootstraps);
+  failSentRequests(from, (ask) => followsGroups(from, ask));
   moveGroups(from, core);
   // the configuration changes of another lineage say nothing about this one
   const { wanted } = core.membership.pendingChanges;

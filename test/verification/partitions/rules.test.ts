@@ -2,12 +2,12 @@
 import test from 'ava';
 import { dispatch } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
-import { groupRef, leave, multicast, spawnReplicated } from '../../../actors/index.js';
+import { ask, groupRef, leave, multicast, spawnReplicated } from '../../../actors/index.js';
 import { describePacket } from '../../harness/packets.js';
 import { acknowledge } from '../../../lib/group/acknowledging.js';
 import { nextTick } from '../../../lib/partitions/node.js';
 import type { SimulatedPacket } from '../../../transport/simulation/network.js';
-import { boardAt, partition, formed, healed, office, pin, viewAt } from './board.js';
+import { type Board, boardAt, boardProps, partition, formed, healed, office, pin, viewAt } from './board.js';
 import { contains, shorten, unite } from '../../../actors/member/merging/contents.js';
 import { ancestorsMax } from '../../../lib/limits.js';
 
@@ -131,6 +131,27 @@ test('X3: a request that waits in a component is not overtaken by a later one', 
   domain.partition(['c', 'd']);
   await domain.until(Promise.all([first, second]));
   t.is((await healed(domain))[0], 'x1 x2');
+});
+
+test('X3: a client that joins a side does not repeat a request which that side has served and forgotten', async (t) => {
+  const domain = await office(5);
+  const { system, actors } = domain.node('e');
+  await domain.until(leave(actors.board));
+  const asked = ask(groupRef<string>(system, 'board'), 'e1', { replies: 1, timeout: 20_000 }).catch(
+    (error: unknown) => error,
+  );
+  await domain.until(() => domain.trace.some((one) => one.e === 'send' && one.r !== undefined));
+  domain.partition(['e']);
+  await domain.until(() => domain.trace.some((one) => one.e === 'answered' && one.p.startsWith('d')));
+  domain.partition(['d'], ['e']);
+  await formed(domain, 'd');
+  // a new member makes its node look for a side
+  spawnReplicated<Board, string>(system, (state) => state, 'other', boardProps);
+  domain.partition(['d', 'e']);
+  const outcome = await domain.until(asked);
+  t.deepEqual((await boardAt(domain, 'd')).notes, ['e1']);
+  t.regex(String(outcome), /may have taken effect/);
+  t.is((await healed(domain))[0], 'e1');
 });
 
 test('X7: a state that has forgotten old senders is still merged, and only once', (t) => {
