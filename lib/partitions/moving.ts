@@ -5,8 +5,8 @@ import { domainTag, leaveGroup } from '../membership/membership.js';
 import { isPartitionable } from '../wire/capabilities.js';
 import { carryOut } from '../node/outputs.js';
 import { retire } from '../node/serving.js';
-import { endAsk } from '../requests/answers.js';
-import { addRequest, mayBeDone, type OpenRequest, removeRequest, takeBack } from '../state/asks.js';
+import { failSentRequests } from '../requests/answers.js';
+import { addRequest, type OpenRequest, removeRequest, takeBack } from '../state/asks.js';
 import type { Group } from '../state/group.js';
 import { type Node, trace } from '../state/node.js';
 import { must } from '../assert.js';
@@ -35,15 +35,6 @@ export function noteSplitOff({ partition: { splitOff } }: Node, { domain }: Node
 /** True if a request moves into a component together with the partitionable groups of its core. */
 export function followsGroups(core: Node, { group }: OpenRequest): boolean {
   return core.options.lineage !== undefined || hasPartitionable(core, group);
-}
-
-/**
- * Fails those of these requests that a member may have got. Only a split may take such a request along (X3): a component
- * that has been without this node has forgotten what it served for it (R5), and would apply the request again.
- */
-export function failSentRequests(core: Node, isMoved: (ask: OpenRequest) => boolean): void {
-  const sent = [...core.asks.open.values()].filter((ask) => ask.payload !== null && mayBeDone(ask) && isMoved(ask));
-  for (const ask of sent) endAsk(core, ask, 'failed', 'this node goes on at its side of a cut');
 }
 
 /** Moves all partitionable groups with everything that they hold. The old core asks to leave them. */

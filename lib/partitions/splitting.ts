@@ -16,11 +16,12 @@ import { isPartitionable } from '../wire/capabilities.js';
 import type { Config, GroupState } from '../membership/configuration.js';
 import { createNode } from '../node/node.js';
 import { carryOut } from '../node/outputs.js';
+import { failSentRequests } from '../requests/answers.js';
 import type { Component } from '../state/partition.js';
 import { log, type Node, trace } from '../state/node.js';
 import type { Split } from '../wire/component-messages.js';
 import { beginClosing } from './closing.js';
-import { failSentRequests, followsGroups, moveGroups, noteSplitOff } from './moving.js';
+import { followsGroups, moveGroups, noteSplitOff } from './moving.js';
 import { tellComponent } from './announcements.js';
 
 /** True unless this node has split off from the present configuration of the core before. */

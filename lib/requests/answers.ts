@@ -207,6 +207,17 @@ export function endAllAsks(node: Node, why: string): void {
   for (const ask of node.asks.open.values()) endAsk(node, ask, 'failed', why);
 }
 
+/**
+ * Fails those of these requests that a member may have got. A partitionable group's state outlives its members' memory
+ * of requests (X3), so whoever has that state next would apply them again.
+ */
+export function failSentRequests(node: Node, isAffected: (ask: OpenRequest) => boolean): void {
+  for (const ask of node.asks.open.values()) {
+    if (ask.payload && mayBeDone(ask) && isAffected(ask))
+      endAsk(node, ask, 'failed', 'this node has lost touch with the members that may have it');
+  }
+}
+
 /** Stops waiting for the requests to a group that cannot serve them. */
 export function abandonRequests(node: Node, group: string, why: string): void {
   for (const ask of node.asks.queues.get(group) ?? []) {

@@ -11,11 +11,12 @@
 import type { NodeEvent } from '../events.js';
 import { departuresMax, p2pHeldBytesMax, requestsMax } from '../limits.js';
 import { isOnlyDelayed } from '../membership/sole-survivor.js';
-import type { ConfigChange, GroupMember } from '../membership/configuration.js';
+import type { Config, ConfigChange, GroupMember } from '../membership/configuration.js';
 import { sequencerOf } from '../membership/sequencers.js';
 import { placedShard } from '../membership/shards.js';
 import type { Node } from '../state/node.js';
-import { dropContact, endAsk, isSame, openAsk, settle } from './answers.js';
+import { isPartitionable } from '../wire/capabilities.js';
+import { dropContact, endAsk, failSentRequests, isSame, openAsk, settle } from './answers.js';
 import { sendBatch } from './serving.js';
 import { type OpenRequest, type Contact, takeBack } from '../state/asks.js';
 import { must } from '../assert.js';
@@ -147,8 +148,15 @@ function heldBy(node: Node, group: string): { readonly member: GroupMember; read
 }
 
 /** Follows a new configuration of the domain: contacts may be gone, and new ones may be there. */
-export function followAsks(node: Node, configChange: ConfigChange | null): void {
+export function followAsks(node: Node, before: Config | null, configChange: ConfigChange | null): void {
   const { asks } = node;
+  for (const [name, requests] of asks.queues) {
+    const group = before?.groups.get(name);
+    if (!group || !isPartitionable(group.settings) || group.members.some((one) => isMember(node, name, one))) continue;
+    // its members may go on at their side, and found it again later (X3)
+    for (const ask of requests) settle(node, ask);
+    failSentRequests(node, (ask) => ask.group === name);
+  }
   for (const change of configChange?.changes ?? []) {
     if (change.kind === 'exclude') setRecent(asks.causes, change.node, change.cause, departuresMax);
     else if (change.kind === 'leave') setRecent(asks.causes, change.node, 'left', departuresMax);

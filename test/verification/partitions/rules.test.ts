@@ -154,6 +154,24 @@ test('X3: a client that joins a side does not repeat a request which that side h
   t.is((await healed(domain))[0], 'e1');
 });
 
+test('X3: a client does not repeat a request to a group that a returning side founds again', async (t) => {
+  const domain = await office(5);
+  for (const name of 'abce') await domain.until(leave(domain.node(name).actors.board));
+  const board = groupRef<string>(domain.node('e').system, 'board');
+  const asked = ask(board, 'e1', { replies: 1, timeout: 20_000 }).catch((error: unknown) => error);
+  const loseReply = ({ from }: SimulatedPacket) => (from.endsWith('d') ? ({ kind: 'drop' } as const) : undefined);
+  domain.simulation.network.rules.add(loseReply);
+  await domain.until(() => domain.trace.some((one) => one.e === 'answered'));
+  await partition(domain, 'd');
+  domain.simulation.network.rules.delete(loseReply);
+  await domain.advance(3000);
+  domain.heal();
+  const outcome = await domain.until(asked);
+  await domain.expectConverged();
+  t.deepEqual((await boardAt(domain, 'd')).notes, ['e1']);
+  t.regex(String(outcome), /may have taken effect/);
+});
+
 test('X7: a state that has forgotten old senders is still merged, and only once', (t) => {
   const past = Array.from({ length: ancestorsMax - 1 }, (_, i) => [`old${i}`, 1] as const);
   const [a, b] = [new Map<string, number>([...past, ['a', 1]]), new Map<string, number>([...past, ['b', 1]])];
