@@ -195,7 +195,7 @@ function followConfig(node: Node, config: Config, configChange: ConfigChange | n
     link.p2pMessages.held.clear();
   }
   followPasts(node, config);
-  followAsks(node, before, configChange);
+  followAsks(node, configChange);
   traceDomain(node, before, config, configChange);
   node.effects.push({ kind: 'domain', config });
   updateQuorate(node);

@@ -17,6 +17,9 @@ import { addRequest, mayBeDone, type OpenRequest, type Contact, removeRequest, t
 /** A member gives this reason if it will probably not reply. That is a guess, so the node still waits for it. */
 export const seemsMute = 'its function seems to take no context';
 
+/** Why a request to a partitionable group is not sent again (X3). */
+export const lostTouch = 'this node has lost touch with the members that may have it';
+
 /** Begins a request of this node's own member. The multicast `message` is its question. */
 export function beginAsk(node: Node, group: Group, message: MessageNumber, ask: Ask): RequestHead {
   const { number } = openAsk(node, group.name, ask, null, message);
@@ -58,6 +61,7 @@ export function openAsk(
     message,
     contact: null,
     mayBeIn: false,
+    witnesses: null,
     expected: null,
     got: [],
     silent: null,
@@ -213,8 +217,7 @@ export function endAllAsks(node: Node, why: string): void {
  */
 export function failSentRequests(node: Node, isAffected: (ask: OpenRequest) => boolean): void {
   for (const ask of node.asks.open.values()) {
-    if (ask.payload && mayBeDone(ask) && isAffected(ask))
-      endAsk(node, ask, 'failed', 'this node has lost touch with the members that may have it');
+    if (ask.payload && mayBeDone(ask) && isAffected(ask)) endAsk(node, ask, 'failed', lostTouch);
   }
 }
 

@@ -11,12 +11,12 @@
 import type { NodeEvent } from '../events.js';
 import { departuresMax, p2pHeldBytesMax, requestsMax } from '../limits.js';
 import { isOnlyDelayed } from '../membership/sole-survivor.js';
-import type { Config, ConfigChange, GroupMember } from '../membership/configuration.js';
+import type { ConfigChange, GroupMember } from '../membership/configuration.js';
 import { sequencerOf } from '../membership/sequencers.js';
 import { placedShard } from '../membership/shards.js';
 import type { Node } from '../state/node.js';
 import { isPartitionable } from '../wire/capabilities.js';
-import { dropContact, endAsk, failSentRequests, isSame, openAsk, settle } from './answers.js';
+import { dropContact, endAsk, lostTouch, isSame, openAsk, settle } from './answers.js';
 import { sendBatch } from './serving.js';
 import { type OpenRequest, type Contact, takeBack } from '../state/asks.js';
 import { must } from '../assert.js';
@@ -57,6 +57,10 @@ function sendRequests(node: Node, group: string, requests: Iterable<OpenRequest>
     }
     if (!contact || batch.length === 0) contact = contactOf(node, group);
     if (contact.member === null) break;
+    if (mayBeForgotten(node, ask)) {
+      endAsk(node, ask, 'failed', lostTouch);
+      continue;
+    }
     if (ask.number >= contact.windowEnd) contact.windowEnd = windowEnd(node, group);
     if (ask.number >= contact.windowEnd) {
       node.asks.blocked.add(group);
@@ -65,6 +69,11 @@ function sendRequests(node: Node, group: string, requests: Iterable<OpenRequest>
     batch.push(ask);
   }
   if (batch.length > 0) sendToContact(node, batch);
+}
+
+/** True if the group's state may contain the request, and no member is left that would know it (X3). */
+function mayBeForgotten(node: Node, { group, mayBeIn, witnesses }: OpenRequest): boolean {
+  return mayBeIn && witnesses !== null && !witnesses.some((member) => isMember(node, group, member));
 }
 
 /** Members take a request for served once they have one that is `requestsMax` later. So those from this number on wait (R4). */
@@ -84,6 +93,9 @@ function sendToContact(node: Node, batch: readonly OpenRequest[]): void {
   const lowest = Math.max(awaited, Math.min(number, number + batch.length - requestsMax));
   const first = { kind: 'request', group, number, previous: contact.last, lowest, wantsReply: replies !== 0 } as const;
   contact.last = number + batch.length - 1;
+  const state = node.domain?.groups.get(group);
+  if (state && isPartitionable(state.settings))
+    for (const ask of batch) if (!ask.mayBeIn) ask.witnesses = state.members;
   // this node's own member may refuse at once
   for (const ask of batch) ask.contact = member;
   const payloads = batch.map(({ payload }) => payload as Uint8Array);
@@ -148,15 +160,8 @@ function heldBy(node: Node, group: string): { readonly member: GroupMember; read
 }
 
 /** Follows a new configuration of the domain: contacts may be gone, and new ones may be there. */
-export function followAsks(node: Node, before: Config | null, configChange: ConfigChange | null): void {
+export function followAsks(node: Node, configChange: ConfigChange | null): void {
   const { asks } = node;
-  for (const [name, requests] of asks.queues) {
-    const group = before?.groups.get(name);
-    if (!group || !isPartitionable(group.settings) || group.members.some((one) => isMember(node, name, one))) continue;
-    // its members may go on at their side, and found it again later (X3)
-    for (const ask of requests) settle(node, ask);
-    failSentRequests(node, (ask) => ask.group === name);
-  }
   for (const change of configChange?.changes ?? []) {
     if (change.kind === 'exclude') setRecent(asks.causes, change.node, change.cause, departuresMax);
     else if (change.kind === 'leave') setRecent(asks.causes, change.node, 'left', departuresMax);

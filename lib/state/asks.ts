@@ -19,6 +19,8 @@ export interface OpenRequest {
   contact: GroupMember | null;
   /** True if a contact has gone while it had the request: the group may have delivered the request. */
   mayBeIn: boolean;
+  /** Of a partitionable group: its members when the request was first sent. */
+  witnesses: readonly GroupMember[] | null;
   /** The members of the view in which the request was delivered, once this node knows them. */
   expected: readonly GroupMember[] | null;
   readonly got: NodeId[];

@@ -172,6 +172,28 @@ test('X3: a client does not repeat a request to a group that a returning side fo
   t.regex(String(outcome), /may have taken effect/);
 });
 
+test('X3: a client that splits off alone does not repeat a request to a member that comes to its side', async (t) => {
+  const domain = await office(5);
+  const { system } = domain.node('e');
+  for (const name of 'abce') await domain.until(leave(domain.node(name).actors.board));
+  spawnReplicated<Board, string>(system, (state) => state, 'other', boardProps);
+  await domain.advance(500);
+  const board = groupRef<string>(system, 'board');
+  const asked = ask(board, 'e1', { replies: 1, timeout: 20_000 }).catch((error: unknown) => error);
+  const loseReply = ({ from }: SimulatedPacket) => (from.endsWith('d') ? ({ kind: 'drop' } as const) : undefined);
+  domain.simulation.network.rules.add(loseReply);
+  await domain.until(() => domain.trace.some((one) => one.e === 'answered'));
+  domain.partition(['d'], ['e']);
+  domain.simulation.network.rules.delete(loseReply);
+  await domain.advance(3000);
+  domain.partition(['e']);
+  await domain.until(() => domain.trace.some((one) => one.e === 'carry' && one.p.startsWith('d')));
+  domain.partition(['d', 'e']);
+  const outcome = await domain.until(asked);
+  t.deepEqual((await boardAt(domain, 'd')).notes, ['e1']);
+  t.regex(String(outcome), /may have taken effect/);
+});
+
 test('X7: a state that has forgotten old senders is still merged, and only once', (t) => {
   const past = Array.from({ length: ancestorsMax - 1 }, (_, i) => [`old${i}`, 1] as const);
   const [a, b] = [new Map<string, number>([...past, ['a', 1]]), new Map<string, number>([...past, ['b', 1]])];
