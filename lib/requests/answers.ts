@@ -212,8 +212,8 @@ export function endAllAsks(node: Node, why: string): void {
 }
 
 /**
- * Fails those of these requests that a member may have got. A partitionable group's state outlives its members' memory
- * of requests (X3), so whoever has that state next would apply them again.
+ * Fails those of these requests that a member may have got. To be called before they move to a component that may have
+ * been without this node: it has forgotten what it served for this node (R5), and would apply them again (X3).
  */
 export function failSentRequests(node: Node, isAffected: (ask: OpenRequest) => boolean): void {
   for (const ask of node.asks.open.values()) {

@@ -4,7 +4,8 @@
  * A member asks by a multicast of its own. Any node, member or not, may instead send its request to one member, its
  * contact, which multicasts the request. If the contact goes, the node sends the same request to another member. Every
  * member that delivers a request knows whether it was delivered before (see `serving.ts`). So the request takes effect
- * once, however often it is sent.
+ * once, however often it is sent. The members of a partitionable group may not know, so a request to such a group fails
+ * if none of the members from its first send is left (X3).
  *
  * `answers.ts` deals with what comes back.
  */
