@@ -10,6 +10,7 @@ import { behindSince, noteBacklog } from '../multicasts/backlog.js';
 import type { Group, ViewState } from '../state/group.js';
 import { nakTriesOverDatagrams, waitsNotedEvery, waitsNotedMax } from '../limits.js';
 import { listsBy } from '../lists.js';
+import { contactOf } from '../membership/control.js';
 import { rivalsOf } from '../membership/forcing.js';
 import { missedBy } from '../membership/membership.js';
 import { weightOf, votersLacking } from '../membership/quorum.js';
@@ -192,8 +193,8 @@ function explainDomain(node: Node, group: Group, add: AddWait): void {
   const m = node.membership;
   const { config, phase } = m;
   if (phase.kind === 'discovering' && !restartWait(m)) add('a domain to answer, or the time to found one', [node.self]);
-  const contact = phase.kind === 'joining' && m.discoveredDomains.get(phase.domain)?.contact;
-  if (contact) add(`domain ${phase.domain} to let this node in`, [contact.id]);
+  const contact = contactOf(m);
+  if (phase.kind === 'joining' && contact) add(`domain ${phase.domain} to let this node in`, [contact]);
   if (config === null || phase.kind !== 'member') return;
   if (!node.quorate) add('a quorum: these cannot be heard', missedBy(m, config));
   if (!m.complete) explainIncomplete(m, config, node.self, add);

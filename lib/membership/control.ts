@@ -121,6 +121,11 @@ export function isMember(m: Control): m is Control & { readonly phase: InDomain;
   return m.phase.kind === 'member';
 }
 
+/** The member that this node asks to let it in; undefined if it is not joining, or knows none. */
+export function contactOf({ phase, discoveredDomains }: Control): NodeId | undefined {
+  return phase.kind === 'joining' ? discoveredDomains.get(phase.domain)?.contact?.id : undefined;
+}
+
 /** Makes the next `tick` due at the given time at the latest. */
 export function wake(m: Control, at: Millis): void {
   if (at < m.wakeAt) m.wakeAt = at;

@@ -13,7 +13,7 @@
  */
 import { must } from '../assert.js';
 import { nameOf, type Millis } from '../ids.js';
-import { log, unicast, isMember, wake, type Control } from './control.js';
+import { contactOf, log, unicast, isMember, wake, type Control } from './control.js';
 import { isQuorate } from './suspicion.js';
 import type { ControlMessageOf } from './messages.js';
 import type { Forced, Sender } from './outputs.js';
@@ -58,9 +58,10 @@ function outsidersOf({ recovered, admission, detector, options }: Control): read
 /** Ends a restart's wait for missing folders. This node bootstraps the domain anew, and the other callers follow it. */
 function forceRestart(m: Control, recovered: RecoveredState, config: Config, nodes: readonly string[]): void {
   const heard = allPresent(m, recovered, config).map(({ who }) => who.name);
+  const contact = contactOf(m);
   const why =
     m.phase.kind === 'joining'
-      ? 'a node of the domain still runs: force it on there'
+      ? `${contact === undefined ? 'a node' : nameOf(contact)} is still in the domain: force it on there`
       : (misnamed(nodes, heard) ?? whyInVain(m, config));
   if (why !== null) return refuse(m, why);
   carryOutOrder(m, config, nodes, 'found');

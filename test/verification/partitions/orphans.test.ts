@@ -18,11 +18,11 @@ async function startInTurn(domain: Domain, names: string, start: (name: string) 
   }
 }
 
-/** Nobody hears c, and then b, so a excludes both. They learn of that. Returns the repair of the network. */
-async function excludeTheYounger(domain: Domain): Promise<() => void> {
+/** Nobody hears these nodes, one after another, so a excludes them. They learn of that. Returns the repair of the network. */
+async function exclude(domain: Domain, names: string): Promise<() => void> {
   const { simulation } = domain;
   const links: (readonly [string, string])[] = [];
-  for (const name of 'cb') {
+  for (const name of names) {
     const mute = simulation.processes.find((one) => one.name === name)!;
     for (const other of simulation.processes.filter((one) => one !== mute)) {
       cut(simulation.network, mute.address, other.address);
@@ -36,8 +36,8 @@ async function excludeTheYounger(domain: Domain): Promise<() => void> {
   };
 }
 
-/** A domain with the sum 1, in which b and c are excluded. `strike` meets a before the network is repaired. */
-async function staged(t: ExecutionContext, strike: (domain: Domain) => unknown, groups: Partial<GroupsOptions> = {}) {
+/** A domain of a, b and c with the sum 1. */
+async function written(t: ExecutionContext, groups: Partial<GroupsOptions> = {}): Promise<Domain> {
   const domain: Domain = await testDomain({
     nodes: ['a'],
     groups: { quorum: 'majority', ...groups },
@@ -46,7 +46,13 @@ async function staged(t: ExecutionContext, strike: (domain: Domain) => unknown, 
   t.teardown(() => domain.stop());
   await startInTurn(domain, 'bc', (name) => domain.start(name));
   await domain.until(multicast(domain.node('a').actors, 1).stable);
-  const repair = await excludeTheYounger(domain);
+  return domain;
+}
+
+/** A domain with the sum 1, in which b and c are excluded. `strike` meets a before the network is repaired. */
+async function staged(t: ExecutionContext, strike: (domain: Domain) => unknown, groups: Partial<GroupsOptions> = {}) {
+  const domain = await written(t, groups);
+  const repair = await exclude(domain, 'cb');
   await strike(domain);
   repair();
   await domain.advance(35_000);
@@ -88,6 +94,34 @@ for (const [how, force] of Object.entries(forcing)) {
   }
 }
 
+/** b has learned of its exclusion, and asks c to let it in. a has excluded c too and has crashed, so c never learns that. */
+async function stagedWithMember(t: ExecutionContext): Promise<Domain> {
+  const domain = await written(t);
+  const repair = await exclude(domain, 'b');
+  domain.partition(['a'], ['b'], ['c']);
+  await domain.advance(3000);
+  domain.crash('a');
+  repair();
+  domain.heal();
+  await domain.advance(35_000);
+  return domain;
+}
+
+test('J13: a joiner names the member at which forceOn ends the wait, in its log and in its refusal', async (t) => {
+  const domain = await stagedWithMember(t);
+  const forceAt = (name: string) => domain.until(domainOf(domain.node(name).system).forceOn(['b', 'c']));
+  t.regex(adviceOf(domain), /forceOn\(\['b', 'c'\]\) at c would give up.*missing: a#1/);
+  await t.throwsAsync(forceAt('b'), { name: 'CannotForce', message: /c is still in the domain: force it on there/ });
+  await forceAt('c');
+  await expectWrites(t, domain);
+});
+
+test('J13: npx nact-groups force finds the member that a joiner waits for', async (t) => {
+  const domain = await stagedWithMember(t);
+  t.like(await forceFromOutside(domain), { id: 'c#3', place: 'wedged' });
+  await expectWrites(t, domain);
+});
+
 test('J13: the log advises to bring back a missing node that still runs, which ends the wait', async (t) => {
   const domain = await staged(t, (each) => each.pause('a'));
   t.regex(adviceOf(domain), /missing: a#1\. If these nodes still run, bring them back in reach/);
@@ -115,7 +149,7 @@ test('cuts excuses the wait only once the last member has ended, and while every
   t.teardown(() => domain.stop());
   t.like(world.setup, { quorum: 'majority', isDurable: false });
   await startInTurn(domain, 'abc', (name) => world.start(name));
-  const repair = await excludeTheYounger(domain);
+  const repair = await exclude(domain, 'cb');
   t.false(areOrphans(world));
   domain.crash('a');
   repair();

@@ -36,12 +36,13 @@ export function areOrphans(world: World): boolean {
 
 /** Makes the call of `forceOn` that `explain` names, and counts the wait. Throws if `explain` or the call fails. */
 export async function forceOrphansOn(world: World): Promise<void> {
-  const { name, system, actors } = world.domain.node(world.names[0]!);
+  const { name, actors } = world.domain.node(world.names[0]!);
   const explanation = explain(actors).waiting.join('\n');
-  const [, nodes, missing = ''] = /forceOn\(\['(.+?)'\]\).*missing: (.*)/.exec(explanation) ?? [];
+  const [, nodes, at = name, missing = ''] =
+    /forceOn\(\['(.+?)'\]\)(?: at (\w+))?.*missing: (.*)/.exec(explanation) ?? [];
   const ended = (missing.match(/\w+#\d+/g) ?? []).filter((id) => hasEnded(world, id));
   assert(nodes !== undefined && ended.length > 0, `${name} names no missing node, or no forceOn: ${explanation}`);
   world.note('only excluded nodes are left', name);
   world.excused.push({ name: excuses.orphans, covers: [`the wait for ${ended.join(' ')}`] });
-  await world.domain.until(domainOf(system).forceOn(nodes.split("', '")));
+  await world.domain.until(domainOf(world.domain.node(at).system).forceOn(nodes.split("', '")));
 }
