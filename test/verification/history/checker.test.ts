@@ -309,6 +309,8 @@ test('RESUMES: without voters, a group waits while a broken link keeps its only 
   const held = write(15, 'f', 'c1', 'd1').map((fact) => ({ ...fact, group: 'few' }));
   t.deepEqual(broken(withFew('c', 'd'), held, shutOut), ['RESUMES'], 'a member is inside');
   t.true(broken(withFew('d'), shutOut, write(950, 'z', 'd1')).includes('RESUMES'), 'the member is in a domain');
+  const letIn = [1500, 2400, 3300].flatMap((at) => write(at, `z${at}`, 'c1', 'a1', 'd1'));
+  t.deepEqual(broken(withFew('d'), shutOut.slice(0, -1), letIn, [finish(4000)]), ['RESUMES'], 'the member is let in');
 });
 
 test('RESUMES: only without voters may a durable group wait for the disk that has stopped last', (t) => {

@@ -180,7 +180,12 @@ function* resumes(group: Group, groups: readonly Group[], conditions: Conditions
       const [ofMajority] = majorities.flatMap(
         (machines) => new Majority(machines, at, conditions, groups).excuseFor(group, gap) ?? [],
       );
-      const name = ofMajority ?? (isShutOut(group, groups, conditions, gap) ? excuses.holders : undefined);
+      // a member that is let in has one more bound until it must write
+      const end = Math.min(stretch.to, writes.find((wrote) => wrote.at > gap)?.at ?? Infinity);
+      const staysOut = [gap, Math.max(gap, end - 2 * bound)].every((since) =>
+        isShutOut(group, groups, conditions, since),
+      );
+      const name = ofMajority ?? (staysOut ? excuses.holders : undefined);
       if (name && isWaiting) {
         yield { name, covers: [`the wait of '${group.name}' from ${time(gap)}`] };
         // nodes of two domains miss different voters
