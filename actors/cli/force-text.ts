@@ -19,11 +19,11 @@ function groupsIn(names: readonly string[]): string {
   return `${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }
 
-/** What a node waits for, a line for each thing. The command stands in the place of the library's call. */
-export function waitsIn({ waits }: Situation): string[] {
+/** What a node waits for, a line for each thing. The command, which finds the node itself, replaces the library's call. */
+export function waitsIn({ waits }: Pick<Situation, 'waits'>): string[] {
   return waits.map(({ what, who, millis, groups }) => {
     const seconds = Math.floor(millis / 1000);
-    const cause = `${what.replace(/forceOn\(\[.*?\]\)/, 'force')}: ${who.join(', ')}`;
+    const cause = `${what.replace(/forceOn\(\[.*?\]\).*? would/, 'force would')}: ${who.join(', ')}`;
     return `${cause}${seconds > 0 ? `, for ${seconds} s` : ''}${groups.length > 0 ? ` (${groupsIn(groups)})` : ''}`;
   });
 }

@@ -9,6 +9,7 @@ import { must } from '../assert.js';
 import { incarnationOf, type DomainId, type NodeId } from '../ids.js';
 import { inheritEvery, logsShownMax, restartToldEvery, resumeToldAfter } from '../limits.js';
 import { lastResort } from '../membership/control.js';
+import { adviceForGroup } from '../membership/force-advice.js';
 import { emptyGroupRecord, type GroupRecord } from '../membership/restart/ledger.js';
 import { hasFolder } from '../membership/configuration.js';
 import { restartWait, startThem } from '../membership/restart/presence.js';
@@ -171,11 +172,10 @@ export function diskWait(node: Node, durability: Durability | null): { what: str
 
 /** What a group waits for that cannot resume, and what an operator would give up. */
 function resumeWait(node: Node, { missing, position }: Obstacle): { what: string; who: readonly NodeId[] } {
-  const names = (node.domain?.nodes ?? []).map(({ name }) => `'${name}'`).join(', ');
   const loss = position === null ? 'the whole state' : `every message after position ${position}`;
-  const cost = `forceOn([${names}]) would give up ${loss}`;
-  if (missing.length === 0) return { what: `a log with the group's state; ${cost}; none is at`, who: [node.self] };
-  return { what: `the logs of the group's last members; ${cost}; missing`, who: missing };
+  const advice = adviceForGroup(node, loss);
+  if (missing.length === 0) return { what: `a log with the group's state${advice}; none is at`, who: [node.self] };
+  return { what: `the logs of the group's last members${advice}; missing`, who: missing };
 }
 
 /** A wait in words. */

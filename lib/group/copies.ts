@@ -11,6 +11,7 @@
 import { nameOf, type NodeId } from '../ids.js';
 import { flushRepeatMax, restartToldEvery } from '../limits.js';
 import { bootstrapperOf } from '../membership/domain-ids.js';
+import { adviceForGroup } from '../membership/force-advice.js';
 import type { RecoveryWait } from '../membership/restart/presence.js';
 import { holdersOf, isVolatile, unknownLast } from '../membership/roster.js';
 import { type Config, type Holder } from '../membership/configuration.js';
@@ -78,11 +79,7 @@ export function holderWait(node: Node, group: Group): RecoveryWait | null {
   if (group.replica.kind === 'present' || (group.flush?.repeatDelay ?? 0) < flushRepeatMax) return null;
   const who = holdersIn(node.domain, group).map(({ id }) => id);
   if (who.length === 0) return null;
-  const names = (node.domain?.nodes ?? []).map(({ name }) => `'${name}'`).join(', ');
-  return {
-    what: `the nodes that have the group's state and are cut off; forceOn([${names}]) would give it up; missing`,
-    who,
-  };
+  return { what: `the nodes that have the group's state and are cut off${adviceForGroup(node, 'it')}; missing`, who };
 }
 
 /** Says in the log, now and then, that a group waits for holders. */

@@ -61,7 +61,7 @@ function forceRestart(m: Control, recovered: RecoveredState, config: Config, nod
   const contact = contactOf(m);
   const why =
     m.phase.kind === 'joining'
-      ? `${contact === undefined ? 'a node' : nameOf(contact)} is still in the domain: force it on there`
+      ? `${contact === undefined ? 'a node' : nameOf(contact)} is still in the domain: if it lacks a quorum, force it on there; if not, repair the network`
       : (misnamed(nodes, heard) ?? whyInVain(m, config));
   if (why !== null) return refuse(m, why);
   carryOutOrder(m, config, nodes, 'found');

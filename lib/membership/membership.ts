@@ -16,7 +16,7 @@
  * | a missing process has ended | `fates.ts`, `inquiring.ts`, `goodbye.ts` |
  * | a node knows that it is still in | `lease.ts` |
  * | failure detection | `detector.ts`, `suspicion.ts`, `heartbeat.ts`, `liveness-connections.ts`, `relaying.ts` |
- * | going on without a quorum | `restart/`, `forcing.ts`, `sole-survivor.ts` |
+ * | going on without a quorum | `restart/`, `forcing.ts`, `force-advice.ts`, `sole-survivor.ts` |
  * | two lineages of one domain | `meeting.ts`, `precedence.ts` |
  * | nodes of other releases | `protocol.ts`, `releases.ts`, `switching.ts` |
  */

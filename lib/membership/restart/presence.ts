@@ -1,9 +1,10 @@
 /**
  * The answers in a recovery round: what this node says, whether a caller's options fit the lineage, and who is missing.
  */
-import { incarnationOf, nameOf, type Incarnation, type NodeId } from '../../ids.js';
+import { incarnationOf, type Incarnation, type NodeId } from '../../ids.js';
 import { contactOf, type Control } from '../control.js';
 import { hasEnded } from '../fates.js';
+import { adviceToForce } from '../force-advice.js';
 import { rulesOf } from '../options.js';
 import { isOutside } from '../phase.js';
 import { absentFrom, areMostVoters, canRecover, confirmsDeaths, votersOf } from '../quorum.js';
@@ -83,12 +84,6 @@ export interface RecoveryWait {
   readonly who: readonly NodeId[];
 }
 
-/** The call that would end a wait. While a node is still in the domain, only such a member accepts it. */
-function callOfForceOn(names: readonly string[], member: string | undefined): string {
-  const call = `forceOn([${names.map((name) => `'${name}'`).join(', ')}])`;
-  return member === undefined ? call : `${call} at ${member}`;
-}
-
 /** What a majority of the voters waits for that lacks the votes to go on (Q5). All its nodes say the same. */
 export function majorityWait(m: Control): RecoveryWait | null {
   const { recovered } = m;
@@ -98,9 +93,9 @@ export function majorityWait(m: Control): RecoveryWait | null {
   if (!areMostVoters(config, answers) || canRecover(config, answers)) return null;
   const members = answers.filter(({ who }) => nodeOf(config, wayTo(who).id) !== undefined);
   const names = (members.length > 0 ? members : answers).map(({ who }) => who.name).sort();
-  const call = callOfForceOn(names, members.length > 0 ? names[0] : undefined);
+  const member = members.length > 0 ? names[0] : undefined;
   const unknown = unaccountedFor(m, config, answers);
-  const cost = `too few here have kept their votes; ${call} would give up every message that only the others hold`;
+  const cost = `too few here have kept their votes${adviceToForce(names, 'every message that only the others hold', member)}`;
   if (unknown.length === 0) {
     const what = `all ${votersOf(config)} voters with their directories, if they had any, since ${cost}; here`;
     return { what, who: answers.map(({ who }) => wayTo(who).id).sort() };
@@ -116,13 +111,18 @@ export function restartWait(m: Control): RecoveryWait | null {
   const answers = allPresent(m, recovered, recovered.config);
   const who = absentFrom(recovered.config, answers).map(({ id }) => id);
   if (who.length === 0) return null;
-  const names = answers.map((answer) => answer.who.name);
-  const contact = contactOf(m);
-  const call = callOfForceOn(names, contact && nameOf(contact));
   const needed = confirmsDeaths(recovered.config) ? 'all' : 'a majority';
-  const what = recovered.isOnDisk
-    ? `the folders of ${needed} of the domain's last nodes; ${call} would give up every message that ` +
-      'only the missing folders hold; missing'
-    : `the nodes of its domain, which may go on elsewhere; ${call} would give up every message that only they hold; missing`;
-  return majorityWait(m) ?? { what, who };
+  const [awaited, holders] = recovered.isOnDisk
+    ? [`the folders of ${needed} of the domain's last nodes`, 'the missing folders']
+    : ['the nodes of its domain, which may go on elsewhere', 'they'];
+  const advice = adviceOutside(m, answers, `every message that only ${holders} hold`);
+  return majorityWait(m) ?? { what: `${awaited}${advice}; missing`, who };
+}
+
+/** A joiner refuses `forceOn`. Its contact accepts the call only without a quorum, and only then answers the round. */
+function adviceOutside(m: Control, answers: readonly Presence[], loss: string): string {
+  const names = answers.map(({ who }) => who.name);
+  if (m.phase.kind !== 'joining') return adviceToForce(names, loss);
+  const contact = answers.find(({ who }) => wayTo(who).id === contactOf(m));
+  return contact ? adviceToForce(names, loss, contact.who.name) : '';
 }

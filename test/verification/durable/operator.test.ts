@@ -1,6 +1,8 @@
 /** An operator's order from outside ends each wait for lost disks. */
+import test from 'ava';
 import { lossesIn, waitsIn } from '../../../actors/cli/force-text.js';
-import { nameOf } from '../../../lib/ids.js';
+import { nameOf, nodeId } from '../../../lib/ids.js';
+import { adviceToForce } from '../../../lib/membership/force-advice.js';
 import { forceFromOutside } from '../../harness/operator.js';
 import { reach, scenario } from './scenario.js';
 
@@ -37,4 +39,11 @@ scenario('an order from outside ends the wait of a group for a lost log', { node
   t.regex(lossesIn(plan).join(), /only the logs of a#\d+ hold/);
   cluster.oracles.get('g')!.forget();
   await cluster.bringUp();
+});
+
+test('the command, which finds the node itself, does not say at which node to force', (t) => {
+  const waits = [
+    { what: `votes${adviceToForce(['b', 'c'], 'all', 'c')}; missing`, who: [nodeId('a', 1)], millis: 0, groups: [] },
+  ];
+  t.deepEqual(waitsIn({ waits }), ['votes; force would give up all; missing: a#1']);
 });

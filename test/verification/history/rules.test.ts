@@ -282,6 +282,29 @@ test('H1: a group waits for the node that has its state, and names it', async (t
   t.deepEqual(await site.settle('a', 'few'), ['held']);
 });
 
+test('H1: without a quorum, a group that waits for its state advises no call of forceOn', async (t) => {
+  const site = await withHolder();
+  t.false(await site.confirms('a', 'few'));
+  site.kill('b');
+  t.false(await site.confirms('a'));
+  t.regex(site.waits('a', 'few'), /^the nodes that have the group's state and are cut off; missing: c/);
+});
+
+test('a restarted node that a broken link keeps out of a running domain advises no call of forceOn', async (t) => {
+  const site = await Site.written('abc', onDisk);
+  site.kill('b');
+  await site.form('ac');
+  site.start('b');
+  cutOnly(site.domain, [
+    ['b', 'c'],
+    ['c', 'b'],
+  ]);
+  t.false(await site.confirms('b'));
+  t.regex(site.waits('b'), /^the folders of a majority of the domain's last nodes; missing/);
+  const forced = site.domain.until(domainOf(site.domain.node('b').system).forceOn(['b']));
+  await t.throwsAsync(forced, { message: /a is still in the domain: .* repair the network/ });
+});
+
 test('H2: force ends the wait for a state, which then does not come back', async (t) => {
   const site = await withHolder();
   t.false(await site.confirms('a', 'few'));

@@ -111,7 +111,7 @@ test('J13: a joiner names the member at which forceOn ends the wait, in its log 
   const domain = await stagedWithMember(t);
   const forceAt = (name: string) => domain.until(domainOf(domain.node(name).system).forceOn(['b', 'c']));
   t.regex(adviceOf(domain), /forceOn\(\['b', 'c'\]\) at c would give up.*missing: a#1/);
-  await t.throwsAsync(forceAt('b'), { name: 'CannotForce', message: /c is still in the domain: force it on there/ });
+  await t.throwsAsync(forceAt('b'), { name: 'CannotForce', message: /c is still in the domain: .* force it on there/ });
   await forceAt('c');
   await expectWrites(t, domain);
 });
