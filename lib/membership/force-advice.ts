@@ -1,8 +1,10 @@
 /**
- * How the text of a wait tells an operator which call of `forceOn` would end it, and at what cost. Each function returns
- * a clause that begins with a semicolon, or nothing where the call would be refused.
+ * How the text of a wait tells an operator to end it by force, and at what cost. The functions `advice…` return a clause
+ * that begins with a semicolon.
  */
+import { nameOf } from '../ids.js';
 import type { Config } from './configuration.js';
+import { contactOf, type Control } from './control.js';
 
 /** The clause for these nodes. `member` is the node that has to get the call, if not every node accepts it. */
 export function adviceToForce(names: readonly string[], loss: string, member?: string): string {
@@ -10,7 +12,21 @@ export function adviceToForce(names: readonly string[], loss: string, member?: s
   return `; ${member === undefined ? call : `${call} at ${member}`} would give up ${loss}`;
 }
 
-/** The clause for a group's wait. Without a quorum, `forceOn` takes other names and gives up the whole domain. */
+/** Why a joiner refuses every call of `forceOn`; null for other nodes. It cannot know whom its contact hears. */
+export function refusalOfJoiner(m: Control): string | null {
+  if (m.phase.kind !== 'joining') return null;
+  const contact = contactOf(m);
+  const member = contact === undefined ? 'a node' : nameOf(contact);
+  return `${member} is still in the domain: if it has a quorum, repair the network; if not, force it on there`;
+}
+
+/** The clause of a node that is in no domain, and hears these nodes. */
+export function adviceOutside(m: Control, heard: readonly string[], loss: string): string {
+  const refusal = refusalOfJoiner(m);
+  return refusal === null ? adviceToForce(heard, loss) : `; ${refusal}, which would give up ${loss}`;
+}
+
+/** The clause for a group's wait. It is empty without a quorum, where `forceOn` takes other names and gives up more. */
 export function adviceForGroup(
   node: { readonly quorate: boolean; readonly domain: Config | null },
   loss: string,

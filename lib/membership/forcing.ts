@@ -13,7 +13,8 @@
  */
 import { must } from '../assert.js';
 import { nameOf, type Millis } from '../ids.js';
-import { contactOf, log, unicast, isMember, wake, type Control } from './control.js';
+import { log, unicast, isMember, wake, type Control } from './control.js';
+import { refusalOfJoiner } from './force-advice.js';
 import { isQuorate } from './suspicion.js';
 import type { ControlMessageOf } from './messages.js';
 import type { Forced, Sender } from './outputs.js';
@@ -58,11 +59,7 @@ function outsidersOf({ recovered, admission, detector, options }: Control): read
 /** Ends a restart's wait for missing folders. This node bootstraps the domain anew, and the other callers follow it. */
 function forceRestart(m: Control, recovered: RecoveredState, config: Config, nodes: readonly string[]): void {
   const heard = allPresent(m, recovered, config).map(({ who }) => who.name);
-  const contact = contactOf(m);
-  const why =
-    m.phase.kind === 'joining'
-      ? `${contact === undefined ? 'a node' : nameOf(contact)} is still in the domain: if it lacks a quorum, force it on there; if not, repair the network`
-      : (misnamed(nodes, heard) ?? whyInVain(m, config));
+  const why = refusalOfJoiner(m) ?? misnamed(nodes, heard) ?? whyInVain(m, config);
   if (why !== null) return refuse(m, why);
   carryOutOrder(m, config, nodes, 'found');
 }

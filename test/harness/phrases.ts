@@ -33,7 +33,7 @@ export const writers = {
   'failed list': ['actors/objects/serving/delivery.ts', 'actors/objects/journal/ending.ts'],
   'fetches the whole state': ['actors/member/durable/recovering.ts'],
   'for good': ['actors/objects/serving/delivery.ts'],
-  forceOn: ['lib/membership/restart/presence.ts', 'lib/durable/resuming.ts', 'lib/group/copies.ts'],
+  forceOn: ['lib/membership/force-advice.ts', 'lib/membership/restart/presence.ts'],
   'founded anew': ['lib/membership/meeting.ts', 'lib/membership/restart/recovery-round.ts'],
   'from its disk': ['actors/member/durable/recovering.ts'],
   'give-up': ['actors/sharding/node/status.ts', 'actors/types/errors/requests.ts'],

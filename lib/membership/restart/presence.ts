@@ -2,9 +2,9 @@
  * The answers in a recovery round: what this node says, whether a caller's options fit the lineage, and who is missing.
  */
 import { incarnationOf, type Incarnation, type NodeId } from '../../ids.js';
-import { contactOf, type Control } from '../control.js';
+import type { Control } from '../control.js';
 import { hasEnded } from '../fates.js';
-import { adviceToForce } from '../force-advice.js';
+import { adviceOutside, adviceToForce } from '../force-advice.js';
 import { rulesOf } from '../options.js';
 import { isOutside } from '../phase.js';
 import { absentFrom, areMostVoters, canRecover, confirmsDeaths, votersOf } from '../quorum.js';
@@ -75,7 +75,7 @@ export function remedyFor(config: Config, { isOnDisk }: RecoveredState): string 
   const otherwise = confirmsDeaths(config)
     ? 'If they hang, end their processes. If they have ended'
     : 'If they have ended, a restart does not help';
-  return `If these nodes still run, bring them back in reach. ${otherwise}: make that call of forceOn, or run npx nact-groups force`;
+  return `If these nodes still run, bring them back in reach. ${otherwise}: call forceOn, or run npx nact-groups force`;
 }
 
 /** What a node waits for, and on which nodes that depends. */
@@ -115,14 +115,7 @@ export function restartWait(m: Control): RecoveryWait | null {
   const [awaited, holders] = recovered.isOnDisk
     ? [`the folders of ${needed} of the domain's last nodes`, 'the missing folders']
     : ['the nodes of its domain, which may go on elsewhere', 'they'];
-  const advice = adviceOutside(m, answers, `every message that only ${holders} hold`);
+  const heard = answers.map((answer) => answer.who.name);
+  const advice = adviceOutside(m, heard, `every message that only ${holders} hold`);
   return majorityWait(m) ?? { what: `${awaited}${advice}; missing`, who };
-}
-
-/** A joiner refuses `forceOn`. Its contact accepts the call only without a quorum, and only then answers the round. */
-function adviceOutside(m: Control, answers: readonly Presence[], loss: string): string {
-  const names = answers.map(({ who }) => who.name);
-  if (m.phase.kind !== 'joining') return adviceToForce(names, loss);
-  const contact = answers.find(({ who }) => wayTo(who).id === contactOf(m));
-  return contact ? adviceToForce(names, loss, contact.who.name) : '';
 }

@@ -1,6 +1,7 @@
 /** One scenario for each rule of "One history" in docs/internals/protocol.md, as callers see it. */
 import test from 'ava';
 import { domain as domainOf, DomainRefused, groupRef, multicast, ready } from '../../../actors/index.js';
+import { phrases } from '../../harness/phrases.js';
 import { cutOnly } from '../../harness/simulated-faults.js';
 import { secondTier } from '../../harness/tiers.js';
 import { Site, type Options } from './site.js';
@@ -300,7 +301,8 @@ test('a restarted node that a broken link keeps out of a running domain advises 
     ['c', 'b'],
   ]);
   t.false(await site.confirms('b'));
-  t.regex(site.waits('b'), /^the folders of a majority of the domain's last nodes; missing/);
+  t.regex(site.waits('b'), /^the folders of a majority of the domain's last nodes; a is still in the domain/);
+  t.notRegex(site.waits('b'), phrases('forceOn'));
   const forced = site.domain.until(domainOf(site.domain.node('b').system).forceOn(['b']));
   await t.throwsAsync(forced, { message: /a is still in the domain: .* repair the network/ });
 });

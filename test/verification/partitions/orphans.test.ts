@@ -110,7 +110,7 @@ async function stagedWithMember(t: ExecutionContext): Promise<Domain> {
 test('J13: a joiner names the member at which forceOn ends the wait, in its log and in its refusal', async (t) => {
   const domain = await stagedWithMember(t);
   const forceAt = (name: string) => domain.until(domainOf(domain.node(name).system).forceOn(['b', 'c']));
-  t.regex(adviceOf(domain), /forceOn\(\['b', 'c'\]\) at c would give up.*missing: a#1/);
+  t.regex(adviceOf(domain), /c is still in the domain: .* force it on there, which would give up .* missing: a#1/);
   await t.throwsAsync(forceAt('b'), { name: 'CannotForce', message: /c is still in the domain: .* force it on there/ });
   await forceAt('c');
   await expectWrites(t, domain);

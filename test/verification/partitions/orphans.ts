@@ -34,15 +34,15 @@ export function areOrphans(world: World): boolean {
   return last !== undefined && last.every((id) => hasEnded(world, id)) && world.names.every(wasExcluded);
 }
 
-/** Makes the call of `forceOn` that `explain` names, and counts the wait. Throws if `explain` or the call fails. */
+/** Makes the call of `forceOn` that `explain` advises, and counts the wait. Throws if `explain` or the call fails. */
 export async function forceOrphansOn(world: World): Promise<void> {
   const { name, actors } = world.domain.node(world.names[0]!);
   const explanation = explain(actors).waiting.join('\n');
-  const [, nodes, at = name, missing = ''] =
-    /forceOn\(\['(.+?)'\]\)(?: at (\w+))?.*missing: (.*)/.exec(explanation) ?? [];
+  const advice = /(?:forceOn\(\['(?<nodes>.+?)'\]\)|(?<member>\w+) is still in the domain).*missing: (?<missing>.*)/;
+  const { nodes, member = name, missing = '' } = advice.exec(explanation)?.groups ?? {};
   const ended = (missing.match(/\w+#\d+/g) ?? []).filter((id) => hasEnded(world, id));
-  assert(nodes !== undefined && ended.length > 0, `${name} names no missing node, or no forceOn: ${explanation}`);
+  assert(ended.length > 0, `${name} names no missing node, or no way to force: ${explanation}`);
   world.note('only excluded nodes are left', name);
   world.excused.push({ name: excuses.orphans, covers: [`the wait for ${ended.join(' ')}`] });
-  await world.domain.until(domainOf(world.domain.node(at).system).forceOn(nodes.split("', '")));
+  await world.domain.until(domainOf(world.domain.node(member).system).forceOn(nodes?.split("', '") ?? world.names));
 }
