@@ -72,8 +72,9 @@ async function judge(world: World): Promise<string | undefined> {
   const keys = await domain.until(keysOf(keyed));
   const undead = traffic.removed.find((key) => keys.includes(key) && !broken.has(keyed.shardOf(key)));
   if (undead !== undefined) return `${undead} was removed, and is there`;
-  // a replay must leave out what has thrown the first time, and says so
-  const unplanned = domain.log.filter((line) => !line.includes(`of its log, as its function threw: Error: ${planned}`));
+  // a replay of a log, or of a copy's undelivered messages (H3), must leave out what throws, and says so
+  const replayed = new RegExp(`of its (log|last life), as its function threw: Error: ${planned}`);
+  const unplanned = domain.log.filter((line) => !replayed.test(line));
   const complaint = unplanned.find(
     (line) =>
       /TypeError|EffectRefused/.test(line) ||

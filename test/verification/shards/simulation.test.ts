@@ -11,6 +11,13 @@ test('npm run verify -- shards --seed 1', async (t) => {
   t.true(world.counts.get('KEY-HISTORY')! > 0 && world.counts.get('KEY-KEPT')! > 0);
 });
 
+test('H3: a shard that resumes from a copy leaves out an undelivered message that throws, and loses no other', async (t) => {
+  const { world, violation } = await play(949_656_306, true);
+  t.is(violation, undefined);
+  t.regex(world.domain.log.join('\n'), /'keyed\+3of8' leaves out a message of its last life/);
+  t.false(world.broken.has(3));
+});
+
 test('a holder that the others have excluded is not in the quorum, even before it notices', (t) => {
   const config = (number: number, names: string, id = 'test') => ({
     id,
