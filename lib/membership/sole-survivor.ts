@@ -18,7 +18,7 @@ import { log, type Control } from './control.js';
 import { isExplained, lookSoon } from './deaths.js';
 import { domainTag } from './domain-ids.js';
 import { force } from './forcing.js';
-import { believedProposer } from './suspicion.js';
+import { believedProposer, lagsBehind } from './suspicion.js';
 import type { Peer } from './peers.js';
 import { end } from './phase.js';
 import { confirmsDeaths, isHeavy, isQuorum } from './quorum.js';
@@ -28,8 +28,7 @@ import { hasFolder, nodeByIncarnation, type ConfigChange, type Config, type Node
 export function surviveAlone(m: Control, now: Millis): void {
   const { config, detector, deaths, options } = m;
   if (m.suspicion.quorate || m.phase.kind !== 'member' || config === null || !confirmsDeaths(config)) return;
-  if (m.suspects.size === 0 || m.learner.behindSince !== null || m.leavingSince !== null || m.phase.forcing !== null)
-    return;
+  if (m.suspects.size === 0 || lagsBehind(m) || m.leavingSince !== null || m.phase.forcing !== null) return;
   const missing = config.nodes.filter(({ id }) => m.suspects.has(id));
   const diedAt = Math.max(...missing.map((node) => deathOf(m, node) ?? Infinity));
   if (diedAt === Infinity || believedProposer(m, config).id !== m.id) return;

@@ -28,7 +28,7 @@ import { lookAt } from './liveness-connections.js';
  * - The node stalled for so long that the others may have gone on without it. It first has to hear a quorum again.
  */
 export function isQuorate(m: Control): boolean {
-  if (!isMember(m) || (!m.suspicion.quorate && lagsBehind(m, m.config))) return false;
+  if (!isMember(m) || (!m.suspicion.quorate && lagsBehind(m))) return false;
   if (hasJustResumed(m, m.config) || isLeftBehind(m, m.config)) return false;
   if (m.suspicion.reports.size > 0 && votersOf(m.config) > 0) return isHeardByQuorum(m, m.config);
   if (m.suspects.size === 0) return true;
@@ -40,9 +40,10 @@ export function isQuorate(m: Control): boolean {
  * True if this node asks for a later configuration, or still counts on a node that has shown one. The asking ends after
  * a timeout of silence, but the detector may be more patient with that node (D13).
  */
-function lagsBehind(m: Control, config: Config): boolean {
-  const isAhead = ({ incarnation }: NodeInfo): boolean => (m.peers.get(incarnation)?.number ?? 0) > config.number;
-  return m.learner.behindSince !== null || config.nodes.some((node) => !m.suspects.has(node.id) && isAhead(node));
+export function lagsBehind({ config, learner, peers, suspects }: Control): boolean {
+  if (config === null) return false;
+  const isAhead = ({ incarnation }: NodeInfo): boolean => (peers.get(incarnation)?.number ?? 0) > config.number;
+  return learner.behindSince !== null || config.nodes.some((node) => !suspects.has(node.id) && isAhead(node));
 }
 
 /** True if a voter has asked in vain for a later configuration for a timeout. Nobody hears it, and it may be out. */
@@ -102,7 +103,7 @@ export function lackOf(m: Control): string {
     return `this process stood still, and others may have gone on without it: ${who}`;
   }
   if (missing.length === 0)
-    return m.learner.behindSince === null && m.suspicion.reports.size > 0
+    return !lagsBehind(m) && m.suspicion.reports.size > 0
       ? `these nodes do not hear this one: ${[...m.suspicion.reports.keys()].join(', ')}`
       : 'others are in a later state, which is being fetched';
   if (areTooLight(m.config, heard)) {

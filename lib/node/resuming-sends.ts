@@ -5,6 +5,7 @@
  * others have excluded this node meanwhile. A multicast that it sent now would be lost, while one that waits reaches
  * its next incarnation.
  */
+import { lagsBehind } from '../membership/suspicion.js';
 import type { Node } from '../state/node.js';
 
 /** The quorum is back. A wedge on one machine is a stall, after which a node reads all its packets first (E6). */
@@ -14,8 +15,7 @@ export function holdSends(node: Node): void {
 
 /** Lets the multicasts go when the wait is over, unless this node has heard of a later configuration. */
 export function resumeSends(node: Node): void {
-  if (node.sendsHeldUntil === null || node.now < node.sendsHeldUntil || node.membership.learner.behindSince !== null)
-    return;
+  if (node.sendsHeldUntil === null || node.now < node.sendsHeldUntil || lagsBehind(node.membership)) return;
   node.sendsHeldUntil = null;
   for (const group of node.queueing) node.dirty.add(group);
 }

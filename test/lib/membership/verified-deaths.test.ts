@@ -57,3 +57,21 @@ test('D15: a survivor that has slept through its exclusion decides nothing more 
   t.is(sizeAt(w, 'c'), 1);
   t.not(lineageAt(w, 'c'), lineage);
 });
+
+test('D13: a node that wakes founds no lineage while the node that has shown a later configuration only stalls', (t) => {
+  const w = trio();
+  w.isOneMachine = false;
+  const [lineage, dead] = [lineageAt(w, 'a'), w.get('c').membership.id];
+  w.watch = ({ membership }, output) => {
+    if (output.kind === 'confirm' && output.who === dead && !w.processes.has('c')) noteDeath(membership, dead, w.now);
+  };
+  w.stall('a', 2500);
+  w.run(2400);
+  w.crash('c');
+  w.run(120);
+  w.stall('b', 8000);
+  w.run(7900);
+  t.is(lineageAt(w, 'a'), lineage);
+  w.until('a to be let in again', () => w.settled(), 15_000);
+  t.is(lineageAt(w, 'b'), lineage);
+});
