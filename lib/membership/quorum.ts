@@ -70,15 +70,6 @@ export function statedBy(nodes: readonly NodeInfo[], before: number): number {
   return other === undefined && numbers.length >= majorityOf(stated) ? stated : before;
 }
 
-/**
- * The number of voters that a configuration has or awaits; 0 if it has none. A minority that an operator has forced on
- * is too small to put the number in force that all its voters state (Q3).
- */
-export function votersExpectedIn(config: Config): number {
-  const [stated = 0, other] = new Set(config.nodes.filter(isVoter).map((node) => node.capabilities.voters));
-  return votersOf(config) || (other === undefined ? stated : 0);
-}
-
 /** The nodes whose votes count. */
 export function votingIn(electorate: Electorate): readonly NodeInfo[] {
   return votersOf(electorate) > 0 ? electorate.nodes.filter(isVoter) : electorate.nodes;

@@ -16,7 +16,7 @@ import type { Control } from '../control.js';
 import { domainTag } from '../domain-ids.js';
 import type { Forced } from '../outputs.js';
 import { end, endOrLeave, type Sequel } from '../phase.js';
-import { absentFrom, confirmsDeaths, fillAllSeats, votersExpectedIn, votersOf } from '../quorum.js';
+import { absentFrom, confirmsDeaths, fillAllSeats, votersOf } from '../quorum.js';
 import { asHolder, holdersOf, holdsOnlyPlacements, keepsRoster, unknownLast } from '../roster.js';
 import { hasFolder, nodeOf, succeeds, type Config, type Holder, type Seat } from '../configuration.js';
 import { hasEnded } from '../fates.js';
@@ -42,10 +42,9 @@ export function isOver(m: Control, config: Config, answers: readonly Presence[],
   const mayLive = (seat: Seat): boolean => voters > 0 || !isReplaced(m, config, seat, now);
   if (unaccountedFor(m, config, answers).some(mayLive) || isHeardElsewhere(m, config, answers, now)) return false;
   if (absent.some((seat) => isDiskAwaited(m, config, seat, answers))) return false;
+  if (voters === 0) return hasNoSuccessors(m, config);
   const present = answers.map(({ who }) => who);
-  const expected = votersExpectedIn(config);
-  if (expected > 0 && fillAllSeats(present, expected)) return true;
-  return voters === 0 ? hasNoSuccessors(m, config) : absent.length === 0;
+  return absent.length === 0 || fillAllSeats(present, voters);
 }
 
 /**

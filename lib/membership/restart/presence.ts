@@ -7,7 +7,7 @@ import { hasEnded } from '../fates.js';
 import { adviceOutside, adviceToForce } from '../force-advice.js';
 import { rulesOf } from '../options.js';
 import { isOutside } from '../phase.js';
-import { absentFrom, areMostVoters, canRecover, confirmsDeaths, votersExpectedIn, votersOf } from '../quorum.js';
+import { absentFrom, areMostVoters, canRecover, confirmsDeaths, votersOf } from '../quorum.js';
 import { seatsOf } from '../roster.js';
 import { wayTo, hasFolder, hasPublicKeys, nodeOf, type Config, type Seat } from '../configuration.js';
 import { timesToCompare } from '../timing.js';
@@ -71,7 +71,7 @@ export const startThem =
  * folder, or if this node's own folder or its machine shows that the domain has not gone on elsewhere (J13).
  */
 export function remedyFor(config: Config, { isOnDisk }: RecoveredState): string {
-  if (votersExpectedIn(config) > 0 || isOnDisk || config.nodes.some(hasFolder)) return startThem;
+  if (votersOf(config) > 0 || isOnDisk || config.nodes.some(hasFolder)) return startThem;
   const otherwise = confirmsDeaths(config)
     ? 'If they hang, end their processes. If they have ended'
     : 'If they have ended, a restart does not help';

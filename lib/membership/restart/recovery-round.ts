@@ -19,7 +19,7 @@ import { isQuorate } from '../suspicion.js';
 import { awaitsLeases, noteProposal } from '../lease.js';
 import { isRunning } from '../meeting.js';
 import { end, isOutside } from '../phase.js';
-import { absentFrom, canGoOn, canRecover, keepsWeight, votersExpectedIn } from '../quorum.js';
+import { absentFrom, canGoOn, canRecover, keepsWeight, votersOf } from '../quorum.js';
 import { holdersOf, holdsOnlyPlacements, releaseOf, seatsOf } from '../roster.js';
 import { seating } from '../seating.js';
 import { exclusionOf, nodeOf, wayTo } from '../configuration.js';
@@ -37,7 +37,7 @@ export function runRecoveryRound(m: Control, now: Millis): void {
   const config = knownConfig(m);
   if (recovered === null || m.leavingSince !== null) return;
   if (config === null) return refuseUnheardNeighbour(m, recovered, now);
-  if (!isOutside(m) && votersExpectedIn(config) === 0 && !isForming(m, config)) return stepOutToCall(m, recovered, now);
+  if (!isOutside(m) && votersOf(config) === 0 && !isForming(m, config)) return stepOutToCall(m, recovered, now);
   if (isQuorate(m)) return rest(recovered, now);
   if (!isCalling(m)) return;
   // the node has inherited the news that it was let in

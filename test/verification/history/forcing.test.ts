@@ -1,6 +1,5 @@
 /** An operator chooses between two histories that both have writes, and both lack their quorum (D12). */
 import test from 'ava';
-import { firstValueFrom } from 'rxjs';
 import { CannotForce, domain, explain } from '../../../actors/index.js';
 import { Site } from './site.js';
 
@@ -49,20 +48,4 @@ test('a node that only waits to be let in does not make a history the stronger o
   site.startAtNewPort('a', false);
   await site.domain.advance(3000);
   for (const machine of 'bc') await t.throwsAsync(force(site, machine), { message: /another history/ });
-});
-
-test('Q5: a forced minority that loses its quorum goes on once all voters are here, and not before', async (t) => {
-  const site = await Site.written('abcde', { voters: 5 });
-  site.kill('cde');
-  t.false(await site.confirms('a'));
-  await site.domain.until(domain(site.domain.node('a').system).forceOn(['a', 'b']));
-  await site.form('ab');
-  await site.write('a', 'second');
-  const { nodes } = await firstValueFrom(domain(site.domain.node('a').system).views);
-  await site.restart(nodes[0]!.name);
-  site.start('cd');
-  t.false(await site.confirms('b'));
-  site.start('e');
-  await site.form('abcde');
-  t.deepEqual(await site.settle('e'), ['first', 'second']);
 });
