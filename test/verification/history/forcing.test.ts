@@ -1,5 +1,6 @@
-/** An operator chooses between two histories that both have writes, and both lack their quorum (D12). */
+/** Forcing (D12): an operator chooses between two histories that both have writes, or lets a minority go on. */
 import test from 'ava';
+import { firstValueFrom } from 'rxjs';
 import { CannotForce, domain, explain } from '../../../actors/index.js';
 import { Site } from './site.js';
 
@@ -48,4 +49,25 @@ test('a node that only waits to be let in does not make a history the stronger o
   site.startAtNewPort('a', false);
   await site.domain.advance(3000);
   for (const machine of 'bc') await t.throwsAsync(force(site, machine), { message: /another history/ });
+});
+
+test('a forced minority waits, even for all voters, while a node without weight may have its later writes', async (t) => {
+  const site = await Site.written('abcde', { voters: 5 });
+  site.kill('cde');
+  t.false(await site.confirms('a'));
+  await site.domain.until(domain(site.domain.node('a').system).forceOn(['a', 'b']));
+  await site.form('ab');
+  const { nodes } = await firstValueFrom(domain(site.domain.node('a').system).views);
+  const [older = '', younger = ''] = nodes.map(({ name }) => name);
+  site.split(`${older}w`, `${younger}cde`);
+  await site.form(older);
+  site.start('w', { weights: 0 });
+  await site.write('w', 'second');
+  await site.stop(older);
+  await site.write('w', 'third');
+  site.split('w', 'abcde');
+  site.start(`${older}cde`);
+  await site.domain.advance(15_000);
+  t.false(await site.confirms(younger));
+  t.deepEqual(await site.settle('w'), ['first', 'second', 'third']);
 });
