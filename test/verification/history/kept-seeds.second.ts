@@ -2,7 +2,6 @@
 import test from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import type { Control } from '../../../lib/membership/control.js';
-import { isRunning } from '../../../lib/membership/meeting.js';
 import { faultNames, storm } from './faults.js';
 import { play, type Problem } from './run.js';
 
@@ -38,20 +37,3 @@ test.serial(
     t.true(hasWaited, 'a voter that knows the configuration has waited for more than two timeouts');
   },
 );
-
-test.serial('J11: bursts of late packets from dead voters do not add up against a running majority', async (t) => {
-  /** By node and rival: when each burst has begun. */
-  const bursts = new Map<string, Set<number>>();
-  let endedMax = 0;
-  const problems = await watch(17_985_969_530_003, (m, now) => {
-    if (m.config === null || !m.isWritten) return;
-    for (const [id, rival] of m.discoveredDomains) {
-      const starts = bursts.get(`${m.id} ${id}`) ?? new Set();
-      bursts.set(`${m.id} ${id}`, starts);
-      if (rival.strongerSince !== null) starts.add(rival.strongerSince);
-      else if (!isRunning(m, rival, now)) endedMax = Math.max(endedMax, starts.size);
-    }
-  });
-  t.deepEqual(problems, []);
-  t.true(endedMax >= 2, `a member has outlasted ${endedMax} bursts`);
-});

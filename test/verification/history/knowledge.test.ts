@@ -302,6 +302,37 @@ for (const [who, sides] of [
   });
 }
 
+test('J11: bursts of late packets from dead voters do not add up against a running majority', async (t) => {
+  const site = await Site.written('abc', { ...inMemory, detector: { timeout: 1000, timeoutMax: 1000 } });
+  const late = keepLatePackets(site.domain, 'b');
+  const keptSince = site.domain.now;
+  // b has a quorum three times. No burst lasts for the five timeouts of doubt, but together they do
+  for (let burst = 0; burst < 3; burst++) {
+    site.split();
+    await site.domain.advance(2000);
+    site.split('a', 'b', 'c');
+    await site.domain.advance(3000);
+  }
+  const keptFor = site.domain.now - keptSince;
+  site.kill('ab');
+  site.split('ab', 'c');
+  for (const machine of 'ab') site.startAtNewPort(machine, false);
+  await site.write('a', 'second');
+  await site.settle('c');
+  const { id } = site.domain.node('c');
+
+  const bursts = new Set<number>();
+  late.deliver(keptFor);
+  for (let elapsed = 0; elapsed < keptFor; elapsed += 100) {
+    await site.domain.advance(100);
+    const rivals = hostOf(site.domain.node('c').system).incarnation.core?.membership.discoveredDomains.values() ?? [];
+    for (const { strongerSince } of rivals) if (strongerSince !== null) bursts.add(strongerSince);
+  }
+  t.true(bursts.size >= 3, `c has seen ${bursts.size} bursts`);
+  t.is(site.domain.node('c').id, id);
+  t.deepEqual(await site.settle('c'), ['second']);
+});
+
 test('an excluded node that suspects all others takes in their reports', async (t) => {
   const site = await Site.written('abcde', { minimumNodes: 3 });
   rejectInCuts(site.domain, true);

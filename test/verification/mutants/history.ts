@@ -33,6 +33,16 @@ export const mutants: readonly Mutant[] = [
     title: 'Q3: after a rolling restart with five voters, three go on and two do not',
   },
   {
+    rule: 'J11',
+    name: 'bursts of late packets add up',
+    why: 'A running majority gives way to a dead domain, and loses its writes.',
+    file: 'lib/membership/meeting.ts',
+    find: 'precedence && hasLostMajority(',
+    replace: 'size < 0 && precedence && hasLostMajority(',
+    test: 'test/verification/history/knowledge.test.ts',
+    title: 'J11: bursts of late packets from dead voters do not add up against a running majority',
+  },
+  {
     rule: 'Q5',
     name: 'restarted voters never found anew',
     why: 'Two crashes of three need an operator.',
