@@ -5,4 +5,6 @@ export const excuses = {
   quorum: 'half of the present nodes have crashed',
   /** Only as `orphans.ts` defines it. */
   orphans: 'a node was excluded, and all others have gone',
+  /** Only as `forced-minority.ts` defines it. */
+  forcedMinority: 'forced a minority of the voters on',
 } as const satisfies Excuses;

@@ -14,7 +14,7 @@ function idsOf({ domain, starts }: World, name: string): string[] {
 }
 
 /** True if the process of a node id no longer runs. */
-function hasEnded(world: World, id: string): boolean {
+export function hasEnded(world: World, id: string): boolean {
   return !world.domain.nodes.some(({ name }) => idsOf(world, name).includes(id));
 }
 

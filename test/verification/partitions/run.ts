@@ -7,6 +7,7 @@ import { chance, pick } from '../../../transport/simulation/random.js';
 import { phrases } from '../../harness/phrases.js';
 import { excuses } from './excuses.js';
 import { heal, partition, storm } from './faults.js';
+import { awaitedOfForcedMinority, forceAgain } from './forced-minority.js';
 import { areOrphans, forceOrphansOn } from './orphans.js';
 import { look, send } from './traffic.js';
 import { type Seat, timeout, World } from './world.js';
@@ -85,6 +86,7 @@ async function recover(world: World): Promise<void> {
   const isWhole = (): boolean => domain.nodes.length === world.names.length && domain.missing() === undefined;
   for (let tries = 0; tries < 4 && !(await comes(world, isWhole, patience / 4)); tries++) {
     if (areOrphans(world)) await forceOrphansOn(world);
+    else if (awaitedOfForcedMinority(world).length > 0) await forceAgain(world);
     else forceIfBereft(world);
   }
   await domain.expectConverged(patience);
@@ -95,7 +97,7 @@ async function recover(world: World): Promise<void> {
 
 /** Does what an operator has to do if a quorum has ended with its nodes. */
 function forceIfBereft(world: World): void {
-  // a supervisor has restarted all stated voters, so they need no operator
+  // a supervisor has restarted all stated voters, so they need no operator unless a forced minority has crashed
   if (world.hasVoters) return;
   const { nodes } = world.domain;
   const bereft = nodes.flatMap(({ name, system }) => {
