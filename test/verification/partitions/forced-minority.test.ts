@@ -1,18 +1,15 @@
 /** Which waits of a domain with voters `cuts` may end by force. */
 import test, { type ExecutionContext } from 'ava';
 import { domain as domainOf } from '../../../actors/index.js';
-import { awaitedOfForcedMinority, forceAgain } from './forced-minority.js';
+import { awaitedOfForcedMinority, forceAgain, lostOfForcedMinority } from './forced-minority.js';
 import { World } from './world.js';
 
-/** The voters a to e, of which a is the oldest. */
-async function fiveVoters(t: ExecutionContext): Promise<World> {
+/** A run with five voters, of which only a has started. */
+function firstOfFive(t: ExecutionContext): World {
   const world = new World(913_834_277, true);
   t.teardown(() => world.domain.stop());
   t.like(world.setup, { nodes: 5, isDurable: false });
   world.start('a');
-  await world.domain.advance(3000);
-  for (const name of 'bcde') world.start(name);
-  await world.domain.expectConverged();
   return world;
 }
 
@@ -28,8 +25,10 @@ async function start(world: World, names: string): Promise<void> {
 
 /** Five voters, of which an operator has forced a and b on. */
 async function forcedMinority(t: ExecutionContext): Promise<World> {
-  const world = await fiveVoters(t);
+  const world = firstOfFive(t);
   const { domain } = world;
+  await domain.advance(3000);
+  await start(world, 'bcde');
   await crash(world, 'cde');
   await domain.until(domainOf(domain.node('a').system).forceOn(['a', 'b']));
   await domain.expectConverged();
@@ -47,19 +46,27 @@ test('cuts excuses the wait of a forced minority that has crashed, and a second 
   t.deepEqual(awaitedOfForcedMinority(world), []);
 });
 
+test('cuts excuses no wait of a forced minority whose older half runs', async (t) => {
+  const world = await forcedMinority(t);
+  world.domain.crash('b');
+  t.deepEqual(lostOfForcedMinority(world), []);
+  world.domain.crash('a');
+  t.deepEqual(lostOfForcedMinority(world), ['a#6', 'b#7']);
+  for (const other of [{ hasVoters: false }, { setup: { ...world.setup, isDurable: true } }])
+    t.deepEqual(lostOfForcedMinority(Object.create(world, Object.getOwnPropertyDescriptors(other)) as World), []);
+});
+
 test('cuts excuses no wait of a forced domain that a majority has joined', async (t) => {
   const world = await forcedMinority(t);
   await start(world, 'c');
   await crash(world, 'ab');
-  await start(world, 'ab');
-  t.not(world.domain.missing(), undefined);
-  t.deepEqual(awaitedOfForcedMinority(world), []);
+  t.deepEqual(lostOfForcedMinority(world), []);
 });
 
-test('cuts excuses no wait of voters that nobody has forced on', async (t) => {
-  const world = await fiveVoters(t);
-  await crash(world, 'abc');
-  await start(world, 'ab');
-  t.not(world.domain.missing(), undefined);
-  t.deepEqual(awaitedOfForcedMinority(world), []);
+test('cuts excuses no wait of a minority that nobody has forced on', async (t) => {
+  const world = firstOfFive(t);
+  await start(world, 'b');
+  t.true(world.domain.trace.some((one) => one.e === 'view' && one.g === '$domain' && one.primary));
+  await crash(world, 'ab');
+  t.deepEqual(lostOfForcedMinority(world), []);
 });
