@@ -13,6 +13,11 @@ function firstOfFive(t: ExecutionContext): World {
   return world;
 }
 
+/** The same object, with other values for some of its properties. */
+function altered<T extends object>(original: T, others: object): T {
+  return Object.create(original, Object.getOwnPropertyDescriptors(others)) as T;
+}
+
 async function crash({ domain }: World, names: string): Promise<void> {
   for (const name of names) domain.crash(name);
   await domain.advance(3000);
@@ -53,7 +58,7 @@ test('cuts excuses no wait of a forced minority whose older half runs', async (t
   world.domain.crash('a');
   t.deepEqual(lostOfForcedMinority(world), ['a#6', 'b#7']);
   for (const other of [{ hasVoters: false }, { setup: { ...world.setup, isDurable: true } }])
-    t.deepEqual(lostOfForcedMinority(Object.create(world, Object.getOwnPropertyDescriptors(other)) as World), []);
+    t.deepEqual(lostOfForcedMinority(altered(world, other)), []);
 });
 
 test('cuts excuses no wait of a forced domain that a majority has joined', async (t) => {
@@ -61,6 +66,31 @@ test('cuts excuses no wait of a forced domain that a majority has joined', async
   await start(world, 'c');
   await crash(world, 'ab');
   t.deepEqual(lostOfForcedMinority(world), []);
+});
+
+test('cuts excuses no wait of a forced half that has lost only the oldest of its three nodes', async (t) => {
+  const world = new World(9, true);
+  const { domain } = world;
+  t.teardown(() => domain.stop());
+  t.like(world.setup, { nodes: 6, isDurable: false });
+  await start(world, 'a');
+  await start(world, 'bcdef');
+  await crash(world, 'def');
+  await domain.until(domainOf(domain.node('a').system).forceOn(['a', 'b', 'c']));
+  await domain.expectConverged();
+  domain.crash('a');
+  t.deepEqual(lostOfForcedMinority(world), []);
+  domain.crash('b');
+  t.is(lostOfForcedMinority(world).length, 2);
+});
+
+test('cuts takes no other exclusion for a force', async (t) => {
+  const world = await forcedMinority(t);
+  await crash(world, 'a');
+  await start(world, 'acde');
+  t.deepEqual(awaitedOfForcedMinority(world), ['a#6']);
+  const trace = world.domain.trace.map((one) => (one.e === 'excluded' ? { ...one, why: 'it was silent' } : one));
+  t.deepEqual(awaitedOfForcedMinority(altered(world, { domain: { trace, nodes: world.domain.nodes } })), []);
 });
 
 test('cuts excuses no wait of a minority that nobody has forced on', async (t) => {
