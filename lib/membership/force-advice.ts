@@ -4,7 +4,7 @@
  */
 import { nameOf } from '../ids.js';
 import type { Config } from './configuration.js';
-import { contactOf, type Control } from './control.js';
+import { contactOf, lastResort, type Control } from './control.js';
 
 /** The clause for these nodes. `member` is the node that has to get the call, if not every node accepts it. */
 export function adviceToForce(names: readonly string[], loss: string, member?: string): string {
@@ -18,6 +18,13 @@ export function refusalOfJoiner(m: Control): string | null {
   const contact = contactOf(m);
   const member = contact === undefined ? 'a node' : nameOf(contact);
   return `${member} is still in the domain: if it has a quorum, repair the network; if not, force it on there`;
+}
+
+/** Why a node that still passes its own removal on (D7, D8) refuses every call of `forceOn`; null for other nodes. */
+export function refusalOfDeparting(m: Control): string | null {
+  if (m.phase.kind !== 'departing') return null;
+  if (m.phase.cause === 'left' || m.leavingSince !== null) return 'this node leaves: turn to a node that stays';
+  return `this node was excluded, and starts anew within ${lastResort(m) / 1000} s: try again then`;
 }
 
 /** The clause of a node that is in no domain, and hears these nodes. */

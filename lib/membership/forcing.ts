@@ -14,7 +14,7 @@
 import { must } from '../assert.js';
 import { nameOf, type Millis } from '../ids.js';
 import { log, unicast, isMember, wake, type Control } from './control.js';
-import { refusalOfJoiner } from './force-advice.js';
+import { refusalOfDeparting, refusalOfJoiner } from './force-advice.js';
 import { isQuorate } from './suspicion.js';
 import type { ControlMessageOf } from './messages.js';
 import type { Forced, Sender } from './outputs.js';
@@ -80,7 +80,7 @@ function carryOutOrder(m: Control, config: Config, nodes: readonly string[], for
 
 /** Why the domain cannot be forced on with these nodes, or null if it can. */
 function whyNot(m: Control, nodes: readonly string[]): string | null {
-  if (!isMember(m)) return 'this node is in no domain';
+  if (!isMember(m)) return refusalOfDeparting(m) ?? 'this node is in no domain';
   if (isQuorate(m))
     return 'the domain goes on by itself: there is nothing to force; for a group that waits, ask one of its members';
   return misnamed(nodes, membersHeard(m)) ?? whyInVain(m, m.config);

@@ -122,6 +122,23 @@ test('J13: npx nact-groups force finds the member that a joiner waits for', asyn
   await expectWrites(t, domain);
 });
 
+test('D7: a node that still passes its exclusion on says when forceOn will work, and it works then', async (t) => {
+  const domain = await written(t);
+  domain.partition(['a', 'b'], ['c']);
+  await domain.advance(2000);
+  domain.pause('b');
+  await domain.advance(2000);
+  domain.crash('a');
+  domain.heal();
+  domain.resume('b');
+  await domain.advance(1000);
+  const force = () => domain.until(domainOf(domain.node('c').system).forceOn(['b', 'c']));
+  await t.throwsAsync(force(), { name: 'CannotForce', message: /excluded, and starts anew within 10 s: try again/ });
+  await domain.advance(15_000);
+  await force();
+  await expectWrites(t, domain);
+});
+
 test('J13: the log advises to bring back a missing node that still runs, which ends the wait', async (t) => {
   const domain = await staged(t, (each) => each.pause('a'));
   t.regex(adviceOf(domain), /missing: a#1\. If these nodes still run, bring them back in reach/);
@@ -143,7 +160,7 @@ test('J13: with directories, the log advises to start the missing node, which en
   await expectWrites(t, domain);
 });
 
-test('cuts excuses the wait only once the last member has ended, and while every running node was excluded', async (t) => {
+test('cuts excuses the wait only once the last member has ended, and forces newcomers on too', async (t) => {
   const world = new World(1);
   const { domain } = world;
   t.teardown(() => domain.stop());
@@ -155,9 +172,8 @@ test('cuts excuses the wait only once the last member has ended, and while every
   repair();
   await domain.advance(5000);
   world.start('d');
-  t.false(areOrphans(world));
-  domain.crash('d');
-  await domain.advance(2000);
+  await domain.advance(20_000);
+  t.is(explain(domain.node('d').actors).status, 'joining');
   t.true(areOrphans(world));
   for (const other of [
     { hasVoters: true },
@@ -170,5 +186,22 @@ test('cuts excuses the wait only once the last member has ended, and while every
     [['the wait for a#1']],
   );
   await domain.expectConverged();
+  t.false(areOrphans(world));
+});
+
+test('cuts excuses no wait of a newcomer alone, nor of an earlier member that was not excluded', async (t) => {
+  const world = new World(1);
+  const { domain } = world;
+  t.teardown(() => domain.stop());
+  await startInTurn(domain, 'abc', (name) => world.start(name));
+  await exclude(domain, 'cb');
+  domain.crash('a');
+  t.true(areOrphans(world));
+  const trace = domain.trace.map((one) =>
+    one.e === 'view' ? { ...one, left: one.left.map(([id, cause]) => [id, id === 'b#2' ? 'left' : cause]) } : one,
+  );
+  t.false(areOrphans(Object.create(world, { domain: { value: { trace, nodes: domain.nodes } } }) as World));
+  for (const name of 'bc') domain.crash(name);
+  world.start('d');
   t.false(areOrphans(world));
 });

@@ -19,24 +19,34 @@ export function hasEnded(world: World, id: string): boolean {
 }
 
 /**
- * True if the run has `quorum: 'majority'` without voters or a directory, and the trace shows that every running node was
- * excluded and that all members of the last primary view have ended.
+ * True if the run has `quorum: 'majority'` without voters or a directory, and the trace shows that all members of the last
+ * primary view have ended. A running node must have been excluded, and each other one too, unless no domain has admitted it.
  */
 export function areOrphans(world: World): boolean {
+  return orphansOf(world).length > 0;
+}
+
+/** The excluded nodes of that situation; none in any other. */
+function orphansOf(world: World): string[] {
   const { domain, setup, hasVoters } = world;
-  if (setup.quorum !== 'majority' || hasVoters || setup.isDurable) return false;
+  if (setup.quorum !== 'majority' || hasVoters || setup.isDurable) return [];
   const views = domain.trace.flatMap((one) => (one.e === 'view' && one.g === '$domain' && one.primary ? one : []));
   // a node that lags installs an earlier view later
   const lineage = views.filter(({ dom }) => dom === views.at(-1)?.dom).toSorted((a, b) => a.k - b.k);
   const excluded = lineage.flatMap(({ left }) => left.flatMap(([id, cause]) => (cause === 'left' ? [] : id)));
   const wasExcluded = (name: string): boolean => idsOf(world, name).some((id) => excluded.includes(id));
+  const wasAdmitted = (name: string): boolean => idsOf(world, name).some((id) => views.some(({ m }) => m.includes(id)));
+  const admitted = world.names.filter(wasAdmitted);
   const last = lineage.at(-1)?.m;
-  return last !== undefined && last.every((id) => hasEnded(world, id)) && world.names.every(wasExcluded);
+  return last?.every((id) => hasEnded(world, id)) && admitted.every(wasExcluded) ? admitted : [];
 }
 
-/** Makes the call of `forceOn` that `explain` advises, and counts the wait. Throws if `explain` or the call fails. */
+/**
+ * Makes the call of `forceOn` that `explain` advises, and counts the wait. Throws if `explain` or the call fails, unless the
+ * refusal asks for a later try. The run has only a few of those.
+ */
 export async function forceOrphansOn(world: World): Promise<void> {
-  const { name, actors } = world.domain.node(world.names[0]!);
+  const { name, actors } = world.domain.node(orphansOf(world)[0]!);
   const explanation = explain(actors).waiting.join('\n');
   const advice = /(?:forceOn\(\['(?<nodes>.+?)'\]\)|(?<member>\w+) is still in the domain).*missing: (?<missing>.*)/;
   const { nodes, member = name, missing = '' } = advice.exec(explanation)?.groups ?? {};
@@ -44,5 +54,6 @@ export async function forceOrphansOn(world: World): Promise<void> {
   assert(ended.length > 0, `${name} names no missing node, or no way to force: ${explanation}`);
   world.note('only excluded nodes are left', name);
   world.excused.push({ name: excuses.orphans, covers: [`the wait for ${ended.join(' ')}`] });
-  await world.domain.until(domainOf(world.domain.node(member).system).forceOn(nodes?.split("', '") ?? world.names));
+  const forced = domainOf(world.domain.node(member).system).forceOn(nodes?.split("', '") ?? world.names);
+  await world.domain.until(forced).catch((error: unknown) => assert.match(String(error), /starts anew .* try again/));
 }
