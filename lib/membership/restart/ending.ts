@@ -10,9 +10,9 @@
  * rule holds for their logs from then on (P9). Groups in memory are safe because the next lineage waits for the holders
  * (H4).
  */
-import type { Millis } from '../../ids.js';
+import type { DomainId, Millis } from '../../ids.js';
 import { nodesMax } from '../../limits.js';
-import type { Control } from '../control.js';
+import { lastResort, type Control } from '../control.js';
 import { domainTag } from '../domain-ids.js';
 import type { Forced } from '../outputs.js';
 import { end, endOrLeave, type Sequel } from '../phase.js';
@@ -75,6 +75,18 @@ function isDiskAwaited(m: Control, config: Config, seat: Seat, answers: readonly
   if (node === undefined) return mayHaveLogs && config.nodes.some(hasFolder);
   const isTaken = votersOf(config) > 0 || answers.some(({ who }) => succeeds(who, seat));
   return hasFolder(node) && (mayHaveLogs || !isTaken);
+}
+
+/**
+ * True if this node tells a member without a quorum that its lineage has ended (P10). A node that asks to join that
+ * lineage first waits for it to show a quorum, since it may go on without this node's vote.
+ */
+export function tellsOfEnd(m: Control, id: DomainId, now: Millis): boolean {
+  if (!m.ledger.ended.includes(id)) return false;
+  if (m.config !== null) return true;
+  if (m.phase.kind !== 'joining' || m.phase.domain !== id || m.phase.offers === 0) return false;
+  const runningAt = m.discoveredDomains.get(id)?.runningAt ?? -Infinity;
+  return now - Math.max(m.detector.offeredAt, runningAt) >= lastResort(m);
 }
 
 /** How a node abandons its lineage. */

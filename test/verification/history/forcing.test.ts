@@ -71,3 +71,38 @@ test('a forced minority waits, even for all voters, while a node without weight 
   t.false(await site.confirms(younger));
   t.deepEqual(await site.settle('w'), ['first', 'second', 'third']);
 });
+
+/** Nodes a and b are forced on beside the majority. The older excludes the younger, and gives way when it meets the majority. */
+async function leftBehind(): Promise<{ site: Site; older: string; younger: string }> {
+  const site = await Site.written('abcde', { voters: 5 });
+  site.split('ab', 'cde');
+  await site.write('c', 'second');
+  await site.domain.until(domain(site.domain.node('a').system).forceOn(['a', 'b']));
+  await site.form('ab');
+  const { nodes } = await firstValueFrom(domain(site.domain.node('a').system).views);
+  const [older = '', younger = ''] = nodes.map(({ name }) => name);
+  await site.write(older, 'forced');
+  site.split(older, younger, 'cde');
+  await site.form(older);
+  site.split(`${older}cde`, younger);
+  await site.domain.until(() => site.domain.log.some((line) => line.includes('are set aside')), 20_000);
+  site.split('ab', 'cde');
+  return { site, older, younger };
+}
+
+test('P10: a node that has given a lineage up tells the node that waits for its vote', async (t) => {
+  const { site, older } = await leftBehind();
+  site.kill('cde');
+  site.split();
+  site.start('cde');
+  await site.domain.advance(20_000);
+  t.true(await site.confirms(older));
+});
+
+test('P10: a node that is told so loses no write of the majority that runs out of reach', async (t) => {
+  const { site, younger } = await leftBehind();
+  await site.domain.advance(20_000);
+  t.false(await site.confirms(younger));
+  await site.write('c', 'third');
+  t.deepEqual(await site.settle('c'), ['first', 'second', 'third']);
+});
