@@ -157,6 +157,14 @@ export function followPasts(node: Node, config: Config): void {
 }
 
 /**
+ * Keeps the past of a member that is about to end without a view change (X4). The messages that have waited for its
+ * multicasts leave then, and no later view stands for that past.
+ */
+export function keepPastInView(node: Node, { id, current }: Group): void {
+  if (current) node.pasts.set(id, pastIn(current));
+}
+
+/**
  * Keeps what this node delivered as a member of a group that it has just left. To be called before point-to-point
  * messages are moved, because a message of the same batch of steps must tell it.
  */

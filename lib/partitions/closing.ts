@@ -10,6 +10,7 @@ import { deliverRest } from '../group/delivery.js';
 import { endGroup } from '../group/leaving.js';
 import { type Incarnation, incarnationOf } from '../ids.js';
 import { leaveGroup } from '../membership/membership.js';
+import { keepPastInView } from '../p2p/past.js';
 import { endAllAsks } from '../requests/answers.js';
 import type { Closing, Component } from '../state/partition.js';
 import type { Group } from '../state/group.js';
@@ -87,6 +88,7 @@ export function endMemberships(
 ): void {
   for (const group of groups) {
     deliverAlone(core, group);
+    keepPastInView(core, group);
     endGroup(core, group, 'excluded', why);
     // in place of the status that ends other members
     group.items = group.items.toSpliced(-1, 1, { kind: 'heal', why });

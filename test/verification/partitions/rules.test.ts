@@ -52,6 +52,30 @@ test('X3: a joiner parts together with its donor while the state is under way', 
   t.deepEqual(await healed(domain), ['a1', 1]);
 });
 
+test('X4: a message that leaves when its sender ends alone follows what that member has sent', async (t) => {
+  const boards: string[] = [];
+  const domain = await office(5, { onDirect: ({ notes }) => void boards.push(notes.join(' ')) });
+  await partition(domain, 'abc', 'de');
+  const { actors, system } = domain.node('e');
+  const { incarnation } = hostOf(system);
+  const other = viewAt(domain, 'e')!.members.find(({ name }) => name === 'd')!;
+  domain.pause('d');
+  multicast(actors.board, 'e1', { uniform: true });
+  domain.heal();
+  await domain.until(() => Boolean(incarnation.core?.partition.component?.closing));
+  // the side sends no more, so this multicast holds the message back
+  pin(domain, 'e2');
+  dispatch(other.ref, 'look');
+  await domain.until(() => domain.trace.some(({ e }) => e === 'transitional'));
+  await domain.advance(10);
+  domain.resume('d');
+  t.is((await healed(domain))[0], 'e1 e2');
+  t.deepEqual(
+    boards.filter((notes) => !notes.includes('e1')),
+    [],
+  );
+});
+
 test('X6: a node whose incarnation is over waits for its component, and does not spin meanwhile', async (t) => {
   const domain = await office(5);
   await partition(domain, 'abc', 'de');
