@@ -66,8 +66,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
     );
   old.trace?.close();
   startCore(host, core && formerNodeOf(core, isDisplaced));
-  if ([...host.members.values()].some(({ merging }) => merging))
-    host.incarnation.core?.effects.push({ kind: 'trace', record: { e: 'reborn', was: old.id } });
+  host.incarnation.core?.effects.push({ kind: 'trace', record: { e: 'reborn', was: old.id } });
   const leaving = [...host.members.values()].filter(isLeaving);
   for (const member of [...host.members.values(), ...host.successors.values()]) {
     endTransfers(member, why);

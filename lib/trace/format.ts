@@ -188,7 +188,7 @@ export type TraceRecord = {
   | (CarryPlace & { readonly e: 'adopt' })
   /** This multicast of a partitionable group is not the user's, so no merge has to keep it. */
   | { readonly e: 'internal'; readonly g: string; readonly id: string }
-  /** The node's members of partitionable groups go on from its incarnation `was`. */
+  /** The process goes on from its incarnation `was`, with that one's votes and its members of partitionable groups. */
   | { readonly e: 'reborn'; readonly was: string }
   /** The member gives up the state `c`, and its log says so. */
   | { readonly e: 'unmerged'; readonly g: string; readonly c: string; readonly why: string }

@@ -7,7 +7,7 @@
  */
 import { violate, type Finding } from '../finding.js';
 import type { History, GroupLineage, Of, TracedView } from '../history.js';
-import { domainGroup, nodeName, tracksIn, viewsIn } from '../history.js';
+import { domainGroup, nodeName, only, tracksIn, viewsIn } from '../history.js';
 import { entryOf } from '../../lists.js';
 
 /**
@@ -83,10 +83,11 @@ export function primaryUniqueness(found: Finding, history: History): void {
 /**
  * PRIMARY-CHAIN: each primary configuration of the domain keeps a quorum of the one before it, not counting graceful
  * leavers and the confirmed dead. It also keeps the minimum weight, if the one before had it. After a restart, folders
- * stand in for their dead nodes. With a stated number of voters, each configuration has a majority of that number
- * instead.
+ * stand in for their dead nodes, and processes for their earlier incarnations. With a stated number of voters, each
+ * configuration has a majority of that number instead.
  */
 export function primaryChain(found: Finding, history: History): void {
+  const reborn = new Set(only('reborn', history.records).map(({ was }) => was));
   for (const lineage of domains(history)) {
     const primary = [...lineage.views.values()].filter((view) => view.record.primary);
     const byNumber = new Map(primary.map((view) => [view.k, view]));
@@ -95,7 +96,10 @@ export function primaryChain(found: Finding, history: History): void {
       if (before === undefined) continue;
       found.held += 1;
       const isStated = before.record.voters !== undefined;
-      if (isStated ? !hasMajority(view.record) : !keepsQuorum(before, view) && !isRecoveryRound(before, view)) {
+      const hasQuorum = isStated
+        ? hasMajority(view.record)
+        : keepsQuorum(before, view) || isRecoveryRound(before, view, reborn);
+      if (!hasQuorum) {
         const sentence = `state ${view.k} of the domain keeps no quorum of state ${before.k}`;
         violate(found, sentence, before.record, view.record);
       }
@@ -136,10 +140,14 @@ function keepsQuorum(before: TracedView, view: TracedView): boolean {
   return isQuorum(counted, (member) => view.ranks.has(member));
 }
 
-/** True if the nodes that stay and the dead that have left folders are a quorum of the whole configuration before. */
-function isRecoveryRound(before: TracedView, view: TracedView): boolean {
+/**
+ * True if the nodes that stay and the dead whose votes are kept are a quorum of the whole configuration before. A folder
+ * keeps votes, and so does a process that is back as a later incarnation (J13).
+ */
+function isRecoveryRound(before: TracedView, view: TracedView, reborn: ReadonlySet<string>): boolean {
   const folders = before.record.folders ?? [];
-  const voters = (view.record.dead ?? []).filter((member) => folders.includes(member));
+  const isBack = (id: string): boolean => reborn.has(id) && view.members.some((one) => nodeName(one) === nodeName(id));
+  const voters = (view.record.dead ?? []).filter((member) => folders.includes(member) || isBack(member));
   return voters.length > 0 && isQuorum(before.members, (member) => view.ranks.has(member) || voters.includes(member));
 }
 

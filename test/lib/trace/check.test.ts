@@ -501,6 +501,21 @@ test('folders vote for their dead nodes, and a restart needs a quorum of them', 
   t.deepEqual(restart([], [a, b, c]), ['PRIMARY-CHAIN']);
 });
 
+test('a process votes for its earlier incarnation, and a new process does not', (t) => {
+  const recovery = (isSameProcess: boolean, next: readonly string[]) => {
+    const w = writing();
+    const view = { e: 'view', g: '$domain', primary: true, prev: null, joined: [], left: [], dom: a } as const;
+    write(w, a, { ...view, v: '1', k: 1, m: [a, b, c] });
+    if (isSameProcess) write(w, 'c#9', { e: 'reborn', was: c });
+    write(w, next[0]!, { ...view, v: '2', k: 2, m: [...next], dead: [c] });
+    return check(w.records).violations.map(({ property }) => property);
+  };
+  t.deepEqual(recovery(true, [b, 'c#9']), []);
+  t.deepEqual(recovery(false, [b, 'c#9']), ['PRIMARY-CHAIN']);
+  t.deepEqual(recovery(true, ['c#9']), ['PRIMARY-CHAIN']);
+  t.deepEqual(recovery(true, [b]), ['PRIMARY-CHAIN']);
+});
+
 test('an operator may give up what was durable', (t) => {
   const resumingEarly = (forced: boolean) =>
     goodTrace().map((one) => (one.e === 'resumed' && one.p === b ? { ...one, from: c, fromView: '4', forced } : one));

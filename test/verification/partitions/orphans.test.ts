@@ -139,6 +139,22 @@ test('D7: a node that still passes its exclusion on says when forceOn will work,
   await expectWrites(t, domain);
 });
 
+test('J13: a joiner that was admitted unawares brings the domain back with the vote of that incarnation', async (t) => {
+  const domain = await written(t);
+  (await exclude(domain, 'c'))();
+  const sizesAt = (name: string): string =>
+    domain.trace
+      .flatMap((one) => (one.e === 'view' && one.g === '$domain' && one.p[0] === name ? one.m.length : []))
+      .join('');
+  await domain.until(() => /2+3$/.test(sizesAt('a')));
+  domain.partition(['c']);
+  await domain.advance(100);
+  domain.crash('a');
+  await domain.advance(10_000);
+  domain.heal();
+  await expectWrites(t, domain);
+});
+
 test('J13: the log advises to bring back a missing node that still runs, which ends the wait', async (t) => {
   const domain = await staged(t, (each) => each.pause('a'));
   t.regex(adviceOf(domain), /missing: a#1\. If these nodes still run, bring them back in reach/);
