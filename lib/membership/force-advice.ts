@@ -24,7 +24,7 @@ export function refusalOfJoiner(m: Control): string | null {
 export function refusalOfDeparting(m: Control): string | null {
   if (m.phase.kind !== 'departing') return null;
   if (m.phase.cause === 'left' || m.leavingSince !== null) return 'this node leaves: turn to a node that stays';
-  return `this node was excluded, and starts anew within ${lastResort(m) / 1000} s: try again then`;
+  return `this node was excluded, and starts anew within ${lastResort(m) / 1000} s unless rejoin is off: try again then`;
 }
 
 /** The clause of a node that is in no domain, and hears these nodes. */

@@ -194,7 +194,7 @@ function stepInward(m: Control, from: Sender, message: InwardMessage, now: Milli
 function onHeartbeat(m: Control, from: Sender, message: ControlMessageOf<'heartbeat'>, now: Millis): void {
   if (m.config === null || message.domain !== m.config.id) {
     // a survivor without a quorum may still wait for a lineage that this node knows to have ended
-    if (message.size === 0 && tellsOfEnd(m, message.domain, now))
+    if (message.size === 0 && tellsOfEnd(m, message.domain))
       unicast(m, replyTo(m, from), { kind: 'ended', domain: message.domain });
     const discoveredDomain = noteDomain(m, message, now);
     const own = m.config === null ? m.recovered?.config : null;

@@ -12,11 +12,11 @@
  */
 import type { DomainId, Millis } from '../../ids.js';
 import { nodesMax } from '../../limits.js';
-import { lastResort, type Control } from '../control.js';
+import type { Control } from '../control.js';
 import { domainTag } from '../domain-ids.js';
 import type { Forced } from '../outputs.js';
 import { end, endOrLeave, type Sequel } from '../phase.js';
-import { absentFrom, confirmsDeaths, fillAllSeats, votersOf } from '../quorum.js';
+import { absentFrom, confirmsDeaths, fillAllSeats, isQuorum, votersOf } from '../quorum.js';
 import { asHolder, holdersOf, holdsOnlyPlacements, keepsRoster, unknownLast } from '../roster.js';
 import { hasFolder, nodeOf, succeeds, type Config, type Holder, type Seat } from '../configuration.js';
 import { hasEnded } from '../fates.js';
@@ -78,15 +78,18 @@ function isDiskAwaited(m: Control, config: Config, seat: Seat, answers: readonly
 }
 
 /**
- * True if this node tells a member without a quorum that its lineage has ended (P10). A node that asks to join that
- * lineage first waits for it to show a quorum, since it may go on without this node's vote.
+ * True if this node tells a member without a quorum that its lineage has ended (P10). A node in no domain does so only if
+ * it is certain. The lineage's quorum may otherwise run out of reach, and the two nodes would begin a second history.
  */
-export function tellsOfEnd(m: Control, id: DomainId, now: Millis): boolean {
-  if (!m.ledger.ended.includes(id)) return false;
-  if (m.config !== null) return true;
-  if (m.phase.kind !== 'joining' || m.phase.domain !== id || m.phase.offers === 0) return false;
-  const runningAt = m.discoveredDomains.get(id)?.runningAt ?? -Infinity;
-  return now - Math.max(m.detector.offeredAt, runningAt) >= lastResort(m);
+export function tellsOfEnd(m: Control, id: DomainId): boolean {
+  return m.ledger.ended.includes(id) && (m.config !== null || m.endedForCertain === id);
+}
+
+/** True if no later configuration has been decided, and none can be without this member's vote. */
+function isIndispensable(m: Control, config: Config): boolean {
+  if (m.config !== config || m.phase.kind !== 'member' || m.instance.acceptor.accepted !== null) return false;
+  // vacant seats vote in a recovery round, and verified deaths need no vote
+  return votersOf(config) === 0 && !confirmsDeaths(config) && !isQuorum(config, (id) => id !== m.id);
 }
 
 /** How a node abandons its lineage. */
@@ -138,6 +141,7 @@ export function giveWay(m: Control, config: Config, why: string): void {
   const hasVotes = presenceOf(m, config).incarnations.length > 0;
   // a lineage without writes may have some elsewhere by now, so nobody else is told to give it up
   const isFinal = isDisplaced || (hasVotes && (!keepsRoster(config) || m.ledger.groupRecords.size > 0));
+  if (isIndispensable(m, config)) m.endedForCertain = config.id;
   forgetUnusedSwitch(m);
   m.isWritten &&= !isDisplaced;
   const sequel = { holders: m.isWritten ? holdersOf(config) : [], bootstraps: false };

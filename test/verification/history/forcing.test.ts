@@ -106,3 +106,20 @@ test('P10: a node that is told so loses no write of the majority that runs out o
   await site.write('c', 'third');
   t.deepEqual(await site.settle('c'), ['first', 'second', 'third']);
 });
+
+test('P10: a node that has given way begins no second history with a member that it meets in a minority', async (t) => {
+  const site = await Site.written('abcde', { quorum: 'majority' });
+  site.split('abcde', 'uvwxyz');
+  site.start('uvwxyz');
+  await site.form('uvwxyz');
+  await site.write('u', 'rival');
+  site.split('abcd', 'euvwxyz');
+  await site.domain.until(() => site.domain.log.some((line) => line.includes('are set aside')), 30_000);
+  site.kill('uvwxyz');
+  site.split('ae', 'bcd');
+  await site.domain.advance(25_000);
+  site.spawn('a', 'other');
+  t.false(await site.confirms('a', 'other'));
+  await site.write('b', 'second');
+  t.deepEqual(await site.settle('a'), ['first', 'second']);
+});

@@ -113,6 +113,16 @@ export const mutants: readonly Mutant[] = [
     title: 'J13: two excluded nodes that meet begin no second history',
   },
   {
+    rule: 'P10',
+    name: 'a node in no domain tells of an end that is not certain',
+    why: 'A minority begins a second history.',
+    file: 'lib/membership/restart/ending.ts',
+    find: '(m.config !== null || m.endedForCertain === id)',
+    replace: 'true',
+    test: 'test/verification/history/forcing.test.ts',
+    title: 'P10: a node that has given way begins no second history with a member that it meets in a minority',
+  },
+  {
     rule: 'J14',
     name: 'a broken connection ends a node',
     why: 'Behind a firewall that resets, a group begins anew.',

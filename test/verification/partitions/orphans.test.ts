@@ -133,7 +133,7 @@ test('D7: a node that still passes its exclusion on says when forceOn will work,
   domain.resume('b');
   await domain.advance(1000);
   const force = () => domain.until(domainOf(domain.node('c').system).forceOn(['b', 'c']));
-  await t.throwsAsync(force(), { name: 'CannotForce', message: /excluded, and starts anew within 10 s: try again/ });
+  await t.throwsAsync(force(), { name: 'CannotForce', message: /excluded, and starts anew within 10 s.* try again/ });
   await domain.advance(15_000);
   await force();
   await expectWrites(t, domain);
