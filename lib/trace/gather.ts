@@ -234,6 +234,7 @@ function takeEnd(history: History, process: Process, record: Of<'left'> | Of<'ex
   track.sendsOfOldMemberships = track.sends.length;
   track.ahead = [];
   touch(track);
+  if (track.membership === null && record.e === 'excluded') track.excludedWaiting.add(record.v);
   if (track.membership === null) return;
   track.membership.ended = record;
   track.membership = null;

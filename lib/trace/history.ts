@@ -54,6 +54,8 @@ export class Track {
   statesAhead: StateIn[] = [];
   /** Multicasts that the process transmitted before the trace shows that view. */
   ahead: Multicast[] = [];
+  /** The ids of the views in which the process was excluded while it still waited for its state. */
+  readonly excludedWaiting = new Set<string>();
   /** The requests that the process has delivered. */
   readonly requests = new Set<string>();
 

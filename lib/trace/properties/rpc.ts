@@ -156,7 +156,7 @@ function departureOf(view: TracedView, member: string): { readonly last: number;
     if (other.k <= view.k) continue;
     const now = membershipIn(other, member);
     // if nobody goes on to a view, the view does not tell who has left: then the member's own trace must
-    const isBack = membership !== undefined && now !== undefined && membership !== now;
+    const isBack = now !== undefined && (membership ? membership !== now : now.track.excludedWaiting.has(view.id));
     if (!other.ranks.has(member) || hasLeft(view, other, member) || isBack) return { last, gone: other.k };
     last = other.k;
     membership = now ?? membership;

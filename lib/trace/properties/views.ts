@@ -87,7 +87,7 @@ export function primaryUniqueness(found: Finding, history: History): void {
  * configuration has a majority of that number instead.
  */
 export function primaryChain(found: Finding, history: History): void {
-  const reborn = new Set(only('reborn', history.records).map(({ was }) => was));
+  const nextOf = new Map(only('reborn', history.records).map(({ p, was }) => [was, p]));
   for (const lineage of domains(history)) {
     const primary = [...lineage.views.values()].filter((view) => view.record.primary);
     const byNumber = new Map(primary.map((view) => [view.k, view]));
@@ -98,7 +98,7 @@ export function primaryChain(found: Finding, history: History): void {
       const isStated = before.record.voters !== undefined;
       const hasQuorum = isStated
         ? hasMajority(view.record)
-        : keepsQuorum(before, view) || isRecoveryRound(before, view, reborn);
+        : keepsQuorum(before, view) || isRecoveryRound(before, view, nextOf);
       if (!hasQuorum) {
         const sentence = `state ${view.k} of the domain keeps no quorum of state ${before.k}`;
         violate(found, sentence, before.record, view.record);
@@ -144,11 +144,18 @@ function keepsQuorum(before: TracedView, view: TracedView): boolean {
  * True if the nodes that stay and the dead whose votes are kept are a quorum of the whole configuration before. A folder
  * keeps votes, and so does a process that is back as a later incarnation (J13).
  */
-function isRecoveryRound(before: TracedView, view: TracedView, reborn: ReadonlySet<string>): boolean {
+function isRecoveryRound(before: TracedView, view: TracedView, nextOf: ReadonlyMap<string, string>): boolean {
   const folders = before.record.folders ?? [];
-  const isBack = (id: string): boolean => reborn.has(id) && view.members.some((one) => nodeName(one) === nodeName(id));
+  const isBack = (id: string): boolean => [...incarnationsAfter(id, nextOf)].some((one) => view.ranks.has(one));
   const voters = (view.record.dead ?? []).filter((member) => folders.includes(member) || isBack(member));
   return voters.length > 0 && isQuorum(before.members, (member) => view.ranks.has(member) || voters.includes(member));
+}
+
+/** The later incarnations of the same process. Ends on a damaged trace too, in which they form a cycle. */
+function incarnationsAfter(id: string, nextOf: ReadonlyMap<string, string>): ReadonlySet<string> {
+  const later = new Set<string>();
+  for (let next = nextOf.get(id); next !== undefined && !later.has(next); next = nextOf.get(next)) later.add(next);
+  return later;
 }
 
 function isQuorum(counted: readonly string[], isAmong: (member: string) => boolean): boolean {

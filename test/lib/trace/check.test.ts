@@ -399,6 +399,24 @@ test('a member that left without installing the last view has left, even if it r
   t.deepEqual(names(check(w.records)), []);
 });
 
+test('a joiner that was excluded before it had its state has left, even if it returned', (t) => {
+  const asking = (isExcluded: boolean) => {
+    const w = writing();
+    install(w, { g: 'stock', k: 1, m: [a, c], prev: null }, [a]);
+    install(w, { g: '$domain', k: 1, m: [a, c, d], prev: null }, [d]);
+    write(w, d, { e: 'ask', g: 'stock', r: 'd#4:1', id: null, want: 'all' });
+    multicast(w, { g: 'stock', id: 'a#1:1', v: 1, o: 'total', u: true, pos: 1, r: 'd#4:1' }, [a]);
+    write(w, a, { e: 'answered', g: 'stock', r: 'd#4:1' });
+    if (isExcluded) write(w, c, { e: 'excluded', g: 'stock', v: '1', why: 'its side ends' });
+    install(w, { g: '$domain', k: 3, m: [a, c, d], prev: 1 }, [d]);
+    write(w, d, { e: 'asked', g: 'stock', r: 'd#4:1', outcome: 'ok', got: [a], missing: [c] });
+    install(w, { g: 'stock', k: 4, m: [c], prev: null }, [c]);
+    return names(check(w.records));
+  };
+  t.deepEqual(asking(true), []);
+  t.deepEqual(asking(false), ['RPC']);
+});
+
 test('a multicast may fail if its queue is full or its member is excluded', (t) => {
   const w = writing();
   install(w, { g: 'chat', k: 1, m: [a], prev: null });
@@ -512,6 +530,7 @@ test('a process votes for its earlier incarnation, and a new process does not', 
   };
   t.deepEqual(recovery(true, [b, 'c#9']), []);
   t.deepEqual(recovery(false, [b, 'c#9']), ['PRIMARY-CHAIN']);
+  t.deepEqual(recovery(true, [b, 'c#10']), ['PRIMARY-CHAIN']);
   t.deepEqual(recovery(true, ['c#9']), ['PRIMARY-CHAIN']);
   t.deepEqual(recovery(true, [b]), ['PRIMARY-CHAIN']);
 });
