@@ -78,11 +78,13 @@ function isDiskAwaited(m: Control, config: Config, seat: Seat, answers: readonly
 }
 
 /**
- * True if this node tells a member without a quorum that its lineage has ended (P10). A node in no domain does so only if
- * it is certain. The lineage's quorum may otherwise run out of reach, and the two nodes would begin a second history.
+ * True if this node tells a member without a quorum that its lineage has ended (P10). If this node is in no domain, the
+ * two then bootstrap a lineage. So it must be certain of the end, and only stated voters keep the new lineage from
+ * confirming writes beside one that runs out of reach.
  */
 export function tellsOfEnd(m: Control, id: DomainId): boolean {
-  return m.ledger.ended.includes(id) && (m.config !== null || m.endedForCertain === id);
+  if (!m.ledger.ended.includes(id)) return false;
+  return m.config !== null || (m.endedForCertain === id && m.profile.capabilities.voters > 0);
 }
 
 /** True if no later configuration has been decided, and none can be without this member's vote. */

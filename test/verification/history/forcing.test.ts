@@ -123,3 +123,22 @@ test('P10: a node that has given way begins no second history with a member that
   await site.write('b', 'second');
   t.deepEqual(await site.settle('a'), ['first', 'second']);
 });
+
+test('P10: without voters, the rest of a history that has given way does not begin anew beside the winner', async (t) => {
+  const site = await Site.written('abc', { quorum: 'majority' });
+  const { nodes } = await firstValueFrom(domain(site.domain.node('a').system).views);
+  const [first = '', second = '', third = ''] = nodes.map(({ name }) => name);
+  site.split('abc', 'uv');
+  site.start('uv');
+  await site.write('u', 'rival');
+  site.split(first + second, third, 'uv');
+  await site.form([first, second].sort().join(''));
+  site.split('a', 'b', 'c', 'uv');
+  await site.form(first);
+  site.split(`${first}uv`, second, third);
+  await site.domain.until(() => site.domain.log.some((line) => line.includes('are set aside')), 30_000);
+  site.split('abc', 'uv');
+  await site.domain.advance(12_000);
+  t.false(await site.confirms(second));
+  t.deepEqual(await site.settle('u'), ['rival']);
+});

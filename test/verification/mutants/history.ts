@@ -114,13 +114,13 @@ export const mutants: readonly Mutant[] = [
   },
   {
     rule: 'P10',
-    name: 'a node in no domain tells of an end that is not certain',
-    why: 'A minority begins a second history.',
+    name: 'a node in no domain tells of an end without voters',
+    why: 'The history that has lost begins anew, and replaces the winner.',
     file: 'lib/membership/restart/ending.ts',
-    find: '(m.config !== null || m.endedForCertain === id)',
+    find: 'm.profile.capabilities.voters > 0',
     replace: 'true',
     test: 'test/verification/history/forcing.test.ts',
-    title: 'P10: a node that has given way begins no second history with a member that it meets in a minority',
+    title: 'P10: without voters, the rest of a history that has given way does not begin anew beside the winner',
   },
   {
     rule: 'J14',
