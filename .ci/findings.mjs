@@ -2,6 +2,8 @@
 
 /** Each row has the method, the release that mends the fault, the commit that tells of it, and the fault. */
 const findings = [
+  ['cuts', '0.6.0', '8a2fd990', 'a message overtook a multicast when its side ended'],
+  ['cuts', '0.6.0', '852f6132', 'all nodes waited for the rest of a forced domain that had given way'],
   ['programs', '0.6.0', 'f12023be', 'an excluded node sent its kept dispatches too early'],
   ['cuts', '0.6.0', 'b8a5486b', 'a joiner advised a call of forceOn that it then refused'],
   ['cuts', '0.6.0', '8a2b0666', 'a side applied a request twice after its client had joined it'],

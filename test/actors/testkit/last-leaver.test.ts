@@ -41,3 +41,19 @@ test('a process that was excluded before a write is no keeper of it when one hol
   t.deepEqual(excused, [{ name: excuses.allGone, covers: ['c1.1'] }]);
   t.regex(log.join('\n'), /a#1 starts anew[^]*c#3 has left[^]*a error 'log' goes on with the state of a#5/);
 });
+
+test('a newcomer that stalls until the last member has excluded it and left waits, and goes on by force', async (t) => {
+  const { problems, excused } = await play({
+    seed: 1,
+    begin: 1,
+    quorum: 'majority',
+    minimumNodes: 1,
+    steps: [
+      { when: 0, who: 'newcomers', do: 'leave' },
+      { when: 'in view', do: 'start again' },
+      { when: 'offered', who: 'newcomers', do: 'stall', millis: 2531, says: false },
+    ],
+  });
+  t.deepEqual(problems, []);
+  t.deepEqual(excused, [{ name: excuses.orphans, covers: ['the wait for a#1'] }]);
+});

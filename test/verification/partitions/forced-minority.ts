@@ -5,8 +5,8 @@
 import { explain } from '../../../actors/index.js';
 import { nameOf } from '../../../lib/ids.js';
 import { forceFromOutside } from '../../harness/operator.js';
+import { hasEnded } from '../excusing/orphans.js';
 import { excuses } from './excuses.js';
-import { hasEnded } from './orphans.js';
 import type { World } from './world.js';
 
 /** For each lineage that a force has begun, and that never had a majority of the voters: the nodes of its last view. */
@@ -27,7 +27,7 @@ function forcedMinoritiesOf({ domain, setup }: World): (readonly string[])[] {
 export function lostOfForcedMinority(world: World): string[] {
   if (!world.hasVoters || world.setup.isDurable) return [];
   return forcedMinoritiesOf(world).flatMap((nodes) => {
-    const ended = nodes.filter((id) => hasEnded(world, id));
+    const ended = nodes.filter((id) => hasEnded(world.domain, id));
     const isQuorumLost = 2 * ended.length + Number(ended[0] === nodes[0]) > nodes.length;
     return isQuorumLost ? ended : [];
   });

@@ -69,8 +69,6 @@ export class World {
   readonly complaints: string[] = [];
   /** The nodes that were told to leave. */
   readonly leavers = new Set<string>();
-  /** By name: the length of the trace when the node's latest process started. */
-  readonly starts = new Map<string, number>();
   readonly allSeats: Seat[] = [];
   /** Counts notes. */
   sent = 0;
@@ -124,7 +122,6 @@ export class World {
   /** Starts a node, which is a member of most groups and a client of the others. */
   start(name = String.fromCharCode('a'.charCodeAt(0) + this.#started++)): void {
     this.note('start', name);
-    this.starts.set(name, this.domain.trace.length);
     this.domain.start(name);
     for (const group of this.setup.groups) if (chance(this.random, 0.85)) this.seat(name, group);
   }

@@ -1,4 +1,4 @@
-/** The losses of messages, and the wait, that `programs` accepts. */
+/** The losses of messages, and the waits, that `programs` accepts. */
 import type { Excuses } from '../../../verification/excusing/tally.js';
 
 export const excuses = {
@@ -10,4 +10,6 @@ export const excuses = {
   cutOffLeaver: 'A node that leaves while it is cut off',
   /** Only for a node without a quorum that says so, and only for that time and the rest of its leave. */
   lastCopy: 'A node that leaves waits 20 s for a hand-over that stands still',
+  /** Only as test/verification/excusing/orphans.ts defines it. The run then forces the domain on. */
+  orphans: 'a node was excluded, and all others have gone',
 } as const satisfies Excuses;

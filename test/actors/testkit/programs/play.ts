@@ -10,6 +10,8 @@
  */
 import { read } from '../../../../actors/index.js';
 import { hostOf } from '../../../../actors/host/registry.js';
+import { NotInTime } from '../../../../actors/testkit/index.js';
+import { forceOrphans, orphansIn } from '../../../verification/excusing/orphans.js';
 import type { Excused } from '../../../verification/excusing/tally.js';
 import { excuses } from './excuses.js';
 import { doStep, endStalls, heal, leaveWithin } from './deeds.js';
@@ -90,11 +92,25 @@ async function conclude(stage: Stage, excused: Excused[]): Promise<Problem[]> {
   const lacking = (program.voters ?? program.minimumNodes) - domain.nodes.length;
   if (domain.nodes.length > 0 && lacking > 0) startNew(stage, lacking);
   try {
-    await domain.expectConverged(convergeWithin);
+    await converge(stage, excused);
   } catch (error) {
     return [{ property: 'CONVERGE', detail: error instanceof Error ? error.message : String(error) }];
   }
   return judgeState(stage, excused);
+}
+
+/** Waits for convergence. Forces the domain on if only excluded nodes are left, which then wait by design. */
+async function converge({ domain, program, incarnations }: Stage, excused: Excused[]): Promise<void> {
+  try {
+    await domain.expectConverged(convergeWithin);
+  } catch (error) {
+    const mayWait = error instanceof NotInTime && program.quorum === 'majority' && program.voters === undefined;
+    const orphans = mayWait ? orphansIn(domain) : [];
+    const one = incarnations.find(({ name, phase, log }) => phase === 'up' && log && orphans.includes(name));
+    if (one?.log === undefined) throw error;
+    excused.push({ name: excuses.orphans, covers: [await forceOrphans(domain, one.name, one.log)] });
+    await domain.expectConverged(convergeWithin);
+  }
 }
 
 /** Waits for the leaves. False if one takes too long. */

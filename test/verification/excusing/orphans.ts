@@ -1,0 +1,59 @@
+/**
+ * The wait of excluded nodes whose domain has ended without them (J13). They cannot know whether its last members have
+ * handed it on, so only an operator may let them go on. A run may force them on only if it has `quorum: 'majority'`, and
+ * neither voters nor a directory.
+ */
+import assert from 'node:assert/strict';
+import { domain as domainOf, explain } from '../../../actors/index.js';
+import type { TestDomain } from '../../../actors/testkit/index.js';
+
+type Domain = TestDomain<unknown>;
+
+/** The ids that a process has had, one for each of its incarnations up to this one. */
+function idsOf({ trace }: Domain, id: string): string[] {
+  const ids = [id];
+  for (const record of trace.toReversed()) if (record.e === 'reborn' && record.p === ids.at(-1)) ids.push(record.was);
+  return ids;
+}
+
+/** True if the process of a node id no longer runs. */
+export function hasEnded(domain: Domain, id: string): boolean {
+  return !domain.nodes.some((node) => idsOf(domain, node.id).includes(id));
+}
+
+/**
+ * The names of the running nodes that a domain has admitted, if the trace shows that each was excluded and that all members
+ * of the last primary view have ended. Otherwise none.
+ */
+export function orphansIn(domain: Domain): string[] {
+  const views = domain.trace.flatMap((one) => (one.e === 'view' && one.g === '$domain' && one.primary ? one : []));
+  // a node that lags installs an earlier view later
+  const lineage = views.filter(({ dom }) => dom === views.at(-1)?.dom).toSorted((a, b) => a.k - b.k);
+  const excluded = lineage.flatMap(({ left }) => left.flatMap(([id, cause]) => (cause === 'left' ? [] : id)));
+  const admitted = domain.nodes
+    .map(({ name, id }) => ({ name, ids: idsOf(domain, id) }))
+    .filter(({ ids }) => views.some(({ m }) => ids.some((id) => m.includes(id))));
+  const areExcluded = admitted.every(({ ids }) => ids.some((id) => excluded.includes(id)));
+  return areExcluded && lineage.at(-1)?.m.every((id) => hasEnded(domain, id)) ? admitted.map(({ name }) => name) : [];
+}
+
+/**
+ * Makes the call of `forceOn` that the wait of this actor's node advises. Returns the wait, in words. Throws if `explain`
+ * or the call fails, unless the refusal asks for a later try.
+ */
+export async function forceOrphans(
+  domain: Domain,
+  name: string,
+  actor: Parameters<typeof explain>[0],
+): Promise<string> {
+  const explanation = explain(actor).waiting.join('\n');
+  const advice = /(?:forceOn\(\['(?<nodes>.+?)'\]\)|(?<member>\w+) is still in the domain).*missing: (?<missing>.*)/;
+  const { nodes, member = name, missing = '' } = advice.exec(explanation)?.groups ?? {};
+  const ended = (missing.match(/\w+#\d+/g) ?? []).filter((id) => hasEnded(domain, id));
+  assert(ended.length > 0, `${name} names no missing node, or no way to force: ${explanation}`);
+  const names = nodes?.split("', '") ?? domain.nodes.map((node) => node.name);
+  await domain
+    .until(domainOf(domain.node(member).system).forceOn(names))
+    .catch((error: unknown) => assert.match(String(error), /starts anew .* try again/));
+  return `the wait for ${ended.join(' ')}`;
+}
