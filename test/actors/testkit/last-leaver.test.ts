@@ -52,6 +52,8 @@ test('a newcomer that stalls until the last member has excluded it and left wait
       { when: 0, who: 'newcomers', do: 'leave' },
       { when: 'in view', do: 'start again' },
       { when: 'offered', who: 'newcomers', do: 'stall', millis: 2531, says: false },
+      // only lets the stall run to its end
+      { when: 3000, who: 'oldest', do: 'say', how: 'dispatch' },
     ],
   });
   t.deepEqual(problems, []);
