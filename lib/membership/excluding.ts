@@ -167,11 +167,13 @@ function loserOf(m: Control, config: Config, left: readonly NodeInfo[], now: Mil
   let loser: NodeInfo | null = null;
   let most = 0;
   for (const node of left) {
-    const feuds = left.filter((other) => deaf(node, other) || deaf(other, node)).length;
-    if (feuds === 0 || !canSpare(m, config, left, node)) continue;
+    const feuds = left.filter((other) => deaf(node, other) || deaf(other, node));
+    if (feuds.length === 0 || !canSpare(m, config, left, node)) continue;
     // at a tie the fault is likelier at a node whose multicasts do not come here either, and else at one that is deaf
     const isMute = unheardSince(signalsOf(m, node)) < long;
-    const blame = 4 * feuds + 2 * Number(isMute) + Number(left.some((other) => deaf(node, other)));
+    // a report of any age counts here, since the two ends of a link never report at the same moment
+    const isDeafEnd = feuds.some((other) => reports.get(node.id)?.has(other.id));
+    const blame = 4 * feuds.length + 2 * Number(isMute) + Number(isDeafEnd);
     // if that does not tell, the younger goes, which comes later in the list
     if (blame >= most) {
       most = blame;

@@ -36,6 +36,20 @@ function cut(site: Site, cuts: string): void {
   );
 }
 
+for (const first of ['bd', 'db']) {
+  test(`E7: the younger end of a link goes, whichever direction has broken first: ${first}`, async (t) => {
+    const site = await Site.open('abcde', { voters: 5 }, {}, 1);
+    await site.write('a', 'before');
+    await site.domain.advance(1500);
+    cut(site, first);
+    await site.domain.advance(300);
+    cut(site, 'bd db');
+    await site.domain.advance(4000);
+    await site.write('a', 'after');
+    t.is(site.domain.node('a').actors.nodes, 'abce');
+  });
+}
+
 const needs = { 'the quorum': { voters: 3 }, minimumWeight: { minimumWeight: 1 } };
 const faults = [
   { light: 'n', cuts: 'bn nb' },
