@@ -163,16 +163,17 @@ function loserOf(m: Control, config: Config, left: readonly NodeInfo[], now: Mil
   const long = now - m.options.timeout;
   const { quorate, quorateSince, reports } = m.suspicion;
   if (!quorate || quorateSince > long) return null;
-  const deaf = (a: NodeInfo, b: NodeInfo) => (reports.get(a.id)?.get(b.id) ?? Infinity) <= long;
+  const deafSince = (a: NodeInfo, b: NodeInfo): Millis => reports.get(a.id)?.get(b.id) ?? Infinity;
+  const brokenSince = (a: NodeInfo, b: NodeInfo): Millis => Math.min(deafSince(a, b), deafSince(b, a));
   let loser: NodeInfo | null = null;
   let most = 0;
   for (const node of left) {
-    const feuds = left.filter((other) => deaf(node, other) || deaf(other, node));
-    if (feuds.length === 0 || !canSpare(m, config, left, node)) continue;
+    // reports of any age count for the blame, since those of one fault never come at the same moment
+    const feuds = left.filter((other) => brokenSince(node, other) < Infinity);
+    if (!feuds.some((other) => brokenSince(node, other) <= long) || !canSpare(m, config, left, node)) continue;
     // at a tie the fault is likelier at a node whose multicasts do not come here either, and else at one that is deaf
     const isMute = unheardSince(signalsOf(m, node)) < long;
-    // a report of any age counts here, since the two ends of a link never report at the same moment
-    const isDeafEnd = feuds.some((other) => reports.get(node.id)?.has(other.id));
+    const isDeafEnd = feuds.some((other) => deafSince(node, other) < Infinity);
     const blame = 4 * feuds.length + 2 * Number(isMute) + Number(isDeafEnd);
     // if that does not tell, the younger goes, which comes later in the list
     if (blame >= most) {

@@ -36,17 +36,23 @@ function cut(site: Site, cuts: string): void {
   );
 }
 
-for (const first of ['bd', 'db']) {
-  test(`E7: the younger end of a link goes, whichever direction has broken first: ${first}`, async (t) => {
+// the younger end goes, unless the older has more broken links
+for (const { first, later, stay } of [
+  { first: 'bd', later: 'bd db', stay: 'abce' },
+  { first: 'db', later: 'bd db', stay: 'abce' },
+  { first: 'db', later: 'bd db be eb', stay: 'acde' },
+  { first: 'bd db', later: 'bd db be eb', stay: 'acde' },
+]) {
+  test(`E7: the order of the reports does not decide who goes: ${first}, then ${later}`, async (t) => {
     const site = await Site.open('abcde', { voters: 5 }, {}, 1);
     await site.write('a', 'before');
     await site.domain.advance(1500);
     cut(site, first);
     await site.domain.advance(300);
-    cut(site, 'bd db');
+    cut(site, later);
     await site.domain.advance(4000);
     await site.write('a', 'after');
-    t.is(site.domain.node('a').actors.nodes, 'abce');
+    t.is(site.domain.node('a').actors.nodes, stay);
   });
 }
 
