@@ -4,7 +4,6 @@
 const findings = [
   ['long', '0.6.0', '4a8630f2', 'chance decided which end of a broken link was excluded'],
   ['cuts', '0.6.0', '8a2fd990', 'a message overtook a multicast when its side ended'],
-  ['cuts', '0.6.0', '852f6132', 'all nodes waited for the rest of a forced domain that had given way'],
   ['programs', '0.6.0', 'f12023be', 'an excluded node sent its kept dispatches too early'],
   ['cuts', '0.6.0', 'b8a5486b', 'a joiner advised a call of forceOn that it then refused'],
   ['cuts', '0.6.0', '8a2b0666', 'a side applied a request twice after its client had joined it'],

@@ -56,8 +56,6 @@ export class Control {
   minimumAt: Millis | null = null;
   /** True if this node knows that its history has confirmed writes. The runner says so of its own members. */
   isWritten = false;
-  /** A lineage that cannot go on, since this process has given up a vote that each of its quorums needs. */
-  endedForCertain: DomainId | null = null;
   readonly learner: Learner;
 
   // agreeing on the next change

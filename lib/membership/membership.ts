@@ -52,7 +52,6 @@ import { alarm, answer, onAlarm, onAnswer, onPoll, poll } from './relaying.js';
 import { avoidOutdated } from './releases.js';
 import { onGroupRefusal, request, reviewHolders } from './requesting.js';
 import { receiveRestart } from './restart/answering.js';
-import { tellsOfEnd } from './restart/ending.js';
 import { runRecoveryRound } from './restart/recovery-round.js';
 import { tellsOfWrites } from './restart/provisional.js';
 import { hasForked, takeFormerIncarnation, takeWritten } from './restart/votes.js';
@@ -193,8 +192,8 @@ function stepInward(m: Control, from: Sender, message: InwardMessage, now: Milli
 
 function onHeartbeat(m: Control, from: Sender, message: ControlMessageOf<'heartbeat'>, now: Millis): void {
   if (m.config === null || message.domain !== m.config.id) {
-    // a survivor without a quorum may still wait for a lineage that this node knows to have ended
-    if (message.size === 0 && tellsOfEnd(m, message.domain))
+    // a survivor without a quorum may still wait for a lineage that this member knows to have ended
+    if (message.size === 0 && m.config !== null && m.ledger.ended.includes(message.domain))
       unicast(m, replyTo(m, from), { kind: 'ended', domain: message.domain });
     const discoveredDomain = noteDomain(m, message, now);
     const own = m.config === null ? m.recovered?.config : null;

@@ -17,8 +17,6 @@ export interface FormerIncarnation extends Sequel {
   readonly votes: Votes | null;
   /** True if the history that the process belongs to has confirmed writes. */
   readonly isWritten: boolean;
-  /** A lineage that cannot go on without a vote that the process has given up. */
-  readonly endedForCertain: DomainId | null;
   /** What it knows of missing processes. */
   readonly fates: ReadonlyMap<NodeId, Fate>;
 }

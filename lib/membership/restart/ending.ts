@@ -10,13 +10,13 @@
  * rule holds for their logs from then on (P9). Groups in memory are safe because the next lineage waits for the holders
  * (H4).
  */
-import type { DomainId, Millis } from '../../ids.js';
+import type { Millis } from '../../ids.js';
 import { nodesMax } from '../../limits.js';
 import type { Control } from '../control.js';
 import { domainTag } from '../domain-ids.js';
 import type { Forced } from '../outputs.js';
 import { end, endOrLeave, type Sequel } from '../phase.js';
-import { absentFrom, confirmsDeaths, fillAllSeats, isQuorum, votersOf } from '../quorum.js';
+import { absentFrom, confirmsDeaths, fillAllSeats, votersOf } from '../quorum.js';
 import { asHolder, holdersOf, holdsOnlyPlacements, keepsRoster, unknownLast } from '../roster.js';
 import { hasFolder, nodeOf, succeeds, type Config, type Holder, type Seat } from '../configuration.js';
 import { hasEnded } from '../fates.js';
@@ -77,23 +77,6 @@ function isDiskAwaited(m: Control, config: Config, seat: Seat, answers: readonly
   return hasFolder(node) && (mayHaveLogs || !isTaken);
 }
 
-/**
- * True if this node tells a member without a quorum that its lineage has ended (P10). If this node is in no domain, the
- * two then bootstrap a lineage. So it must be certain of the end, and only stated voters keep the new lineage from
- * confirming writes beside one that runs out of reach.
- */
-export function tellsOfEnd(m: Control, id: DomainId): boolean {
-  if (!m.ledger.ended.includes(id)) return false;
-  return m.config !== null || (m.endedForCertain === id && m.profile.capabilities.voters > 0);
-}
-
-/** True if no later configuration has been decided, and none can be without this member's vote. */
-function isIndispensable(m: Control, config: Config): boolean {
-  if (m.config !== config || m.phase.kind !== 'member' || m.instance.acceptor.accepted !== null) return false;
-  // vacant seats vote in a recovery round, and verified deaths need no vote
-  return votersOf(config) === 0 && !confirmsDeaths(config) && !isQuorum(config, (id) => id !== m.id);
-}
-
 /** How a node abandons its lineage. */
 interface Abandonment {
   readonly why: string;
@@ -143,7 +126,6 @@ export function giveWay(m: Control, config: Config, why: string): void {
   const hasVotes = presenceOf(m, config).incarnations.length > 0;
   // a lineage without writes may have some elsewhere by now, so nobody else is told to give it up
   const isFinal = isDisplaced || (hasVotes && (!keepsRoster(config) || m.ledger.groupRecords.size > 0));
-  if (isIndispensable(m, config)) m.endedForCertain = config.id;
   forgetUnusedSwitch(m);
   m.isWritten &&= !isDisplaced;
   const sequel = { holders: m.isWritten ? holdersOf(config) : [], bootstraps: false };

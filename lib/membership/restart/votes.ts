@@ -118,7 +118,6 @@ export function formerIncarnationOf(m: Control): FormerIncarnation {
   return {
     votes: recovered?.isOnDisk ? null : votesOf(m, recovered ?? new RecoveredState(0)),
     isWritten,
-    endedForCertain: m.endedForCertain,
     fates: m.fates.known,
     ...sequelOf(m),
   };
@@ -137,7 +136,6 @@ export function takeFormerIncarnation(m: Control, now: Millis): void {
   if (m.profile.capabilities.voters) m.recovered = new RecoveredState(now);
   if (former === undefined) return;
   m.isWritten = former.isWritten;
-  m.endedForCertain = former.endedForCertain;
   if (former.votes === null) return;
   listenFirst(m, now);
   merge(m, (m.recovered ??= new RecoveredState(now)), [former.votes], now);

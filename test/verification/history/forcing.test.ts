@@ -90,21 +90,33 @@ async function leftBehind(): Promise<{ site: Site; older: string; younger: strin
   return { site, older, younger };
 }
 
-test('P10: a node that has given a lineage up tells the node that waits for its vote', async (t) => {
-  const { site, older } = await leftBehind();
+test('P10: nodes wait for the rest of a forced minority that has given way, until that rest restarts', async (t) => {
+  const { site, older, younger } = await leftBehind();
   site.kill('cde');
   site.split();
   site.start('cde');
-  await site.domain.advance(20_000);
+  t.false(await site.confirms(older));
+  t.regex(site.waits(younger), new RegExp(`cannot be heard: ${older}#`));
+  await site.restart(younger);
   t.true(await site.confirms(older));
 });
 
-test('P10: a node that is told so loses no write of the majority that runs out of reach', async (t) => {
+test('P10: the rest of a forced minority loses no write of the majority that runs out of reach', async (t) => {
   const { site, younger } = await leftBehind();
   await site.domain.advance(20_000);
   t.false(await site.confirms(younger));
   await site.write('c', 'third');
   t.deepEqual(await site.settle('c'), ['first', 'second', 'third']);
+});
+
+test('P10: the rest of a forced minority confirms nothing with a new voter beside the majority', async (t) => {
+  const { site, younger } = await leftBehind();
+  site.split('abf', 'cde');
+  await site.domain.advance(5000);
+  site.start('f');
+  await site.domain.advance(20_000);
+  t.false(await site.confirms(younger));
+  t.true(await site.confirms('c'));
 });
 
 test('P10: a node that has given way begins no second history with a member that it meets in a minority', async (t) => {
@@ -140,5 +152,31 @@ test('P10: without voters, the rest of a history that has given way does not beg
   site.split('abc', 'uv');
   await site.domain.advance(12_000);
   t.false(await site.confirms(second));
+  t.deepEqual(await site.settle('u'), ['rival']);
+});
+
+test('P10: the rest of a history that has given way does not begin anew if only one node states voters', async (t) => {
+  const site = await Site.open('z', { quorum: 'majority' }, {}, 1);
+  site.start('a', { voters: 3 });
+  await site.form('az');
+  site.start('b');
+  await site.form('abz');
+  site.start('c');
+  await site.form('abcz');
+  await site.write('a', 'first');
+  await site.stop('z');
+  await site.domain.advance(3000);
+  site.split('abc', 'uv');
+  site.start('uv');
+  await site.write('u', 'rival');
+  site.split('ab', 'c', 'uv');
+  await site.form('ab');
+  site.split('a', 'b', 'c', 'uv');
+  await site.form('a');
+  site.split('auv', 'b', 'c');
+  await site.domain.until(() => site.domain.log.some((line) => line.includes('are set aside')), 30_000);
+  site.split('abc', 'uv');
+  await site.domain.advance(12_000);
+  t.false(await site.confirms('b'));
   t.deepEqual(await site.settle('u'), ['rival']);
 });
