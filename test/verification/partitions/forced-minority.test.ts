@@ -84,6 +84,16 @@ test('cuts excuses no wait of a forced half that has lost only the oldest of its
   t.is(lostOfForcedMinority(world).length, 2);
 });
 
+test('cuts counts a vote as given up only if its node has left the forced domain for another', async (t) => {
+  const world = await forcedMinority(t);
+  const { trace, nodes } = world.domain;
+  const lostIf = (why: string): string[] =>
+    lostOfForcedMinority(altered(world, { domain: { trace: [...trace, { e: 'excluded', p: 'a#6', why }], nodes } }));
+  t.deepEqual(lostIf('the domain c#3 of the same name goes on instead of a#6'), ['a#6']);
+  t.deepEqual(lostIf('the domain c#3 of the same name goes on instead of a#1'), []);
+  t.deepEqual(lostIf('it was silent'), []);
+});
+
 test('cuts takes no other exclusion for a force', async (t) => {
   const world = await forcedMinority(t);
   await crash(world, 'a');

@@ -97,7 +97,7 @@ async function recover(world: World): Promise<void> {
 
 /** Does what an operator has to do if a quorum has ended with its nodes. */
 function forceIfBereft(world: World): void {
-  // a supervisor has restarted all stated voters, so they need no operator unless a forced minority has crashed
+  // a supervisor has restarted all stated voters, so they need no operator unless a forced minority has lost its votes
   if (world.hasVoters) return;
   const { nodes } = world.domain;
   const bereft = nodes.flatMap(({ name, system }) => {

@@ -22,6 +22,12 @@ test.serial('J13: a seed whose last member leaves the excluded nodes behind is f
   t.deepEqual(world.excused, [{ name: excuses.orphans, covers: ['the wait for a#1'] }]);
 });
 
+test.serial('P10: a seed whose forced minority waits for a node that has given way is forced on', async (t) => {
+  const { world, violation } = await play(711141225, true);
+  t.is(violation, undefined);
+  t.deepEqual(world.excused, [{ name: excuses.forcedMinority, covers: ['the wait for d#7'] }]);
+});
+
 test.serial('a seed of partitions gives the same run again', async (t) => {
   t.deepEqual(storyOf((await play(22)).world), storyOf((await play(22)).world));
 });
