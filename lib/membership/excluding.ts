@@ -168,13 +168,15 @@ function loserOf(m: Control, config: Config, left: readonly NodeInfo[], now: Mil
   let loser: NodeInfo | null = null;
   let most = 0;
   for (const node of left) {
-    // reports of any age count for the blame, since those of one fault never come at the same moment
     const feuds = left.filter((other) => brokenSince(node, other) < Infinity);
-    if (!feuds.some((other) => brokenSince(node, other) <= long) || !canSpare(m, config, left, node)) continue;
-    // at a tie the fault is likelier at a node whose multicasts do not come here either, and else at one that is deaf
+    const lasting = feuds.filter((other) => brokenSince(node, other) <= long).length;
+    if (lasting === 0 || !canSpare(m, config, left, node)) continue;
+    // fresh reports break a tie, since those of one fault never come at the same moment
+    const rank = lasting * left.length + feuds.length;
+    // after that the fault is likelier at a node whose multicasts do not come here either, and else at one that is deaf
     const isMute = unheardSince(signalsOf(m, node)) < long;
     const isDeafEnd = feuds.some((other) => deafSince(node, other) < Infinity);
-    const blame = 4 * feuds.length + 2 * Number(isMute) + Number(isDeafEnd);
+    const blame = 4 * rank + 2 * Number(isMute) + Number(isDeafEnd);
     // if that does not tell, the younger goes, which comes later in the list
     if (blame >= most) {
       most = blame;

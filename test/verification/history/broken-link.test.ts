@@ -56,6 +56,20 @@ for (const { first, later, stay } of [
   });
 }
 
+test('E7: links that are broken for a moment weigh less than those that stay broken', async (t) => {
+  const site = await Site.open('abcde', { voters: 5 }, {}, 1);
+  await site.write('a', 'before');
+  await site.domain.advance(1500);
+  cut(site, 'bd db be eb');
+  await site.domain.advance(900);
+  cut(site, 'bd db be eb cd dc ce ec');
+  await site.domain.advance(1200);
+  cut(site, 'bd db be eb');
+  await site.domain.advance(4000);
+  await site.write('a', 'after');
+  t.is(site.domain.node('a').actors.nodes, 'acde');
+});
+
 const needs = { 'the quorum': { voters: 3 }, minimumWeight: { minimumWeight: 1 } };
 const faults = [
   { light: 'n', cuts: 'bn nb' },
