@@ -87,11 +87,15 @@ test('cuts excuses no wait of a forced half that has lost only the oldest of its
 test('cuts counts a vote as given up only if its node has left the forced domain for another', async (t) => {
   const world = await forcedMinority(t);
   const { trace, nodes } = world.domain;
-  const lostIf = (why: string): string[] =>
-    lostOfForcedMinority(altered(world, { domain: { trace: [...trace, { e: 'excluded', p: 'a#6', why }], nodes } }));
+  const lostIf = (why: string, ...later: object[]): string[] =>
+    lostOfForcedMinority(
+      altered(world, { domain: { trace: [...trace, { e: 'excluded', p: 'a#6', why }, ...later], nodes } }),
+    );
   t.deepEqual(lostIf('the domain c#3 of the same name goes on instead of a#6'), ['a#6']);
   t.deepEqual(lostIf('the domain c#3 of the same name goes on instead of a#1'), []);
   t.deepEqual(lostIf('it was silent'), []);
+  const joined = { e: 'view', p: 'a#9', g: '$domain', primary: true, dom: 'c#3', k: 9, m: ['c#3', 'd#4', 'a#9'] };
+  t.deepEqual(lostIf('the domain c#3 of the same name goes on instead of a#6', joined), []);
 });
 
 test('cuts takes no other exclusion for a force', async (t) => {

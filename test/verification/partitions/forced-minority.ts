@@ -31,9 +31,13 @@ function forcedMinoritiesOf({ domain, setup }: World): View[] {
   return [...lineages.values()];
 }
 
-/** True if a node has given its vote in this lineage up for another domain. */
-function hasGivenWay({ domain }: World, id: string, lineage: string): boolean {
-  return domain.trace.some((one) => one.e === 'excluded' && one.p === id && one.why.endsWith(`instead of ${lineage}`));
+/** True if a node has given its vote in this lineage up for another domain, and has been in no domain since. */
+function hasGivenWay({ domain: { trace } }: World, id: string, lineage: string): boolean {
+  const at = trace.findIndex(
+    (one) => one.e === 'excluded' && one.p === id && one.why.endsWith(`instead of ${lineage}`),
+  );
+  const views = trace.slice(at).filter((one) => one.e === 'view' && one.g === '$domain' && one.primary);
+  return at >= 0 && !views.some(({ p }) => nameOf(p) === nameOf(id));
 }
 
 /** The nodes that have given way, or ended without a directory, and have so cost a forced minority its quorum (D2). */
