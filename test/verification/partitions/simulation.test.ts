@@ -22,6 +22,12 @@ test.serial('J13: a seed whose last member leaves the excluded nodes behind is f
   t.deepEqual(world.excused, [{ name: excuses.orphans, covers: ['the wait for a#1'] }]);
 });
 
+test.serial('D7: a seed whose excluded node still passes its exclusion on is forced on after that', async (t) => {
+  const { world, violation } = await play(1416591907);
+  t.is(violation, undefined);
+  t.like(world.excused, [{ name: excuses.orphans }]);
+});
+
 test.serial('P10: a seed whose forced minority waits for a node that has given way is forced on', async (t) => {
   const { world, violation } = await play(711141225, true);
   t.is(violation, undefined);
