@@ -20,7 +20,8 @@
  *
  * The dead one may have stalled for any time before it died. It came to suspect nobody through that: a process that
  * resumes first reads its packets, and hears all who run (`detector.ts`). But a long silence may also mean that the
- * assumption is broken. So the death does not count if the machine showed meanwhile that it did not stall.
+ * assumption is broken. So the death does not count if the machine showed meanwhile that it did not stall. If the node
+ * is heard again after such a silence, the survivor treats the silence as a stall of its own.
  *
  * Then two proposers never decide differently about one configuration change. Say p decided in a lower ballot, with the
  * answers of the nodes A, and q in a higher one, with the answers of the nodes B. If A and B share a node, q learns the
@@ -135,7 +136,8 @@ function whyNot(m: Control, config: Config, peer: Peer, now: Millis): string | n
   if (isNewHere && peer.heardAt === -Infinity) return null;
   if (!isExplained(m, peer, now)) return 'it had not been heard for longer than the timeout';
   const sameAt = peer.number <= config.number ? peer.heardAt : peer.sameAt;
-  const isAwake = sameAt >= m.detector.awakeSince + 1.5 * timeout;
+  // the first packets after an unexplained silence may be as old as those after a stall
+  const isAwake = sameAt >= Math.max(m.detector.awakeSince, peer.lostAt ?? -Infinity) + 1.5 * timeout;
   return isAwake ? null : 'this process had stood still, or others did not hear it';
 }
 
@@ -169,13 +171,13 @@ export function noteStall(m: Control, found: Found, now: Millis, reading: readon
     const peer = m.peers.get(incarnation);
     if (peer === undefined) continue;
     // a later stall of this process must not explain it
-    if (!isExplained(m, peer, now)) peer.lostAfter = peer.heardAt;
+    if (!isExplained(m, peer, now)) peer.lostAt = now;
     else if (found !== 'nobody' && !reading.includes(id)) peer.stillAt = now;
   }
 }
 
 /** True if the node was heard within the timeout, or if one of the two processes stalled since it was. */
 export function isExplained({ detector, options }: Control, peer: Peer, now: Millis): boolean {
-  if (peer.lostAfter === peer.heardAt) return false;
+  if (peer.lostAt !== undefined && peer.lostAt > peer.heardAt) return false;
   return now - Math.max(peer.heardAt, peer.stillAt ?? -Infinity, detector.awakeSince) <= options.timeout;
 }

@@ -93,8 +93,8 @@ export class LivenessSignals {
   reachedAfter: Millis = 0;
   /** Until when the node is known to have stalled since it was last heard (`deaths.ts`). */
   declare stillAt?: Millis;
-  /** The `heardAt` after which an unexplained silence began (`deaths.ts`). */
-  declare lostAfter?: Millis;
+  /** When the node's silence was last found to be unexplained (`deaths.ts`). */
+  declare lostAt?: Millis;
   /** When the system first confirmed the node's death, and whether its silence until then was explained. */
   declare death?: { readonly at: Millis; readonly isExplained: boolean };
   /** The node's own heartbeat and timeout, if it states them (`timing.ts`). */

@@ -58,6 +58,24 @@ test('D15: a survivor that has slept through its exclusion decides nothing more 
   t.not(lineageAt(w, 'c'), lineage);
 });
 
+for (const [cut, counts] of [
+  [500, true],
+  [2000, false],
+] as const) {
+  test(`D15: after a cut of ${cut} ms, an old packet makes ${counts ? 'a' : 'no'} death count`, (t) => {
+    const w = trio();
+    const { id, number } = w.get('c').membership.config!;
+    w.partition(['a', 'b'], ['c']);
+    w.run(cut);
+    t.is(sizeAt(w, 'a'), counts ? 3 : 2);
+    // a connection delivers what it has held since the cut began
+    for (const name of 'ab') w.hear(w.get(name), 'c', number);
+    killAllButC(w);
+    t.is(sizeAt(w, 'c'), 1);
+    t.is(lineageAt(w, 'c') === id, counts);
+  });
+}
+
 test('D13: a node that wakes founds no lineage while the node that has shown a later configuration only stalls', (t) => {
   const w = trio();
   w.isOneMachine = false;

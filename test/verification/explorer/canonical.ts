@@ -75,7 +75,7 @@ const ignored: ReadonlySet<string> = new Set([
     // no process has a successor here, and a confirmed death is in the table of peers too
     'fates',
     'stillAt',
-    'lostAfter',
+    'lostAt',
     'soughtAt',
     'delayedAt',
     'lastLook',

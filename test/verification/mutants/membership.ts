@@ -84,6 +84,16 @@ export const mutants: readonly Mutant[] = [
   },
   {
     rule: 'D15',
+    name: 'an old packet ends an unexplained silence',
+    why: 'The survivor decides another change than the dead have.',
+    file: 'lib/membership/deaths.ts',
+    find: 'peer.lostAt ?? -Infinity',
+    replace: '-Infinity',
+    test: 'test/lib/membership/verified-deaths.test.ts',
+    title: 'D15: after a cut of 2000 ms, an old packet makes no death count',
+  },
+  {
+    rule: 'D15',
     name: 'a death counts at a node that stalled',
     why: 'The others may have gone on without it before they died.',
     file: 'lib/membership/deaths.ts',
