@@ -136,8 +136,8 @@ function whyNot(m: Control, config: Config, peer: Peer, now: Millis): string | n
   if (isNewHere && peer.heardAt === -Infinity) return null;
   if (!isExplained(m, peer, now)) return 'it had not been heard for longer than the timeout';
   const sameAt = peer.number <= config.number ? peer.heardAt : peer.sameAt;
-  // the first packets after an unexplained silence may be as old as those after a stall
-  const isAwake = sameAt >= Math.max(m.detector.awakeSince, peer.lostAt ?? -Infinity) + 1.5 * timeout;
+  // the first packets after a cut may be as old as those after a stall
+  const isAwake = sameAt >= Math.max(m.detector.awakeSince, peer.cutOffAt ?? -Infinity) + 1.5 * timeout;
   return isAwake ? null : 'this process had stood still, or others did not hear it';
 }
 
@@ -170,14 +170,19 @@ export function noteStall(m: Control, found: Found, now: Millis, reading: readon
   for (const { id, incarnation } of m.config.nodes) {
     const peer = m.peers.get(incarnation);
     if (peer === undefined) continue;
+    const mayStall = found !== 'nobody' && !reading.includes(id);
+    if (isExplained(m, peer, now)) {
+      if (mayStall) peer.stillAt = now;
+      continue;
+    }
     // a later stall of this process must not explain it
-    if (!isExplained(m, peer, now)) peer.lostAt = now;
-    else if (found !== 'nobody' && !reading.includes(id)) peer.stillAt = now;
+    peer.lostAfter = peer.heardAt;
+    if (!mayStall) peer.cutOffAt = now;
   }
 }
 
 /** True if the node was heard within the timeout, or if one of the two processes stalled since it was. */
 export function isExplained({ detector, options }: Control, peer: Peer, now: Millis): boolean {
-  if (peer.lostAt !== undefined && peer.lostAt > peer.heardAt) return false;
+  if (peer.lostAfter === peer.heardAt) return false;
   return now - Math.max(peer.heardAt, peer.stillAt ?? -Infinity, detector.awakeSince) <= options.timeout;
 }

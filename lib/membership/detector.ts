@@ -93,8 +93,10 @@ export class LivenessSignals {
   reachedAfter: Millis = 0;
   /** Until when the node is known to have stalled since it was last heard (`deaths.ts`). */
   declare stillAt?: Millis;
-  /** When the node's silence was last found to be unexplained (`deaths.ts`). */
-  declare lostAt?: Millis;
+  /** The `heardAt` after which an unexplained silence began (`deaths.ts`). */
+  declare lostAfter?: Millis;
+  /** When the machine last showed that the node runs, although it had been silent for a timeout (`deaths.ts`). */
+  declare cutOffAt?: Millis;
   /** When the system first confirmed the node's death, and whether its silence until then was explained. */
   declare death?: { readonly at: Millis; readonly isExplained: boolean };
   /** The node's own heartbeat and timeout, if it states them (`timing.ts`). */

@@ -76,6 +76,28 @@ for (const [cut, counts] of [
   });
 }
 
+test('D15: a stall that a large domain probes late is no cut, so deaths count right after it', (t) => {
+  const w = new World(1, { quorum: 'verified-deaths', process: 'a process' });
+  w.watch = ({ membership }, output) => {
+    if (output.kind !== 'confirm' || [...w.processes.values()].some((one) => one.membership.id === output.who)) return;
+    noteDeath(membership, output.who, w.now);
+  };
+  w.startAll([...'abcdefghijklmnopqr']);
+  w.until('in', () => w.settled(), 8000);
+  w.run(3000);
+  const names = w.get('a').membership.config!.nodes.map(({ name }) => name);
+  const [second, third, youngest] = [names[1]!, names[2]!, names.at(-1)!];
+  const lineage = lineageAt(w, youngest);
+  w.stall(second, 1100);
+  w.run(500);
+  w.stall(third, 1700);
+  w.run(700);
+  for (const name of names) if (name !== third && name !== youngest) w.crash(name);
+  w.run(6000);
+  t.is(sizeAt(w, youngest), 2);
+  t.is(lineageAt(w, youngest), lineage);
+});
+
 test('D13: a node that wakes founds no lineage while the node that has shown a later configuration only stalls', (t) => {
   const w = trio();
   w.isOneMachine = false;

@@ -75,7 +75,8 @@ const ignored: ReadonlySet<string> = new Set([
     // no process has a successor here, and a confirmed death is in the table of peers too
     'fates',
     'stillAt',
-    'lostAt',
+    'lostAfter',
+    'cutOffAt',
     'soughtAt',
     'delayedAt',
     'lastLook',

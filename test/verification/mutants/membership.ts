@@ -87,7 +87,7 @@ export const mutants: readonly Mutant[] = [
     name: 'an old packet ends an unexplained silence',
     why: 'The survivor decides another change than the dead have.',
     file: 'lib/membership/deaths.ts',
-    find: 'peer.lostAt ?? -Infinity',
+    find: 'peer.cutOffAt ?? -Infinity',
     replace: '-Infinity',
     test: 'test/lib/membership/verified-deaths.test.ts',
     title: 'D15: after a cut of 2000 ms, an old packet makes no death count',
