@@ -1,6 +1,7 @@
 /**
  * A reliable FIFO channel between two nodes, for state transfers and point-to-point messages. It uses sequence numbers,
  * cumulative acknowledgements and go-back-N. Each message arrives once and in order for as long as both nodes live.
+ * A receiver keeps a window of the messages that overtake others.
  *
  * Messages normally travel on the transport's stream, and acknowledgements in datagrams. A firewall may block either.
  * So a link that makes no progress falls back on its other routes in turn: small unicast datagrams, then multicasts. It
@@ -35,7 +36,7 @@ import {
   toNode,
 } from './outbox.js';
 import { Queue } from '../queue.js';
-import { Malformed, type Reader, Writer } from '../wire/bytes.js';
+import { Malformed, owned, type Reader, Writer } from '../wire/bytes.js';
 import { Section, beginSection, endSection, sectionHeaderBytes } from '../wire/packet.js';
 
 /** A message's number, as a varint. */
@@ -46,6 +47,8 @@ const repeatsPerWay = 2;
 const breaksMax = 8;
 /** After an acknowledgement seems to have been lost, this many go by every route. */
 const acksEveryWay = 64;
+/** A receiver keeps a message that is at most so many ahead of its turn. */
+const aheadMax = 1024;
 
 /** A stream gets the time to carry its next packet, of up to so many bytes, at so many bytes a millisecond. */
 const slowPacketBytesMax = 384 * 1024;
@@ -76,6 +79,9 @@ export class Link {
   streamAfter: Millis = smallDatagramsFor;
   /** How many messages this node has taken in. */
   received = 0;
+  /** Messages that have come before their turn, by number, and their size. */
+  readonly ahead = new Map<number, Uint8Array>();
+  aheadBytes = 0;
   owesAck = false;
   /** This many acknowledgements still go by every route, since some seem to have been lost. */
   acksEveryWay = 0;
@@ -157,17 +163,40 @@ function writeRest(out: PacketOutbox, link: Link): void {
 }
 
 /**
- * The message, if it is the next; null if it was there before, or if others before it are missing.
- *
- * A caller that takes the message in counts it in `received`. Otherwise the message is not acknowledged and comes
- * again.
+ * Takes in a message, and hands those that are next in order to `take`. A message that `take` refuses is not
+ * acknowledged, and comes again.
  */
-export function nextLinkMessage(link: Link, r: Reader): Uint8Array | null {
+export function receiveOver(link: Link, r: Reader, take: (message: Uint8Array) => boolean): void {
   const number = r.varint();
+  const message = r.raw(r.left);
+  link.owesAck = true;
   // the message comes again: its acknowledgement may have been lost on a path that carries no datagrams
   if (number <= link.received) link.acksEveryWay = acksEveryWay;
-  link.owesAck = true;
-  return number === link.received + 1 ? r.raw(r.left) : null;
+  else if (number > link.received + 1) keepAhead(link, number, message);
+  else {
+    let next: Uint8Array | undefined = takeAhead(link) ?? message;
+    while (next && take(next)) {
+      link.received++;
+      next = takeAhead(link);
+    }
+  }
+}
+
+/** Keeps a message that has overtaken another, as datagrams do. Without it the link would stall until a retransmission. */
+function keepAhead(link: Link, number: number, message: Uint8Array): void {
+  if (number > link.received + aheadMax || link.aheadBytes + message.length > linkDatagramsBytesMax) return;
+  if (link.ahead.has(number)) return;
+  link.ahead.set(number, owned(message));
+  link.aheadBytes += message.length;
+}
+
+/** Takes the next message out of those that were kept, if it is there. */
+function takeAhead(link: Link): Uint8Array | undefined {
+  const message = link.ahead.get(link.received + 1);
+  if (message === undefined) return undefined;
+  link.ahead.delete(link.received + 1);
+  link.aheadBytes -= message.length;
+  return message;
 }
 
 /** Takes in an acknowledgement. It is malformed if it covers messages that were never sent. */

@@ -14,7 +14,7 @@ import { receiveP2pMessage } from './point-to-point.js';
 import { takeEcho } from './measuring.js';
 import { takeRouting } from './routing.js';
 import { carryOutOrder, takeAdminRpc } from './force-orders.js';
-import { nextLinkMessage, takeLinkAck } from '../links/link.js';
+import { receiveOver, takeLinkAck } from '../links/link.js';
 import { controlMessage, heard, isLasting, isWelcome, receive as receiveControl } from '../membership/membership.js';
 import { speaks } from '../membership/protocol.js';
 import type { Node } from '../state/node.js';
@@ -110,8 +110,7 @@ function receiveOnLink(node: Node, source: NodeId, kind: number, r: Reader): voi
     }
     return;
   }
-  const message = nextLinkMessage(link, r);
-  if (message && receiveP2pMessage(node, link, new Reader(message))) link.received++;
+  receiveOver(link, r, (message) => receiveP2pMessage(node, link, new Reader(message)));
 }
 
 function receiveForGroup(node: Node, source: NodeId, kind: number, r: Reader): void {

@@ -10,7 +10,7 @@ import {
   linkWindowBytes,
   smallDatagramsFor,
 } from '../../lib/limits.js';
-import { Link, hasRoom, linkBroke, nextLinkMessage, sendOver, serveLink, takeLinkAck } from '../../lib/links/link.js';
+import { Link, hasRoom, linkBroke, receiveOver, sendOver, serveLink, takeLinkAck } from '../../lib/links/link.js';
 import { PacketOutbox, finishAll } from '../../lib/links/outbox.js';
 import { Malformed, Reader } from '../../lib/wire/bytes.js';
 import { Section, readHeader, readSection } from '../../lib/wire/packet.js';
@@ -49,11 +49,12 @@ function sectionsOf(packets: readonly Effect[]): { kind: number; by: string; bod
 function receive(end: End, kind: number, body: Uint8Array, now: number): void {
   const r = new Reader(body);
   if (kind === Section.linkAck) takeLinkAck(end.link, r, now);
-  else {
-    const message = nextLinkMessage(end.link, r);
-    if (message) end.link.received++;
-    if (message) end.got.push(new DataView(message.buffer, message.byteOffset).getUint32(0));
-  }
+  else
+    receiveOver(
+      end.link,
+      r,
+      (message) => end.got.push(new DataView(message.buffer, message.byteOffset).getUint32(0)) > 0,
+    );
 }
 
 function numbered(n: number): Uint8Array {
@@ -63,7 +64,7 @@ function numbered(n: number): Uint8Array {
 }
 
 test('a link delivers messages once and in order, though the stream breaks and acknowledgements are lost', (t) => {
-  const move = fc.constantFrom('send', 'send', 'carry', 'carry', 'lose', 'double', 'wait', 'break');
+  const move = fc.constantFrom('send', 'send', 'carry', 'carry', 'lose', 'double', 'reverse', 'wait', 'break');
   fc.assert(
     fc.property(fc.array(move, { maxLength: 80 }), (moves) => {
       const [a, b] = createEnds();
@@ -74,7 +75,8 @@ test('a link delivers messages once and in order, though the stream breaks and a
           [b, a],
         ] as const) {
           serveLink(from.out, from.link, now);
-          for (const { kind, body } of sectionsOf(finishAll(from.out))) {
+          const sections = sectionsOf(finishAll(from.out));
+          for (const { kind, body } of how === 'reverse' ? sections.toReversed() : sections) {
             if (how !== 'lose') receive(to, kind, body, now);
             if (how === 'double') receive(to, kind, body, now);
           }
@@ -118,10 +120,32 @@ test('a link sends messages over the stream, and one acknowledgement for a batch
   t.is(finishAll(b.out).length, 0, 'what was acknowledged is not acknowledged again');
 });
 
-test('a link drops a message beyond a gap, and acknowledges a repeated one again', (t) => {
+test('messages that overtake another need no retransmission', (t) => {
   const [, b] = createEnds();
-  receive(b, Section.link, Uint8Array.of(2, 0, 0, 0, 2), 0);
+  for (const n of [3, 2, 3]) receive(b, Section.link, Uint8Array.of(n, 0, 0, 0, n), 0);
   t.deepEqual(b.got, []);
+  receive(b, Section.link, Uint8Array.of(1, 0, 0, 0, 1), 0);
+  t.deepEqual(b.got, [1, 2, 3]);
+  t.like(b.link, { received: 3, aheadBytes: 0 });
+});
+
+test('a link keeps only a window of the messages beyond a gap', (t) => {
+  const [, b] = createEnds();
+  for (let n = 2; n < 100; n++) receive(b, Section.link, Uint8Array.of(n, ...new Uint8Array(4096)), 0);
+  t.is(b.link.aheadBytes, linkDatagramsBytesMax);
+});
+
+test('a message that waited for its turn and is refused comes again', (t) => {
+  const [, b] = createEnds();
+  for (const n of [2, 3]) receive(b, Section.link, Uint8Array.of(n, 0, 0, 0, n), 0);
+  receiveOver(b.link, new Reader(Uint8Array.of(1, 0, 0, 0, 1)), (message) => message[3] === 1);
+  t.is(b.link.received, 1);
+  receive(b, Section.link, Uint8Array.of(2, 0, 0, 0, 2), 0);
+  t.deepEqual(b.got, [2, 3]);
+});
+
+test('a link acknowledges a repeated message again', (t) => {
+  const [, b] = createEnds();
   receive(b, Section.link, Uint8Array.of(1, 0, 0, 0, 1), 0);
   serveLink(b.out, b.link, 0);
   finishAll(b.out);
