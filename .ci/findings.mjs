@@ -2,6 +2,7 @@
 
 /** Each row has the method, the release that mends the fault, the commit that tells of it, and the fault. */
 const findings = [
+  ['transactions', '0.6.0', '9e8f2350', 'calls timed out after a partition, since a link stalled at each reordering'],
   ['durable', '0.6.0', 'd8e06520', 'old packets after a cut made deaths count, and the views forked'],
   ['long', '0.6.0', '4a8630f2', 'chance decided which end of a broken link was excluded'],
   ['cuts', '0.6.0', '8a2fd990', 'a message overtook a multicast when its side ended'],
