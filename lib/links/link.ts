@@ -79,6 +79,8 @@ export class Link {
   streamAfter: Millis = smallDatagramsFor;
   /** How many messages this node has taken in. */
   received = 0;
+  /** The last message that came in its turn. Those after it were kept, and a retransmission may still bring them again. */
+  lastInTurn = 0;
   /** Messages that have come before their turn, by number, and their size. */
   readonly ahead = new Map<number, Uint8Array>();
   aheadBytes = 0;
@@ -171,15 +173,11 @@ export function receiveOver(link: Link, r: Reader, take: (message: Uint8Array) =
   const message = r.raw(r.left);
   link.owesAck = true;
   // the message comes again: its acknowledgement may have been lost on a path that carries no datagrams
-  if (number <= link.received) link.acksEveryWay = acksEveryWay;
-  else if (number > link.received + 1) keepAhead(link, number, message);
-  else {
-    let next: Uint8Array | undefined = takeAhead(link) ?? message;
-    while (next && take(next)) {
-      link.received++;
-      next = takeAhead(link);
-    }
-  }
+  if (number <= link.lastInTurn) link.acksEveryWay = acksEveryWay;
+  if (number > link.received + 1) keepAhead(link, number, message);
+  if (number !== link.received + 1 || !take(message)) return;
+  link.received = link.lastInTurn = number;
+  for (let next = takeAhead(link); next && take(next); next = takeAhead(link)) link.received++;
 }
 
 /** Keeps a message that has overtaken another, as datagrams do. Without it the link would stall until a retransmission. */

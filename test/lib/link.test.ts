@@ -129,6 +129,18 @@ test('messages that overtake another need no retransmission', (t) => {
   t.like(b.link, { received: 3, aheadBytes: 0 });
 });
 
+test('the retransmission after a loss is no sign of lost acknowledgements, but a second one is', (t) => {
+  const [, b] = createEnds();
+  const bring = (...numbers: number[]): void => {
+    for (const n of numbers) receive(b, Section.link, Uint8Array.of(n, 0, 0, 0, n), 0);
+  };
+  bring(2, 3, 1, 2, 3);
+  t.is(b.link.acksEveryWay, 0);
+  bring(1, 2, 3);
+  t.true(b.link.acksEveryWay > 0);
+  t.deepEqual(b.got, [1, 2, 3]);
+});
+
 test('a link keeps only a window of the messages beyond a gap', (t) => {
   const [, b] = createEnds();
   for (let n = 2; n < 100; n++) receive(b, Section.link, Uint8Array.of(n, ...new Uint8Array(4096)), 0);
