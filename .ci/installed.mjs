@@ -108,13 +108,11 @@ function deadLinks(files) {
     .filter((file) => file.endsWith('.md'))
     .flatMap((file) => {
       const text = readFileSync(path.join(root, file), 'utf8').replace(/^```[^]*?^```$/gm, '');
-      return (
-        [...text.matchAll(/\]\((?!https?:|#)([^)\s#]+)/g)]
-          .map(([, link]) => path.posix.join(path.posix.dirname(file), link))
-          // a link to a source is for readers in a clone; the page of an example shows all its code
-          .filter((linked) => !packed.has(linked) && !linked.endsWith('.ts'))
-          .map((linked) => `${file} links to ${linked}`)
-      );
+      return [...text.matchAll(/\]\((?!https?:|#)([^)\s#]+)/g)]
+        .map(([, link]) => path.posix.join(path.posix.dirname(file), link))
+        // a link to a source is for readers in a clone; the page of an example shows all its code
+        .filter((linked) => !packed.has(linked) && !linked.endsWith('.ts'))
+        .map((linked) => `${file} links to ${linked}`);
     });
 }
 

@@ -13,7 +13,7 @@
 import { context, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { ConsoleMetricExporter, MeterProvider, PeriodicExportingMetricReader } from '@opentelemetry/sdk-metrics';
-import { BasicTracerProvider, ConsoleSpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
+import { TracerProvider, ConsoleSpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace';
 import { start } from 'nact';
 import { groups, leaveDomain, multicast, spawnReplicated, views } from 'nact-groups';
 import { instrument } from 'nact-groups/telemetry';
@@ -24,8 +24,8 @@ const [name = 'anonymous', members = '2'] = process.argv.slice(2);
 
 // in production use @opentelemetry/sdk-node, which does all this, with an exporter to your collector
 context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
-const tracerProvider = new BasicTracerProvider({
-  spanProcessors: [new SimpleSpanProcessor(new ConsoleSpanExporter())],
+const tracerProvider = new TracerProvider({
+  spanProcessors: [new SimpleSpanProcessor({ exporter: new ConsoleSpanExporter() })],
 });
 const reader = new PeriodicExportingMetricReader({ exporter: new ConsoleMetricExporter() });
 const meterProvider = new MeterProvider({ readers: [reader] });

@@ -8,7 +8,7 @@ export async function confirm(prompt: string, given: string, undone: string): Pr
   const name = printable(given);
   process.stderr.write(`${spellMarks(prompt)} (${name}): `);
   const lines = createInterface({ input: process.stdin, terminal: false });
-  const answer = (await lines[Symbol.asyncIterator]().next()).value as string | undefined;
+  const answer = (await lines[Symbol.asyncIterator]().next()).value;
   lines.close();
   // an open pipe would keep the process alive
   process.stdin.destroy();

@@ -1,6 +1,6 @@
 /** A burst of a member's multicasts arrives as it was sent, however the library couples it into batches. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeValue, encodeValue } from '../../actors/codec/values.js';
 import { memberOf } from '../../actors/host/registry.js';
 import { flush, multicast, read, spawnReplicated } from '../../actors/index.js';
@@ -211,7 +211,7 @@ secondTier('random bursts to two groups reach every replica, and each receipt ha
   });
   const sent: unknown[][] = [[], []];
   const refOf = (name: string, to: number) => all.node(name).actors[to] ?? t.fail('no such group');
-  for (const { to, uniform, messages } of fc.sample(stretch, 30)) {
+  for (const { to, uniform, messages } of await fc.sample(stretch, { numRuns: 30 })) {
     const receipts = messages.map((each) => multicast(refOf('b', to), each, { uniform }));
     sent[to]?.push(...messages);
     if (!uniform) continue;

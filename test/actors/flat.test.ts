@@ -1,7 +1,7 @@
 /** The reader of flat values gives what the general decoder gives, or leaves the bytes to it. */
 import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createReader, decode, decodeRecord } from '../../actors/codec/decoder.js';
 import { encode } from '../../actors/codec/encoder.js';
 import { notFlat, readFlat, readFlatRecord } from '../../actors/codec/flat.js';
@@ -43,7 +43,7 @@ function damaged(bytes: Uint8Array, edits: readonly (readonly [number, number])[
   return copy;
 }
 
-test('flat values are read in their frame, and share no memory with it', (t) => {
+test('flat values are read in their frame, and share no memory with it', async (t) => {
   const isRead = fc.property(flatValues, (value) => {
     const [frame, start, end] = framed(encode(value, noRefs));
     const read = readFlat(frame, start, end);
@@ -53,19 +53,19 @@ test('flat values are read in their frame, and share no memory with it', (t) => 
       .every((one) => !(one instanceof Uint8Array) || one.buffer.byteLength === one.length);
     return ownsMemory && isDeepStrictEqual(read, value);
   });
-  t.notThrows(() => fc.assert(isRead, { numRuns: 2000, examples: [[Array.from({ length: 255 }, (_, i) => i)]] }));
+  await t.notThrowsAsync(fc.assert(isRead, { numRuns: 2000, examples: [[Array.from({ length: 255 }, (_, i) => i)]] }));
 });
 
-secondTier('any bytes give the value of the general decoder, or are left to it', (t) => {
+secondTier('any bytes give the value of the general decoder, or are left to it', async (t) => {
   const agrees = fc.property(anyValues, changes, fc.nat(2), (value, edits, cut) => {
     const bytes = damaged(encode(value, noRefs), edits, cut);
     const read = readFlat(...framed(bytes));
     return read === notFlat || isDeepStrictEqual(read, decode(bytes, noRefs));
   });
-  t.notThrows(() => fc.assert(agrees, { numRuns: 5000 }));
+  await t.notThrowsAsync(fc.assert(agrees, { numRuns: 5000 }));
 });
 
-test('records of a frequent structure give the value of the general decoder', (t) => {
+test('records of a frequent structure give the value of the general decoder', async (t) => {
   let reads = 0;
   const agrees = fc.property(fc.tuple(scalars, scalars), changes, fc.nat(1), (pair, edits, cut) => {
     const keys = ['type', 'constructor'];
@@ -75,7 +75,7 @@ test('records of a frequent structure give the value of the general decoder', (t
     reads += 1;
     return isDeepStrictEqual(read, decodeRecord(bytes, noRefs, createReader([keys]), 0, bytes.length, 0));
   });
-  t.notThrows(() => fc.assert(agrees, { numRuns: 500 }));
+  await t.notThrowsAsync(fc.assert(agrees, { numRuns: 500 }));
   t.true(reads > 20);
 });
 

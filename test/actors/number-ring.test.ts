@@ -1,6 +1,6 @@
 /** A ring of things by number, compared with a Map that gets the same calls. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NumberRing } from '../../actors/queues/number-ring.js';
 
 function between<Item>(ring: NumberRing<Item>, from: number, to: number): Item[] {
@@ -9,7 +9,7 @@ function between<Item>(ring: NumberRing<Item>, from: number, to: number): Item[]
   return items;
 }
 
-test('a ring holds the same as a Map, whatever is added, skipped and deleted', (t) => {
+test('a ring holds the same as a Map, whatever is added, skipped and deleted', async (t) => {
   const steps = fc.array(
     fc.oneof(
       fc.record({ kind: fc.constant('add' as const), skipped: fc.constantFrom(0, 0, 0, 1, 70, 500) }),
@@ -17,7 +17,7 @@ test('a ring holds the same as a Map, whatever is added, skipped and deleted', (
     ),
     { maxLength: 300 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.constantFrom(0, 2 ** 31 - 20, 2 ** 40), (list, before) => {
       const ring = new NumberRing<{ readonly number: number }>();
       const map = new Map<number, { readonly number: number }>();
@@ -44,8 +44,8 @@ test('a ring holds the same as a Map, whatever is added, skipped and deleted', (
   );
 });
 
-test('a ring takes free numbers in any order', (t) => {
-  fc.assert(
+test('a ring takes free numbers in any order', async (t) => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.integer({ min: 1, max: 2000 })), (numbers) => {
       const ring = new NumberRing<number>();
       for (const number of numbers) ring.add(number, number);

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { Readable } from 'node:stream';
 import { isDeepStrictEqual, promisify } from 'node:util';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NotDecodable, NotEncodable } from '../../actors/types/errors.js';
 import { chunkBytes, shapeKeysMax, Tag, wholeBytesMax } from '../../actors/codec/snapshot-format.js';
 import { SnapshotDecoder, snapshotEncoder } from '../../actors/codec/snapshot.js';
@@ -168,7 +168,7 @@ const anything = fc.letrec((tie) => ({
 
 test('random states arrive unchanged', async (t) => {
   await fc.assert(
-    fc.asyncProperty(anything, async (state) => {
+    fc.property(anything, async (state) => {
       assert.deepStrictEqual(await roundTrip(state), state);
     }),
     { numRuns: 100 },
@@ -178,7 +178,7 @@ test('random states arrive unchanged', async (t) => {
 
 test('random iterables arrive as their values', async (t) => {
   await fc.assert(
-    fc.asyncProperty(fc.array(anything, { maxLength: 8 }), fc.boolean(), async (values, later) => {
+    fc.property(fc.array(anything, { maxLength: 8 }), fc.boolean(), async (values, later) => {
       const source = later ? Readable.from(values.map((value) => [value])) : values[Symbol.iterator]();
       const expected = later ? values.map((value) => [value]) : values;
       assert.deepStrictEqual(valuesOf(await chunksOf(source)), expected);
@@ -209,7 +209,7 @@ secondTier('the reader refuses arbitrary bytes with a typed error, or reads a st
       t.true(error instanceof NotDecodable, String(error));
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(at, { minLength: 1, maxLength: 4 }), fc.boolean(), (changes, atEnds) => {
       const some = chunks.map((chunk) => chunk.slice());
       for (const [which, where, byte] of changes) {
@@ -221,14 +221,16 @@ secondTier('the reader refuses arbitrary bytes with a typed error, or reads a st
     }),
     { numRuns: 100 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(chunks.length - 1), fc.nat(), (which, length) => {
       const last = chunks[which] as Uint8Array;
       attempt([...chunks.slice(0, which), last.subarray(0, length % last.length)]);
     }),
   );
-  fc.assert(fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 3 }), attempt), { numRuns: 2000 });
-  fc.assert(
+  await fc.assert(fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 3 }), attempt), {
+    numRuns: 2000,
+  });
+  await fc.assert(
     fc.property(fc.array(fc.nat(25), { maxLength: 60 }), (tags) =>
       attempt([Uint8Array.from([3, 0, 0, 0, 0, 0, 0, 0, 97, 98, 99, 1, 0, ...tags])]),
     ),

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { dispatch, type Ref } from 'nact';
 import {
   memoryHub,
@@ -62,7 +62,7 @@ test('an object of a frequent shape takes its values and three bytes', (t) => {
   t.is(encodeValue(put).length, 21);
 });
 
-test('messages arrive unchanged while the table grows', (t) => {
+test('messages arrive unchanged while the table grows', async (t) => {
   const key = fc.constantFrom('a', 'b', 'c', 'type', 'a b', 'constructor', '0');
   const value = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -75,7 +75,7 @@ test('messages arrive unchanged while the table grows', (t) => {
     ),
   })).value;
   const table = opened();
-  fc.assert(
+  await fc.assert(
     fc.property(value, (sent) => {
       const bytes = encodeWith(table, sent, noRefs);
       t.true(isDeepStrictEqual(decodeWith(table, bytes, noRefs), sent));
@@ -104,7 +104,7 @@ test('a message is read in its place in a frame, and never beyond its end', (t) 
   }
 });
 
-test('the reader reads or refuses arbitrary bytes, with a table too', (t) => {
+test('the reader reads or refuses arbitrary bytes, with a table too', async (t) => {
   const table = opened(1);
   teach(table, put);
   teach(table, Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`k${i}`, i])));
@@ -114,7 +114,7 @@ test('the reader reads or refuses arbitrary bytes, with a table too', (t) => {
       fc.uint8Array(),
     )
     .map(([start, rest]) => Uint8Array.from([...start, ...rest]));
-  fc.assert(
+  await fc.assert(
     fc.property(marked, (bytes) => {
       try {
         decodeWith(table, bytes, noRefs);

@@ -4,7 +4,7 @@ import { inspect, isDeepStrictEqual } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import test from 'ava';
 import * as cbor from 'cbor-x';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NotDecodable, NotEncodable } from '../../actors/types/errors.js';
 import { decodeValue, encodeValue } from '../../actors/codec/values.js';
 
@@ -58,10 +58,10 @@ function comparable(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, comparable(item)]));
 }
 
-test('values keep their types and contents', (t) => {
+test('values keep their types and contents', async (t) => {
   const isKept = fc.property(values, (value) => isDeepStrictEqual(comparable(roundTrip(value)), comparable(value)));
   const invalid = new Map([[new Date(NaN), { dates: [new Set([new Date(NaN)])] }]]);
-  t.notThrows(() => fc.assert(isKept, { numRuns: 500, examples: [[invalid]] }));
+  await t.notThrowsAsync(fc.assert(isKept, { numRuns: 500, examples: [[invalid]] }));
 });
 
 test('values that cbor-x alone would change arrive unchanged', (t) => {
@@ -248,7 +248,7 @@ test('a decoded value shares no memory with the received bytes', (t) => {
   t.deepEqual(decodeValue(bytes), Uint8Array.of(1, 2, 3));
 });
 
-test('the reader refuses hostile bytes quickly and without a large allocation', (t) => {
+test('the reader refuses hostile bytes quickly and without a large allocation', async (t) => {
   const hostile = [
     [],
     [0x9b, 0, 0, 0, 1, 0, 0, 0, 0],
@@ -274,7 +274,7 @@ test('the reader refuses hostile bytes quickly and without a large allocation', 
   ];
   for (const bytes of hostile)
     t.throws(() => decodeValue(Uint8Array.from(bytes)), { instanceOf: NotDecodable }, String(bytes));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       try {
         decodeValue(bytes);
@@ -287,7 +287,7 @@ test('the reader refuses hostile bytes quickly and without a large allocation', 
   );
 });
 
-test('the codec writes common values as cbor-x does, and cbor-x can read them', (t) => {
+test('the codec writes common values as cbor-x does, and cbor-x can read them', async (t) => {
   const encoder = new cbor.Encoder({ useRecords: false, variableMapSize: true, tagUint8Array: false });
   const known = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -308,7 +308,7 @@ test('the codec writes common values as cbor-x does, and cbor-x can read them', 
       ),
     ),
   })).value;
-  fc.assert(
+  await fc.assert(
     fc.property(known, (value) => {
       fc.pre(!(value instanceof Uint8Array));
       const bytes = encodeValue(value);

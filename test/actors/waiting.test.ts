@@ -1,10 +1,10 @@
 /** Multicasts that wait to be let in, compared with a Map that gets the same calls. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { classOf, ofClass } from '../../actors/queues/receipts.js';
 import { WaitingRoom, type WaitingMulticast } from '../../actors/queues/waiting.js';
 
-test('the queue holds what was added and neither let in nor dropped', (t) => {
+test('the queue holds what was added and neither let in nor dropped', async (t) => {
   const steps = fc.array(
     fc.oneof(
       fc.record({ kind: fc.constant('add' as const), skipped: fc.constantFrom(0, 0, 0, 1, 70, 500) }),
@@ -12,7 +12,7 @@ test('the queue holds what was added and neither let in nor dropped', (t) => {
     ),
     { maxLength: 200 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.constantFrom(0, 2 ** 31 - 20, 2 ** 40), (list, before) => {
       const room = new WaitingRoom();
       room.release(before);

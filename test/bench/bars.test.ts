@@ -1,5 +1,5 @@
 /** The targets: each figure comes from the right rounds, and is compared with its bar in the right direction. */
-import { type Cipher, createCipheriv, createDecipheriv } from 'node:crypto';
+import { type Cipheriv, createCipheriv, createDecipheriv } from 'node:crypto';
 import { mock } from 'node:test';
 import test from 'ava';
 import { secondTier } from '../harness/tiers.js';
@@ -115,14 +115,14 @@ test('encryption is compared with the cipher alone, and less is better', (t) => 
 secondTier('both sides of the encryption bar put the same bytes through the cipher', (t) => {
   const [key, nonce] = [Buffer.alloc(32), Buffer.alloc(12)];
   const updates = [createCipheriv, createDecipheriv].map((create) =>
-    mock.method(Object.getPrototypeOf(create('aes-256-gcm', key, nonce)) as Cipher, 'update'),
+    mock.method(Object.getPrototypeOf(create('aes-256-gcm', key, nonce)) as Cipheriv, 'update'),
   );
   t.teardown(() => mock.restoreAll());
   const bytesOf = (run: () => void): number => {
     for (const update of updates) update.mock.resetCalls();
     run();
     const calls = updates.flatMap((update) => update.mock.calls);
-    return calls.reduce((sum, call) => sum + call.arguments[0].length, 0);
+    return calls.reduce((sum, call) => sum + Buffer.byteLength(call.arguments[0]), 0);
   };
   const ratios = measureEncryption(1200, 2, 0, bytesOf);
   t.deepEqual(

@@ -1,6 +1,6 @@
 /** Messages over a link arrive once and in order, though the stream breaks. A window limits how much is under way. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Effect } from '../../lib/events.js';
 import { type NodeId, nodeId } from '../../lib/ids.js';
 import {
@@ -63,9 +63,9 @@ function numbered(n: number): Uint8Array {
   return bytes;
 }
 
-test('a link delivers messages once and in order, though the stream breaks and acknowledgements are lost', (t) => {
+test('a link delivers messages once and in order, though the stream breaks and acknowledgements are lost', async (t) => {
   const move = fc.constantFrom('send', 'send', 'carry', 'carry', 'lose', 'double', 'reverse', 'wait', 'break');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(move, { maxLength: 80 }), (moves) => {
       const [a, b] = createEnds();
       let [now, sent] = [0, 0];

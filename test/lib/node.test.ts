@@ -1,6 +1,6 @@
 /** A node ignores packets that no honest peer sends, and counts them. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { incarnationOf } from '../../lib/ids.js';
 import { statistics } from '../../lib/inspection/inspect.js';
 import { nextTick, step } from '../../lib/node/node.js';
@@ -126,13 +126,13 @@ function strangeSections(victim: Member): Section[] {
   ];
 }
 
-test('a node counts random datagrams, and nothing else changes', (t) => {
+test('a node counts random datagrams, and nothing else changes', async (t) => {
   const net = grouped(names);
   trafficGoesOn(net, 'before');
   const before = outcome(net);
   const victim = at(net, 'b');
   const { version, domain, source, number, lineage } = headerOf(at(net, 'a'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat({ max: 10 }), fc.boolean(), (noise, kind, hasHeader) => {
       const bytes = hasHeader
         ? packet({ version, domain, source, destination: 0, lineage, number }, [{ kind, body: noise }])

@@ -3,7 +3,7 @@
  * meant for it.
  */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nameOf } from '../../lib/ids.js';
 import { ask, overhearPacket, shownBy, Observer } from '../../lib/inspection/observer.js';
 import { versions } from '../../lib/membership/protocol.js';
@@ -167,7 +167,7 @@ test('a node answers an observer at most five times a second', (t) => {
   t.is(p2pMessages.length, 5);
 });
 
-test('an observer survives any bytes', (t) => {
+test('an observer survives any bytes', async (t) => {
   const net = grouped(['a', 'b']);
   const { observer, p2pMessages } = lookAt(net);
   askUntil(net, observer, () => shownBy(observer, net.now).length === 2, 'both have shown what they see');
@@ -176,7 +176,7 @@ test('an observer survives any bytes', (t) => {
     fc.constantFrom(...samples),
     fc.array(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { maxLength: 4 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(damaged, fc.nat(), ([sample, changes], end) => {
       const bytes = sample.slice(0, 1 + (end % (2 * sample.length)));
       for (const [at, byte] of changes) bytes[at % bytes.length] = byte;

@@ -1,6 +1,6 @@
 /** An outbox sends everything whole and in order, in as few packets as the limit allows. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Effect } from '../../lib/events.js';
 import { addSection, finishAll, overStream, sectionBytesMax, toNode, PacketOutbox } from '../../lib/links/outbox.js';
 import { Reader } from '../../lib/wire/bytes.js';
@@ -29,8 +29,8 @@ const parts = fc.array(
   { maxLength: 40 },
 );
 
-test('an outbox sends all sections whole and in order, in packets within the limit', (t) => {
-  fc.assert(
+test('an outbox sends all sections whole and in order, in packets within the limit', async (t) => {
+  await fc.assert(
     fc.property(parts, (list) => {
       const out = new PacketOutbox(0xfffffffe, Number.MAX_SAFE_INTEGER, limit);
       out.lineage = 0xffffffff;

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Effect } from '../../lib/events.js';
 import { type CausalContext, type LinkMessage, linkContext, linkMessage } from '../../lib/links/messages.js';
 import { nodeId } from '../../lib/ids.js';
@@ -296,8 +296,8 @@ function readBack(from: Uint8Array): { context: CausalContext; message: LinkMess
   }
 }
 
-test('every point-to-point message is read back as it was written, and a damaged one is refused or reads as another', (t) => {
-  fc.assert(
+test('every point-to-point message is read back as it was written, and a damaged one is refused or reads as another', async (t) => {
+  await fc.assert(
     fc.property(contexts, messages, (context, message) => {
       const whole = written(context, message);
       t.deepEqual(readBack(whole), { context, message });
@@ -308,12 +308,12 @@ test('every point-to-point message is read back as it was written, and a damaged
   );
 });
 
-test('a reader goes on whatever a node sends over a link', (t) => {
+test('a reader goes on whatever a node sends over a link', async (t) => {
   const net = withStranger(['p', 'r']);
   const reader = at(net, 'r');
   const writer = at(net, 'q');
   const link = (): number => reader.node.links.get(writer.node.self)?.received ?? 0;
-  fc.assert(
+  await fc.assert(
     fc.property(contexts, messages, bytes, fc.boolean(), (context, message, payload, isFlipped) => {
       const said = body(link() + 1, written(context, message), payload);
       const bad = isFlipped ? flip(said, said.length * 4) : said;

@@ -1,6 +1,6 @@
 /** A queue is an array from which it is cheap to take the first item. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Queue } from '../../lib/queue.js';
 
 /** Whether a queue and a plain array show the same from outside. */
@@ -15,13 +15,13 @@ function same(queue: Queue<number>, model: readonly number[]): boolean {
   );
 }
 
-test('a queue behaves like an array, whatever is pushed, shifted and cleared', (t) => {
+test('a queue behaves like an array, whatever is pushed, shifted and cleared', async (t) => {
   const action = fc.oneof(
     { weight: 10, arbitrary: fc.tuple(fc.constant('push' as const), fc.nat({ max: 1500 })) },
     { weight: 10, arbitrary: fc.tuple(fc.constant('shift' as const), fc.nat({ max: 1500 })) },
     { weight: 1, arbitrary: fc.tuple(fc.constant('clear' as const), fc.constant(0)) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 30 }), (actions) => {
       const queue = new Queue<number>();
       const model: number[] = [];

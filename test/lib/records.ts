@@ -1,5 +1,5 @@
 /** Records, chunks and streams of them, as tests make them up. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Writer } from '../../lib/wire/bytes.js';
 import {
   type Chunk,

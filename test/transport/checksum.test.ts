@@ -1,5 +1,5 @@
 /** A checksum detects damage: it lets through exactly what was checksummed. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import test from 'ava';
 import { checksumBytes, checksumOf, verifyChecksum } from '../../transport/encryption/checksum.js';
 
@@ -12,12 +12,12 @@ function checksummed(bytes: Uint8Array): Uint8Array {
 
 const anything = fc.uint8Array({ minLength: 1, maxLength: 1500 });
 
-test('a checksummed datagram comes out as it was', (t) => {
-  fc.assert(fc.property(anything, (bytes) => t.deepEqual(verifyChecksum(checksummed(bytes)), bytes) ?? true));
+test('a checksummed datagram comes out as it was', async (t) => {
+  await fc.assert(fc.property(anything, (bytes) => t.deepEqual(verifyChecksum(checksummed(bytes)), bytes) ?? true));
 });
 
-test('a checksum detects every burst of up to 32 damaged bits', (t) => {
-  fc.assert(
+test('a checksum detects every burst of up to 32 damaged bits', async (t) => {
+  await fc.assert(
     fc.property(anything, fc.nat(), fc.integer({ min: 1, max: 0xffff_ffff }), (bytes, where, flips) => {
       const damaged = checksummed(bytes);
       const view = new DataView(damaged.buffer);

@@ -3,7 +3,7 @@
  * keep the received chunks in memory.
  */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { streamMessageBytesMax } from '../../lib/limits.js';
 import { MessageReader, unitsOf } from '../../transport/connections/messages.js';
 import { pattern, same } from './listener.js';
@@ -27,9 +27,9 @@ function decode(bytes: Uint8Array, cuts: readonly number[]): { messages: Uint8Ar
   return { messages, reason: null };
 }
 
-test('messages come out as they went in, wherever the stream is cut', (t) => {
+test('messages come out as they went in, wherever the stream is cut', async (t) => {
   const size = fc.oneof(fc.nat(20), fc.nat(20_000), fc.constantFrom(0, 8191, 8192, 8193, 65_531, 65_532, 65_533));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(size, { maxLength: 40 }), fc.array(fc.nat(400_000), { maxLength: 30 }), (sizes, places) => {
       const messages = sizes.map((each, i) => pattern(each, i));
       const bytes = encode(messages);

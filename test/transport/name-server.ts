@@ -2,7 +2,6 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
-import type { ExecutionContext } from 'ava';
 import { formatAddress } from '../../transport/addresses.js';
 
 /** Answers from a table; `dead`: not at all. `failing`: it has failed for these, by 'type name'. */
@@ -33,7 +32,7 @@ function sixBytes(host: string): Buffer {
 
 /** Opens one; port 0: one of the system's choice. */
 export async function nameServer(
-  t: Pick<ExecutionContext, 'teardown'>,
+  t: { teardown(end: () => void): void },
   port = 0,
   host = '127.0.0.1',
 ): Promise<NameServer> {

@@ -1,10 +1,10 @@
 /** A replay window accepts each counter once, in any order within the window, and nothing below it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import test from 'ava';
 import { ReplayWindow } from '../../transport/encryption/replay-window.js';
 
-test('a window accepts each counter once, and none that is far behind', (t) => {
-  fc.assert(
+test('a window accepts each counter once, and none that is far behind', async (t) => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: -1, max: 100 }),
       fc.array(fc.oneof(fc.nat(200), fc.nat(3000), fc.nat(2 ** 40)), { maxLength: 300 }),

@@ -60,7 +60,8 @@ async function authenticatorsOf(client: NatsClient, server: NatsServer): Promise
 /** Tries an authenticator. Its own error may quote the secret, so `fault` replaces that. */
 function tried(authenticator: Nats.Authenticator, fault: string): Nats.Authenticator {
   try {
-    authenticator();
+    // those of NKeys and credentials are synchronous
+    void authenticator();
     return authenticator;
   } catch {
     throw new Error(fault);

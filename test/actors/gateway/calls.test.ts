@@ -1,7 +1,7 @@
 /** The names, keys, values and limits of calls, and a gateway that is loaded again. */
 import { createServer } from 'node:http';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { start } from 'nact';
 import { z } from 'zod';
 import { expose, gateway } from '../../../actors/gateway/index.js';
@@ -106,7 +106,7 @@ test('no mix of parameters and bodies makes a call fail at the server', async (t
   );
   const path = fc.constantFrom('lists/echo', 'lists/read', 'total/read', 'lists/:presence', 'lists/', 'watch');
   const items = fc.array(fc.oneof(fc.string(), fc.jsonValue({ maxDepth: 2 })), { maxLength: 2 });
-  const property = fc.asyncProperty(path, fc.array(parameter, { maxLength: 3 }), items, async (where, query, body) => {
+  const property = fc.property(path, fc.array(parameter, { maxLength: 3 }), items, async (where, query, body) => {
     const response = await api.fetch(post(`${where}?${query.join('&')}`, JSON.stringify(body)));
     await response.body?.cancel();
     return response.status < 500;

@@ -1,6 +1,6 @@
 /** Deltas between texts: they give the new text, and are small for small changes. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isWellFormed } from '../../../actors/common/checks.js';
 import { deltaOf } from '../../../actors/gateway/delta.js';
 import { secondTier } from '../../harness/tiers.js';
@@ -14,7 +14,7 @@ function sizeOfDelta(before: string, after: string): number {
   return JSON.stringify(pieces).length;
 }
 
-test('the pieces give the new text, and split no surrogate pair', (t) => {
+test('the pieces give the new text, and split no surrogate pair', async (t) => {
   // these pairs share their first or their second half
   const unit = fc.constantFrom('a', 'b', '\0', '\u{1F600}', '\u{1F601}', '\u{1FA00}');
   const part = fc.tuple(fc.string({ unit, maxLength: 40, size: 'max' }), fc.constantFrom(1, 1, 7, 90));
@@ -23,7 +23,7 @@ test('the pieces give the new text, and split no surrogate pair', (t) => {
     const texts = parts.map(([text, times]) => text.repeat(times));
     sizeOfDelta(first.map((at) => texts[at]).join(''), second.map((at) => texts[at]).join(''));
   });
-  t.notThrows(() => fc.assert(property, { numRuns: 3000 }));
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 3000 }));
 });
 
 const noise = (n: number): number => Math.floor(Math.abs(Math.sin(n + 1)) * 1e9);
@@ -49,12 +49,12 @@ const changes: ((list: unknown[], at: number, to: number) => unknown)[] = [
 ];
 
 for (const [name, itemOf] of Object.entries(items)) {
-  test(`a few changes to 100 kB of ${name} take a few hundred bytes`, (t) => {
+  test(`a few changes to 100 kB of ${name} take a few hundred bytes`, async (t) => {
     const length = Math.ceil(100_000 / (JSON.stringify(itemOf(500)).length + 1));
     const list = Array.from({ length }, (_, n) => itemOf(n));
     const before = JSON.stringify({ version: 9, list });
     const step = fc.tuple(fc.constantFrom(...changes), fc.nat(length), fc.nat(length));
-    const sizes = fc.sample(fc.array(step, { maxLength: 4 }), { seed: 1, numRuns: 100 }).map((steps) => {
+    const sizes = (await fc.sample(fc.array(step, { maxLength: 4 }), { seed: 1, numRuns: 100 })).map((steps) => {
       const changed = [...list];
       for (const [change, at, to] of steps) change(changed, at, to);
       return sizeOfDelta(before, JSON.stringify({ version: 10, list: changed }));

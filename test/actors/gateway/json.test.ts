@@ -1,6 +1,6 @@
 /** The JSON of results and views: its text, and what it reports. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { jsonOf } from '../../../actors/gateway/json.js';
 import { load, needing } from '../../system/processes/release.js';
 
@@ -52,7 +52,7 @@ needing(test.serial, '0.4.0')('the text is that of release 0.4.0', async (t) => 
     [undefined, String].every(
       (report) => outcomeOf(() => jsonOf(value, report)) === outcomeOf(() => released.jsonOf(value)),
     );
-  t.notThrows(() => fc.assert(fc.property(values, isSame), { numRuns: 3000 }));
+  await t.notThrowsAsync(fc.assert(fc.property(values, isSame), { numRuns: 3000 }));
 });
 
 test('the first value that JSON changes is reported with its field', (t) => {

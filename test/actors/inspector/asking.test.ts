@@ -42,7 +42,7 @@ test('without the token nobody gets data or changes it, and neither page, events
     }
   }
   t.deepEqual(logged(), []);
-  const events = (await fetch(`${url}events`)).body as ReadableStream<Uint8Array>;
+  const events = (await fetch(`${url}events`)).body as ReadableStream<Uint8Array<ArrayBuffer>>;
   let seen = await (await fetch(url)).text();
   for await (const text of events.pipeThrough(new TextDecoderStream())) {
     if (/event: snapshot\n.*\n\n/.test((seen += text))) break;

@@ -1,6 +1,6 @@
 /** `listen`: cursors that resume in any process, or give a gap. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RecentEvents } from '../../../actors/objects/serving/recent-events.js';
 import { listen } from '../../../actors/objects/index.js';
 import { secondTier, sweep } from '../../harness/tiers.js';
@@ -95,9 +95,9 @@ test('a busy key gives its neighbours no gap', async (t) => {
   t.deepEqual(heard, ['start', 2]);
 });
 
-secondTier("a coordinator has all of a key's events above its floor, in bounded memory", (t) => {
+secondTier("a coordinator has all of a key's events above its floor, in bounded memory", async (t) => {
   const recent = new RecentEvents({ last: [], count: 0 });
-  const picks = fc.sample(fc.noBias(fc.nat(9999)), { seed: 1, numRuns: 20_000 });
+  const picks = await fc.sample(fc.noBias(fc.nat(9999)), { seed: 1, numRuns: 20_000 });
   const keys = picks.map((n) => (n % 2 === 0 ? `busy ${n % 6}` : String(n % 999).padEnd(500)));
   for (const [at, key] of keys.entries()) recent.add(key, 'x'.repeat(at % 97 === 0 ? 40_000 : 100));
   let kept = 0;
@@ -171,7 +171,7 @@ test('a lost shard ends its listeners, and bad arguments are refused', async (t)
 for (const seed of sweep(upTo(4))) {
   secondTier(`readers that move between processes get each event once through kills, with seed ${seed}`, async (t) => {
     const domain = await domainOf(t, { seed, nodes, spawn: (system, node) => spawnLists(system, node) });
-    const numbers = fc.sample(fc.noBias(fc.nat(9999)), { seed, numRuns: 5000 });
+    const numbers = await fc.sample(fc.noBias(fc.nat(9999)), { seed, numRuns: 5000 });
     const pick = <Item>(items: readonly Item[]): Item => items[(numbers.pop() ?? fail()) % items.length] as Item;
     const lists = domain.node('z').actors;
     const keys = ['x', 'y'];

@@ -2,7 +2,7 @@
 // @alone because it sets OpenTelemetry's global context
 import { context, ROOT_CONTEXT } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref, start } from 'nact';
 import { Registry } from 'prom-client';
@@ -154,7 +154,7 @@ test('each process names a hung method, and no other slow one hides it', async (
 test('a trace follows a call into its method, nested calls and sends, and covers no other', async (t) => {
   const { domain, tills } = await started(t, { shards: 3 });
   const exporter = new InMemorySpanExporter();
-  const tracerProvider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const tracerProvider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   for (const { system } of domain.nodes) instrument(system, { tracerProvider });
   const ann = tills.of('ann');
   const traced = tracerProvider.getTracer('test').startActiveSpan('request', async (span) => {

@@ -2,12 +2,7 @@
 import { ROOT_CONTEXT, context, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { MeterProvider, MetricReader } from '@opentelemetry/sdk-metrics';
-import {
-  BasicTracerProvider,
-  InMemorySpanExporter,
-  type ReadableSpan,
-  SimpleSpanProcessor,
-} from '@opentelemetry/sdk-trace-base';
+import { TracerProvider, InMemorySpanExporter, type ReadableSpan, SimpleSpanProcessor } from '@opentelemetry/sdk-trace';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { Registry } from 'prom-client';
@@ -82,7 +77,7 @@ test('both kinds of metrics show timers and unconfirmed sends, and go back to 0'
 /** Three actors in a chain at each node. The second one is asynchronous. */
 async function chain(t: ExecutionContext, { isDurable = false, without = '' } = {}) {
   const exporter = new InMemorySpanExporter();
-  const tracerProvider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const tracerProvider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   const spawn = (system: Ref<unknown>, node: string) => {
     if (node !== without) instrument(system, { tracerProvider, metrics: false });
     const to = (name: string) => (n: number, ctx: Ctx) => ctx.send(groupRef(system, name), n);

@@ -1,12 +1,7 @@
 /** Traces through OpenTelemetry's own SDK: one trace covers all nodes that a message reaches. */
 import { ROOT_CONTEXT, SpanKind, SpanStatusCode, context, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
-import {
-  BasicTracerProvider,
-  InMemorySpanExporter,
-  SimpleSpanProcessor,
-  type ReadableSpan,
-} from '@opentelemetry/sdk-trace-base';
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor, type ReadableSpan } from '@opentelemetry/sdk-trace';
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { NotDecodable } from '../../../actors/types/errors.js';
@@ -27,7 +22,7 @@ import { system, viewOf } from '../../harness/systems.js';
 import { eventually } from '../../harness/waiting.js';
 
 const exporter = new InMemorySpanExporter();
-const tracerProvider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+const tracerProvider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
 const tracer = tracerProvider.getTracer('test');
 context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
 

@@ -12,7 +12,7 @@ test(`${seeds} fresh programs: all converge, and nothing that was acknowledged o
   const first = Math.floor(Math.random() * 1e9);
   t.log(`npm run verify -- programs --seed ${first} --seeds ${seeds}`);
   for (let seed = first; seed < first + seeds; seed += 1) {
-    const failure = await tryProgram(programOf(seed));
+    const failure = await tryProgram(await programOf(seed));
     t.is(failure && describe(failure), undefined, `npm run verify -- programs --seed ${seed}`);
   }
 });
@@ -21,7 +21,7 @@ test(`${seeds / 4} fresh programs with voters and partitions: the same`, async (
   t.timeout(120_000);
   const first = Math.floor(Math.random() * 1e9);
   for (let seed = first; seed < first + seeds / 4; seed += 1) {
-    const failure = await tryProgram(programOf(seed, true));
+    const failure = await tryProgram(await programOf(seed, true));
     t.is(failure && describe(failure), undefined, `npm run verify -- programs --voters --seed ${seed}`);
   }
 });
@@ -100,6 +100,21 @@ const failedOnce: Readonly<Record<string, Program>> = {
     ],
     { voters: 3 },
   ),
+  'a member that hears nobody dispatches, begins to leave its group and is killed': program(
+    2,
+    [
+      { when: 'offered', who: 'youngest', do: 'cut', way: 'in' },
+      { when: 'started', who: 'oldest', do: 'leave' },
+      { when: 0, do: 'start again' },
+      { when: 3141, who: 'youngest', do: 'cut', way: 'in' },
+      { when: 100, who: 'youngest', do: 'stall', millis: 500, says: true },
+      { when: 'receiving', who: 'newcomers', do: 'cut', way: 'in' },
+      { when: 'receiving', who: 'youngest', do: 'say', how: 'uniform' },
+      { when: 'offered', who: 'youngest', do: 'leave group' },
+      { when: 0, who: 'oldest', do: 'crash' },
+    ],
+    { seed: 38_103, voters: 3 },
+  ),
 };
 
 for (const [what, once] of Object.entries(failedOnce)) {
@@ -138,7 +153,7 @@ for (const [what, seed, excuse, line] of [
   ],
 ] as const) {
   test(`once failed: ${what}`, async (t) => {
-    const { problems, excused, log } = await play(programOf(seed, true));
+    const { problems, excused, log } = await play(await programOf(seed, true));
     t.deepEqual(problems, []);
     // the seed still comes to its moment
     t.deepEqual(

@@ -3,7 +3,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { domain } from '../../../actors/index.js';
 import { Heap, place } from '../../../actors/toolkit/base/heap.js';
 import { lock, rateLimit, sharedMap, topic } from '../../../actors/toolkit/index.js';
@@ -65,7 +65,7 @@ secondTier.serial(`a joiner gets a map of ${entries} entries while reads and wri
   t.is(sum, (entries * (entries - 1)) / 2 + writes);
 });
 
-test('a heap gives its items in order, whichever were removed', (t) => {
+test('a heap gives its items in order, whichever were removed', async (t) => {
   const property = fc.property(fc.array(fc.tuple(fc.integer(), fc.boolean()), { size: 'medium' }), (pairs) => {
     const items = pairs.map(([n, stays]) => ({ n, stays, [place]: -1 }));
     const heap = new Heap<(typeof items)[number]>(place, (one, other) => one.n < other.n);
@@ -79,7 +79,7 @@ test('a heap gives its items in order, whichever were removed', (t) => {
         .join() === sorted.map(({ n }) => n).join()
     );
   });
-  t.notThrows(() => fc.assert(property));
+  await t.notThrowsAsync(fc.assert(property));
 });
 
 secondTier.serial(

@@ -1,6 +1,6 @@
 /** Fragments are put together as they were, whatever sizes they claim. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { addFragment, beginAssembly, endAssembly } from '../../../lib/multicasts/assembly.js';
 import { Writer } from '../../../lib/wire/bytes.js';
 import { locate, writeFragment } from '../../../lib/multicasts/record.js';
@@ -12,8 +12,8 @@ const claimed = (left: number, bytes: Uint8Array): Uint8Array => {
   return w.take();
 };
 
-test('honest fragments fill the memory that the first one reserved', (t) => {
-  fc.assert(
+test('honest fragments fill the memory that the first one reserved', async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 2, maxLength: 500 }), fc.integer({ min: 1, max: 100 }), (payload, share) => {
       const rooms = new Set<Uint8Array>();
       let at = 0;
@@ -35,9 +35,9 @@ test('honest fragments fill the memory that the first one reserved', (t) => {
   );
 });
 
-test('fragments with false claims cost nothing but copies', (t) => {
+test('fragments with false claims cost nothing but copies', async (t) => {
   const part = fc.record({ left: fc.maxSafeNat(), bytes: fc.uint8Array({ maxLength: 50 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(part, { minLength: 1, maxLength: 10 }),
       fc.uint8Array(),

@@ -1,6 +1,6 @@
 /** Multicasts that reach the core in batches arrive as if each had come alone. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { gauge } from '../../../lib/inspection/inspect.js';
 import { inBatches } from '../../harness/batches.js';
 import {
@@ -33,10 +33,10 @@ function numbered(sizes: readonly number[]): string[] {
   return sizes.map((size, i) => `${i}.`.repeat(size).slice(0, size));
 }
 
-test('batches of any sizes arrive whole and in order, within the limit of a datagram', (t) => {
+test('batches of any sizes arrive whole and in order, within the limit of a datagram', async (t) => {
   const sizes = fc.array(fc.oneof(fc.nat(130), fc.integer({ min: 1300, max: 1500 }), fc.nat(5000)), { maxLength: 40 });
   const order = fc.constantFrom('fifo' as const, 'causal' as const, 'total' as const);
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.record({ order, uniform: fc.boolean() }), (lengths, how) => {
       const net = grouped(['a', 'b'], narrow);
       net.rule = ({ by, bytes }) => {

@@ -3,7 +3,7 @@
  * malformed.
  */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type FlushMessage, flushMessage } from '../../../lib/wire/flush-messages.js';
 import { linkMessage } from '../../../lib/links/messages.js';
 import { nodeId } from '../../../lib/ids.js';
@@ -64,8 +64,8 @@ function written(message: FlushMessage): Uint8Array {
   return w.take();
 }
 
-test('every flush message is read back as it was written', (t) => {
-  fc.assert(
+test('every flush message is read back as it was written', async (t) => {
+  await fc.assert(
     fc.property(messages, (message) => {
       const r = new Reader(written(message));
       t.deepEqual(flushMessage.read(r), message);
@@ -75,8 +75,8 @@ test('every flush message is read back as it was written', (t) => {
   );
 });
 
-test('the reader reads or refuses a flush message that is cut off or has a flipped bit', (t) => {
-  fc.assert(
+test('the reader reads or refuses a flush message that is cut off or has a flipped bit', async (t) => {
+  await fc.assert(
     fc.property(messages, (message) => {
       const bytes = written(message);
       for (const part of cutOff(bytes)) {
@@ -94,9 +94,9 @@ test('the reader reads or refuses a flush message that is cut off or has a flipp
   );
 });
 
-test('every link message is read back as it was written, with its payload', (t) => {
+test('every link message is read back as it was written, with its payload', async (t) => {
   const group = fc.string({ unit: 'grapheme', maxLength: 100 }).filter((name) => encodeUtf8(name).length <= 512);
-  fc.assert(
+  await fc.assert(
     fc.property(
       group,
       number,

@@ -1,6 +1,6 @@
 /** The stability matrix agrees with its definition, and holds sequence numbers of any size. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Stability } from '../../../lib/multicasts/stability.js';
 
 /** The matrix as it is defined, without anything kept beside it. */
@@ -12,9 +12,9 @@ function stableOf(matrix: readonly number[][], sender: number): number {
   return Math.min(...matrix.map((ackVector) => ackVector[sender] as number));
 }
 
-test('the matrix agrees with its definition after ack vectors and stable watermarks in any order, lost or repeated', (t) => {
+test('the matrix agrees with its definition after ack vectors and stable watermarks in any order, lost or repeated', async (t) => {
   const raises = fc.array(fc.tuple(fc.nat({ max: 6 }), fc.nat({ max: 5 }), fc.nat({ max: 12 })), { maxLength: 120 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 6 }), raises, (size, list) => {
       const stability = new Stability(size);
       const matrix = naive(size);

@@ -1,6 +1,6 @@
 /** A stream takes each record once and in order, however its pieces arrive. What it keeps ahead of a gap is limited. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { aheadBytesMax, frameOverheadBytes } from '../../../lib/limits.js';
 import { createArena } from '../../../lib/multicasts/arena.js';
 import { Stream, append, freeze, missing, release, takeIn } from '../../../lib/multicasts/stream.js';
@@ -88,8 +88,8 @@ const moves = fc.array(
   { maxLength: 60 },
 );
 
-test('a stream returns each record once and in order, though chunks are late, doubled, overlapping or missing', (t) => {
-  fc.assert(
+test('a stream returns each record once and in order, though chunks are late, doubled, overlapping or missing', async (t) => {
+  await fc.assert(
     fc.property(made, moves, (list, plan) => {
       const stream = new Stream(createArena(slabBytes));
       const model = createModel();

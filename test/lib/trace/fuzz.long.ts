@@ -1,6 +1,6 @@
 /** The checker gives a report for every damaged trace, and never fails. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { check } from '../../../lib/trace/check.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { parseTrace } from '../../../lib/trace/parse.js';
@@ -58,8 +58,8 @@ function readable(records: readonly Traced[]): Traced[] {
   });
 }
 
-test('random damage never breaks the checker', (t) => {
-  fc.assert(
+test('random damage never breaks the checker', async (t) => {
+  await fc.assert(
     fc.property(fc.array(damage, { minLength: 1, maxLength: 6 }), fc.boolean(), (damages, quiesced) => {
       const records = readable(damages.reduce<Traced[]>(apply, good));
       const report = check(records, quiesced ? goodOptions : {});
@@ -70,8 +70,8 @@ test('random damage never breaks the checker', (t) => {
   t.pass();
 });
 
-test('the verdict on a damaged trace does not depend on the interleaving of processes', (t) => {
-  fc.assert(
+test('the verdict on a damaged trace does not depend on the interleaving of processes', async (t) => {
+  await fc.assert(
     fc.property(fc.array(damage, { minLength: 1, maxLength: 3 }), (damages) => {
       const records = readable(damages.reduce<Traced[]>(apply, good));
       const processes = [...new Set(records.map((record) => record.p))].reverse();

@@ -3,7 +3,7 @@
  * reads beyond the end.
  */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 
 const uint = fc.oneof(
@@ -34,8 +34,8 @@ function naiveVarint(value: number): number[] {
   return bytes;
 }
 
-test('an integer is written as LEB128 and read back', (t) => {
-  fc.assert(
+test('an integer is written as LEB128 and read back', async (t) => {
+  await fc.assert(
     fc.property(uint, (value) => {
       const bytes = varint(value);
       t.deepEqual([...bytes], naiveVarint(value));
@@ -63,8 +63,8 @@ test('the writer refuses anything but unsigned 53-bit integers', (t) => {
   }
 });
 
-test('the reader refuses an integer that is not in its shortest form', (t) => {
-  fc.assert(
+test('the reader refuses an integer that is not in its shortest form', async (t) => {
+  await fc.assert(
     fc.property(fc.nat({ max: 2 ** 20 }), fc.integer({ min: 1, max: 4 }), (value, padding) => {
       const bytes = [...varint(value)];
       bytes[bytes.length - 1] = (bytes.at(-1) as number) | 0x80;
@@ -75,8 +75,8 @@ test('the reader refuses an integer that is not in its shortest form', (t) => {
   );
 });
 
-test('the reader gets an integer or Malformed from any bytes, and the integer is written the same', (t) => {
-  fc.assert(
+test('the reader gets an integer or Malformed from any bytes, and the integer is written the same', async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 12 }), (bytes) => {
       const r = new Reader(bytes);
       try {
@@ -90,8 +90,8 @@ test('the reader gets an integer or Malformed from any bytes, and the integer is
   );
 });
 
-test('the reader never reads past its end', (t) => {
-  fc.assert(
+test('the reader never reads past its end', async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 20 }), fc.nat({ max: 20 }), fc.nat({ max: 30 }), (bytes, at, count) => {
       const end = Math.max(0, bytes.length - 2);
       const start = Math.min(at, end);
@@ -119,8 +119,8 @@ test('a slice shares the memory of what is read', (t) => {
   t.deepEqual([...slice], [9, 3]);
 });
 
-test('a writer keeps everything in order as it grows, and hands out a copy', (t) => {
-  fc.assert(
+test('a writer keeps everything in order as it grows, and hands out a copy', async (t) => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.uint8Array({ maxLength: 50 }), uint)), fc.nat({ max: 8 }), (parts, capacity) => {
       const w = new Writer(capacity);
       const expected: number[] = [];

@@ -2,7 +2,7 @@
  * Packets are read back as they were written, within their stated limits. Any other bytes are a packet or malformed.
  */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import {
   type PacketHeader,
@@ -52,8 +52,8 @@ function read(bytes: Uint8Array): { header: PacketHeader; parts: [number, Uint8A
   return { header, parts };
 }
 
-test('a packet is read back as it was written', (t) => {
-  fc.assert(
+test('a packet is read back as it was written', async (t) => {
+  await fc.assert(
     fc.property(headers, sections, (header, parts) => {
       const { header: readAgain, parts: partsAgain } = read(write(header, parts));
       t.deepEqual(readAgain, header);
@@ -77,8 +77,8 @@ test('a section may be as long as its length field can say', (t) => {
   t.is(read(write(header, [[2, body]])).parts[0]?.[1].length, body.length);
 });
 
-test('the reader reads or refuses a packet that is cut off, changed or made up', (t) => {
-  fc.assert(
+test('the reader reads or refuses a packet that is cut off, changed or made up', async (t) => {
+  await fc.assert(
     fc.property(headers, sections, fc.uint8Array({ maxLength: 60 }), (header, parts, noise) => {
       const bytes = write(header, parts);
       const tries: Uint8Array[] = [noise, Uint8Array.of(0x4e, 0x47, 1, ...noise)];

@@ -3,19 +3,19 @@
  * together are malformed.
  */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pieceOverheadBytes, piecesBytesMax, piecesKeptFor, sectionInPiecesBytesMax } from '../../../lib/limits.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import { cutIntoPieces, forgetPieces, takePiece, Pieces } from '../../../lib/wire/pieces.js';
 
-test('a section comes out once, when its last piece has come, in any order', (t) => {
+test('a section comes out once, when its last piece has come, in any order', async (t) => {
   const plan = fc.record({
     length: fc.integer({ min: 1, max: 20_000 }),
     size: fc.integer({ min: 40, max: 1200 }),
     seed: fc.nat(),
   });
-  fc.assert(
-    fc.property(plan, fc.infiniteStream(fc.nat()), ({ length, size, seed }, chance) => {
+  await fc.assert(
+    fc.property(plan, fc.iterator(fc.nat(), { minLength: Infinity }), ({ length, size, seed }, chance) => {
       const body = Uint8Array.from({ length }, (_, i) => (i * 31 + seed) & 0xff);
       const all = new Pieces();
       const pieces = [...cutIntoPieces(5, body, size)];

@@ -1,6 +1,6 @@
 /** A run of records can be cut between any two records and stays valid. Any other bytes are records or malformed. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import {
   RecordKind,
@@ -26,8 +26,8 @@ import { cutOff, flip } from '../packets.js';
 
 const streams = fc.array(records, { minLength: 1, maxLength: 20 });
 
-test('a slice of a chunk has the right records with the right numbers', (t) => {
-  fc.assert(
+test('a slice of a chunk has the right records with the right numbers', async (t) => {
+  await fc.assert(
     fc.property(streams, fc.nat(), fc.nat(), fc.nat({ max: 1000 }), fc.nat({ max: 1000 }), (stream, a, b, c, d) => {
       const whole = chunkOf(stream, 1 + (a % stream.length), stream.length);
       const to = whole.first + (b % whole.count);
@@ -43,8 +43,8 @@ test('a slice of a chunk has the right records with the right numbers', (t) => {
   );
 });
 
-test('two adjacent slices make up the chunk', (t) => {
-  fc.assert(
+test('two adjacent slices make up the chunk', async (t) => {
+  await fc.assert(
     fc.property(streams, fc.nat(), (stream, at) => {
       const whole = chunkOf(stream, 1, stream.length);
       const middle = 1 + (at % stream.length);
@@ -58,8 +58,8 @@ test('two adjacent slices make up the chunk', (t) => {
   );
 });
 
-test('the reader accepts whole records, and refuses them with any other count', (t) => {
-  fc.assert(
+test('the reader accepts whole records, and refuses them with any other count', async (t) => {
+  await fc.assert(
     fc.property(streams, (stream) => {
       const bytes = bytesOf(stream);
       t.notThrows(() => checkRecords(bytes, stream.length, 4));
@@ -70,8 +70,8 @@ test('the reader accepts whole records, and refuses them with any other count', 
   );
 });
 
-test('the reader reads or refuses records that are cut off or have a flipped bit', (t) => {
-  fc.assert(
+test('the reader reads or refuses records that are cut off or have a flipped bit', async (t) => {
+  await fc.assert(
     fc.property(streams, (stream) => {
       const bytes = bytesOf(stream);
       for (const cut of cutOff(bytes)) {
@@ -106,9 +106,9 @@ test('the reader refuses kinds and flags that nobody writes', (t) => {
   }
 });
 
-test('pairs are read back as they were written, and ranks outside the view are refused', (t) => {
+test('pairs are read back as they were written, and ranks outside the view are refused', async (t) => {
   const pair = fc.record({ rank: fc.nat({ max: 1023 }), count: fc.maxSafeNat() }, { noNullPrototype: true });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(pair, { maxLength: 10 }), (pairs) => {
       const w = new Writer();
       writePairs(w, RecordKind.assignment, pairs);
@@ -125,8 +125,8 @@ test('pairs are read back as they were written, and ranks outside the view are r
   );
 });
 
-test('a time is read back as it was written, and refused with anything beside it', (t) => {
-  fc.assert(
+test('a time is read back as it was written, and refused with anything beside it', async (t) => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (time) => {
       const w = new Writer();
       writeTime(w, time);

@@ -1,6 +1,6 @@
 /** Each codec reads back what it wrote, refuses values beyond its limits, and allocates nothing for a mere claim. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import {
   type WireCodec,
@@ -61,8 +61,8 @@ const values = fc.record(
   { noNullPrototype: true },
 );
 
-test('a value of every codec is read back as it was written', (t) => {
-  fc.assert(
+test('a value of every codec is read back as it was written', async (t) => {
+  await fc.assert(
     fc.property(values, (value) => {
       const r = new Reader(write(sample, value as Parameters<typeof sample.write>[1]));
       t.deepEqual(sample.read(r) as unknown, value);
@@ -71,8 +71,8 @@ test('a value of every codec is read back as it was written', (t) => {
   );
 });
 
-test('the reader refuses a value that is cut off, and reads or refuses one with a flipped bit', (t) => {
-  fc.assert(
+test('the reader refuses a value that is cut off, and reads or refuses one with a flipped bit', async (t) => {
+  await fc.assert(
     fc.property(values, (value) => {
       const bytes = write(sample, value as Parameters<typeof sample.write>[1]);
       for (let end = 0; end < bytes.length; end++) t.true(isMalformed(sample, bytes.subarray(0, end)));
@@ -114,10 +114,10 @@ test('bytes that were read share no memory with the packet', (t) => {
   t.deepEqual([...read], [1, 2]);
 });
 
-test('a codec that remembers values reads and refuses the same as one that does not', (t) => {
+test('a codec that remembers values reads and refuses the same as one that does not', async (t) => {
   const known = recurring(text(4), 2);
   const words = fc.constantFrom('', 'a', 'ab', 'ac', 'é', 'Ã©', 'too long');
-  fc.assert(
+  await fc.assert(
     fc.property(words, (word) => {
       const bytes = write(known, word);
       t.deepEqual(bytes, write(blob(8), encodeUtf8(word)));

@@ -1,14 +1,14 @@
 /** The core encodes and decodes text exactly as the platform does, without using the platform. */
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Malformed } from '../../../lib/wire/bytes.js';
 import { decodeUtf8, encodeUtf8 } from '../../../lib/wire/utf8.js';
 import { secondTier } from '../../harness/tiers.js';
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-secondTier('the core encodes and decodes text as the platform does, even lone surrogates', (t) => {
-  fc.assert(
+secondTier('the core encodes and decodes text as the platform does, even lone surrogates', async (t) => {
+  await fc.assert(
     fc.property(fc.oneof(fc.string({ unit: 'binary' }), utf16()), (text) => {
       t.deepEqual(encodeUtf8(text), new TextEncoder().encode(text));
       t.is(
@@ -26,7 +26,7 @@ function utf16(): fc.Arbitrary<string> {
   return fc.array(unit, { maxLength: 12 }).map((units) => String.fromCharCode(...units));
 }
 
-test('the core accepts exactly the bytes as text that the platform accepts', (t) => {
+test('the core accepts exactly the bytes as text that the platform accepts', async (t) => {
   const byte = fc.oneof(
     fc.constantFrom(
       0xc0,
@@ -49,7 +49,7 @@ test('the core accepts exactly the bytes as text that the platform accepts', (t)
     ),
     fc.nat({ max: 255 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(byte, { maxLength: 8 }), (list) => {
       const bytes = Uint8Array.from(list);
       let expected: string | null = null;

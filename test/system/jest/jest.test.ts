@@ -70,7 +70,7 @@ function literalsOf(text: string): string[] {
 }
 
 secondTier("Jest's loader gives each module the exports that it has, and changes no string", async (t) => {
-  const loader = createRequire(import.meta.url)('../../../package/commonjs/library.cjs') as {
+  const loader = createRequire(import.meta.url)(path.join(root, 'dist/package/commonjs/library.cjs')) as {
     entry(file: string): object;
     convert(source: string): string;
   };

@@ -97,7 +97,9 @@ test.serial('watch serves a page of the domain', async (t) => {
   const url = String(watching.events[0]?.['url']);
   t.regex(await (await fetch(url)).text(), /<title>nact-groups inspector/);
   const events = await fetch(`${url}events`);
-  const reader = (events.body as ReadableStream<Uint8Array>).pipeThrough(new TextDecoderStream()).getReader();
+  const reader = (events.body as ReadableStream<Uint8Array<ArrayBuffer>>)
+    .pipeThrough(new TextDecoderStream())
+    .getReader();
   let text = '';
   // it is no member, and yet the picture begins with the view that stands
   const isWhole = () => /event: snapshot\ndata: .*"name":"g"/.test(text) && /"e":"view","g":"g"/.test(text);

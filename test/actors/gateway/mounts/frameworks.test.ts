@@ -6,6 +6,8 @@ import fastify, { type FastifyRequest } from 'fastify';
 import { type Context, Hono } from 'hono';
 import { setCookie } from 'hono/cookie';
 import { cors } from 'hono/cors';
+import { mount } from 'hono/mount';
+import { Hono as Hono4 } from 'hono4';
 import { expose, gateway, type GatewayOptions } from '../../../../actors/gateway/index.js';
 import { eventually } from '../../../harness/waiting.js';
 import { ask, begin, outcomeOf } from '../asking.js';
@@ -98,7 +100,10 @@ test("the gateway follows Hono's prefixes and its choice about trailing slashes"
   for (const [app, path, status] of [
     [route(new Hono().basePath('/v1')), '/v1/api/lists/echo', 200],
     [new Hono().route('/teams/:team', route(new Hono())), '/teams/caf%C3%A9/api/lists/echo', 200],
-    [new Hono().mount('/v1', api.fetch), '/v1/api/lists/echo', 200],
+    [new Hono().all('/v1/*', mount(api.fetch)), '/v1/api/lists/echo', 200],
+    [route(new Hono().basePath('/v1').use(cors())), '/v1/api/lists/echo', 200],
+    [new Hono4().basePath('/v1').all('/api/*', (c) => api.fetch(c.req.raw, c)), '/v1/api/lists/echo', 200],
+    [new Hono4().mount('/v1', api.fetch), '/v1/api/lists/echo', 200],
     [route(new Hono({ strict: false })), '/api/lists/echo/', 200],
     [new Hono().notFound((c) => api.fetch(c.req.raw, c)), '/api/lists/echo', 200],
     // these would pass a middleware that guards /api/lists/echo

@@ -2,7 +2,7 @@
 // @alone because it sets OpenTelemetry's global context
 import { context } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace';
 import test from 'ava';
 import { Registry } from 'prom-client';
 import { explain, read, sendTo } from '../../../../actors/index.js';
@@ -121,7 +121,7 @@ test('the metrics count commits, aborts, reruns and locks', async (t) => {
 test('the spans of inner calls nest under the atomic call', async (t) => {
   const { domain, buyers } = await apart(t);
   const exporter = new InMemorySpanExporter();
-  const tracerProvider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const tracerProvider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   for (const { system } of domain.nodes) instrument(system, { tracerProvider });
   await domain.until(tracerProvider.getTracer('test').startActiveSpan('request', () => buyers.of('k').pay(0)));
   await domain.expectConverged();

@@ -2,7 +2,7 @@
 // @alone because it sets OpenTelemetry's global context
 import { context } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace';
 import test from 'ava';
 import { Registry } from 'prom-client';
 import { instrument } from '../../../../actors/telemetry/index.js';
@@ -296,7 +296,7 @@ test.serial('a run waits without its value for an inbox that has filled during i
 test.serial('queries and claims have metrics and spans', async (t) => {
   const { domain, ways, users, verdicts } = await started(t, {}, { nodes: 1 });
   const [registry, exporter] = [new Registry(), new InMemorySpanExporter()];
-  const tracerProvider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const tracerProvider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
   registerMetrics(domain.node('a').system, registry);
   instrument(domain.node('a').system, { tracerProvider });

@@ -40,7 +40,7 @@ async function playMany(first: number, count: number, tries: number): Promise<bo
   const tally = new Tally(excuses);
   for (let seed = first; seed < first + count; seed += 1) {
     announce(seed);
-    const program = programOf(seed, values.voters);
+    const program = await programOf(seed, values.voters);
     const { problems, excused, log } = await play(program);
     tally.add(`seed ${seed}`, excused);
     progress.to(seed - first + 1, `${failed.length} fail`);

@@ -5,7 +5,7 @@
  * Steps name processes by their part. A step that is impossible when it is due, because no process is up, is skipped.
  * So every part of a program is a program too.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** The process that acts: all newcomers, each when it has reached the moment itself, or one of the others by age. */
 const parts = ['newcomers', 'oldest', 'second', 'youngest'] as const;

@@ -1,5 +1,5 @@
 /** Generates the program of a seed, and shrinks one that fails. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { play, type Problem } from './play.js';
 import { deployments, programs, type Program, type Step } from './program.js';
 
@@ -11,9 +11,9 @@ export interface Failure {
   readonly log: readonly string[];
 }
 
-/** The program of a seed. It stays the same as long as `program.ts` does not change. */
-export function programOf(seed: number, hasVoters = false): Program {
-  const [program] = fc.sample(fc.noBias(hasVoters ? deployments : programs), { seed, numRuns: 1 });
+/** The program of a seed. It stays the same as long as `program.ts` and fast-check do not change. */
+export async function programOf(seed: number, hasVoters = false): Promise<Program> {
+  const [program] = await fc.sample(fc.noBias(hasVoters ? deployments : programs), { seed, numRuns: 1 });
   if (program === undefined) throw new Error('nothing was drawn');
   return program;
 }

@@ -69,7 +69,7 @@ const acts = {
   hangUp() {
     channel.removeAllListeners('message');
     if (parentPort) parentPort.close();
-    else process.disconnect();
+    else process.disconnect?.();
     return where();
   },
   leaveDaemons: () => startPrograms(true),
