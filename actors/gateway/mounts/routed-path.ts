@@ -7,9 +7,14 @@
 export interface HonoRoute {
   /** Without a trailing slash, unless the app is strict. */
   readonly path?: string;
-  /** The pattern of the handler, with the prefixes of its apps. */
+  /** In Hono 4, the pattern of the handler, with the prefixes of its apps. */
   readonly routePath?: string;
+  /** The handler's place among the routes that have matched. */
+  readonly routeIndex?: number;
 }
+
+/** What Hono's router has found: each matching handler with its route. */
+type HonoMatches = readonly [readonly (readonly [readonly [handler: unknown, route: { readonly path: string }]])[]];
 
 /** What matters of the configuration of a Next.js server. A shortened one has no `configFileName`. */
 interface NextConfig {
@@ -29,13 +34,21 @@ export function routedPath(base: string, request: Request, { pathname }: URL, ho
   return redirectsToSlash() ? withoutSlash(nextUrl.pathname) : nextUrl.pathname;
 }
 
-/** Hono's getter throws if no route has matched, as in `app.notFound`. */
+/** The handler's pattern. Reading it throws if no route has matched, as in `app.notFound`. */
 function patternOf(hono: HonoRoute): string {
   try {
-    return hono.routePath ?? '';
+    return hono.routePath ?? matchedPattern(hono);
   } catch {
     return '';
   }
+}
+
+/** Hono 5 tells the pattern only through `hono/route`, which this package cannot import. That reads the request's one symbol. */
+function matchedPattern(hono: HonoRoute): string {
+  const [symbol] = Object.getOwnPropertySymbols(Object.getPrototypeOf(hono));
+  if (symbol === undefined) return '';
+  const [matches] = Reflect.get(hono, symbol) as HonoMatches;
+  return matches[hono.routeIndex ?? 0]?.[0][1].path ?? '';
 }
 
 function honoPath(base: string, given: string, routed: string, pattern: string): string {
