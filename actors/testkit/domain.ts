@@ -304,8 +304,8 @@ export class TestDomain<Actors> {
   }
 
   /**
-   * Ends a node as `kill -9` does, without a message to the others. Rejects everything that its program still waits
-   * for.
+   * Ends a node as `kill -9` does, without a message to the others. Rejects the calls that its program still waits
+   * for. A `leave` or `leaveDomain` that the crash cuts short resolves, as these never reject.
    */
   crash(node: string | TestNode<Actors>): void {
     const { name, process, host, system } = this.#find(node);

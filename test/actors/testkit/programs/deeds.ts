@@ -187,6 +187,8 @@ function leaveLog(stage: Stage, incarnation: Incarnation): void {
   const { domain, ledger } = stage;
   const [open, hasWarned] = [ledger.openOf(incarnation), warningsOf(stage, incarnation)];
   void leave(log).then(() => {
+    // the test kit also resolves a leave that a crash has cut short
+    if (incarnation.phase === 'dead') return;
     if (hasWarned('multicasts .* failed: left before it was in') && !isInDomain(incarnation))
       ledger.giveUp(open.filter(({ hasMetCut }) => hasMetCut));
     ledger.bequeath(incarnation, successors(), domain.now);
