@@ -75,12 +75,13 @@ export class NodeExchange implements Exchange {
     // a middleware may have set an encoding
     const take = (chunk: Buffer | string): void =>
       reader.take(typeof chunk === 'string' ? Buffer.from(chunk, request.readableEncoding ?? 'utf8') : chunk);
-    // HTTP/2 ends the body of a cancelled request as if it were whole
+    // HTTP/2 ends the body of a cancelled request as if it were whole, and only closes it if the connection breaks
     const end = (): void => reader.end(!request.aborted);
     const fail = (): void => reader.end(false);
     if (request.destroyed || request.aborted) queueMicrotask(fail);
-    request.on('data', take).on('end', end).on('error', fail);
-    return () => void request.off('data', take).off('end', end).off('error', fail).on('error', ignore);
+    request.on('data', take).on('end', end).on('error', fail).on('close', fail);
+    return () =>
+      void request.off('data', take).off('end', end).off('error', fail).off('close', fail).on('error', ignore);
   }
 
   setHeader(name: string, value: string): void {
