@@ -141,7 +141,6 @@ export default defineConfig([
   }),
   ...[...smallPrograms, client].map((name) => bundleOf([name])),
   bundleOf(['actors/inspector/page/main'], { plugins: [pageFiles] }),
-  bundleOf(['actors/client/node'], { external: ['./index.js'] }),
   bundleOf(benchmarks, {
     external: (specifier, importer = '') =>
       isPackage(specifier) || !nameOf(path.resolve(importer, '..', specifier)).startsWith('bench/'),

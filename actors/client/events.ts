@@ -11,17 +11,6 @@ export interface ServerEvent {
 /** A piece of a stream. */
 export type Chunk = Uint8Array | string;
 
-/** A quicker way to the bytes of one body: see tap.ts. */
-export interface Tap {
-  /** Options for `fetch`. */
-  readonly init: object;
-  /** Once the body has given all that it got, `reader` gets the further pieces. */
-  read(chunk: Chunk, reader: (chunk: Chunk) => void): void;
-}
-
-/** The key of the global function that makes taps, where there is one. */
-export const tapKey: unique symbol = Symbol.for('nact-groups.tap');
-
 /** Returns a function that takes the next piece, and returns the events that it completes. */
 export function eventReader(): (chunk: Chunk) => ServerEvent[] {
   const decoder = new TextDecoder();
@@ -54,7 +43,6 @@ export async function readEvents(
   attempt: Attempt,
   take: (event: ServerEvent) => void,
   tabs?: { prolong(): void },
-  tap?: Tap,
 ): Promise<void> {
   const reader = (body as ReadableStream<Chunk>).getReader();
   const eventsIn = eventReader();
@@ -67,8 +55,5 @@ export async function readEvents(
       attempt.end();
     }
   };
-  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-    read(chunk.value);
-    tap?.read(chunk.value, read);
-  }
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) read(chunk.value);
 }

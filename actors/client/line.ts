@@ -1,7 +1,7 @@
 /** Reads one stream after the other: over a connection of its own, or in a browser with many tabs as a ride. */
 import { type Attempt, beatsMax, patienceMillis } from './attempt.js';
 import { type Problem, problemIn } from './errors.js';
-import { hasType, readEvents, type ServerEvent, type Tap, tapKey } from './events.js';
+import { hasType, readEvents, type ServerEvent } from './events.js';
 import type { Gateways, Question } from './gateways.js';
 import { isBrowser } from './identity.js';
 import { carrierOf, rideOn } from './rides.js';
@@ -18,7 +18,7 @@ export interface Hello {
 /** Who wants the stream. */
 export interface Reader {
   /** Adds the subscriptions to this, and sends it. */
-  request(question: Pick<Question, 'path' | 'options'>): Promise<Response>;
+  request(question: Pick<Question, 'path'>): Promise<Response>;
   greet(hello: Hello): void;
   take(event: ServerEvent): void;
 }
@@ -49,7 +49,6 @@ export class Line {
     signal.throwIfAborted();
     const ride = via && rideOn(via, signal);
     this.gateways.riding = { via, signal };
-    const tap = (globalThis as { [tapKey]?: () => Tap | undefined })[tapKey]?.();
     let end: End;
     let hello: Hello | undefined;
     const dismiss = (id: string): void =>
@@ -79,17 +78,14 @@ export class Line {
       };
     try {
       const role = ride ? ride.query : tabs ? '&carry=1' : '';
-      const response = await reader.request({
-        path: `watch?v=2&page=${this.gateways.id}${role}`,
-        options: tap?.init,
-      });
+      const response = await reader.request({ path: `watch?v=2&page=${this.gateways.id}${role}` });
       const isStream = hasType(response, 'text/event-stream');
       if (tabs && ride && response.status === 204) {
         tabs.rider = attempt;
         await readEvents(ride.body, attempt, take, tabs);
       } else if (!isStream) return await problemIn(response);
       // release 0.4.0 gives no rides
-      else if (!ride) await readEvents(response.body, attempt, take, tabs, tap);
+      else if (!ride) await readEvents(response.body, attempt, take, tabs);
     } catch (error) {
       if (!end) throw error;
     }

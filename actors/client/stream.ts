@@ -248,7 +248,7 @@ export class Stream {
   }
 
   /** Asks for the next stream, and notes its user. */
-  async #request(question: Pick<Question, 'path' | 'options'>, attempt: Attempt): Promise<Response> {
+  async #request(question: Pick<Question, 'path'>, attempt: Attempt): Promise<Response> {
     const { signal } = attempt;
     const ids = [...this.#streamed.values()].flatMap(({ id, isAwaited }) => (isAwaited ? [] : (id ?? [])));
     const body = JSON.stringify(

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { z } from 'zod';
-import { type ClientOptions, connect } from '../../../actors/client/node.js';
+import { type ClientOptions, connect } from '../../../actors/client/index.js';
 import { expose, gateway, type GatewayLimits } from '../../../actors/gateway/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { userOf } from './asking.js';

@@ -2,7 +2,7 @@
 import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { connect } from '../../../actors/client/node.js';
+import { connect } from '../../../actors/client/index.js';
 import { Failures } from '../../../actors/gateway/failures.js';
 import { expose, gateway } from '../../../actors/gateway/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
