@@ -7,7 +7,7 @@ import { gauge } from '../../lib/inspection/inspect.js';
 import { nextTick, ready, step } from '../../lib/partitions/node.js';
 import type { Node } from '../../lib/state/node.js';
 import { Scope } from '../common/async-context.js';
-import { apart, releaseStorage } from '../host/callbacks/calls.js';
+import { apart } from '../host/callbacks/calls.js';
 import { followClock } from '../host/clock.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { RunLoop } from '../host/runtime/run-loop.js';
@@ -51,7 +51,6 @@ function guard({ tracing, actor }: Host, turn: () => void): void {
   } catch (error) {
     actor?.handleFault(undefined, undefined, error);
   }
-  releaseStorage();
 }
 
 /** Steps the core with all events since the last turn. */

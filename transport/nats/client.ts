@@ -100,7 +100,6 @@ async function leavingNoSocket<T>(connect: () => Promise<T>, signal: AbortSignal
     clearInterval(patience);
     signal.removeEventListener('abort', end);
     unsubscribe('net.client.socket', note);
-    attempt.disable();
   }
 }
 

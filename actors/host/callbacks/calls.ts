@@ -16,11 +16,6 @@ interface UserCall {
 
 const calls = new AsyncLocalStorage<UserCall | undefined>();
 let callsOpen = 0;
-/**
- * The AsyncLocalStorage stays on for this many turns after an asynchronous call, since the next one is likely to come.
- */
-const turnsKept = 100;
-let turnsLeft = 0;
 
 /**
  * After this many calls without a promise, the library takes a function for synchronous. Its text does not show it: `(state, message) =>
@@ -58,7 +53,6 @@ function callWatched<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => un
   const close = () => {
     open.open = false;
     callsOpen -= 1;
-    if (member.asynchronous) turnsLeft = turnsKept;
   };
   let result: unknown;
   try {
@@ -100,15 +94,6 @@ export function callTrusted<A, B, C>(
     trusted = outer;
     suspects = outerSuspects;
   }
-}
-
-/**
- * Switches the AsyncLocalStorage off unless an asynchronous function needs it. On Node.js 20 it makes every await in
- * the process take about three times as long. Each switch is slow too, so the run loop calls this only once a turn.
- */
-export function releaseStorage(): void {
-  if (turnsLeft > 0) turnsLeft -= 1;
-  else if (callsOpen === 0) calls.disable();
 }
 
 /** Runs `f` outside of any function's call, so that it may await everything. */

@@ -43,8 +43,6 @@ export class Use extends LateSignal {
 }
 
 const storage = new AsyncLocalStorage<readonly Use[]>();
-let running = 0;
-let resting: NodeJS.Timeout | undefined;
 
 /** The uses of this lock within which the running code is through `run`, also after an `await`. */
 export function usesAround(system: object, name: string): Use[] {
@@ -54,16 +52,5 @@ export function usesAround(system: object, name: string): Use[] {
 
 /** Runs a function under a lock. */
 export async function runWithin<T>(use: Use, f: () => T): Promise<Awaited<T>> {
-  running += 1;
-  try {
-    return await storage.run([...(storage.getStore() ?? []).filter(({ isOpen }) => isOpen), use], f);
-  } finally {
-    if (--running === 0) resting ??= setTimeout(rest, 20).unref();
-  }
-}
-
-/** An enabled `AsyncLocalStorage` slows every `await` of the process. Disabling it after each run costs more. */
-function rest(): void {
-  resting = undefined;
-  if (running === 0) storage.disable();
+  return await storage.run([...(storage.getStore() ?? []).filter(({ isOpen }) => isOpen), use], f);
 }
