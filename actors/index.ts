@@ -3,5 +3,7 @@
  *
  * @module nact-groups
  */
+import './common/node-version.js';
+
 export * from './api/index.js';
 export { backup, restore } from './api/backups.js';

@@ -1,12 +1,5 @@
 /** Helpers for arrays. */
 
-/** The items by their keys, in the order in which they come. */
-export function listsBy<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K, T[]> {
-  const lists = new Map<K, T[]>();
-  for (const item of items) entryOf(lists, keyOf(item), () => []).push(item);
-  return lists;
-}
-
 /** The entry of a map for a key. If there is none yet, `make` makes it. */
 export function entryOf<K, V>(
   map: { get(key: K): V | undefined; set(key: K, value: V): unknown },

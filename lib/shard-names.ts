@@ -6,7 +6,7 @@
  */
 import { must } from './assert.js';
 import { groupsMax, shardsMax } from './limits.js';
-import { entryOf, listsBy } from './lists.js';
+import { entryOf } from './lists.js';
 
 /** What the name of a shard's group says. */
 export interface ShardName {
@@ -68,7 +68,7 @@ export function rangesOf(groups: Iterable<string>): ShardRange[] {
     const parts = parseShardGroup(group);
     return parts ? { ...parts, group } : [];
   });
-  return [...listsBy(named, ({ name, shards }) => shardGroup(name, 0, shards)).values()].flatMap((all) =>
+  return [...Map.groupBy(named, ({ name, shards }) => shardGroup(name, 0, shards)).values()].flatMap((all) =>
     all
       .sort((one, other) => one.shard - other.shard)
       .map((each, i) => {

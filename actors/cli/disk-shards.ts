@@ -1,7 +1,6 @@
 /** Which shards the logs of a directory hold. A group reaches up to the next one that the ledger or a log names. */
 import { storedShard } from '../../lib/membership/shards.js';
 import { rangesOf, type ShardRange } from '../../lib/shard-names.js';
-import { listsBy } from '../../lib/lists.js';
 import { lastVotes, type Survey } from './disk-survey.js';
 
 /** A group with the name of a shard. */
@@ -41,7 +40,7 @@ export function shardsOf(ranges: readonly ShardRange[]): number[] {
 export function shardsIn(found: Survey): { name: string; shards: number; here: number[] }[] {
   const all = rangesIn(found).filter(({ isHere }) => isHere);
   return Array.from(
-    listsBy(all, ({ name }) => name),
+    Map.groupBy(all, ({ name }) => name),
     ([name, ranges]) => {
       const { shards } = ranges.at(-1) as StoredRange;
       return { name, shards, here: shardsOf(ranges.filter((each) => each.shards === shards)) };

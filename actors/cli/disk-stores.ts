@@ -3,7 +3,6 @@ import { mkdtempSync, rmdirSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import type { LoggedVolume } from '../../lib/durable/records.js';
-import { listsBy } from '../../lib/lists.js';
 import { failure, ifPossible, lossRemedy } from '../disk/failures.js';
 import { backupLogs, parcelName, storeName } from '../disk/names.js';
 import { systemFiles as files } from '../disk/system-files.js';
@@ -135,7 +134,7 @@ export async function checkRows(found: Survey, logs: readonly WholeLog[]): Promi
   const needs = stored.flatMap((log) => log.cursor.volumes.map((logged) => ({ log, logged })));
   const checks = stored.some(isOfBackup)
     ? stored.flatMap(fileChecks)
-    : Array.from(listsBy(needs, storePathOf), storeCheck);
+    : Array.from(Map.groupBy(needs, storePathOf), storeCheck);
   const total = checks.reduce((sum, { bytes }) => sum + bytes, 0);
   const progress = openProgress(total, process.stderr, `{bar} rows: {note} of ${sizeText(total)}`);
   const show = (bytes: number): void => progress.to(bytes, sizeText(Math.round(bytes)));

@@ -4,7 +4,6 @@ import { statSync } from 'node:fs';
 import { nameOf } from '../../lib/ids.js';
 import { holds, ownerOfGroup } from '../../lib/shard-names.js';
 import { hasFolder } from '../../lib/membership/configuration.js';
-import { listsBy } from '../../lib/lists.js';
 import { readManifest, checkLogs } from '../operating/backup/manifest.js';
 import { failure } from '../disk/failures.js';
 import { compareSends } from '../operating/backup/fitting.js';
@@ -192,7 +191,7 @@ async function checkWhole(found: Survey): Promise<string[]> {
   const newest = [...new Set(logs.map(({ group }) => group))].flatMap((group) => newestLog(found, group) ?? []);
   const sends = new Map(newest.map((log) => [log.group, log.sends]));
   const absent = rangesIn(found).filter(({ isHere }) => !isHere);
-  for (const [name, ranges] of listsBy(absent, (range) => range.name))
+  for (const [name, ranges] of Map.groupBy(absent, (range) => range.name))
     faults.push(new DiskFailed(path, `it lacks ${shardsOf(ranges).length} of the shards of '${name}'; ${remedy}`));
   const { misfits, doubts } = compareSends(sends);
   if (misfits.length + doubts.length === 0) return [];

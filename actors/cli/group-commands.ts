@@ -1,6 +1,5 @@
 /** `nact-groups domains`, `tools` and `group`: what there is, and what an operator can do to a whole group. */
 import { nameOf } from '../../lib/ids.js';
-import { listsBy } from '../../lib/lists.js';
 import { hasFolder, type GroupState } from '../../lib/membership/configuration.js';
 import { isDurable } from '../../lib/wire/capabilities.js';
 import { isShardMark, placedShard, storedShard } from '../../lib/membership/shards.js';
@@ -85,7 +84,7 @@ export async function listGroups(context: CommandContext): Promise<void> {
   // the group with the name of sharded actors is only their placement
   const durableOwners = new Set(groups.filter(({ durable }) => durable).map(({ group }) => ownerOf(group)));
   const rows = groups.map((row) => ({ ...row, durable: row.durable || durableOwners.has(row.group) }));
-  const folded = [...listsBy(rows, ({ group }) => foldedName(group, ownerOf(group)))].map(([group, all]) => ({
+  const folded = [...Map.groupBy(rows, ({ group }) => foldedName(group, ownerOf(group)))].map(([group, all]) => ({
     group,
     durable: all.some(({ durable }) => durable),
     nodes: [...new Set(all.flatMap(({ nodes }) => nodes))],

@@ -1,5 +1,4 @@
 /** Objects as JSON Lines: `{"key":"ann","version":0,"state":{}}`. One with many rows goes on in further lines. */
-import { listsBy } from '../../lib/lists.js';
 import type { ObjectRecord, RowRecord, TimerRecord, Versioned } from '../common/object-records.js';
 import { NoValue, revive, timeIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
@@ -19,7 +18,7 @@ export function versionedIn(bytes: Versioned): [version: number, value: unknown]
 export function lineOfObject({ key, state, rows, timers, sends, unfinished = [], hasMore }: ObjectRecord): string {
   const stored = state && versionedIn(state);
   const collections = Array.from(
-    listsBy(rows, ([name]) => name),
+    Map.groupBy(rows, ([name]) => name),
     ([name, own]) => [name, own.map(shownRow)] as const,
   );
   return jsonOf({

@@ -1,6 +1,5 @@
 /** The screen of `nact-groups watch`, as lines of text. A node's *lag* is that of its event loop, not of its replicas. */
 import { nameOf } from '../../lib/ids.js';
-import { listsBy } from '../../lib/lists.js';
 import { isOverdue, spellDue } from '../../lib/inspection/due.js';
 import type { GroupSeen, Health, Rates, DomainSnapshot } from '../inspector/format.js';
 import type { ShownTable } from '../types/summary.js';
@@ -134,7 +133,7 @@ function waitLines(waits: DomainSnapshot['waits'], width: number): ScreenLine[] 
     .filter(({ millis }) => millis >= 1000)
     .sort((a, b) => b.millis - a.millis);
   if (long.length === 0) return [];
-  const alike = listsBy(long, ({ group, shards, what, who }) => JSON.stringify([group, shards, what, who]));
+  const alike = Map.groupBy(long, ({ group, shards, what, who }) => JSON.stringify([group, shards, what, who]));
   const shown = [...alike.values()].flatMap((same) =>
     same.length < sharedRowFrom
       ? same.map((wait) => ({ ...wait, member: nameOf(wait.node) }))

@@ -11,7 +11,7 @@ import { depthMax, itemsMax } from '../../lib/limits.js';
 import { copyOf } from './pool.js';
 import { datePrototype, homePrototype, lostKeys } from './realms.js';
 import { unsendable } from './unsendable.js';
-import { Marker, Tag, arrayTags, extraKeys, isWellFormed, longBytes, recordTag, type RefCodec } from './wire-format.js';
+import { Marker, Tag, arrayTags, extraKeys, longBytes, recordTag, type RefCodec } from './wire-format.js';
 
 /** A group's table of structures, as the encoder sees it: see structures.ts. */
 export interface Structures {
@@ -174,7 +174,7 @@ class Encoder {
   #text(text: string, isWide = false): void {
     if (text.length < shortString && !isWide && this.#ascii(text)) return;
     const length = Buffer.byteLength(text);
-    if (length !== text.length && !isWellFormed(text)) throw refused;
+    if (length !== text.length && !text.isWellFormed()) throw refused;
     this.#reserve(length);
     this.#head(Major.text, length, isWide);
     this.#at += this.#bytes.write(text, this.#at);

@@ -3,7 +3,7 @@
  * ignore what a transfer may change: the order of keys, and the kind of byte array. Logs keep them, so they never change.
  */
 import { types } from 'node:util';
-import { crc32 } from '../../transport/encryption/crc32.js';
+import { crc32 } from 'node:zlib';
 
 /** Leads from a state to one of its parts: by keys, indexes, or the numbers of slices of a long text or byte array. */
 export type Path = readonly Step[];

@@ -18,7 +18,7 @@ import { createReader, decode, type ValueReader } from './decoder.js';
 import { encode } from './encoder.js';
 import { NotDecodable } from '../types/errors.js';
 import { KeyTrie } from './key-trie.js';
-import { isWellFormed, noRefs } from './wire-format.js';
+import { noRefs } from './wire-format.js';
 
 /**
  * Number of times that keys are sent before they are proposed. Proposed again whenever the number has doubled, as a
@@ -111,7 +111,7 @@ function isStructure(keys: readonly unknown[]): keys is string[] {
     keys.length > 0 &&
     keys.length <= structureKeysMax &&
     new Set(keys).size === keys.length &&
-    keys.every((key) => typeof key === 'string' && key !== '__proto__' && isWellFormed(key))
+    keys.every((key) => typeof key === 'string' && key !== '__proto__' && key.isWellFormed())
   );
 }
 

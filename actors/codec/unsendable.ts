@@ -2,7 +2,7 @@
 import { depthMax, itemsMax } from '../../lib/limits.js';
 import { NotEncodable } from '../types/errors.js';
 import { homePrototype, lostKeys } from './realms.js';
-import { arrayTags, extraKeys, isWellFormed, type RefCodec } from './wire-format.js';
+import { arrayTags, extraKeys, type RefCodec } from './wire-format.js';
 
 const views: ReadonlySet<unknown> = new Set([
   Uint8Array.prototype,
@@ -33,7 +33,8 @@ export function unsendable(value: unknown, path: string, refs: RefCodec, otherwi
 function check(value: unknown, path: string, above: readonly unknown[], walk: ValueWalk): void {
   walk.items++;
   if (typeof value === 'function' || typeof value === 'symbol') throw new NotEncodable(path, `it is a ${typeof value}`);
-  if (typeof value === 'string' && !isWellFormed(value)) throw new NotEncodable(path, 'it holds half a surrogate pair');
+  if (typeof value === 'string' && !value.isWellFormed())
+    throw new NotEncodable(path, 'it holds half a surrogate pair');
   if (typeof value !== 'object' || value === null) return;
   if (above.includes(value)) throw new NotEncodable(path, 'it contains itself');
   if (above.length >= depthMax) throw new NotEncodable(path, `it is nested more than ${depthMax} levels deep`);
@@ -80,7 +81,7 @@ function classOf(value: object): string {
 }
 
 function checkField(value: object, key: string, path: string, inside: readonly unknown[], walk: ValueWalk): void {
-  if (key === '__proto__' || !isWellFormed(key)) throw new NotEncodable(path, 'a key that cannot be sent');
+  if (key === '__proto__' || !key.isWellFormed()) throw new NotEncodable(path, 'a key that cannot be sent');
   if (!Object.prototype.propertyIsEnumerable.call(value, key)) throw new NotEncodable(path, 'it is not enumerable');
   try {
     check(Reflect.get(value, key), path, inside, walk);

@@ -84,14 +84,6 @@ export const arrayTagsKnown: ReadonlySet<number> = new Set([
   65, 66, 67, 68, 69, 70, 71, 72, 73, 74, 75, 77, 78, 79, 81, 82, 85, 86,
 ]);
 
-/**
- * True if the text has no half of a surrogate pair, for which UTF-8 has no form. A method of ES2024, which the types
- * lack.
- */
-export function isWellFormed(text: string): boolean {
-  return (text as string & { isWellFormed(): boolean }).isWellFormed();
-}
-
 /** True for an object literal of this realm, and for an object without a prototype. */
 export function isPlain(value: unknown): value is Record<string, unknown> {
   const prototype: unknown = Object.getPrototypeOf(value);

@@ -24,20 +24,14 @@ export function checkOptions(owner: string, options: unknown, known: readonly st
   }
 }
 
-/** False for text with half a surrogate pair, which no message can hold. */
-export function isWellFormed(text: string): boolean {
-  // Node.js 20 has this method, but the types of ES2023 do not
-  return (text as string & { isWellFormed(): boolean }).isWellFormed();
-}
-
 /** Checks a key, which may be any text. */
 export function checkKey(key: unknown): void {
-  if (typeof key !== 'string' || !isWellFormed(key)) throw invalid('a key', 'a well-formed string', key);
+  if (typeof key !== 'string' || !key.isWellFormed()) throw invalid('a key', 'a well-formed string', key);
 }
 
 /** Checks a name or an id. */
 export function checkName(what: string, name: unknown): void {
-  if (typeof name === 'string' && name.length > 0 && name.length <= 1024 && isWellFormed(name)) return;
+  if (typeof name === 'string' && name.length > 0 && name.length <= 1024 && name.isWellFormed()) return;
   throw invalid(what, 'a well-formed string of 1 to 1024 characters', name);
 }
 

@@ -3,7 +3,6 @@
  * later changes of the object reach no replica. Only a process that reads a value decodes it.
  */
 import type { Codec } from '../api/index.js';
-import { isWellFormed } from './checks.js';
 
 /**
  * A number or a string unchanged, or any other value encoded. A short encoding is a Latin-1 string after a NUL, which
@@ -16,7 +15,7 @@ const scratch = Buffer.alloc(1024);
 /** Packs a value. Throws `NotEncodable`. */
 export function pack(codec: Codec, value: unknown): Packed {
   if (typeof value === 'number') return value;
-  if (typeof value === 'string' && !value.startsWith('\0') && isWellFormed(value)) return value;
+  if (typeof value === 'string' && !value.startsWith('\0') && value.isWellFormed()) return value;
   const bytes = codec.encode(value);
   if (bytes.length >= scratch.length) return bytes;
   scratch.set(bytes, 1);

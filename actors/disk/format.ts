@@ -2,7 +2,7 @@
  * The on-disk encoding of file headers, checksummed records and a log's synced offset. docs/internals/disk-format.md describes
  * it.
  */
-import { crc32 } from '../../transport/encryption/crc32.js';
+import { crc32 } from 'node:zlib';
 import { DiskFailed } from '../types/disk-failed.js';
 
 const magic = Buffer.from('nactdisk');

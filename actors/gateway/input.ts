@@ -1,7 +1,6 @@
 /** Reads and checks what a client sends. Each function throws a {@link Problem}. */
 import { inspect } from 'node:util';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { isWellFormed } from '../common/checks.js';
 import { bodyOf, tooLarge } from './body.js';
 import type { Limits, Share } from './budget.js';
 import type { Exchange, Visit } from './exchange.js';
@@ -124,14 +123,14 @@ export function checkedArray(body: unknown, depthMax: number, onChanged?: OnChan
   if (!Array.isArray(body)) throw new Problem('bad-request', 'the body must be an array, such as [10, "tea"]');
   const open: [value: unknown, depth: number][] = [[body, 1]];
   for (const [value, depth] of open) {
-    if (typeof value === 'string' && !isWellFormed(value))
+    if (typeof value === 'string' && !value.isWellFormed())
       throw new Problem('bad-request', `${quoted(value)} has half of a surrogate pair`);
     if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
       onChanged?.('an integer beyond 2^53 in the arguments');
     if (typeof value !== 'object' || value === null) continue;
     if (depth > depthMax) throw new Problem('bad-request', `a body may be nested ${depthMax} deep`);
     for (const [name, part] of Object.entries(value)) {
-      if (name === '__proto__' || (name === 'constructor' && typeof part === 'object') || !isWellFormed(name))
+      if (name === '__proto__' || (name === 'constructor' && typeof part === 'object') || !name.isWellFormed())
         throw new Problem('bad-request', `no field may be ${quoted(name)}`);
       open.push([part, depth + 1]);
     }

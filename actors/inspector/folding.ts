@@ -1,5 +1,4 @@
 /** Folds the groups of shards under the name of their actors, so that thousands of them take one row. */
-import { listsBy } from '../../lib/lists.js';
 import type { GroupState } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
 import type { MemberWaits, WaitSeen } from './format.js';
@@ -21,7 +20,7 @@ export function foldWaits(
   ownerOf: OwnerOf,
   widthOf: (group: string) => number = () => 1,
 ): MemberWaits[] {
-  const alike = listsBy(waits, ({ group, node }) => {
+  const alike = Map.groupBy(waits, ({ group, node }) => {
     const owner = ownerOf(group);
     return JSON.stringify(group === looked || owner === group ? [node, group] : [node, owner, 'shards']);
   });
@@ -29,7 +28,7 @@ export function foldWaits(
     const [first] = all;
     if (!first || all.length === 1) return all;
     const seen = all.flatMap(({ waiting }) => waiting);
-    const causes = listsBy(seen, ({ what }) => what);
+    const causes = Map.groupBy(seen, ({ what }) => what);
     const waiting = Array.from(causes, ([what, same]): WaitSeen => {
       const millis = same.reduce((most, each) => Math.max(most, each.millis), 0);
       return { what, who: [...new Set(same.flatMap(({ who }) => who))].sort(), millis };

@@ -5,21 +5,9 @@ export interface Deferred<T = void> {
   readonly reject: (error: Error) => void;
 }
 
-/** What settles the promise that was made last. A closure for each promise would take as much memory as the promise. */
-let lastResolve: unknown;
-let lastReject: unknown;
-
-function keepSettlers(resolve: unknown, reject: unknown): void {
-  lastResolve = resolve;
-  lastReject = reject;
-}
-
 /** Creates a pending promise. */
 export function deferred<T = void>(): Deferred<T> {
-  const promise = new Promise<T>(keepSettlers);
-  const made = { promise, resolve: lastResolve, reject: lastReject } as Deferred<T>;
-  lastResolve = lastReject = undefined;
-  return made;
+  return Promise.withResolvers<T>();
 }
 
 /** Creates a pending promise that nobody needs to watch: an unhandled rejection does no harm. */

@@ -6,7 +6,7 @@
  */
 import type { Ref } from 'nact';
 import { Counter, Gauge, Histogram, register, type Registry } from 'prom-client';
-import { listsBy, entryOf } from '../../lib/lists.js';
+import { entryOf } from '../../lib/lists.js';
 import { InvalidOption } from '../types/errors.js';
 import { hostOf } from '../host/registry.js';
 import type { Host } from '../host/host.js';
@@ -114,7 +114,7 @@ class RegistryMetrics {
   #of(metric: Metric): readonly Labelled[] {
     if (!this.#read) {
       const all = [...this.#sources].flatMap((read) => read());
-      this.#read = listsBy(all, (each) => each.metric);
+      this.#read = Map.groupBy(all, (each) => each.metric);
       // a scrape asks for all metrics within one turn
       queueMicrotask(() => (this.#read = undefined));
     }

@@ -2,7 +2,7 @@
  * Reads a node's counters and gauges. After an exclusion a node restarts as a new incarnation with new counters. Here
  * they continue from the old values, so that they stay monotonic.
  */
-import { entryOf, listsBy } from '../../lib/lists.js';
+import { entryOf } from '../../lib/lists.js';
 import { holding, lack } from '../../lib/inspection/inspect.js';
 import { statisticsOf } from '../api/domain.js';
 import type { Host, LocalMember } from '../host/host.js';
@@ -63,7 +63,7 @@ export class Readings {
   /** The present values of all counters and gauges. */
   now(): Reading[] {
     const { members, faults } = this.host;
-    const byName = listsBy([...members.values()], ({ group }) => foldedAt(this.host, group));
+    const byName = Map.groupBy([...members.values()], ({ group }) => foldedAt(this.host, group));
     this.#series.clear();
     this.#readNode();
     for (const [name, counted] of this.#tally.groups) this.#readGroup(counted, byName.get(name) ?? []);

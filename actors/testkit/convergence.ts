@@ -1,7 +1,6 @@
 /** Checks whether all nodes of a test are at rest and agree, and says what is missing otherwise. */
 import { onAllDisks } from '../../lib/durable/confirming.js';
 import { gauge } from '../../lib/inspection/inspect.js';
-import { listsBy } from '../../lib/lists.js';
 import { hasState, isJoined } from '../../lib/member/phase.js';
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../codec/digest.js';
@@ -172,7 +171,7 @@ export function stopped(hosts: readonly Host[]): { group: string; node: string; 
 export function membersByGroup(hosts: readonly Host[]): Map<string, LocalMember[]> {
   const all = hosts.flatMap(({ members }) => [...members.values()]);
   const kept = all.filter(({ host, group }) => !lossOf(host, group));
-  return listsBy(kept, ({ group }) => group);
+  return Map.groupBy(kept, ({ group }) => group);
 }
 
 /** What the replicas of a group at rest hold, by node, if that differs: their states, or their timers, sends and counters. */

@@ -3,8 +3,8 @@
  * end. As in the real engine, a read takes its value from the file and checks nothing.
  */
 import { dirname, join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { bisect } from '../../lib/sorted-list.js';
-import { crc32 } from '../../transport/encryption/crc32.js';
 import { Semaphore } from '../common/semaphore.js';
 import { damagedCode, engineError, scanBytesMax } from '../disk/engine.js';
 import type { Batch, Database, DatabaseReader, Engine, OpenMode, Scan, Scanned } from '../disk/engine.js';

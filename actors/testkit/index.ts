@@ -4,6 +4,8 @@
  *
  * @module nact-groups/testkit
  */
+import '../common/node-version.js';
+
 export type { DeployOptions } from './deploy.js';
 export { expectDeterministic } from './determinism.js';
 export type { DeterminismCheck } from './determinism.js';

@@ -9,7 +9,6 @@ import { incarnationOf, type Millis, type NodeId, type Rank } from '../ids.js';
 import { behindSince, noteBacklog } from '../multicasts/backlog.js';
 import type { Group, ViewState } from '../state/group.js';
 import { nakTriesOverDatagrams, waitsNotedEvery, waitsNotedMax } from '../limits.js';
-import { listsBy } from '../lists.js';
 import { contactOf } from '../membership/control.js';
 import { rivalsOf } from '../membership/forcing.js';
 import { missedBy } from '../membership/membership.js';
@@ -58,7 +57,9 @@ export function explain(node: Node, name: string): readonly ExplainedWait[] {
   const { now } = node;
   return waitsOf(node, name).flatMap(({ what, who, keys, since: known }) => {
     const sinceOf = (i: number) => known ?? node.waits.noted.get(name)?.get(keys[i] as string) ?? now;
-    const longestFirst = [...listsBy([...who.entries()], ([i]) => sinceOf(i))].sort(([one], [other]) => one - other);
+    const longestFirst = [...Map.groupBy([...who.entries()], ([i]) => sinceOf(i))].sort(
+      ([one], [other]) => one - other,
+    );
     return longestFirst.map(([since, same]) => ({ what, who: same.map(([, id]) => id), millis: now - since }));
   });
 }

@@ -5,7 +5,6 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import { changesPerProposalMax, configChangeBytesMax, heartbeatsHeardFor } from '../limits.js';
-import { listsBy } from '../lists.js';
 import { predatesSwitch } from '../wire/capabilities.js';
 import { ripeJoins } from './admitting.js';
 import { reasonOf } from './authorizing.js';
@@ -226,8 +225,8 @@ function isMove(change: Change): change is Change & { kind: 'group-join' | 'grou
 function inTurns(changes: readonly Change[]): readonly Change[] {
   if (fitting(changes).length === changes.length) return changes;
   const ofGroups = changes.filter((change) => 'group' in change);
-  const byGroup = listsBy(ofGroups, ({ group }) => group);
-  const queues = new Set(listsBy(ofGroups.toReversed(), ({ node }) => node).values());
+  const byGroup = Map.groupBy(ofGroups, ({ group }) => group);
+  const queues = new Set(Map.groupBy(ofGroups.toReversed(), ({ node }) => node).values());
   const ordered: Change[] = [];
   while (queues.size > 0) {
     for (const queue of queues) {

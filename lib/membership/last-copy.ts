@@ -18,7 +18,6 @@
  */
 import { incarnationOf, type ConfigNumber, type Millis, type NodeId } from '../ids.js';
 import { heartbeatsHeardFor, heartbeatsToAsk } from '../limits.js';
-import { listsBy } from '../lists.js';
 import { isDurable } from '../wire/capabilities.js';
 import { isMember, lastResort, wake, type Control } from './control.js';
 import { changedSince } from './config-change-log.js';
@@ -70,7 +69,7 @@ export function sparingSuccessors(config: Config, changes: readonly Change[]): r
 
 function byGroupOf(changes: readonly Change[], kind: 'group-join' | 'group-leave') {
   const ofKind = changes.filter((change): change is Change & { kind: typeof kind } => change.kind === kind);
-  return listsBy(ofKind, ({ group }) => group);
+  return Map.groupBy(ofKind, ({ group }) => group);
 }
 
 /**

@@ -1,5 +1,4 @@
 /** Follows system states through splits: a new group goes on from what its parent had at that position. */
-import { listsBy } from '../lists.js';
 import { shardAt } from '../shard-names.js';
 import { clone, type Copies, follow, type Follower, keyOf } from './copies.js';
 import type { Of } from './history.js';
@@ -23,6 +22,6 @@ export function followSplits<State extends { isKnown: boolean }>(copies: Copies,
       if (!parents.get(key)?.isKnown) parents.set(key, clone(state));
     },
   };
-  const byShard = listsBy(copies.all, ({ group }) => shardAt(group));
+  const byShard = Map.groupBy(copies.all, ({ group }) => shardAt(group));
   for (const [, all] of [...byShard].sort(([one], [other]) => one - other)) follow({ ...copies, all }, follower);
 }

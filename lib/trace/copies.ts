@@ -5,7 +5,7 @@
  * a transfer or a snapshot. So the copies of a group form trees, and the path to a copy is all that its state has been
  * through. What a dying replica did alone is on a branch that ends, and a replayed log is a branch of its own.
  */
-import { entryOf, listsBy } from '../lists.js';
+import { entryOf } from '../lists.js';
 import type { Violation } from './finding.js';
 import type { Traced } from './format.js';
 import type { History, Of } from './history.js';
@@ -112,7 +112,7 @@ export interface Follower<State> {
 
 /** Takes each copy through its steps, after the copy from which it comes. A state is cloned once for each load. */
 export function follow<State extends object>({ all }: Copies, follower: Follower<State>): void {
-  const waiting = listsBy(
+  const waiting = Map.groupBy(
     all.filter(({ loaded }) => loaded !== null),
     ({ group, loaded }) => keyOf(group, loaded!.h),
   );
@@ -122,7 +122,7 @@ export function follow<State extends object>({ all }: Copies, follower: Follower
     waiting.delete(key);
   };
   const followCopy = (copy: Copy, state: State): void => {
-    const saves = listsBy(copy.saves, ({ i }) => i);
+    const saves = Map.groupBy(copy.saves, ({ i }) => i);
     let count = 0;
     const save = (): void => saves.get(count)?.forEach(({ g, h }) => release(keyOf(g, h), () => clone(state)));
     save();

@@ -6,7 +6,7 @@
  * - where positions start anew
  * - the places of multicasts in their senders' streams
  */
-import { listsBy, zeros } from '../lists.js';
+import { zeros } from '../lists.js';
 import type { History, TracedMembership, GroupLineage, Of, Stay, TracedView } from './history.js';
 import { classesMax, classOf, domainGroup, isCausal, only } from './history.js';
 import { afterEnd } from './properties/leaving.js';
@@ -121,7 +121,7 @@ function numberTransmitted({ transmitted }: Stay): void {
 function togetherIn(view: TracedView): TracedView['together'] {
   if (view.lineage.group.name === domainGroup) return [];
   const complete = view.stays.filter(({ until, covered, patched }) => until !== null && !covered && !patched);
-  const alike = [...listsBy(complete, ({ until }) => until).values()];
+  const alike = [...Map.groupBy(complete, ({ until }) => until).values()];
   return alike.flatMap(([first, ...others]) => others.map((other) => [first!, other] as const));
 }
 

@@ -46,20 +46,8 @@ const values = fc.letrec((tie) => ({
   ),
 })).value;
 
-class InvalidDate {}
-
-/** Node.js 20 holds any two invalid dates to be different. This puts something in their place that it can compare. */
-function comparable(value: unknown): unknown {
-  if (value instanceof Date) return Number.isNaN(value.getTime()) ? new InvalidDate() : value;
-  if (Array.isArray(value)) return value.map(comparable);
-  if (value instanceof Set) return new Set([...value].map(comparable));
-  if (value instanceof Map) return new Map([...value].map(([key, item]) => [comparable(key), comparable(item)]));
-  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, comparable(item)]));
-}
-
 test('values keep their types and contents', async (t) => {
-  const isKept = fc.property(values, (value) => isDeepStrictEqual(comparable(roundTrip(value)), comparable(value)));
+  const isKept = fc.property(values, (value) => isDeepStrictEqual(roundTrip(value), value));
   const invalid = new Map([[new Date(NaN), { dates: [new Set([new Date(NaN)])] }]]);
   await t.notThrowsAsync(fc.assert(isKept, { numRuns: 500, examples: [[invalid]] }));
 });

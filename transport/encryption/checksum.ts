@@ -4,7 +4,7 @@
  *
  * A damaged datagram passes once in 2^32 times. A checksum detects accidents, not forgery.
  */
-import { crc32 } from './crc32.js';
+import { crc32 } from 'node:zlib';
 
 /** Bytes that a checksum adds to a datagram. */
 export const checksumBytes = 4;

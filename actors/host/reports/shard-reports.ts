@@ -1,5 +1,4 @@
 /** Adds up the timers and sends of shards, so that a node's report to an observer does not grow with their number. */
-import { listsBy } from '../../../lib/lists.js';
 import { type PendingReport, targetsMax } from './pending-report.js';
 import type { Host } from '../host.js';
 import { foldedAt } from '../shards/shard-owners.js';
@@ -8,7 +7,7 @@ import { foldedAt } from '../shards/shard-owners.js';
 export function sumOfReports(reports: readonly PendingReport[], host?: Host): PendingReport {
   const timers = reports.flatMap((each) => each.timers ?? []);
   const allSends = reports.flatMap((each) => each.sends);
-  const byTarget = listsBy(allSends, ({ target }) => (host ? foldedAt(host, target) : target));
+  const byTarget = Map.groupBy(allSends, ({ target }) => (host ? foldedAt(host, target) : target));
   const sends = Array.from(byTarget, ([target, all]) => {
     const { why } = all.find((each) => each.why !== undefined) ?? {};
     return { target, ...sumOf(all), ...(why !== undefined && { why }) };

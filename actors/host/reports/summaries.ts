@@ -6,7 +6,6 @@
  */
 import { inspect } from 'node:util';
 import { summariesBytesMax } from '../../../lib/limits.js';
-import { listsBy } from '../../../lib/lists.js';
 import { hasState } from '../../../lib/member/phase.js';
 import type { ObserverIdentity } from '../../../lib/state/options.js';
 import type { ShownTable, SummaryTable } from '../../types/summary.js';
@@ -108,7 +107,7 @@ function* reportsFor(
       yield [group, { ...told, pending: reportOf(member) }];
     }
   }
-  for (const [name, members] of listsBy(shards, ({ group }) => ownerAt(host, group))) {
+  for (const [name, members] of Map.groupBy(shards, ({ group }) => ownerAt(host, group))) {
     if (!mayEnter(host, observerIdentity, name)) continue;
     const reports = members.flatMap((each) => reportOf(each) ?? []);
     yield [allShardsOf(name), { tables: [], pending: sumOfReports(reports, host) }];

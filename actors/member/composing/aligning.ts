@@ -5,7 +5,6 @@
  * So the relay's marker lists the *tags* of the sends that it releases. A replica with other sends gives each number to
  * its own send for the same cause, drops what is left over, and leaves a number empty if it has no send for it.
  */
-import { listsBy } from '../../../lib/lists.js';
 import { blocksOf, isCount, prefixBytes } from '../../codec/send-batch.js';
 import type { SystemState } from '../../host/replica/system-state.js';
 import { causeIn, SendLog, tagOf } from '../../queues/send-log.js';
@@ -116,14 +115,14 @@ function paired(tags: readonly number[], own: readonly Send[]): Send[] {
   for (const ahead of [1, 0]) {
     const keyOf = (all: readonly { tag: number }[], i: number) => [all[i]?.tag, all[i + ahead]?.tag].join();
     const free = own.flatMap((send, i) => (used.has(send) ? [] : { send, key: keyOf(own, i) }));
-    const equal = listsBy(free.reverse(), ({ key }) => key);
+    const equal = Map.groupBy(free.reverse(), ({ key }) => key);
     for (const [i, slot] of slots.entries()) used.add((slot.send ??= equal.get(keyOf(slots, i))?.pop()?.send));
   }
-  const spare = listsBy(
+  const spare = Map.groupBy(
     own.filter((send) => !used.has(send)),
     ({ tag }) => causeIn(tag),
   );
-  for (const [cause, open] of listsBy(
+  for (const [cause, open] of Map.groupBy(
     slots.filter(({ send }) => !send),
     ({ tag }) => causeIn(tag),
   )) {

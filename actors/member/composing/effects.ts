@@ -18,7 +18,6 @@ import {
 } from '../../../lib/limits.js';
 import { contextIfFits } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
-import { isWellFormed } from '../../codec/wire-format.js';
 import type { Staged, StagedEffect } from '../../host/replica/effect-state.js';
 import { followView, outboxSharesOf, SystemState, unnumbered } from '../../host/replica/system-state.js';
 import type { Host, LocalMember } from '../../host/host.js';
@@ -251,7 +250,7 @@ export function stageCancel(staged: Staged, name: unknown): void {
 
 /** Returns the name of a timer. Throws {@link InvalidOption}. */
 export function checkedName(call: string, name: unknown): string {
-  if (typeof name === 'string' && name.length <= timerNameLengthMax && isWellFormed(name)) return name;
+  if (typeof name === 'string' && name.length <= timerNameLengthMax && name.isWellFormed()) return name;
   const shown = inspect(name, { depth: 0, maxStringLength: 40 });
   throw new InvalidOption(
     `${call} needs a well-formed string of up to ${timerNameLengthMax} characters as a name, not ${shown}`,

@@ -4,7 +4,7 @@
  * Invariant: no encoded key begins with another, so keys may follow each other.
  */
 import { types } from 'node:util';
-import { invalid, isWellFormed } from '../../common/checks.js';
+import { invalid } from '../../common/checks.js';
 import type { IndexValue } from './index-types.js';
 
 /** The first character of each type. `end` closes a string or an array. */
@@ -42,7 +42,7 @@ function decodeNumber(text: string): number {
 function append(text: string, key: unknown, what: string, isOfIndex: boolean): string {
   if (text.length > lengthMax) return text;
   if (typeof key === 'number' && !Number.isNaN(key)) return text + tags.number + encodeNumber(key);
-  if (typeof key === 'string' && isWellFormed(key))
+  if (typeof key === 'string' && key.isWellFormed())
     return text + tags.string + key.replaceAll('\x01', '\x01\x02').replaceAll('\0', '\x01\x01') + tags.end;
   if (types.isDate(key) && !Number.isNaN(key.getTime())) return text + tags.date + encodeNumber(key.getTime());
   if (isOfIndex && constants.has(key)) return text + (constants.get(key) as string);

@@ -1,6 +1,5 @@
 /** Builds the stores of a restore from a backup's files of rows. */
 import { join } from 'node:path';
-import { listsBy } from '../../../lib/lists.js';
 import { storeName } from '../../disk/names.js';
 import { systemFiles as files } from '../../disk/system-files.js';
 import type { Volume } from '../../store/volume.js';
@@ -26,7 +25,7 @@ export async function buildStores(
   const all = logs.flatMap(
     (log) => log.volumes?.map((each) => ({ ...each, file: rowFileOf(from, { ...log, domain }, each) })) ?? [],
   );
-  for (const [name, volumes] of listsBy(all, ({ file, store }) => storeName(file.group, store))) {
+  for (const [name, volumes] of Map.groupBy(all, ({ file, store }) => storeName(file.group, store))) {
     const store = await openStore({ files, path: join(folder, name), id: volumes[0]!.store, mode: 'create' });
     try {
       for (const { version, volume, file } of volumes) await fill(await store.create(version, volume), file, meter);

@@ -6,7 +6,6 @@
  * and what it has heard before is on all disks of the target. So the pins fit, from whichever members they are taken.
  */
 import { randomUUID } from 'node:crypto';
-import { listsBy } from '../../../lib/lists.js';
 import { hasFolder, nodeOf, type NodeInfo } from '../../../lib/membership/configuration.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
 import type { Page, Row } from '../../store/volume.js';
@@ -69,7 +68,7 @@ export class Cut {
     this.#renewal = setInterval(() => void this.#askAll('backup.release', { id }).catch(() => []), renewMillis);
     const all = this.#nodes.flatMap((node, i) => pinned[i]?.logs.map((log) => ({ ...log, node })) ?? []);
     all.sort((a, b) => bytesOf(a) - bytesOf(b));
-    const pins = listsBy(all, ({ group }) => group);
+    const pins = Map.groupBy(all, ({ group }) => group);
     const stored = pinned.flatMap((answer) => answer.stored);
     const unfit = new Map(pinned.flatMap((answer) => answer.unfit ?? []).map(({ group, why }) => [group, why]));
     const copied = wanted(stored, without, new Map<string, unknown>([...unfit, ...pins])).map((group) => {

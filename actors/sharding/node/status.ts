@@ -1,6 +1,5 @@
 /** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/sharded-status.ts). */
 import { checksOf } from '../../common/census.js';
-import { listsBy } from '../../../lib/lists.js';
 import { isAhead } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
@@ -126,7 +125,7 @@ function soleCopiesOf(sharding: Sharding, staying: ReadonlySet<string>): string[
 /** A line for those of these groups that are lost, and one for each cause that closes others. */
 function absencesOf(state: PlacementState, firsts: readonly number[], suffix = ''): string[] {
   return Array.from(
-    listsBy(firsts, (first) => whyClosed(state, first)),
+    Map.groupBy(firsts, (first) => whyClosed(state, first)),
     ([why, some]) => {
       const shards = some.flatMap((first) => shardsFrom(state.slots, first));
       const what = why === undefined ? `lost${suffix}` : `closed${suffix}, since ${why}`;

@@ -4,7 +4,6 @@
  * Each move lowers the crowding of its shard. Or it keeps that, and goes to a node with at least two shards fewer, which
  * lowers the sum of the squares of the loads. Or it keeps both, and goes to a preferred node. So the moves come to an end.
  */
-import { listsBy } from '../../../lib/lists.js';
 import { cheapest, type Layout } from './layout.js';
 import { incomingOf, type Slot, type Terms } from './state.js';
 
@@ -18,7 +17,7 @@ interface Replica {
 export function balance(layout: Layout, slots: readonly Slot[], { moves }: Terms): boolean {
   const held = slots.filter(({ holders }) => holders.length > 0);
   const replicas = held.filter(isStill).flatMap((slot) => slot.staying.map((from) => ({ slot, from })));
-  const byNode = listsBy(replicas, ({ from }) => from);
+  const byNode = Map.groupBy(replicas, ({ from }) => from);
   const crowded = replicas.filter(({ slot, from }) => layout.isCrowded(from, slot.staying));
   const byLoad = (a: string, b: string): number => layout.load(a) - layout.load(b);
   const targets = layout.active.filter((node) => layout.receiving(node) < moves).sort(byLoad);

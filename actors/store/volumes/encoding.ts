@@ -2,7 +2,7 @@
  * Keys and values as the engine gets them. A stored value is its *mark*, a letter for its type, and its bytes. The mark
  * is a checksum of key and value, and the row's size.
  */
-import { crc32 } from '../../../transport/encryption/crc32.js';
+import { crc32 } from 'node:zlib';
 import type { Packed } from '../volume.js';
 
 /** The length of a mark. */

@@ -34,18 +34,10 @@ const [ingress, admin] = [1, 2];
 /** So many keys reach every partition. */
 const probes = 200;
 
-/** The SDK needs `Promise.withResolvers`, which Node.js 20 lacks. */
-function withResolvers(): object {
-  let settlers = {};
-  const promise = new Promise((resolve, reject) => (settlers = { resolve, reject }));
-  return { promise, ...settlers };
-}
-
 /** Serves the handler. Resolves with its port. */
 export async function serveHandler({ modules, stateBytes = 0 }: Assignment): Promise<number> {
   // by default it logs each call
   process.env['RESTATE_LOGGING'] = 'ERROR';
-  if (!('withResolvers' in Promise)) Object.assign(Promise, { withResolvers });
   const sdk = await loadClient<Sdk>(modules, '@restatedev/restate-sdk');
   async function add(ctx: ObjectContext): Promise<number> {
     const value = ((await ctx.get<number>('value')) ?? 0) + 1;

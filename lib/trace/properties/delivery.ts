@@ -3,7 +3,6 @@
  * View Delivery, Virtual Synchrony, Self Delivery and Safe Indication (UNIFORM) of Chockler, Keidar, Vitenberg, ACM
  * CSUR 33(4), 2001.
  */
-import { listsBy } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
 import type { History, Multicast, Of, Stay, TracedDelivery, TracedView } from '../history.js';
 import { deliveriesIn, tracksIn, viewsIn } from '../history.js';
@@ -125,7 +124,7 @@ export function selfDelivery(found: Finding, history: History): void {
  */
 export function uniform(found: Finding, history: History, view: TracedView): void {
   const all = deliveriesIn(view.stays).filter(({ multicast }) => multicast.uniform);
-  const wanted = [...listsBy(all, ({ multicast }) => multicast).values()].map(([first]) => first!);
+  const wanted = [...Map.groupBy(all, ({ multicast }) => multicast).values()].map(([first]) => first!);
   if (wanted.length === 0) return;
   const tell = (stay: Stay | null, lacked: Of<'deliver'> | undefined): void => {
     if (!stay || !lacked) return;

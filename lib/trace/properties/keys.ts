@@ -8,7 +8,7 @@
  * A group that is split off goes on with its parent's past. So the history of a key or a shard runs through several groups.
  */
 import { ownerOfGroup, shardAt, siblingOf } from '../../shard-names.js';
-import { entryOf, listsBy } from '../../lists.js';
+import { entryOf } from '../../lists.js';
 import { type Copies, type Copy, follow, keyOf, type Step } from '../copies.js';
 import { violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
@@ -119,7 +119,7 @@ export function keys(one: Finding, kept: Finding, history: History, copies: Copi
   };
   const placed = withPositions(copies.all.filter(({ group }) => groups.has(group)));
   // parents come first
-  const byFirst = [...listsBy(placed, ({ group }) => shardAt(group))].sort(([a], [b]) => a - b);
+  const byFirst = [...Map.groupBy(placed, ({ group }) => shardAt(group))].sort(([a], [b]) => a - b);
   for (const [, some] of byFirst) follow({ ...copies, all: some }, { begin, step: advance });
   ofKey.judge();
   ofShard.judge();

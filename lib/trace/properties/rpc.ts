@@ -14,7 +14,7 @@ import type { TracedAnswer, TracedAsk, History, TracedMembership, Of, TracedDeli
 import { only } from '../history.js';
 import { originsOf } from '../origins.js';
 import { keyOf } from '../copies.js';
-import { entryOf, listsBy } from '../../lists.js';
+import { entryOf } from '../../lists.js';
 
 /** What the traces say of one question. */
 interface Question {
@@ -63,7 +63,7 @@ function checkAnswer(found: Finding, history: History, question: Question, answe
 /** For each membership in which a member has delivered a question: false if that was only as a repetition. */
 function applications({ servings }: Question, member: string): boolean[] {
   const own = servings.filter(({ record }) => record.p === member);
-  const byMembership = listsBy(own, ({ stay }) => stay.membership);
+  const byMembership = Map.groupBy(own, ({ stay }) => stay.membership);
   return [...byMembership.values()].map((all) => all.some(({ record }) => record.repeated !== true));
 }
 

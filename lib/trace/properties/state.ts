@@ -2,7 +2,7 @@
  * Checks that a replicated state is the same at all members wherever the traces can be compared, and that a joiner gets
  * exactly the group's state at its first view.
  */
-import { listsBy, entryOf } from '../../lists.js';
+import { entryOf } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
 import type { History, TracedMembership, Of, Stay, TracedView } from '../history.js';
 import { deliveriesIn, domainGroup, isTotal, only, tracksIn, viewsIn } from '../history.js';
@@ -56,7 +56,7 @@ function transferOf(record: Of<'state-in'> | Of<'state-out'>): string {
 }
 
 function checkTransfers(found: Finding, history: History): void {
-  const given = listsBy(only('state-out', history.records), transferOf);
+  const given = Map.groupBy(only('state-out', history.records), transferOf);
   for (const { memberships, statesAhead } of tracksIn(history)) {
     for (const { record } of [...memberships.flatMap((membership) => membership.statesIn), ...statesAhead]) {
       if (!history.processes.has(record.from)) continue;

@@ -1,5 +1,4 @@
 /** Checks the versions of a user's function. Only an actor that states a version writes such records. */
-import { listsBy } from '../../lists.js';
 import { type Copies, keyOf } from '../copies.js';
 import { violate, type Finding } from '../finding.js';
 import { type History, type Of, only, type TracedView } from '../history.js';
@@ -18,7 +17,7 @@ export function version(found: Finding, history: History, copies: Copies, contam
   const isAgreed = ({ p, g, v, replayed }: Call): boolean => (replayed ? durable.has(g) : !astray.has(keyOf(p, g, v)));
   const calls = only('version', copies.records).filter(isAgreed);
   calls.sort((one, other) => one.pos - other.pos);
-  const byView = listsBy(calls, ({ g, dom, v }) => keyOf(g, dom, v));
+  const byView = Map.groupBy(calls, ({ g, dom, v }) => keyOf(g, dom, v));
   const callsIn = ({ lineage, id }: TracedView): Call[] => byView.get(keyOf(lineage.group.name, lineage.dom, id)) ?? [];
   for (const { name, lineages } of history.groups.values()) {
     // its `upgrade` may have thrown at one replica alone

@@ -1,5 +1,6 @@
 /** The fuzz target for the files of a folder. An input is a list of changes to a good log and to good votes. */
 import { deepStrictEqual, ok } from 'node:assert/strict';
+import { crc32 } from 'node:zlib';
 import { withFile } from '../../../actors/disk/file-system.js';
 import {
   decodeCopy,
@@ -14,7 +15,6 @@ import { readStart, wholeRecords } from '../../../actors/disk/log-reader.js';
 import { LogTail } from '../../../actors/disk/log-tail.js';
 import { readVotes, replaceVotes } from '../../../actors/disk/votes.js';
 import { DiskFailed } from '../../../actors/types/disk-failed.js';
-import { crc32 } from '../../../transport/encryption/crc32.js';
 import type { Target } from '../../verification/fuzz/fuzz.js';
 import { newDisk, processOn, texts } from './folders.js';
 

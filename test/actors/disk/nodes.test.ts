@@ -2,10 +2,10 @@
 import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { crc32 } from 'node:zlib';
 import test, { type ExecutionContext } from 'ava';
 import { decodeHead, decodeSyncedOffset, recordsOffset, syncedOffsetSlots } from '../../../actors/disk/format.js';
 import { DiskFailed, leaveDomain, read, spawnReplicated } from '../../../actors/index.js';
-import { crc32 } from '../../../transport/encryption/crc32.js';
 import { run } from '../../harness/commands.js';
 import { stageOf } from '../../harness/stage.js';
 import { secondTier } from '../../harness/tiers.js';

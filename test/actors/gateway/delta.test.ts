@@ -1,7 +1,6 @@
 /** Deltas between texts: they give the new text, and are small for small changes. */
 import test from 'ava';
 import * as fc from 'fast-check';
-import { isWellFormed } from '../../../actors/common/checks.js';
 import { deltaOf } from '../../../actors/gateway/delta.js';
 import { secondTier } from '../../harness/tiers.js';
 
@@ -10,7 +9,7 @@ function sizeOfDelta(before: string, after: string): number {
   const pieces = deltaOf(before, after);
   const texts = pieces.map((piece) => (typeof piece === 'string' ? piece : before.slice(...piece)));
   if (texts.join('') !== after) throw new Error('the pieces give another text');
-  if (!texts.every((text) => text !== '' && isWellFormed(text))) throw new Error('a piece is empty or splits a pair');
+  if (!texts.every((text) => text !== '' && text.isWellFormed())) throw new Error('a piece is empty or splits a pair');
   return JSON.stringify(pieces).length;
 }
 

@@ -111,14 +111,6 @@ const overheard: Target = {
   },
 };
 
-/** For Node.js 20 no invalid date equals another. So each becomes a valid one with a mark, which no other has. */
-function markInvalidDates(value: unknown): void {
-  if (value instanceof Date && Number.isNaN(value.getTime())) Object.assign(value, { wasInvalid: true }).setTime(0);
-  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return;
-  for (const part of value instanceof Map || value instanceof Set ? value : Object.values(value))
-    markInvalidDates(part);
-}
-
 /** How a number ends that a heartbeat keeps for its ranking. A reader skips those that only a later release knows. */
 const rankingTail = Buffer.of(0xff, 0xff, 0xff, 0xff, 0x0f);
 
@@ -440,7 +432,6 @@ const codec: Target = {
       return;
     }
     const again = decodeWith(tableOfThree(), encodeValue(value), noRefs);
-    markInvalidDates([again, value]);
     deepStrictEqual(again, value);
   },
 };

@@ -7,6 +7,7 @@
  *   - KEY-READ. A node reads what a node of its state has encrypted, if it has the key or had it a moment ago.
  *   - LIVE-KEY. Once nothing goes wrong any more, all nodes of a domain have one key.
  */
+import { crc32 } from 'node:zlib';
 import type { Millis } from '../../../lib/ids.js';
 import { incarnationOf, type NodeId } from '../../../lib/ids.js';
 import { epochOf, latestEpoch, encryptedSectionBytes, type Epoch } from '../../../lib/keying/group-keys.js';
@@ -14,7 +15,6 @@ import { obstacleOf, ready, step, type KeyingEffect, type KeyingEvent, Keying } 
 import { formerKeyMillis } from '../../../lib/limits.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { takeApart } from '../../../lib/wire/parts.js';
-import { crc32 } from '../../../transport/encryption/crc32.js';
 import { drawKey, judgeHolders, toyCipher, type Ledger } from './toy-cipher.js';
 
 /** How the nodes of a world use group keys. */

@@ -3,10 +3,10 @@
  * encryption whether a rule is broken. It believes the worst: a key that was encrypted for a node is in that node's hands, whether the packet
  * arrives or not.
  */
+import { crc32 } from 'node:zlib';
 import { groupKeyBytes, givenBytes, authTagBytes, type Cipher } from '../../../lib/keying/cipher.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { blocksOf } from '../../../transport/encryption/aes-gcm.js';
-import { crc32 } from '../../../transport/encryption/crc32.js';
 import { type SimulationRandom, draw } from '../../../transport/simulation/random.js';
 
 /** Everything that was ever done with keys in one world. */
