@@ -100,20 +100,15 @@ const failedOnce: Readonly<Record<string, Program>> = {
     ],
     { voters: 3 },
   ),
-  'a member that hears nobody dispatches, begins to leave its group and is killed': program(
-    2,
+  'a member that nobody hears dispatches, begins to leave its group and is killed': program(
+    3,
     [
-      { when: 'offered', who: 'youngest', do: 'cut', way: 'in' },
-      { when: 'started', who: 'oldest', do: 'leave' },
-      { when: 0, do: 'start again' },
-      { when: 3141, who: 'youngest', do: 'cut', way: 'in' },
-      { when: 100, who: 'youngest', do: 'stall', millis: 500, says: true },
-      { when: 'receiving', who: 'newcomers', do: 'cut', way: 'in' },
-      { when: 'receiving', who: 'youngest', do: 'say', how: 'uniform' },
-      { when: 'offered', who: 'youngest', do: 'leave group' },
-      { when: 0, who: 'oldest', do: 'crash' },
+      { when: 0, who: 'oldest', do: 'cut', way: 'out' },
+      { when: 0, who: 'oldest', do: 'say', how: 'dispatch' },
+      { when: 0, who: 'oldest', do: 'leave group' },
+      { when: 10, who: 'oldest', do: 'crash' },
     ],
-    { seed: 38_103, voters: 3 },
+    { voters: 3 },
   ),
 };
 
