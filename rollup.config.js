@@ -1,8 +1,4 @@
-/**
- * Bundles the declarations that the entries reach, with their docstrings. `.ci/bundle.mjs` runs this.
- *
- * Rolldown's own plugin for that is no choice on Node.js 20: its last release there loses docstrings and symbols.
- */
+/** Bundles the declarations that the entries reach, with their docstrings. `.ci/bundle.mjs` runs this. */
 import { dts } from 'rollup-plugin-dts';
 import { dir, entries, isPackage } from './rolldown.config.js';
 

@@ -187,7 +187,7 @@ export const methods = {
     needsRegistry: true,
   },
   nest: {
-    what: 'tries the package in new NestJS projects, on Node.js 20 and 22',
+    what: 'tries the package in new NestJS projects',
     program: 'dist/test/system/jest/nest/main.js',
     needsRegistry: true,
   },

@@ -1,9 +1,9 @@
 /**
- * `npm run verify -- reproduce` plays seeds of the simulator on this Node.js and on the newest LTS release that the registry
- * offers as a package. Both processes must write the same trace for each seed.
+ * `npm run verify -- reproduce` plays seeds of the simulator on this Node.js and on the oldest one that the library
+ * supports. Both processes must write the same trace for each seed.
  */
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
@@ -31,21 +31,11 @@ async function output(command: string, args: readonly string[], cwd?: string): P
   return text;
 }
 
-/** Unpacks the newest Node.js with long-term support into a folder; the path of its program. */
-async function newestLts(folder: string): Promise<string> {
-  const versions = JSON.parse(await output('npm', ['view', binaries, 'versions', '--json'])) as string[];
-  const majors = [...new Set(versions.map((version) => Number(version.split('.')[0])))]
-    .filter((major) => major % 2 === 0)
-    .sort((a, b) => b - a);
-  for (const major of majors) {
-    const version = versions.filter((each) => each.startsWith(`${major}.`)).at(-1) ?? String(major);
-    await output('npm', ['pack', '--silent', `${binaries}@${version}`], folder);
-    const archive = readdirSync(folder).find((file) => file.endsWith(`-${version}.tgz`));
-    await output('tar', ['xzf', String(archive), 'package/bin/node'], folder);
-    const program = path.join(folder, 'package/bin/node');
-    if ((await output(program, ['-p', 'process.release.lts ?? ""'])).trim() !== '') return program;
-  }
-  throw new Error(`no version of ${binaries} has long-term support`);
+/** Unpacks the oldest Node.js that the library supports into a folder; the path of its program. */
+async function oldestSupported(folder: string): Promise<string> {
+  const archive = await output('npm', ['pack', '--silent', `${binaries}@26.0.0`], folder);
+  await output('tar', ['xzf', archive.trim(), 'package/bin/node'], folder);
+  return path.join(folder, 'package/bin/node');
 }
 
 /** The hashes of seeds as one program plays them, one after the other. */
@@ -77,7 +67,7 @@ const { values } = readCommandLine(usage, {
 const [first, count] = understood(usage, () => [wholeNumber('seed', values.seed), wholeNumber('seeds', values.seeds)]);
 const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-node-'));
 try {
-  const other = await newestLts(folder);
+  const other = await oldestSupported(folder);
   const version = (await output(other, ['--version'])).trim();
   const same = await compare([process.execPath, other], first, count);
   console.log(
