@@ -246,6 +246,8 @@ test('a stream that is cut off while it begins leaves no subscription behind', a
   const shownTo = new Set<string>();
   const sum = expose(total, { watch: (state, { id }) => (shownTo.add(id), state) });
   const server = createServer(
+    // only what exceeds this counts as a backlog
+    { highWaterMark: 16 * kib },
     gateway(system, { authenticate: userOf, expose: { sum }, limits: { bytesMax: 120 * kib } }),
   );
   const [url, responses] = [`${await listening(t, server)}/api`, responsesAt(server)];
@@ -253,6 +255,7 @@ test('a stream that is cut off while it begins leaves no subscription behind', a
   const unknown = Array.from({ length: 8 }, (_, index) => String(index).repeat(4000));
   await begin(`${url}/watch`, { body: JSON.stringify([...unknown, 'sum']) }).catch(() => undefined);
   await eventually(() => responses[0]!.closed, 'the end of the stream');
+  t.false(responses[0]!.writableEnded, 'the stream was cut off');
   const bob = await watching(url, ['sum'], { user: 'bob' });
   await bob.untilValues(1);
   shownTo.clear();
