@@ -1,7 +1,7 @@
 /** Checks what a program lists, and gives objects, actors and maps one form. Nothing else can be reached. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { filter, firstValueFrom, map, type Observable, throwError, timeout } from 'rxjs';
-import { events, type GroupRef, InvalidOption, NotAMember, read } from '../index.js';
+import { filter, firstValueFrom, map, Observable, throwError, timeout } from 'rxjs';
+import { events, type GroupEvent, type GroupRef, InvalidOption, NotAMember, read } from '../index.js';
 import {
   callAs,
   type Caller,
@@ -176,6 +176,8 @@ export const keyLengthMax = 4096;
 const limitMaxMost = 5000;
 /** The longest wait of a read, in milliseconds. */
 export const readMillis = 10_000;
+/** A watched actor is read at least this often, in milliseconds: no event tells of an upgrade, or of a function that threw. */
+const rereadMillis = 1000;
 
 /**
  * Lists what clients may do with objects, keyed actors, a map or a replicated actor. Throws `InvalidOption`.
@@ -385,8 +387,19 @@ function ofMap(entries: SharedMap<unknown>): Source {
   };
 }
 
-/** In a script, only a use of the exposed actor fails. */
+/** Emits whenever the actor's state may have changed. */
 function changesOf(actor: GroupRef<never>): Observable<unknown> {
+  // a linearizable read is a multicast, so its stability would set off the next read
+  const news = eventsOf(actor).pipe(filter(({ kind }) => kind !== 'stable'));
+  return new Observable((subscriber) => {
+    const timer = setInterval(() => subscriber.next(undefined), rereadMillis).unref();
+    subscriber.add(() => clearInterval(timer));
+    return news.subscribe(subscriber);
+  });
+}
+
+/** In a script, only a use of the exposed actor fails. */
+function eventsOf(actor: GroupRef<never>): Observable<GroupEvent> {
   try {
     return events(actor);
   } catch (error) {
