@@ -70,7 +70,7 @@ secondTier.serial('a backup under load may begin at any moment of a split', asyn
   t.deepEqual([...steps].sort(), ['done', 'frozen', 'in both', 'whole']);
 });
 
-needing(test.serial, lastRelease)('a type is packed while the target of its sends is in a split', async (t) => {
+needing(secondTier.serial, lastRelease)('a type is packed while the target of its sends is in a split', async (t) => {
   for (const millis of [20, 23, 26]) {
     const domain = await upgraded({ spawn: officeIn });
     await openVaults(domain);
