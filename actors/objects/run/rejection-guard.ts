@@ -8,6 +8,7 @@
  * Invariant: an unhandled rejection of any other code has the consequences that it would have without this file.
  */
 import { isBrokenInvariant } from '../model/assert.js';
+import { PromiseMakers } from './promise-makers.js';
 import { RejectionHook, type RejectionListener, type Treatment } from './rejection-hook.js';
 
 /** A run, as far as the guard needs it. */
@@ -21,14 +22,18 @@ export interface Guarded {
 
 /** Finds the run behind each unhandled rejection of a process. */
 export class RejectionGuard implements RejectionListener {
-  readonly hook = new RejectionHook(this);
+  readonly hook: RejectionHook;
+  readonly #makers: PromiseMakers<Guarded>;
   /** The errors that the library has given to runs. A shared emitter calls a run's listener in another async context. */
   readonly #owners = new WeakMap<object, Guarded>();
   /** The promises that were reported to runs. */
   readonly #reported = new WeakMap<object, Guarded>();
 
   /** `current` gives the run that the running code belongs to. */
-  constructor(private readonly current: () => Guarded | undefined) {}
+  constructor(current: () => Guarded | undefined) {
+    this.#makers = new PromiseMakers(current);
+    this.hook = new RejectionHook(this, this.#makers);
+  }
 
   /** Notes that the library gives this error to a run. */
   cover(error: unknown, run: Guarded): void {
@@ -49,9 +54,10 @@ export class RejectionGuard implements RejectionListener {
   /** The program hears of a method's own errors, and not of those that the library has caused. */
   onUnhandled(error: unknown, promise: unknown): Treatment {
     const owner = this.#ownerOf(error);
-    const run = owner ?? this.current();
+    const maker = this.#makers.of(promise);
+    const run = owner ?? maker;
     if (!run || isBrokenInvariant(error)) return 'usual';
-    if (owner !== this.current() || !run.isStopped) run.reportUnhandled(error, promise);
+    if (owner !== maker || !run.isStopped) run.reportUnhandled(error, promise);
     if (typeof promise === 'object' && promise !== null) this.#reported.set(promise, run);
     return owner || run.isStopped ? 'hide' : 'tolerate';
   }

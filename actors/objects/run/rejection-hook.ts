@@ -7,6 +7,7 @@
  * if the property is frozen.
  */
 import { runInThisContext } from 'node:vm';
+import type { PromiseMakers } from './promise-makers.js';
 
 /** What becomes of an unhandled rejection: the program hears nothing of it, it hears and goes on, or all is as usual. */
 export type Treatment = 'hide' | 'tolerate' | 'usual';
@@ -44,7 +45,10 @@ export class RejectionHook {
   /** Those of the accessor through which it last heard. */
   #listeners: Set<RejectionListener> | undefined;
 
-  constructor(private readonly listener: RejectionListener) {}
+  constructor(
+    private readonly listener: RejectionListener,
+    private readonly makers: PromiseMakers<unknown>,
+  ) {}
 
   /**
    * Installs it, unless it is in place. The result stays the same for as long as it has heard of every rejection. It is
@@ -52,6 +56,7 @@ export class RejectionHook {
    */
   ensure(): number | undefined {
     this.#process ??= isNode ? (runInThisContext('process') as NodeJS.Process) : process;
+    this.makers.watch(this.#process === process ? this : this.#process);
     if (isNode && this.#wrapEmit(this.#process)) return this.#installations;
     this.#listen(this.#process);
     return isNode || isBun ? undefined : this.#installations;

@@ -48,3 +48,16 @@ for (const [runtime, disturbance, expected] of [
     t.is(status, 0);
   });
 }
+
+const shared = fileURLToPath(new URL('shared-connection.js', import.meta.url));
+
+// Bun cannot tell: see docs/reference/platforms.md
+for (const name of ['node', 'deno'] as const) {
+  (lack === '' ? test : test.skip)(`${name}: a rejection belongs to the code that has made its promise${lack}`, (t) => {
+    const [command, ...flags] = runtimes[name];
+    const { status, stdout, stderr } = spawnSync(command, [...flags, shared], { encoding: 'utf8', timeout: 100_000 });
+    t.is(stdout, 'ordinary: returns, 1\ntransaction: refused, 0\n', stderr);
+    t.regex(stderr, /a promise of the program/);
+    t.is(status, 1);
+  });
+}
