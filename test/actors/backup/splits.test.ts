@@ -9,7 +9,7 @@ import { kindFor } from '../../../actors/packing/kinds.js';
 import { replay } from '../../../actors/packing/replaying.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import { testDomain } from '../../../actors/testkit/index.js';
-import { secondTier } from '../../harness/tiers.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { placementOf } from '../sharding/kit.js';
 import { lastRelease, needing } from '../../system/processes/release.js';
 import { upgraded } from '../deploying/last-release.js';
@@ -70,8 +70,8 @@ secondTier.serial('a backup under load may begin at any moment of a split', asyn
   t.deepEqual([...steps].sort(), ['done', 'frozen', 'in both', 'whole']);
 });
 
-needing(secondTier.serial, lastRelease)('a type is packed while the target of its sends is in a split', async (t) => {
-  for (const millis of [20, 23, 26]) {
+needing(test.serial, lastRelease)('a type is packed while the target of its sends is in a split', async (t) => {
+  for (const millis of sweep([20, 23, 26], [26])) {
     const domain = await upgraded({ spawn: officeIn });
     await openVaults(domain);
     const paid = startPaying(domain, 10);

@@ -50,7 +50,7 @@ export function judge(without: readonly Result[], mutated: readonly Result[]): V
 
 /** Runs the mutant's test on the code that the sandbox has now. */
 async function runTest({ folder }: Sandbox, { test, title }: Mutant): Promise<Result[]> {
-  const args = ['node_modules/ava/entrypoints/cli.mjs', '--tap', '--timeout=2m', `--match=${title}`, builtPath(test)];
+  const args = ['node_modules/.bin/ava', '--tap', '--timeout=2m', `--match=${title}`, builtPath(test)];
   const ava = spawn(process.execPath, args, { cwd: folder, stdio: ['ignore', 'pipe', 'ignore'] });
   return parseReport(await text(ava.stdout));
 }
