@@ -17,7 +17,7 @@ import type { Rows, RowStore } from '../replica/rows/rows.js';
 /** The rest is for states, for snapshots, and for what other coordinators let in. */
 const shareOfHeap = 1 / 4;
 /** Node.js counts so much for young objects into the heap's limit. Receipts cannot stay there. */
-const youngBytes = 48 * 1024 * 1024;
+const youngBytes = 96 * 1024 * 1024;
 /** While the room is nearly empty, a count holds for so long, and for so many new bytes. */
 const recount = { millis: 50, bytes: 128 * 1024 };
 
