@@ -146,8 +146,7 @@ export function fullNames(name: string, config: string, own: string): readonly s
 
 /**
  * A and AAAA records of a full name. Each look-up creates its own resolver. A resolver that is kept goes on using the
- * name servers that the system had at its creation. It also caches answers for up to an hour in some versions of
- * Node.js (20.19.0 to 20.19.4, 22 before 22.17, 24.0 and 24.1).
+ * name servers that the system had at its creation.
  */
 async function recordsOf(name: string): Promise<readonly Address[]> {
   const resolver = new Resolver(questionOptions);

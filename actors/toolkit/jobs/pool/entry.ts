@@ -46,24 +46,10 @@ function bindToParent(parent: number): Worker {
   return new Worker(new URL('./parent-watch.js', import.meta.url), { workerData: parent, execArgv: [], env: {} });
 }
 
-/** Imports a module. Some versions of Node.js ignore `--import tsx` in threads, so this falls back to tsx's API. */
-async function importOf(module: string): Promise<unknown> {
-  try {
-    return await import(module);
-  } catch (error) {
-    const hasTsx = /\btsx\b/.test([...process.execArgv, process.env['NODE_OPTIONS']].join());
-    if (!hasTsx || (error as NodeJS.ErrnoException | undefined)?.code !== 'ERR_UNKNOWN_FILE_EXTENSION') throw error;
-    // the user's package, not a dependency
-    const api = 'tsx/esm/api';
-    const tsx = (await import(api)) as { tsImport(url: string, parent: string): Promise<unknown> };
-    return tsx.tsImport(module, module);
-  }
-}
-
 /** Finds the function of a module, or says why it has none. */
 async function load(module: string): Promise<RunOutcome> {
   try {
-    const loaded = (await importOf(module)) as { default?: { default?: unknown } };
+    const loaded = (await import(module)) as { default?: { default?: unknown } };
     // a compiler that writes CommonJS turns `export default` into `module.exports.default`
     job = [loaded.default, loaded.default?.default].find(isFunction);
     // a promise that the module has rejected and left unhandled ends this program now, and not in a job
