@@ -1,9 +1,9 @@
 /** What becomes of the errors in a run's code that nothing handles. In a transaction they fail the run (rule Y3). */
 import { InvalidOption } from '../../api/index.js';
-import { stackOf, thrownOf } from '../../common/thrown.js';
 import type { ObjectType } from '../model/definition.js';
 import type { InnerCalls } from './inner-calls.js';
-import type { Guarded, RejectionGuard } from './rejection-guard.js';
+import type { RejectionGuard } from './rejection-guard.js';
+import { RunMark } from './run-mark.js';
 import type { TimeLimit } from './time-limit.js';
 import type { Wait } from './waits.js';
 import { WatchedPromise } from './watched-promise.js';
@@ -23,8 +23,8 @@ interface RunState {
 }
 
 /** The unhandled rejections of one run. */
-export class Rejections implements Guarded {
-  #isStopped = false;
+export class Rejections {
+  #mark: RunMark | undefined;
   /** See `RejectionHook.ensure`. */
   #hookAtStart: number | undefined;
   /** In a transaction: what was open when the method returned. */
@@ -35,8 +35,10 @@ export class Rejections implements Guarded {
     private readonly guard: RejectionGuard,
   ) {}
 
-  get isStopped(): boolean {
-    return this.#isStopped;
+  /** Made at its first use, so that a method without promises pays nothing. */
+  get mark(): RunMark {
+    this.#mark ??= new RunMark(this, this.run.runner.type, this.run.titleWithUser);
+    return this.#mark;
   }
 
   /** Call it before the method begins. */
@@ -46,8 +48,8 @@ export class Rejections implements Guarded {
 
   /** Notes that the run's code gets this error from the library. */
   cover(error: unknown): void {
-    if (this.run.hasFailed) this.#isStopped = true;
-    this.guard.cover(error, this);
+    if (this.run.hasFailed) this.mark.isStopped = true;
+    this.guard.cover(error, this.mark);
   }
 
   /** Gives a promise that tells by itself if it rejects without a handler. */
@@ -65,12 +67,8 @@ export class Rejections implements Guarded {
 
   reportUnhandled(error: unknown, promise: unknown): void {
     const { run } = this;
-    const { env, name } = run.runner.type;
-    if (run.isAtomic && run.isOpen) return void run.inner?.looseEnds?.unhandled.set(promise, error);
-    env.warn(
-      `unawaited ${name}`,
-      `${run.titleWithUser} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
-    );
+    if (run.isAtomic && run.isOpen) run.inner?.looseEnds?.unhandled.set(promise, error);
+    else this.mark.warn(error);
   }
 
   /** Call it when the method has returned, with what it has left open. Gives an error if the run must not commit. */
@@ -99,7 +97,7 @@ export class Rejections implements Guarded {
 
   /** The caller of a run that has failed has the library's errors already. */
   #reportLate(error: unknown, promise: unknown): void {
-    if (this.#isStopped || (this.run.hasFailed && this.guard.isCovered(error))) return;
+    if (this.mark.isStopped || (this.run.hasFailed && this.guard.isCovered(error))) return;
     this.reportUnhandled(error, promise);
     this.guard.tellProgram(error, promise);
   }

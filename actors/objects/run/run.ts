@@ -110,7 +110,7 @@ export const scopes = new AsyncLocalStorage<Scope | undefined>();
 
 type Phase = 'open' | 'returned' | 'thrown' | 'aborted' | 'held';
 
-const guard = new RejectionGuard(() => scopes.getStore()?.run.rejections);
+const guard = new RejectionGuard(() => scopes.getStore()?.run.rejections.mark);
 const sampler = new AwaitSampler(() => {
   const run = scopes.getStore()?.run;
   return run?.isOpen ? run.runner : undefined;

@@ -61,3 +61,10 @@ for (const name of ['node', 'deno'] as const) {
     t.is(status, 1);
   });
 }
+
+test('a cached promise keeps no state of its run, and its late rejection is logged', (t) => {
+  const args = ['--expose-gc', fileURLToPath(new URL('cached-promises.js', import.meta.url))];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 100_000 });
+  t.deepEqual([status, stdout], [0, 'collected\n'], stderr);
+  t.regex(stderr, /remember has not awaited something that has failed: RangeError: late/);
+});
