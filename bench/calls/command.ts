@@ -47,7 +47,7 @@ const spec = {
 } as const;
 
 /** The packages of the side of Redis, with their major versions. */
-const redisPackages = { ioredis: 6, redlock: 4, redis: 6, 'connect-redis': 9, 'rate-limit-redis': 6 };
+const redisPackages = { ioredis: 6, redlock: 4, redis: 6, 'connect-redis': 11, 'rate-limit-redis': 6 };
 /** These must be installed beside the library, whose stores import them. */
 const appPackages = ['express', 'express-session', 'express-rate-limit'];
 
