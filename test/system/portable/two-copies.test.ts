@@ -6,7 +6,7 @@ const hook = new URL('../../../actors/objects/run/rejection-hook.js', import.met
 const program = `
   const hookOf = async (copy, treatment) => {
     const { RejectionHook } = await import('${hook}?' + copy);
-    return new RejectionHook({ onUnhandled: () => (console.log(copy), treatment), onHandled() {} });
+    return new RejectionHook({ onUnhandled: () => (console.log(copy), treatment), onHandled() {} }, { watch() {} });
   };
   const hooks = [await hookOf('first', 'tolerate'), await hookOf('second', 'usual')];
   console.log(new Set([...hooks, ...hooks, ...hooks].map((each) => each.ensure())).size, 'installation');
