@@ -35,7 +35,12 @@ const staticChecks = [
   { name: 'nothing unused', command: script('unused') },
   { name: 'sizes', command: ['node', '.ci/sizes.mjs'], isShown: true },
   { name: 'dependencies', command: ['node', '.ci/dependencies.mjs'], isShown: true },
-  { name: 'the package, installed into an empty project', command: ['node', '.ci/installed.mjs'], isShown: true },
+  {
+    name: 'the package, installed into an empty project',
+    command: ['node', '.ci/installed.mjs'],
+    isShown: true,
+    isSecondTier: true,
+  },
   { name: 'site without warnings', command: [...script('docs'), '--', '--out', 'dist/site'], isSecondTier: true },
 ];
 

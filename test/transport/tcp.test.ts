@@ -360,7 +360,7 @@ secondTier('tcp: a heartbeat does not wait behind megabytes on the streams', asy
   t.true(b.messages.every(({ bytes }, i) => same(bytes, pattern(1024 * 1024, i))));
 });
 
-test('tcp: a node reports each useless seed once, and finds it when it comes to life', async (t) => {
+secondTier('tcp: a node reports each useless seed once, and finds it when it comes to life', async (t) => {
   t.timeout(30_000);
   const domain = freshDomain();
   const other = await node(t, freshDomain());

@@ -6,7 +6,7 @@ import { crashInSplit, expectAll, pour, started } from './packed.js';
 for (const durable of sweep([false, true], [true])) {
   const where = durable ? 'on disk' : 'in memory';
 
-  for (const to of ['left', 'right'] as const)
+  for (const to of sweep(['left', 'right'] as const))
     test.serial(`sends to ${to === 'left' ? 'the same' : 'another'} type go through splits, ${where}`, async (t) => {
       const domain = await started(t, () => ({ durable }));
       await pour(domain, to, 20);

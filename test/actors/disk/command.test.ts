@@ -13,6 +13,7 @@ import { runCli, run } from '../../harness/commands.js';
 import { isActive, startMember } from '../../harness/member-process.js';
 import { openStage, stageOf, cli } from '../../harness/stage.js';
 import { system } from '../../harness/systems.js';
+import { secondTier } from '../../harness/tiers.js';
 import { freshDomain } from '../../harness/waiting.js';
 import { flipped, hashesIn } from './folders.js';
 import { logIn, writeShops } from './shops.js';
@@ -110,7 +111,7 @@ test('a lost log is named after a graceful stop too', async (t) => {
   t.regex((await survey(folder)).faults.join(), /words\.\d+\.log': the log is missing/);
 });
 
-test('a log that was set aside is listed in a folder of its own, and can be read', async (t) => {
+secondTier('a log that was set aside is listed in a folder of its own, and can be read', async (t) => {
   const { folder } = stageOf(t);
   cpSync(directory, folder, { recursive: true });
   const aside = join(folder, 'gone', `${basename(logIn(folder))}.1.aside`);
@@ -122,7 +123,7 @@ test('a log that was set aside is listed in a folder of its own, and can be read
   await t.throwsAsync(survey(join(folder, 'stock.1.log')), { message: /does not exist/ });
 });
 
-test('a copy without the folder of a node says so', async (t) => {
+secondTier('a copy without the folder of a node says so', async (t) => {
   const { folder } = stageOf(t);
   cpSync(directory, folder, { recursive: true });
   t.like(JSON.parse((await runCli('disk', folder, '--json')).stdout), { ok: true, absent: [] });

@@ -28,7 +28,7 @@ function end(node: EventProcess): Promise<unknown> {
   return node.exited;
 }
 
-for (const transport of sweep(['tcp', 'the default transport'])) {
+for (const transport of sweep(['tcp', 'the default transport'], [])) {
   test.serial(`over ${transport}, a server waits for no script that comes first, freezes or is killed`, async (t) => {
     const stage = stageOf(t);
     const directory = join(stage.folder, 'data');

@@ -20,10 +20,13 @@ const situations = [
   'releases without upgrade after a migration',
 ];
 
-for (const [seed, wanted] of sweep<readonly [number, readonly string[]]>([
-  [2425, situations],
-  [165, ['rewrites by old code of a value with a new field']],
-]))
+for (const [seed, wanted] of sweep<readonly [number, readonly string[]]>(
+  [
+    [2425, situations],
+    [165, ['rewrites by old code of a value with a new field']],
+  ],
+  [],
+))
   test.serial(`npm run verify -- deploys --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     const missing = wanted.filter((situation) => !world.counts.has(situation));

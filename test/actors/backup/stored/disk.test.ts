@@ -86,7 +86,7 @@ secondTier.serial('a running node is not taken for damage', async (t) => {
   t.like(await checking, { code: 0, stderr: '' });
 });
 
-test.serial('without a temporary directory it says so, and blames no store', async (t) => {
+secondTier.serial('without a temporary directory it says so, and blames no store', async (t) => {
   const { folder, directory } = await restored(t);
   const disk = (path: string) => run('env', [`TMPDIR=${join(directory, 'none')}`, process.execPath, cli, 'disk', path]);
   const { code, stdout, stderr } = await disk(directory);

@@ -196,7 +196,7 @@ secondTier.serial('a backup waits beyond its time while the erasing goes on', as
   t.deepEqual(secretsBelow(await lastBackup(t, await erasingSlowly(t, 2100, 1500), { wait: 500 })), []);
 });
 
-test.serial('a backup names an erasing that stands still', async (t) => {
+secondTier.serial('a backup names an erasing that stands still', async (t) => {
   await t.throwsAsync(lastBackup(t, await erasingSlowly(t, 600, 600_000), { wait: 500 }), {
     message: /no progress in erasing the results of removed objects/,
   });

@@ -99,7 +99,7 @@ const pairs: Record<string, (bank: Bank, n: number, one: string, other: string) 
 };
 
 for (const [way, call] of Object.entries(pairs))
-  for (const load of sweep([2.5, 10]))
+  for (const load of sweep([2.5, 10], []))
     test(`transactions with two hot objects as ${way} go on at ${load} times the capacity`, async (t) => {
       const bank = await bankOf(t);
       const { domain } = bank;

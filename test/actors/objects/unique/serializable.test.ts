@@ -2,6 +2,7 @@
 import test from 'ava';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { testObject } from '../../../../actors/testkit/index.js';
+import { secondTier } from '../../../harness/tiers.js';
 import { domainOf, fail, nodes, upTo } from '../scripted.js';
 import { type Script, script, started } from './kit.js';
 
@@ -159,7 +160,7 @@ test('get keeps others from taking an absent value, and from dropping a present 
   t.is(order[0], 'reader');
 });
 
-test('the locks of get count towards no limit, and those of calls still do', async (t) => {
+secondTier('the locks of get count towards no limit, and those of calls still do', async (t) => {
   const { domain, of, atomic } = await started(t, { timeLimit: 60_000 }, { nodes: 1 });
   await domain.until(Promise.all(upTo(510).map((n) => of(`k${n}`).set(`e${n}`))));
   const getAll = script((_, { get }) => Promise.all(upTo(510).map((n) => get(`e${n}`))));

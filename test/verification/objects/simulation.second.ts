@@ -1,13 +1,12 @@
 /** A short form of `npm run verify -- objects`. */
 import test from 'ava';
-import { sweep } from '../../harness/tiers.js';
 import { play } from './run.js';
 
-for (const [seed, hasVoters] of sweep([
+for (const [seed, hasVoters] of [
   [17, false],
   [14, false],
   [16, true],
-] as const)) {
+] as const) {
   test.serial(`npm run verify -- objects --seed ${seed}${hasVoters ? ' --voters' : ''}`, async (t) => {
     const { world, violation } = await play(seed, hasVoters);
     t.is(violation, undefined);
