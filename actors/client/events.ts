@@ -46,14 +46,13 @@ export async function readEvents(
 ): Promise<void> {
   const reader = (body as ReadableStream<Chunk>).getReader();
   const eventsIn = eventReader();
-  const read = (chunk: Chunk): void => {
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
     attempt.hear();
     try {
       tabs?.prolong();
-      for (const event of eventsIn(chunk)) if (!attempt.isOver) take(event);
+      for (const event of eventsIn(chunk.value)) if (!attempt.isOver) take(event);
     } catch {
       attempt.end();
     }
-  };
-  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) read(chunk.value);
+  }
 }
