@@ -1,8 +1,9 @@
 /** Other systems that can be measured: what each needs, and which guarantees of this library's groups it lacks. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { createRequire, registerHooks } from 'node:module';
 import path from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { root } from '../root.js';
 
 /** The stacks of JGroups 2.12, the last line with `FLUSH`: FIFO or total order, without or with virtual synchrony. */
@@ -103,12 +104,29 @@ export function missing(name: PeerName, modules: string): string[] {
 
 /** The file of a package that is installed in `modules` or else beside this file; undefined if it is in neither. */
 export function findClient(modules: string, name: string): string | undefined {
-  for (const from of [path.join(path.resolve(modules), 'any.js'), import.meta.url]) {
-    try {
-      return createRequire(from).resolve(name);
-    } catch {
-      // not there
+  for (const from of [pathToFileURL(path.resolve(modules, 'any.js')).href, import.meta.url]) {
+    for (const resolve of [resolveRequire, resolveImport]) {
+      try {
+        const file = resolve(name, from);
+        if (existsSync(file)) return file;
+      } catch {
+        // not there
+      }
     }
   }
   return undefined;
+}
+
+const resolveRequire = (name: string, from: string): string => createRequire(from).resolve(name);
+
+/** For a package that exports nothing to `require`. `import.meta.resolve` takes another parent only from a hook. */
+function resolveImport(name: string, from: string): string {
+  const hooks = registerHooks({
+    resolve: (specifier, context, next) => next(specifier, { ...context, parentURL: from }),
+  });
+  try {
+    return fileURLToPath(import.meta.resolve(name));
+  } finally {
+    hooks.deregister();
+  }
 }

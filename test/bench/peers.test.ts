@@ -1,10 +1,11 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { UsageError } from '../../bench/options.js';
 import { createTally, endTrial, numberAt, take } from '../../bench/payload.js';
-import { missing, peers } from '../../bench/peers/catalogue.js';
+import { findClient, missing, peers } from '../../bench/peers/catalogue.js';
+import { loadClient } from '../../bench/peers/channel.js';
 import { readRequest } from '../../bench/peers/command.js';
 import { measureEvents } from '../../bench/peers/events/measure.js';
 import { openAcknowledger, openSender } from '../../bench/peers/pace.js';
@@ -55,6 +56,18 @@ test('a wrong command line is refused with the remedy', (t) => {
   t.regex(refused('--sizes', '1m'), /--sizes 1m: give bytes from 8 to 65536/);
   t.regex(refused('--members', '1'), /--members 1: give a whole number from 2 to 16/);
   t.deepEqual(readRequest([])?.chosen, [...peers]);
+});
+
+test('a client that can only be imported is found and loaded', async (t) => {
+  const modules = mkdtempSync(path.join(tmpdir(), 'peers #'));
+  t.teardown(() => rmSync(modules, { recursive: true }));
+  const folder = path.join(modules, 'node_modules/only-import');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(path.join(folder, 'package.json'), JSON.stringify({ exports: { import: './client.mjs' } }));
+  writeFileSync(path.join(folder, 'client.mjs'), 'export const answer = 42;');
+  t.is((await loadClient<{ answer: number }>(modules, 'only-import')).answer, 42);
+  t.is(findClient(modules, 'not-installed'), undefined);
+  t.is(findClient(modules, 'ava/no-such-file.js'), undefined);
 });
 
 test('a member that ends by itself fails the measurement of events, with its last words', async (t) => {
