@@ -1,6 +1,8 @@
 /** What becomes of the errors in a run's code that nothing handles. In a transaction they fail the run (rule Y3). */
 import { InvalidOption } from '../../api/index.js';
 import type { ObjectType } from '../model/definition.js';
+import { forUser } from '../model/describing.js';
+import type { Origin } from '../model/origin.js';
 import type { InnerCalls } from './inner-calls.js';
 import type { RejectionGuard } from './rejection-guard.js';
 import { RunMark } from './run-mark.js';
@@ -12,7 +14,9 @@ import { WatchedPromise } from './watched-promise.js';
 interface RunState {
   readonly runner: { readonly type: ObjectType };
   readonly title: string;
-  readonly titleWithUser: string;
+  readonly key: string;
+  readonly method: string;
+  readonly origin: Origin;
   readonly phase: string;
   readonly isOpen: boolean;
   readonly isAtomic: boolean;
@@ -37,13 +41,20 @@ export class Rejections {
 
   /** Made at its first use, so that a method without promises pays nothing. */
   get mark(): RunMark {
-    this.#mark ??= new RunMark(this, this.run.runner.type, this.run.titleWithUser);
+    if (this.#mark) return this.#mark;
+    const { runner, key, method, origin, isOpen } = this.run;
+    this.#mark = new RunMark(isOpen ? this : undefined, { type: runner.type, key, method, user: forUser(origin.user) });
     return this.#mark;
   }
 
   /** Call it before the method begins. */
   noteStart(): void {
     this.#hookAtStart = this.guard.hook.ensure();
+  }
+
+  /** Call it when the run has ended. */
+  noteEnd(): void {
+    this.#mark?.detach();
   }
 
   /** Notes that the run's code gets this error from the library. */

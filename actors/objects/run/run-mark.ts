@@ -1,39 +1,53 @@
 /** What promises and errors keep of their run. A program may cache them for long, so they must not keep the run's state. */
 import { stackOf, thrownOf } from '../../common/thrown.js';
 import type { ObjectType } from '../model/definition.js';
+import { titleOfMethod } from '../model/describing.js';
 import type { Guarded } from './rejection-guard.js';
 
 type Reports = Omit<Guarded, 'isStopped'>;
 
+/** The parts of a run's title. Only a warning joins them, because that calls the user's `label`. */
+interface RunName {
+  readonly type: ObjectType;
+  readonly key: string;
+  readonly method: string;
+  /** What `forUser` gives. */
+  readonly user: string;
+}
+
 /** Stands for a run, also after the run has been collected. */
 export class RunMark implements Guarded {
   isStopped = false;
-  readonly #reports: WeakRef<Reports>;
+  /** Undefined once the run has ended. */
+  #reports: Reports | undefined;
 
   constructor(
-    reports: Reports,
-    private readonly type: ObjectType,
-    private readonly title: string,
+    reports: Reports | undefined,
+    private readonly name: RunName,
   ) {
-    this.#reports = new WeakRef(reports);
+    this.#reports = reports;
+  }
+
+  /** Lets go of a run that has ended. From now on its errors are only logged. */
+  detach(): void {
+    this.#reports = undefined;
   }
 
   reportUnhandled(error: unknown, promise: unknown): void {
-    const reports = this.#reports.deref();
-    if (reports) reports.reportUnhandled(error, promise);
+    if (this.#reports) this.#reports.reportUnhandled(error, promise);
     else this.warn(error);
   }
 
   reportHandled(promise: unknown): void {
-    this.#reports.deref()?.reportHandled(promise);
+    this.#reports?.reportHandled(promise);
   }
 
   /** Logs an error that the run has not awaited. */
   warn(error: unknown): void {
-    const { env, name } = this.type;
-    env.warn(
-      `unawaited ${name}`,
-      `${this.title} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
+    const { type, key, method, user } = this.name;
+    type.env.warn(
+      `unawaited ${type.name}`,
+      `${titleOfMethod(type, key, method)}${user} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
     );
   }
 }

@@ -568,6 +568,7 @@ export class Run {
 
   #settle(outcome: Outcome): void {
     this.#outcome = outcome;
+    this.rejections.noteEnd();
     if (!this.#resolve) return;
     this.timeLimit.cancelAlarm();
     this.runner.noteRun?.(this, true);

@@ -53,6 +53,17 @@ test('the log names the method of a failing send, timer and tick, and has its st
   t.notRegex(domain.log.join('\n'), /secret/);
 });
 
+test('only a failure asks for a label', async (t) => {
+  let asked = 0;
+  const counted = (key: string): string => {
+    asked += 1;
+    return label(key);
+  };
+  const { domain, act } = await started(t, { label: counted });
+  await domain.until(act('secret', async () => await Promise.resolve(1)));
+  t.is(asked, 0);
+});
+
 test('many failing sends take few lines', async (t) => {
   const { domain, act } = await started(t, { attempts: 3 });
   const charge = script(chargeCard);
