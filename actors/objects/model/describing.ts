@@ -18,7 +18,12 @@ export function forUser(user: User | undefined): string {
 
 /** Such as `carts.of('c1').pay`. `method` may be a former name, or '' if the message names none. */
 export function titleOfMethod(type: ObjectType, key: string, method: string): string {
-  return method === '' ? type.title(key) : `${type.title(key)}.${cut(type.names.present(method), nameCharsMax)}`;
+  return method === '' ? type.title(key) : titleOfRun(type, key, type.names.present(method));
+}
+
+/** The same for a run, whose `method` has the name that it has in the running code. */
+export function titleOfRun(type: ObjectType, key: string, method: string): string {
+  return `${type.title(key)}.${cut(method, nameCharsMax)}`;
 }
 
 /** Such as `a send` or `the timer 'beat'`. Only a timer has a name. */

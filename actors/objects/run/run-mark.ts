@@ -1,7 +1,7 @@
 /** What promises and errors keep of their run. A program may cache them for long, so they must not keep the run's state. */
 import { stackOf, thrownOf } from '../../common/thrown.js';
 import type { ObjectType } from '../model/definition.js';
-import { titleOfMethod } from '../model/describing.js';
+import { titleOfRun } from '../model/describing.js';
 import type { Guarded } from './rejection-guard.js';
 
 type Reports = Omit<Guarded, 'isStopped'>;
@@ -47,7 +47,7 @@ export class RunMark implements Guarded {
     const { type, key, method, user } = this.name;
     type.env.warn(
       `unawaited ${type.name}`,
-      `${titleOfMethod(type, key, method)}${user} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
+      `${titleOfRun(type, key, method)}${user} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
     );
   }
 }

@@ -16,7 +16,7 @@ import type { Term } from '../../sharding/index.js';
 import { resultAnswer } from '../model/answer.js';
 import { assert, must } from '../model/assert.js';
 import type { Code, ObjectType } from '../model/definition.js';
-import { cut, forUser } from '../model/describing.js';
+import { forUser, titleOfRun } from '../model/describing.js';
 import type { Directory } from '../model/directory.js';
 import { CallFailed } from '../model/errors.js';
 import { contestOf, type Mode, modeOf, type Origin } from '../model/origin.js';
@@ -168,7 +168,7 @@ export class Run {
 
   /** The object and the method, as logs and errors show them. */
   get title(): string {
-    return `${this.runner.type.title(this.key)}.${cut(this.#method, 80)}`;
+    return titleOfRun(this.runner.type, this.key, this.#method);
   }
 
   get titleWithUser(): string {
