@@ -76,6 +76,8 @@ function remedyFor(value: object): string {
 }
 
 function classOf(value: object): string {
+  // the library's own promises have a subclass
+  if (value instanceof Promise) return 'Promise';
   const constructor: unknown = (value as { constructor?: unknown }).constructor;
   return typeof constructor === 'function' && constructor.name ? constructor.name : 'an unnamed class';
 }

@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { messageOf } from '../../transport/errors.js';
 import { isOnlyAfterSwitch } from '../common/after-switch.js';
+import { unawaited } from '../common/unawaited.js';
 import { encodeValue } from '../codec/values.js';
 import { claimsFrom } from '../host/options/claims.js';
 import type { RefCodec } from '../codec/wire-format.js';
@@ -78,7 +79,8 @@ export function settingsOf(
     throw new InvalidOption(`restore must be a function of a state, not ${inspect(props.restore)}`);
   const isHost = checkedFlag('replica', props.replica ?? true) && !options.isScript;
   const settings = {
-    ...{ name, initialState, initialStateFunc, snapshotEvery, isHost, label, layer },
+    ...{ name, initialState, initialStateFunc, snapshotEvery, isHost, layer },
+    label: label === String ? String : (key: string) => unawaited(label(key)),
     versions: versionsIn(name, f, props, {
       stated: [['initialState', 'initialStateFunc'], ['restore'], ['immutable']],
       inherited: [],

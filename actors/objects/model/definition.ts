@@ -3,6 +3,7 @@ import { type CompatibleDefaults, type Environment, InvalidOption, NotEncodable 
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../../common/checks.js';
 import { checkFormerly, MethodNames } from '../../common/method-names.js';
 import { pack, type Packed } from '../../common/packing.js';
+import { unawaited } from '../../common/unawaited.js';
 import type { Code } from './code.js';
 import { checkCollections } from './collection.js';
 import { checkDefaults } from './defaults.js';
@@ -184,8 +185,11 @@ export class ObjectType {
   /** An object as logs and errors show it. */
   title(key: string): string {
     try {
+      const label: unknown = unawaited(this.#label(key));
+      if (typeof label !== 'string')
+        return `${this.shownAs}.of(label must return a string, not ${label instanceof Promise ? 'a promise' : typeof label})`;
       // the cut may halve a surrogate pair, which no message can hold
-      return `${this.shownAs}.of('${Buffer.from(this.#label(key).slice(0, 80)).toString()}')`;
+      return `${this.shownAs}.of('${Buffer.from(label.slice(0, 80)).toString()}')`;
     } catch {
       return `${this.shownAs}.of(label has thrown)`;
     }

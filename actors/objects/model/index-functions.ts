@@ -4,6 +4,7 @@ import { InvalidOption } from '../../api/index.js';
 import { checkCount, checkOptions, invalid } from '../../common/checks.js';
 import type { Packed } from '../../common/packing.js';
 import { framesOf, summaryOf, thrownOf } from '../../common/thrown.js';
+import { unawaited } from '../../common/unawaited.js';
 import type { Code } from './code.js';
 import { defaultsNamedIn } from './defaults.js';
 import type { IndexDefinition, IndexFunction, IndexKeys } from './index-types.js';
@@ -162,7 +163,7 @@ export class IndexFunctions {
   /** A listing for one index. It is empty if that leaves the object out. Throws `InvalidOption`. */
   positionsOf({ name, start, by }: IndexCode, key: string, state: unknown): string {
     try {
-      const found = by(state, { key });
+      const found = unawaited(by(state, { key }));
       if (types.isSet(found)) return listingAt(start, found);
       return found === undefined ? '' : start + encodeKey(found, 'its key', true);
     } catch (cause) {

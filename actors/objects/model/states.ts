@@ -1,5 +1,6 @@
 /** Makes, reads and checks the states of one type of objects. */
 import { type Packed, unpack } from '../../common/packing.js';
+import { unawaited } from '../../common/unawaited.js';
 import type { Code } from './code.js';
 import { withDefaults } from './defaults.js';
 import { isPlain, partAt, type Path, spell } from './fields.js';
@@ -18,7 +19,7 @@ export class States {
 
   /** The bytes of a new object's state. As bytes it shares no part with a module's values. Throws what `state()` throws. */
   first(code: Code, key: string): Packed {
-    return this.type.stored(code, code.state({ key }), 'state');
+    return this.type.stored(code, unawaited(code.state({ key })), 'state');
   }
 
   /** A copy of such a state. Its schema may refuse it, as a title that is still empty: only what is stored has to fit. */
@@ -75,7 +76,7 @@ export class States {
   #learnFields(code: Code, key: string): readonly Path[] {
     let paths: Path[] = [];
     try {
-      paths = fieldsIn(code.state({ key })).slice(0, fieldsMax);
+      paths = fieldsIn(unawaited(code.state({ key }))).slice(0, fieldsMax);
     } catch {
       // it may refuse to make an object that exists already
     }

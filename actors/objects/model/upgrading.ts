@@ -2,6 +2,7 @@
 import { types } from 'node:util';
 import type { Packed } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
+import { unawaited } from '../../common/unawaited.js';
 import { upgradeErrors } from '../../common/upgrade-errors.js';
 import { CallFailed } from './errors.js';
 
@@ -60,9 +61,8 @@ export function tryUpgrade(upgrade: Upgrade, store: (value: unknown) => Packed |
   const remedy = 'deploy a mended upgrade, or remove the object by removeObject or nact-groups actor remove';
   if (from > to) return failed('start the newer program');
   try {
-    const value = run();
+    const value = unawaited(run());
     if (value === undefined || value instanceof Promise) {
-      value?.catch(() => undefined);
       return failed(
         `upgrade must return a ${what} for it, and no promise; if there is none, bring it back until the migration`,
       );

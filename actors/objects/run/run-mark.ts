@@ -20,6 +20,8 @@ export class RunMark implements Guarded {
   isStopped = false;
   /** Undefined once the run has ended. */
   #reports: Reports | undefined;
+  /** Made once: a `label` that leaves a rejection behind would otherwise cause warnings without end. */
+  #title: string | undefined;
 
   constructor(
     reports: Reports | undefined,
@@ -45,9 +47,10 @@ export class RunMark implements Guarded {
   /** Logs an error that the run has not awaited. */
   warn(error: unknown): void {
     const { type, key, method, user } = this.name;
+    this.#title ??= titleOfRun(type, key, method) + user;
     type.env.warn(
-      `unawaited ${type.name}`,
-      `${titleOfRun(type, key, method)}${user} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
+      `unawaited ${type.name} ${method}`,
+      `${this.#title} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
     );
   }
 }

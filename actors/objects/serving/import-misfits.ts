@@ -1,5 +1,6 @@
 /** Compares an imported state with a new one. For a type without a schema, that is all that is known of its shape. */
 import { types } from 'node:util';
+import { unawaited } from '../../common/unawaited.js';
 import type { Code } from '../model/definition.js';
 import { isPlain, partAt, type Path, spell } from '../model/fields.js';
 
@@ -9,7 +10,7 @@ const namedMax = 3;
 /** What `state()` gives for a key; undefined if it throws. */
 export function newStateOf(code: Code, key: string): unknown {
   try {
-    return code.state({ key });
+    return unawaited(code.state({ key }));
   } catch {
     return undefined;
   }
