@@ -3,6 +3,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Observable } from 'rxjs';
 import { InvalidOption } from '../../index.js';
 import type { RowRange } from '../../objects/index.js';
+import { unawaited } from '../../common/unawaited.js';
 import { type WatchedRows, type WatchRows, watchRows } from '../../common/watched-rows.js';
 import { pushed } from '../exposing.js';
 import { validated } from '../input.js';
@@ -32,7 +33,7 @@ export async function rangeOf(target: Target, depthMax: number): Promise<Topic> 
       const { rows, state } = page as WatchedRows;
       if (rows.length > limitMax) throw tooMany();
       const visible = rows.flatMap(([rowKey, value]) => {
-        const shown = rules.watch(value, user, key, rowKey as never, state) ?? false;
+        const shown = unawaited(rules.watch(value, user, key, rowKey as never, state)) ?? false;
         return shown === false ? [] : [[rowKey, shown === true ? value : shown]];
       });
       return target.jsonOf(visible);

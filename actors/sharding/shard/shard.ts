@@ -2,6 +2,7 @@
 import { inspect } from 'node:util';
 import { must } from '../../../lib/assert.js';
 import { copyOfValue } from '../../codec/copying.js';
+import { unawaited } from '../../common/unawaited.js';
 import { isPromise } from '../../host/callbacks/calls.js';
 import { nextRound } from '../../host/runtime/run-loop.js';
 import { cancelTimer, systemStateOf } from '../../member/composing/effects.js';
@@ -51,7 +52,7 @@ export interface Lagging {
 
 /** The state with which an actor begins. */
 export function initialOf({ initialState, initialStateFunc, isImmutable }: Settings, key: string): unknown {
-  const state = initialStateFunc ? initialStateFunc({ key }) : initialState;
+  const state = initialStateFunc ? unawaited(initialStateFunc({ key })) : initialState;
   if (isPromise(state)) throw new InvalidOption('initialStateFunc of keyed actors must return a state, not a promise');
   return isImmutable ? state : copyOfValue(state);
 }

@@ -35,6 +35,7 @@ async function startRooms(t: ExecutionContext) {
         days: { watch: () => true, key: z.coerce.date() },
       },
     }),
+    hasty: expose(rooms, { collections: { lines: { watch: () => Promise.reject(new Error('down')) as never } } }),
     plain: expose(rooms, { watch: (count) => count }),
   };
   const api = gateway(system, { authenticate: userOf, expose: exposed });
@@ -75,6 +76,11 @@ test('each user follows a range as the rule shows it, also through a broken stre
   t.deepEqual(await firstOf(ann, 'days', { after: new Date(5) }), [[new Date(6).toJSON(), 6]]);
   // @ts-expect-error -- it is not listed
   void (() => watchRange(ann, 'hidden'));
+});
+
+test('a rule that gives a rejected promise for each row fails the watch, and not the process', async (t) => {
+  const { clientOf } = await startRooms(t);
+  t.is(await firstOf(clientOf('ann').hasty.of('a/b'), 'lines', {}), 'failed');
 });
 
 test('nothing is exposed unless it is listed, allowed and within the limit', async (t) => {

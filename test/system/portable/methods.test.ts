@@ -72,7 +72,11 @@ test('a cached promise keeps no state of its run, and its late rejection is logg
 test('a callback that returns a rejected promise ends and blocks no process, and each method has its warning', (t) => {
   const args = [fileURLToPath(new URL('untidy-callbacks.js', import.meta.url))];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 100_000 });
-  t.deepEqual([status, stdout], [0, 'state: fails\nindex: fails\nlabel: returns\naudit: returns\n'], stderr);
+  t.deepEqual(
+    [status, stdout],
+    [0, 'keyed: fails\nstate: fails\nindex: fails\nlabel: returns\naudit: returns\n'],
+    stderr,
+  );
   t.regex(stderr, /label\.of\(label must return a string, not a promise\)\.mail has not awaited/);
   for (const method of ['mail', 'charge', 'ship']) t.true(stderr.includes(`orders.of('k').${method} has not`), stderr);
 });

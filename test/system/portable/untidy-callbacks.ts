@@ -1,8 +1,9 @@
 /** Functions that must not be async return promises that reject. Prints what their callers get. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { start } from 'nact';
-import { groups, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
+import { groups, leaveDomain, memory, memoryHub, read } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
+import { spawnSharded } from '../../../actors/sharding/index.js';
 
 const system = start(groups({ domain: 'callbacks', transport: memory(memoryHub()) }));
 const fail = (what: string): Promise<never> => Promise.reject(new RangeError(`${what} is down`));
@@ -22,7 +23,9 @@ const auditing = (key: string): string => {
 
 const stateless = spawnObjects(system, defineObject({ state: rejecting, methods }), 'state', { shards: 1 });
 const indexed = defineObject({ state, methods, indexes: { byCount: rejecting } });
+const keyed = spawnSharded(system, (count: number) => count, 'keyed', { shards: 1, initialStateFunc: rejecting });
 const calls = {
+  keyed: () => read(keyed.of('k'), (count) => count),
   state: () => stateless.of('k').add(),
   index: () => spawnObjects(system, indexed, 'index', { shards: 1 }).of('k').add(),
   label: () => spawnObjects(system, plain, 'label', { shards: 1, label: rejecting }).of('k').mail(),
