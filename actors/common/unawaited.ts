@@ -1,8 +1,18 @@
-/** Guards the process against a user's function that must not be async, but is. */
+/**
+ * Guards the process against a user's function that must not be async, but is. Whoever calls it refuses the promise, and
+ * nobody awaits that. So its rejection would end the process.
+ */
 import { types } from 'node:util';
 
-/** Gives `result` back. If that is a promise, the caller refuses it and nobody awaits it, so its rejection is dropped. */
+/** Gives `result` back, and drops its rejection if it is a promise. */
 export function unawaited<Result>(result: Result): Result {
   if (types.isPromise(result)) result.catch(() => undefined);
   return result;
+}
+
+/** Guards all calls of an option's function. Use it where the option comes in, unless the function's text matters. */
+export function synchronous<Argument, Result>(
+  f: ((argument: Argument) => Result) | undefined,
+): ((argument: Argument) => Result) | undefined {
+  return f && ((argument) => unawaited(f(argument)));
 }

@@ -32,6 +32,7 @@ import { mergingFor } from './merging/settings.js';
 import { upgraded, type Version, versionsIn } from '../host/callbacks/versioning.js';
 import { rolloutOf } from './versions/rollout.js';
 import { onHold } from '../common/held.js';
+import { synchronous } from '../common/unawaited.js';
 
 const groupOrders: readonly GroupOrder[] = ['fifo', 'causal', 'total'];
 
@@ -291,14 +292,14 @@ function behaviorOf(kind: GroupSettings['kind'], f: Behavior['f'], props: AnyPro
     f,
     onView: props.onView as Behavior['onView'],
     onDirect: props.onDirect,
-    snapshot: props.snapshot,
+    snapshot: synchronous(props.snapshot),
     restore: props.restore,
-    summary: props.summary,
-    digest: props.digest,
-    deadline: props.deadline,
+    summary: synchronous(props.summary),
+    digest: synchronous(props.digest),
+    deadline: synchronous(props.deadline),
     onHold: Reflect.get(props, onHold) as Behavior['onHold'],
-    isEmpty: props.isEmpty,
-    setAside: props.setAside,
+    isEmpty: synchronous(props.isEmpty),
+    setAside: synchronous(props.setAside),
     accept: props.accept,
     onTransfer: props.onTransfer,
     immutable: props.immutable,

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { messageOf } from '../../transport/errors.js';
 import { isOnlyAfterSwitch } from '../common/after-switch.js';
-import { unawaited } from '../common/unawaited.js';
+import { synchronous } from '../common/unawaited.js';
 import { encodeValue } from '../codec/values.js';
 import { claimsFrom } from '../host/options/claims.js';
 import type { RefCodec } from '../codec/wire-format.js';
@@ -71,16 +71,17 @@ export function settingsOf(
   checkKeys(`the sharded actors ${inspect(name)}`, props, propNames);
   if (typeof name !== 'string' || name.length > nameLengthMax)
     throw new InvalidOption(`sharded actors need a name of up to ${nameLengthMax} characters, not ${inspect(name)}`);
-  const { initialState, initialStateFunc, snapshotEvery, layer, label = String } = props;
+  const { initialState, initialStateFunc, snapshotEvery, layer, label } = props;
   if (initialStateFunc !== undefined && typeof initialStateFunc !== 'function')
     throw new InvalidOption(`initialStateFunc must be a function of { key }, not ${inspect(initialStateFunc)}`);
-  if (typeof label !== 'function') throw new InvalidOption(`label must be a function of a key, not ${inspect(label)}`);
+  if (label !== undefined && typeof label !== 'function')
+    throw new InvalidOption(`label must be a function of a key, not ${inspect(label)}`);
   if (props.restore !== undefined && typeof props.restore !== 'function')
     throw new InvalidOption(`restore must be a function of a state, not ${inspect(props.restore)}`);
   const isHost = checkedFlag('replica', props.replica ?? true) && !options.isScript;
   const settings = {
     ...{ name, initialState, initialStateFunc, snapshotEvery, isHost, layer },
-    label: label === String ? String : (key: string) => unawaited(label(key)),
+    label: synchronous(label) ?? String,
     versions: versionsIn(name, f, props, {
       stated: [['initialState', 'initialStateFunc'], ['restore'], ['immutable']],
       inherited: [],

@@ -11,6 +11,7 @@ import { defaults } from '../../../lib/state/options.js';
 import { encodeUtf8 } from '../../../lib/wire/utf8.js';
 import { optionMillisMax, optionsFault } from '../../../transport/options.js';
 import { udpMulticast } from '../../../transport/udp/udp-multicast.js';
+import { synchronous } from '../../common/unawaited.js';
 import { claimsOption, withMarks } from './claims.js';
 import { defaultsOf } from './compatibility.js';
 import { cacheBytesDefault } from '../../store/tablets/tablets.js';
@@ -104,7 +105,7 @@ export function resolveOptions(options: GroupsOptions) {
     insecure: checkedFlag('insecure', options.insecure ?? false),
     reload: checkedFlag('reload', options.reload ?? false),
     rekey: checkedFlag('rekey', options.rekey ?? false),
-    authorize: optional('authorize', options.authorize, isFunction, 'a function'),
+    authorize: synchronous(optional('authorize', options.authorize, isFunction, 'a function')),
     groups: options.groups,
     /** The node's metadata and groups, encoded: see claims.ts. */
     metadata: withMarks(claimsOption(options.metadata, options.groups), marks),

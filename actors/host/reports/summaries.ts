@@ -10,7 +10,6 @@ import { hasState } from '../../../lib/member/phase.js';
 import type { ObserverIdentity } from '../../../lib/state/options.js';
 import type { ShownTable, SummaryTable } from '../../types/summary.js';
 import { mayEnter } from '../callbacks/authorizing.js';
-import { isPromise } from '../callbacks/calls.js';
 import type { Host, LocalMember } from '../host.js';
 import { textOf } from '../logging/logging.js';
 import { type PendingReport, readPendingReport } from './pending-report.js';
@@ -33,10 +32,7 @@ export function summaryOf(member: LocalMember): readonly ShownTable[] {
   const { behavior, membership } = member;
   if (behavior.summary === undefined || !hasState(member)) return [];
   try {
-    const tables = behavior.summary(membership.state);
-    // a promise is refused below, and its rejection must not end the process
-    if (isPromise(tables)) tables.then(undefined, () => undefined);
-    return cutTables(tables);
+    return cutTables(behavior.summary(membership.state));
   } catch (error) {
     const why = error instanceof Error ? error.message : textOf(error);
     return [{ title: 'The summary failed', columns: ['error'], rows: [[cutText(why)]], total: 1 }];

@@ -74,7 +74,10 @@ test('a callback that returns a rejected promise ends and blocks no process, and
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 100_000 });
   t.deepEqual(
     [status, stdout],
-    [0, 'keyed: fails\nstate: fails\nindex: fails\nlabel: returns\naudit: returns\n'],
+    [
+      0,
+      'replicated: returns\nauthorize: fails\nkeyed: fails\nstate: fails\nindex: fails\nlabel: returns\naudit: returns\n',
+    ],
     stderr,
   );
   t.regex(stderr, /label\.of\(label must return a string, not a promise\)\.mail has not awaited/);
