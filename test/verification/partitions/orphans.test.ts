@@ -205,6 +205,24 @@ test('cuts excuses the wait only once the last member has ended, and forces newc
   t.false(areOrphans(world));
 });
 
+test('cuts takes the advice of a joiner if the first orphan has not learned of its exclusion', async (t) => {
+  const world = new World(1);
+  const { domain } = world;
+  t.teardown(() => domain.stop());
+  await startInTurn(domain, 'abc', (name) => world.start(name));
+  const repair = await exclude(domain, 'c');
+  domain.partition(['a'], ['b'], ['c']);
+  await domain.advance(3000);
+  domain.crash('a');
+  repair();
+  domain.heal();
+  await domain.advance(20_000);
+  t.true(areOrphans(world));
+  t.regex(explain(domain.node('b').actors).waiting.join(), /^a quorum: these cannot be heard: a#1/);
+  await forceOrphansOn(world);
+  await domain.expectConverged();
+});
+
 test('cuts excuses no wait of a newcomer alone, nor of an earlier member that was not excluded', async (t) => {
   const world = new World(1);
   const { domain } = world;

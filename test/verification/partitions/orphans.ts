@@ -11,9 +11,12 @@ export function areOrphans({ domain, setup, hasVoters }: World): boolean {
 
 /** Forces the domain on as `explain` advises, and counts the wait. */
 export async function forceOrphansOn(world: World): Promise<void> {
-  const { name, actors } = world.domain.node(orphansIn(world.domain)[0]!);
-  world.note('only excluded nodes are left', name);
+  const orphans = orphansIn(world.domain).map((name) => world.domain.node(name));
+  world.note('only excluded nodes are left', orphans[0]!.name);
   // a node first passes its exclusion on, for up to ten timeouts (D7). Only its next incarnation has advice
-  await world.domain.until(() => explain(actors).waiting.join().includes('missing:'), 13 * timeout);
+  // a node whom nobody has told of its exclusion has none: it waits for a quorum
+  const advising = () => orphans.find(({ actors }) => explain(actors).waiting.join().includes('missing:'));
+  await world.domain.until(() => advising() !== undefined, 13 * timeout);
+  const { name, actors } = advising()!;
   world.excused.push({ name: excuses.orphans, covers: [await forceOrphans(world.domain, name, actors)] });
 }
