@@ -36,11 +36,26 @@ export async function logIn(client: NatsClient, server: NatsServer, signal: Abor
     authenticator: await authenticatorsOf(client, server),
     ...(tls === undefined ? {} : { tls: { ...tls, ...certified } }),
     reconnect: false,
-    ignoreClusterUpdates: true,
     noEcho: true,
   };
-  signal.throwIfAborted();
-  return leavingNoSocket(() => client.connect(options), signal);
+  const connect = (more: Nats.ConnectionOptions): Promise<Nats.NatsConnection> => {
+    signal.throwIfAborted();
+    return leavingNoSocket(() => client.connect({ ...options, ...more }), signal);
+  };
+  // the session needs the servers that this one announces, but after a refusal the client must not try them by itself
+  const elsewhere = new Error('the client has turned to another server');
+  let dials = 0;
+  const reconnectToServer = (): null => {
+    if (++dials > 1) throw elsewhere;
+    return null;
+  };
+  try {
+    return await connect({ reconnectToServer });
+  } catch (error) {
+    if (!(error instanceof Error) || error.cause !== elsewhere) throw error;
+    // that error has replaced the server's reason, which a login without the announcements gives again
+    return connect({ ignoreClusterUpdates: true });
+  }
 }
 
 async function authenticatorsOf(client: NatsClient, server: NatsServer): Promise<Nats.Authenticator[]> {

@@ -136,3 +136,13 @@ test.serial('a server that resets the login may have wanted a certificate', asyn
   const servers = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   await refuses(t, { servers }, /reset by the peer .* wants a certificate.* tls\.certFile/);
 });
+
+test.serial('a server that refuses the node gives its reason, though its cluster would accept the node', async (t) => {
+  const stage = stageOf(t);
+  const route = await freeAddress();
+  await startNats(stage, `cluster { name: c, listen: "${route}" }`);
+  const cluster = `cluster { name: c, listen: "${await freeAddress()}", routes: ["nats://${route}"] }`;
+  const closed = await startNats(stage, `${cluster}\nauthorization { token: secret }`);
+  await closed.logged(/Route connection created/);
+  await t.throwsAsync(openPair(t, { servers: closed.address }), { message: /refuses the credentials/ });
+});
