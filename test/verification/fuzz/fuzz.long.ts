@@ -35,7 +35,7 @@ for (const target of targets) {
       (done) => done >= runsMax,
     );
     t.is(failure, null, failure ? `${Buffer.from(failure.input).toString('base64')}: ${String(failure.error)}` : '');
-    t.true(code > 1000 && runs >= runsMax, `${code} characters of code, ${runs} runs`);
+    t.true(code > (target.codeMin ?? 1000) && runs >= runsMax, `${code} characters of code, ${runs} runs`);
   });
 }
 

@@ -14,6 +14,8 @@ export interface Target {
   /** What goes to it. */
   readonly shows: string;
   readonly bytesMax: number;
+  /** For a small parser: how many characters of code the fuzzer must reach. The default is 1,000. */
+  readonly codeMin?: number;
   readonly words: Words;
   /** Good inputs, to begin with. */
   seeds(): readonly Uint8Array[];

@@ -256,6 +256,7 @@ const events: Target = {
   name: 'events',
   shows: "server-sent events to a gateway's client: any split into chunks gives the events of the whole",
   bytesMax: 2048,
+  codeMin: 550,
   words: wordsOf('\n', '\n\n', '\r', 'data:', 'id: ', 'event: ', '__proto__: ', ':', '\ufeff', '\u2028', '😀'),
   seeds: () =>
     bytesOf('\x01\x00\x07\x02retry: 500\nevent: hello\ndata: {}\n\n:\n\nid: a\ndata: {"value":"é😀\u2028"}\n\ndata: 1'),
