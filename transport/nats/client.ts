@@ -98,6 +98,8 @@ async function leavingNoSocket<T>(connect: () => Promise<T>, signal: AbortSignal
     // the client tries the addresses of a name one after the other
     end();
     latest = (message as { socket: Socket }).socket;
+    // an abort during the lookup found no socket; this one can be closed only once it has begun to connect
+    if (signal.aborted) process.nextTick(end);
     clearInterval(patience);
     patience = afterAwake(loginMillisMax, () => {
       late = new Error(`no answer within ${loginMillisMax} ms: check its address`);

@@ -4,21 +4,24 @@
  * They run one at a time, because a server waits only two seconds for a login.
  */
 import { execFileSync } from 'node:child_process';
+import dns from 'node:dns';
 import { writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import path from 'node:path';
+import { mock } from 'node:test';
 import { inspect } from 'node:util';
 import { nkeys } from '@nats-io/transport-node';
 import test, { type ExecutionContext } from 'ava';
 import { nats, type NatsOptions } from '../../../actors/nats.js';
 import { TransportError } from '../../../transport/errors.js';
 import { ExposedError } from '../../../transport/encryption/exposure.js';
+import { loadClient, logIn } from '../../../transport/nats/client.js';
 import { whyNoOpenssl } from '../../harness/openssl.js';
 import { stageOf } from '../../harness/stage.js';
 import { listen } from '../listener.js';
 import { exchange, openPair } from './pair.js';
-import { freeAddress, startNats } from './server.js';
+import { freeAddress, startCluster, startNats } from './server.js';
 
 const secret = 'hush-hush';
 
@@ -145,4 +148,24 @@ test.serial('a server that refuses the node gives its reason, though its cluster
   const closed = await startNats(stage, `${cluster}\nauthorization { token: secret }`);
   await closed.logged(/Route connection created/);
   await t.throwsAsync(openPair(t, { servers: closed.address }), { message: /refuses the credentials/ });
+});
+
+test.serial('a node that was given one server moves to an announced one when that dies', async (t) => {
+  const [first, second] = await startCluster(stageOf(t), 2);
+  const pair = await openPair(t, { servers: first?.address ?? '' }, { servers: second?.address ?? '' });
+  await first?.kill();
+  await exchange(t, pair);
+});
+
+test.serial('a node that closes during the lookup of a name does not log in afterwards', async (t) => {
+  const address = (await startNats(stageOf(t))).address.replace('127.0.0.1', 'nats.test');
+  const closing = new AbortController();
+  const lookup = mock.method(dns, 'lookup', (_name: string, _how: unknown, answer: (...parts: unknown[]) => void) => {
+    closing.abort();
+    answer(null, [{ address: '127.0.0.1', family: 4 }]);
+  });
+  t.teardown(() => lookup.mock.restore());
+  const login = logIn(await loadClient(), { address, host: 'nats.test', tls: undefined }, closing.signal);
+  await t.throwsAsync(login.then((connection) => connection.close()));
+  t.is(lookup.mock.callCount(), 1);
 });
