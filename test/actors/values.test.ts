@@ -221,6 +221,7 @@ test('the error for an instance of a class names the remedy', (t) => {
   );
   t.regex(refused(new RangeError('x')) ?? '', /use its message/);
   t.regex(refused(Promise.resolve()) ?? '', /await it/);
+  t.regex(refused(new (class Watched extends Promise<void> {})((resolve) => resolve())) ?? '', /instance of Promise,/);
 });
 
 test('a decoded value shares no memory with the received bytes', (t) => {
