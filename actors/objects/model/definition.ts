@@ -1,9 +1,9 @@
 /** Checks the code and the limits of a type of objects, and converts their states to bytes and back. */
 import { type CompatibleDefaults, type Environment, InvalidOption, NotEncodable } from '../../api/index.js';
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../../common/checks.js';
+import { labelled } from '../../common/label.js';
 import { checkFormerly, MethodNames } from '../../common/method-names.js';
 import { pack, type Packed } from '../../common/packing.js';
-import { unawaited } from '../../common/unawaited.js';
 import type { Code } from './code.js';
 import { checkCollections } from './collection.js';
 import { checkDefaults } from './defaults.js';
@@ -184,15 +184,8 @@ export class ObjectType {
 
   /** An object as logs and errors show it. */
   title(key: string): string {
-    try {
-      const label: unknown = unawaited(this.#label(key));
-      if (typeof label !== 'string')
-        return `${this.shownAs}.of(label must return a string, not ${label instanceof Promise ? 'a promise' : typeof label})`;
-      // the cut may halve a surrogate pair, which no message can hold
-      return `${this.shownAs}.of('${Buffer.from(label.slice(0, 80)).toString()}')`;
-    } catch {
-      return `${this.shownAs}.of(label has thrown)`;
-    }
+    const label = labelled(this.#label, key);
+    return `${this.shownAs}.of(${typeof label === 'string' ? `'${label}'` : label.fault})`;
   }
 
   /** Throws if a part of a call is too large. */

@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import type { Subject } from 'rxjs';
 import { must } from '../../../lib/assert.js';
 import { isSettled } from '../../../lib/member/phase.js';
+import { labelled } from '../../common/label.js';
 import type { Host, LocalMember } from '../../host/host.js';
 import type { Timer } from '../../host/runtime/runtime.js';
 import type { RowTransfers } from '../../store/row-transfers.js';
@@ -16,8 +17,6 @@ import type { ShardMessage } from '../shard/shard.js';
 import { type Part, partAt, type ShardState } from '../shard/state.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { LayerMonitor } from '../layer.js';
-
-const labelCharsMax = 80;
 
 /** What the files of this folder share. reconciling.ts changes it. */
 export interface Sharding {
@@ -148,16 +147,10 @@ export function shardFor({ shards }: Sharding, key: string): LocalShard {
   return shards[shardOf(key, shards.length)] as LocalShard;
 }
 
-/** Never shows the key in place of a label that fails. Nor the error, which may quote the key. */
+/** A key as logs, errors and the inspector show it. */
 export function labelOf({ settings }: Sharding, key: string): string {
-  try {
-    const label: unknown = settings.label(key);
-    if (typeof label !== 'string') return `(label must return a string, not ${typeof label})`;
-    // the round trip mends half a surrogate pair, which no message can hold
-    return Buffer.from(label.length > labelCharsMax ? `${label.slice(0, labelCharsMax - 1)}…` : label).toString();
-  } catch {
-    return '(label has thrown)';
-  }
+  const label = labelled(settings.label, key);
+  return typeof label === 'string' ? label : `(${label.fault})`;
 }
 
 /** This node's replica of a shard, if it has one. */

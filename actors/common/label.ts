@@ -1,0 +1,17 @@
+/** Turns a key into the text that logs, errors and the inspector show, with the user's option `label`. */
+import { unawaited } from './unawaited.js';
+
+const labelCharsMax = 80;
+
+/** Gives the text, or why there is none. A fault never holds the key, nor the label's error, which may quote the key. */
+export function labelled(label: (key: string) => unknown, key: string): string | { readonly fault: string } {
+  try {
+    const text = unawaited(label(key));
+    if (typeof text !== 'string')
+      return { fault: `label must return a string, not ${text instanceof Promise ? 'a promise' : typeof text}` };
+    // the round trip mends half a surrogate pair, which no message can hold
+    return Buffer.from(text.length > labelCharsMax ? `${text.slice(0, labelCharsMax - 1)}…` : text).toString();
+  } catch {
+    return { fault: 'label has thrown' };
+  }
+}
