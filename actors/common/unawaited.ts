@@ -14,5 +14,9 @@ export function unawaited<Result>(result: Result): Result {
 export function synchronous<Argument, Result>(
   f: ((argument: Argument) => Result) | undefined,
 ): ((argument: Argument) => Result) | undefined {
-  return f && ((argument) => unawaited(f(argument)));
+  if (!f) return f;
+  // a prop that is written as a method may use its siblings
+  return function (this: unknown, argument) {
+    return unawaited(f.call(this, argument));
+  };
 }

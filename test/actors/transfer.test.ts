@@ -70,7 +70,7 @@ test.serial('a joiner gets the state of one moment though the function changes t
   t.true(consistent);
 });
 
-test.serial('custom snapshot and restore functions work, as values, as chunks and asynchronously', async (t) => {
+test.serial('custom snapshot and restore functions work, as values, as chunks, async and as methods', async (t) => {
   class Counter {
     constructor(readonly count: number) {}
   }
@@ -95,7 +95,14 @@ test.serial('custom snapshot and restore functions work, as values, as chunks an
       return new Counter(count);
     },
   };
-  for (const props of [asValue, asChunks]) {
+  const asMethods = {
+    ...asValue,
+    summary: () => [],
+    snapshot({ count }: Counter) {
+      return { count, tables: this.summary() };
+    },
+  };
+  for (const props of [asValue, asChunks, asMethods]) {
     const hub = memoryHub();
     const a = spawnReplicated(system(t, hub, 'a'), f, 'g', props);
     await multicast(a, 1000).stable;
@@ -127,6 +134,11 @@ for (const [what, props, words] of [
   ['a state that cannot be sent', {}, /state\.tea/],
   ['an immutable state that cannot be sent', { immutable: true }, /state\.tea/],
   ['a snapshot that throws', { snapshot: guard, restore: () => ({}) }, /the disk is busy/],
+  [
+    'a snapshot that rejects',
+    { snapshot: (prices: Prices) => (prices['tea'] ? Promise.resolve(prices).then(guard) : {}), restore: () => ({}) },
+    /[Pp]romise/,
+  ],
   [
     'an iterable that throws',
     {
