@@ -81,7 +81,8 @@ export function settingsOf(
   const isHost = checkedFlag('replica', props.replica ?? true) && !options.isScript;
   const settings = {
     ...{ name, initialState, initialStateFunc, snapshotEvery, isHost, layer },
-    label: synchronous(label) ?? String,
+    // the inspector knows by this very function that keys are no secrets
+    label: label === String ? String : (synchronous(label) ?? String),
     versions: versionsIn(name, f, props, {
       stated: [['initialState', 'initialStateFunc'], ['restore'], ['immutable']],
       inherited: [],

@@ -1,5 +1,6 @@
 /** Objects in the inspector: who may see them, and what a browser shows. */
 import test from 'ava';
+import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { stageOf } from '../../harness/stage.js';
 import { closeBrowser, openPage, whyNoBrowser } from './browser.js';
 import { expectBusyOrder, listIn, orderKey, ordersShop } from './orders.js';
@@ -63,6 +64,13 @@ test.serial('a label hides keys in lists, cursors, searches and journals', async
     t.notRegex(text, /secret/);
   }
   t.regex((await ask('sessions', 'objects.list', { after: 'secret' })).text, /find the object again/);
+});
+
+test.serial('the label String hides no key', async (t) => {
+  const { system, ask } = await ordersShop(t, { showObjects });
+  const counter = defineObject({ state: () => ({ count: 0 }), methods: { add: (ctx) => ++ctx.state.count } });
+  await spawnObjects(system, counter, 'counters', { shards: 1, label: String }).of('visits').add();
+  t.like(listIn(await ask('counters', 'objects.list', { prefix: 'vis' })).objects, [{ id: 'visits' }]);
 });
 
 inBrowser('the page lists durable objects by key and by index, and shows one while its method hangs', async (t) => {
