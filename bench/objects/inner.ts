@@ -42,7 +42,12 @@ function libraryIn(folder: string): string {
 }
 
 /** The microseconds of this version for each load, and then those of the other version. */
-export async function measureInner(plan: ObjectsPlan, isDurable: boolean): Promise<number[][]> {
+export async function measureInner(
+  plan: ObjectsPlan,
+  isDurable: boolean,
+  skip: (why: string) => void,
+): Promise<number[][]> {
+  if (!plan.against) skip('Skipped: another version of this package. It needs --against FOLDER.');
   const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-bench-'));
   const hosts: Host[] = [];
   const startDomain = async (library: string): Promise<Host> => {

@@ -96,6 +96,6 @@ export const rows = {
       { what: `  calls/s, ${sized.keys} under way`, sides: [1, 3], goal: ['>=', 0.9] },
     ],
   },
-  inner: { measure: (plan) => measureInner(plan, false), claims: innerClaims },
-  'inner-disk': { measure: (plan) => measureInner(plan, true), claims: innerClaims },
+  inner: { measure: (plan, skip) => measureInner(plan, false, skip), claims: innerClaims },
+  'inner-disk': { measure: (plan, skip) => measureInner(plan, true, skip), claims: innerClaims },
 } satisfies Record<string, Row<ObjectsPlan>>;

@@ -16,7 +16,8 @@ for (const [name, { claims }] of Object.entries(rows).filter(([row]) => row !== 
     const { lines, skipped } = report as Results;
     for (const why of skipped) t.log(why);
     t.is(lines.flatMap(({ rounds }) => rounds).filter((value) => value > 0).length, 2 * claims.length, stderr);
-    t.is(lines.filter(({ verdict }) => verdict === 'skipped').length, skipped.length, stderr);
+    const lacksSide = lines.some(({ verdict }) => verdict === 'skipped');
+    t.is(skipped.length, lacksSide ? 1 : 0, stderr);
   });
 }
 
