@@ -3,10 +3,13 @@ import { unawaited } from './unawaited.js';
 
 const labelCharsMax = 80;
 
-/** Gives the text, or why there is none. A fault never holds the key, nor the label's error, which may quote the key. */
-export function labelled(label: (key: string) => unknown, key: string): string | { readonly fault: string } {
+/**
+ * Gives the text, or why there is none. A fault never holds the key, nor the label's error, which may quote the key.
+ * `call` calls the label as its owner's method, so that the label keeps its `this`.
+ */
+export function labelled(call: () => unknown): string | { readonly fault: string } {
   try {
-    const text = unawaited(label(key));
+    const text = unawaited(call());
     if (typeof text !== 'string')
       return { fault: `label must return a string, not ${text instanceof Promise ? 'a promise' : typeof text}` };
     // the round trip mends half a surrogate pair, which no message can hold

@@ -184,7 +184,7 @@ export class ObjectType {
 
   /** An object as logs and errors show it. */
   title(key: string): string {
-    const label = labelled(this.#label, key);
+    const label = labelled(() => this.#label(key));
     return `${this.shownAs}.of(${typeof label === 'string' ? `'${label}'` : label.fault})`;
   }
 

@@ -149,7 +149,7 @@ export function shardFor({ shards }: Sharding, key: string): LocalShard {
 
 /** A key as logs, errors and the inspector show it. */
 export function labelOf({ settings }: Sharding, key: string): string {
-  const label = labelled(settings.label, key);
+  const label = labelled(() => settings.label(key));
   return typeof label === 'string' ? label : `(${label.fault})`;
 }
 

@@ -20,10 +20,10 @@ function send(domain: TestDomain<Lists>, key: string, count: number): void {
 secondTier(
   'every process sees the busiest keys by their labels, until they calm down; then nothing is sent',
   async (t) => {
-    const label = (key: string): string => {
+    function label(this: { shards?: number } | undefined, key: string): string {
       if (key === 'secret-eve') throw new Error(key);
-      return key.slice(-3);
-    };
+      return this?.shards ? key.slice(-3) : 'a label without its siblings';
+    }
     const domain = await started(t, { nodes: 4, spawn: (system) => lists(system, { label }) });
     const caller = domain.start('caller');
     await domain.expectConverged();
