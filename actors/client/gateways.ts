@@ -134,13 +134,23 @@ export class Gateways {
       if (ticks > probesMax) clearInterval(timer);
     }, probeMillis);
     const response = await this.send(question, own, signal).finally(() => clearInterval(timer));
-    this.#latency = Math.max(performance.now() - since, this.#latency / 2);
+    this.#noteLatency(since);
     const identity = identityIn(response, own);
     if (number > this.#identified && (identity || response.ok)) {
       this.#identified = number;
       this.identity = identity;
     }
     return response;
+  }
+
+  /**
+   * A rider's request may have waited for a connection that another tab's request to a frozen server held. If that made
+   * the rider patient, its own tries would hold the connections ever longer.
+   */
+  #noteLatency(since: number): void {
+    const now = performance.now();
+    const mayHaveQueued = this.riding?.via !== undefined && now < this.#suspectsUntil;
+    this.#latency = Math.max(mayHaveQueued ? Math.min(now - since, this.#latency) : now - since, this.#latency / 2);
   }
 
   /**
