@@ -1,5 +1,5 @@
 /** Reads one stream after the other: over a connection of its own, or in a browser with many tabs as a ride. */
-import { type Attempt, beatsMax, patienceMillis } from './attempt.js';
+import { Attempt, beatsMax, patienceMillis } from './attempt.js';
 import { type Problem, problemIn } from './errors.js';
 import { hasType, readEvents, type ServerEvent } from './events.js';
 import type { Gateways, Question } from './gateways.js';
@@ -35,7 +35,7 @@ export class Line {
   /** `post` makes a request that is repeated until a gateway answers. `onSleep` learns each change of `isAsleep`. */
   constructor(
     private readonly gateways: Gateways,
-    private readonly post: (path: string) => Promise<unknown>,
+    private readonly post: (path: string, signal: AbortSignal) => Promise<unknown>,
     private readonly onSleep: () => void,
   ) {}
 
@@ -51,14 +51,23 @@ export class Line {
     this.gateways.riding = { via, signal };
     let end: End;
     let hello: Hello | undefined;
-    const dismiss = (id: string): void =>
-      void this.post(`watch?via=${hello?.address as string}&end=${id}`).catch(attempt.end);
-    const carry = tabs && carrierOf(signal, dismiss);
+    // the rides end with this stream, so no such request need outlast it and keep a connection
+    const endRide = (id: string, until = signal): Promise<unknown> =>
+      this.post(`watch?via=${hello?.address as string}&end=${id}`, until);
+    const carry = tabs && carrierOf(signal, (id) => void endRide(id).catch(attempt.end));
+    let pong: Attempt | undefined;
+    /** Any request that names the carrier shows that the browser has a network. Without one, the gateway renews it. */
+    const answerPing = (): void => {
+      pong?.end();
+      pong = new Attempt([signal]);
+      endRide('none', pong.signal).catch(() => undefined);
+    };
     const take = (event: ServerEvent): void => {
       if (hello) {
         // it reads on to the end, since an abort makes Node.js open a connection that it may never use
         if (event.event === 'renew') end = 'renew';
         else if (event.event === 'ride') carry?.(event.id as string, JSON.parse(event.data as string));
+        else if (event.event === 'ping') answerPing();
         else reader.take(event);
         return;
       }

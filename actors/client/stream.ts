@@ -82,7 +82,7 @@ export class Stream {
     this.status.put({ state: 'idle' });
     this.#line = new Line(
       gateways,
-      (path) => calls.ask(path, '[]'),
+      (path, signal) => calls.ask(path, '[]', signal),
       () => this.#restart(),
     );
     calls.onUser = (tag) => this.#noteUser(tag);

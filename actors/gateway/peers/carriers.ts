@@ -6,6 +6,8 @@ import { costOf } from './ride-sink.js';
 export interface Carrier {
   write(text: string): void;
   readonly isBlocked: boolean;
+  /** Learns of each request that names it. `isPresent`: that is one for a ride with a presence. */
+  hear(isPresent: boolean): void;
 }
 
 /** A carrier that takes rides. */
@@ -60,7 +62,7 @@ export class Carriers {
   }
 
   hear(peer: Peer, note: Note): void {
-    if (note[0] === 'open') return this.#open(peer, note[1], note[2], note[3]);
+    if (note[0] === 'open') return this.#open(peer, note[1], note[2], note[3], note[4]);
     if (note[0] === 'end') return this.#end(note[1], note[2]);
     if (note[0] !== 'text' && note[0] !== 'done') return;
     const ride = this.#rides.get(peer)?.get(note[1]);
@@ -82,8 +84,9 @@ export class Carriers {
     this.#rides.delete(peer);
   }
 
-  #open(peer: Peer, sink: number, address: string, id: string): void {
+  #open(peer: Peer, sink: number, address: string, id: string, isPresent = false): void {
     const seats = this.#seats.get(address);
+    seats?.carrier.hear(isPresent);
     if (!seats || seats.rides.size >= ridesMax || seats.rides.has(id) || seats.ended.includes(id))
       return peer.send(['closed', sink]);
     const ride = { id, seats, peer, sink, used: 0 };
@@ -95,6 +98,7 @@ export class Carriers {
   #end(address: string, id: string): void {
     const seats = this.#seats.get(address);
     if (!seats) return;
+    seats.carrier.hear(false);
     if (seats.ended.push(id) > ridesMax) seats.ended.shift();
     const ride = seats.rides.get(id);
     if (ride) this.#finish(ride);

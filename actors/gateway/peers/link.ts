@@ -11,7 +11,7 @@ export type Note =
   | readonly [kind: 'ping']
   | readonly [kind: 'echo']
   | readonly [kind: 'tag', tag: string]
-  | readonly [kind: 'open', sink: number, address: string, ride: string]
+  | readonly [kind: 'open', sink: number, address: string, ride: string, isPresent?: boolean]
   | readonly [kind: 'text', sink: number, text: string]
   | readonly [kind: 'done', sink: number]
   | readonly [kind: 'credit', sink: number, size: number]

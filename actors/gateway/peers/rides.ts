@@ -59,13 +59,14 @@ export class Rides {
   }
 
   /** Resolves with undefined if the carrier does not take the ride in time. Set the sink's handlers at once. */
-  open(address: string, ride: string): Promise<Sink | undefined> {
+  open(address: string, ride: string, isPresent = false): Promise<Sink | undefined> {
     const { env } = this.mesh;
     const until = env.elapsed() + openMillis;
     return new Promise((resolve) => {
       this.#find(address, ride, openMillis, (peer) => {
         if (!peer || peer.isCrowded) return resolve(undefined);
-        peer.send(['open', this.#addSink(peer, Math.max(0, until - env.elapsed()), resolve), address, ride]);
+        const sink = this.#addSink(peer, Math.max(0, until - env.elapsed()), resolve);
+        peer.send(['open', sink, address, ride, isPresent]);
       });
     });
   }

@@ -7,6 +7,7 @@ import { Scope } from '../../common/async-context.js';
 import type { Share } from '../budget.js';
 import { Problem } from '../problem.js';
 import type { Sink } from '../sink.js';
+import { Lease } from './lease.js';
 
 /** While so many bytes wait for a client, it skips states. */
 const backlogBytes = 256 * 1024;
@@ -46,6 +47,8 @@ export class Stream {
   isRenewed = false;
   /** The bytes that wait for the client. */
   backlog = 0;
+  /** It has one if its connection brings a presence. */
+  lease: Lease | undefined;
   #parts: Part[] = [];
   #writtenAt = performance.now();
   #markedAt = this.#writtenAt;
@@ -98,8 +101,9 @@ export class Stream {
   poll(now: number, step: number): void {
     const { endAt, beatMillis } = this.terms;
     if (this.isOver) return void (now > this.#writtenAt + closingMillis && this.sink.destroy());
-    if (now >= endAt) return this.renew();
+    if (now >= endAt || this.lease?.isOver(now)) return this.renew();
     if (this.isBlocked) return;
+    if (this.lease?.takePing(now)) this.tell('ping', {});
     if (now >= this.#markedAt + beatMillis) {
       this.#markedAt = now;
       this.#mark();
@@ -111,6 +115,13 @@ export class Stream {
       this.#writtenAt = now;
     }
     this.#hasWritten = false;
+  }
+
+  /** A request has named this stream as its carrier, so the browser still has a network. */
+  hear(isPresent: boolean): void {
+    const now = performance.now();
+    if (isPresent) this.lease ??= new Lease(now);
+    this.lease?.extend(now);
   }
 
   /** Makes the client ask again at once. */

@@ -9,6 +9,7 @@ import { peersOf } from '../peers/peers.js';
 import { Problem, quoted, unavailable } from '../problem.js';
 import type { Sink } from '../sink.js';
 import type { StreamsHost } from './host.js';
+import { Lease } from './lease.js';
 import { type Path, pathIn, targetOf } from './paths.js';
 import { entryOf, idOfPage, topicOf, valueBytesMax } from './presence.js';
 import type { Admission } from './rights.js';
@@ -17,8 +18,6 @@ import { Subscriber, subscriptionBytes } from './subscriber.js';
 
 /** The heartbeat of the wire of release 0.4.0, in milliseconds. */
 const releasedBeatMillis = 5000;
-/** A stream with a presence lasts so long at most. No write tells that a network has gone, but the next request stays away. */
-export const presentMillis = 9000;
 /** A character of a key takes up to three bytes, and so does a percent-encoded byte of an entry. */
 const pathBytesMax = 3 * (keyLengthMax + valueBytesMax) + 256;
 
@@ -49,12 +48,9 @@ export class Streams {
     const self = idOfPage(user, (isV2 && wordIn(exchange, 'page')) || randomUUID());
     const since = performance.now();
     const paths = await this.#pathsOf(visit, isV2);
-    const millis = Math.min(
-      limits.streamMillis,
-      paths.some(({ rule }) => rule === 'presence') ? presentMillis : Infinity,
-    );
+    const isPresent = paths.some(({ rule }) => rule === 'presence');
     // streams that have begun together end apart
-    const endAt = since + Math.max(0, millis * (1 - Math.random() / 4) - this.#pollMillis);
+    const endAt = since + Math.max(0, limits.streamMillis * (1 - Math.random() / 4) - this.#pollMillis);
     if (exchange.isClosed) return;
     // its close may still be on its way
     this.#pages.get(self)?.end();
@@ -65,7 +61,7 @@ export class Streams {
       if (!isV2) share.take('subscriptions', paths.length);
       share.take('bytes', paths.length * subscriptionBytes + (via ? visit.share.bytes : 0));
       if (!this.host.isAble()) throw unavailable();
-      sink = via ? await this.#ride(exchange, via) : exchange.stream();
+      sink = via ? await this.#ride(exchange, via, isPresent) : exchange.stream();
     } catch (error) {
       share.release();
       throw error;
@@ -73,6 +69,8 @@ export class Streams {
     const known = exchange.header('last-event-id');
     const beatMillis = isV2 ? limits.heartbeatMillis : releasedBeatMillis;
     const stream = new Stream(sink, { user, share, known, isV2, endAt, beatMillis, problemOf });
+    // a ride ends with its carrier, which has the lease
+    if (isPresent && !via) stream.lease = new Lease(since);
     this.#greet(stream, self, !via && valuesIn(exchange.query, 'carry').length > 0);
     if (admission.isOutdated(user)) stream.renew();
     const begun = Promise.all(paths.map((path) => this.#subscriber.subscribe(stream, path, self)));
@@ -135,10 +133,10 @@ export class Streams {
     return paths.map((each) => (last && each.rule === 'events' ? { ...each, argument: last } : each));
   }
 
-  async #ride(exchange: Exchange, via: string): Promise<Sink> {
+  async #ride(exchange: Exchange, via: string, isPresent: boolean): Promise<Sink> {
     const ride = wordIn(exchange, 'ride');
     if (!ride) throw new Problem('bad-request', 'via needs ride or end');
-    const sink = await peersOf(this.host.env).rides.open(via, ride);
+    const sink = await peersOf(this.host.env).rides.open(via, ride, isPresent);
     if (!sink) throw unavailable();
     exchange.answer(undefined);
     return sink;

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { connect, presence, type Presence } from '../../../actors/client/index.js';
 import { expose, gateway } from '../../../actors/gateway/index.js';
 import { peersOf } from '../../../actors/gateway/peers/peers.js';
-import { presentMillis } from '../../../actors/gateway/streams/streams.js';
+import { presentMillis } from '../../../actors/gateway/streams/lease.js';
 import { lingerMillis } from '../../../actors/gateway/streams/subscriber.js';
 import { environment } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';

@@ -1,5 +1,7 @@
 /** The requests by which a stream rides on another. test/system/gateway tries them in browsers. */
 import test, { type ExecutionContext } from 'ava';
+import { presentMillis } from '../../../actors/gateway/streams/lease.js';
+import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { ask, type Asked, begin, outcomeOf, Reading } from './asking.js';
 import { startChat } from './chat.js';
@@ -19,11 +21,15 @@ async function startCarrier(t: ExecutionContext) {
   let rides = 0;
   /** Resolves with the ride's id when it has brought this text. A gateway may refuse while the other is slow. */
   const ride = async (path: string, text: string): Promise<string> => {
-    await eventually(async () => (await post(`&ride=${++rides}`, { body: `["${path}"]` })) === '204', 'a ride');
+    await eventually(
+      async () => (await post(`&ride=${++rides}&page=${rides}`, { body: `["${path}"]` })) === '204',
+      'a ride',
+    );
     await eventually(() => textOf(String(rides)).includes(text), text);
     return String(rides);
   };
-  return { via, post, ride, textOf };
+  const countOf = (name: string): number => carrier.events.filter(({ event }) => event === name).length;
+  return { via, post, ride, textOf, countOf };
 }
 
 test("a ride has its own user's rights and limits, and gives its room back", async (t) => {
@@ -33,6 +39,18 @@ test("a ride has its own user's rights and limits, and gives its room back", asy
   const second = await ride('rooms/k', '"too-many"');
   await post(`&end=${first}`);
   await eventually(() => textOf(first).endsWith('null') && textOf(second).includes('"value"'), 'room for the second');
+});
+
+secondTier('a ride with a presence stays while its carrier answers pings, and ends with it if not', async (t) => {
+  const { post, ride, textOf, countOf } = await startCarrier(t);
+  const present = await ride('rooms:presence:1.%5B%22idle%22%5D/k', 'BOB');
+  for (const until = performance.now() + presentMillis; performance.now() < until;) {
+    const pings = countOf('ping');
+    await post('&end=none');
+    await eventually(() => countOf('ping') > pings, 'a ping');
+  }
+  t.deepEqual([countOf('renew'), textOf(present).includes('renew')], [0, false]);
+  await eventually(() => countOf('renew') === 1, 'the end of the carrier');
 });
 
 test('no stranger, other site or link sends a stream to a carrier', async (t) => {

@@ -3,7 +3,9 @@
 import { mock } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import test from 'ava';
+import { Attempt } from '../../../actors/client/attempt.js';
 import { connect } from '../../../actors/client/connect.js';
+import { Gateways } from '../../../actors/client/gateways.js';
 import { bodyOfRide, carrierOf } from '../../../actors/client/rides.js';
 import { Tabs } from '../../../actors/client/tabs.js';
 import type { ClientStatus, Live } from '../../../actors/client/types.js';
@@ -13,7 +15,7 @@ const never = new AbortController().signal;
 const channels = new Set<Channel>();
 let posted = 0;
 /** The requests so far. The test answers them. */
-let requests: { query: URLSearchParams; answer: (response: Response) => void }[] = [];
+let requests: { query: URLSearchParams; signal: AbortSignal; answer: (response: Response) => void }[] = [];
 
 /** A `BroadcastChannel` whose messages have all arrived after `settle`. */
 class Channel extends EventTarget {
@@ -47,8 +49,8 @@ test.beforeEach(() => {
   let drawn = 0;
   mock.method(Math, 'random', () => (++drawn * Math.SQRT2) % 1);
   mock.method(performance, 'now', () => Date.now());
-  const fetch = (target: string) =>
-    new Promise((answer) => requests.push({ query: new URL(target).searchParams, answer }));
+  const fetch = (target: string, { signal }: { signal: AbortSignal }) =>
+    new Promise((answer) => requests.push({ query: new URL(target).searchParams, signal, answer }));
   Object.assign(globalThis, { BroadcastChannel: Channel, document: {}, fetch });
 });
 test.afterEach.always(() => mock.reset());
@@ -202,3 +204,43 @@ test.serial('a carrier dismisses riders that go or are silent, once, and keeps n
   await beat(null);
   t.is(channels.size, 1);
 });
+
+test.serial('a carrier answers each ping, with one request at a time that ends with its stream', async (t) => {
+  watching();
+  await pass(100);
+  const { readable, writable } = new TextEncoderStream();
+  const stream = writable.getWriter();
+  requests[0]?.answer(new Response(readable, { headers: { 'content-type': 'text/event-stream' } }));
+  await stream.write('event: hello\ndata: {"beat":1000,"address":"own"}\n\n');
+  for (let pings = 0; pings < 2; pings++) {
+    await stream.write('event: ping\ndata: {}\n\n');
+    await pass(100);
+  }
+  const pongs = (): string[] =>
+    requests
+      .filter(({ query }) => query.has('end'))
+      .map(({ query, signal }) => `${query.get('via')} ${signal.aborted}`);
+  t.deepEqual(pongs(), ['own true', 'own false']);
+  await stream.close();
+  await pass(100);
+  t.deepEqual(pongs(), ['own true', 'own true']);
+});
+
+for (const [who, via, isPatient] of [
+  ['a rider', 'one', false],
+  ['a client with a stream of its own', undefined, true],
+] as const) {
+  test.serial(`while it suspects a freeze, a late answer makes ${who} ${isPatient ? '' : 'not '}patient`, async (t) => {
+    const gateways = new Gateways([url], {});
+    gateways.riding = { via, signal: never };
+    gateways.suspect();
+    const late = gateways.fetch({ path: 'late', headers: {} }, {}, never);
+    await pass(3000);
+    requests[0]?.answer(new Response(null, { status: 204 }));
+    await late;
+    const next = new Attempt([]);
+    gateways.expect(next, 0);
+    await pass(2000);
+    t.is(next.isOver, !isPatient);
+  });
+}

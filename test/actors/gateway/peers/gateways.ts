@@ -44,6 +44,10 @@ export class Tab {
     else this.texts.set(ride, (this.texts.get(ride) ?? '') + text);
   }
 
+  hear(): void {
+    // it has no lease
+  }
+
   unblock(): void {
     this.isBlocked = false;
     this.offer.drained();
