@@ -219,7 +219,7 @@ test.serial('a carrier answers each ping, with one request at a time that ends w
   const pongs = (): string[] =>
     requests
       .filter(({ query }) => query.has('end'))
-      .map(({ query, signal }) => `${query.get('via')} ${signal.aborted}`);
+      .map(({ query, signal }) => `${query.get('via') ?? ''} ${signal.aborted}`);
   t.deepEqual(pongs(), ['own true', 'own false']);
   await stream.close();
   await pass(100);
