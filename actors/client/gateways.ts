@@ -43,6 +43,8 @@ export class Gateways {
   #probedAt = 0;
   /** When each probe without an answer has left. */
   readonly #probes = new Set<number>();
+  /** The signals of the tries that get the long wait even under suspicion. */
+  readonly #longTries = new WeakSet<AbortSignal>();
   #id: string | undefined;
   /** The carrier of the latest stream, if that is a ride, and the signal of its end. */
   riding: { readonly via: string | undefined; readonly signal: AbortSignal } | undefined;
@@ -111,9 +113,11 @@ export class Gateways {
   /** Bounds the wait for an answer's head, after so many tries that have ended in silence. It is short only on suspicion. */
   expect(attempt: Attempt, silences: number, body = ''): void {
     const since = performance.now();
+    const isLong = silences % (shortTries + 1) === shortTries;
+    if (isLong) this.#longTries.add(attempt.signal);
     attempt.allow(() => {
       const now = performance.now();
-      const isShort = now < this.#suspectsUntil && silences % (shortTries + 1) < shortTries;
+      const isShort = now < this.#suspectsUntil && !isLong;
       const millis = Math.max(
         isShort ? shortMillis : patienceMillis * Math.min(1 + (silences % shortTries), 2 + silences / shortTries),
         slack * this.#latency,
@@ -134,7 +138,7 @@ export class Gateways {
       if (ticks > probesMax) clearInterval(timer);
     }, probeMillis);
     const response = await this.send(question, own, signal).finally(() => clearInterval(timer));
-    this.#noteLatency(since);
+    this.#noteLatency(since, signal);
     const identity = identityIn(response, own);
     if (number > this.#identified && (identity || response.ok)) {
       this.#identified = number;
@@ -145,11 +149,12 @@ export class Gateways {
 
   /**
    * A rider's request may have waited for a connection that another tab's request to a frozen server held. If that made
-   * the rider patient, its own tries would hold the connections ever longer.
+   * the rider patient, its own tries would hold the connections ever longer. So it believes in a slow server only after
+   * all its short tries have failed.
    */
-  #noteLatency(since: number): void {
+  #noteLatency(since: number, signal: AbortSignal): void {
     const now = performance.now();
-    const mayHaveQueued = this.riding?.via !== undefined && now < this.#suspectsUntil;
+    const mayHaveQueued = this.riding?.via !== undefined && now < this.#suspectsUntil && !this.#longTries.has(signal);
     this.#latency = Math.max(mayHaveQueued ? Math.min(now - since, this.#latency) : now - since, this.#latency / 2);
   }
 

@@ -226,15 +226,18 @@ test.serial('a carrier answers each ping, with one request at a time that ends w
   t.deepEqual(pongs(), ['own true', 'own true']);
 });
 
-for (const [who, via, isPatient] of [
-  ['a rider', 'one', false],
-  ['a client with a stream of its own', undefined, true],
+for (const [who, via, silences, isPatient] of [
+  ['a rider', 'one', 0, false],
+  ['a rider whose short tries have failed', 'one', 5, true],
+  ['a client with a stream of its own', undefined, 0, true],
 ] as const) {
   test.serial(`while it suspects a freeze, a late answer makes ${who} ${isPatient ? '' : 'not '}patient`, async (t) => {
     const gateways = new Gateways([url], {});
     gateways.riding = { via, signal: never };
     gateways.suspect();
-    const late = gateways.fetch({ path: 'late', headers: {} }, {}, never);
+    const first = new Attempt([]);
+    gateways.expect(first, silences);
+    const late = gateways.fetch({ path: 'late', headers: {} }, {}, first.signal);
     await pass(3000);
     requests[0]?.answer(new Response(null, { status: 204 }));
     await late;
