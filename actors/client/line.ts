@@ -56,7 +56,7 @@ export class Line {
       this.post(`watch?via=${hello?.address as string}&end=${id}`, until);
     const carry = tabs && carrierOf(signal, (id) => void endRide(id).catch(attempt.end));
     let pong: Attempt | undefined;
-    /** Any request that names the carrier shows that the browser has a network. Without one, the gateway renews it. */
+    /** The end of a ride that does not exist shows that the browser has a network. Without one, the gateway renews it. */
     const answerPing = (): void => {
       pong?.end();
       pong = new Attempt([signal]);
@@ -86,7 +86,7 @@ export class Line {
         attempt.end();
       };
     try {
-      const role = ride ? ride.query : tabs ? '&carry=1' : '';
+      const role = ride ? ride.query : tabs ? '&carry=2' : '';
       const response = await reader.request({ path: `watch?v=2&page=${this.gateways.id}${role}` });
       const isStream = hasType(response, 'text/event-stream');
       if (tabs && ride && response.status === 204) {

@@ -6,8 +6,8 @@ import { costOf } from './ride-sink.js';
 export interface Carrier {
   write(text: string): void;
   readonly isBlocked: boolean;
-  /** Learns of each request that names it. `isPresent`: that is one for a ride with a presence. */
-  hear(isPresent: boolean): void;
+  /** Learns that a ride opens or is ended. `isPresent`: it opens with a presence. Returns true if it has a lease for its rides. */
+  hear(isPresent: boolean): boolean;
 }
 
 /** A carrier that takes rides. */
@@ -16,7 +16,8 @@ export interface Offer {
   readonly address: string;
   /** Call it when the carrier is no longer blocked. */
   drained(): void;
-  close(): void;
+  /** `isRenewed`: the carrier ends as planned, so its riders will be back. */
+  close(isRenewed?: boolean): void;
 }
 
 interface Seats {
@@ -54,9 +55,9 @@ export class Carriers {
     return {
       address,
       drained: () => rides.forEach(renewCredit),
-      close: () => {
+      close: (isRenewed) => {
         this.#seats.delete(address);
-        for (const ride of rides.values()) this.#remove(ride);
+        for (const ride of rides.values()) this.#remove(ride, isRenewed);
       },
     };
   }
@@ -86,13 +87,12 @@ export class Carriers {
 
   #open(peer: Peer, sink: number, address: string, id: string, isPresent = false): void {
     const seats = this.#seats.get(address);
-    seats?.carrier.hear(isPresent);
     if (!seats || seats.rides.size >= ridesMax || seats.rides.has(id) || seats.ended.includes(id))
       return peer.send(['closed', sink]);
     const ride = { id, seats, peer, sink, used: 0 };
     seats.rides.set(id, ride);
     this.#rides.set(peer, (this.#rides.get(peer) ?? new Map<number, Ride>()).set(sink, ride));
-    peer.send(['credit', sink, windowBytes]);
+    peer.send(['credit', sink, windowBytes, seats.carrier.hear(isPresent)]);
   }
 
   #end(address: string, id: string): void {
@@ -109,10 +109,10 @@ export class Carriers {
     write(ride, null);
   }
 
-  #remove({ id, seats, peer, sink }: Ride): void {
+  #remove({ id, seats, peer, sink }: Ride, isRenewed = false): void {
     seats.rides.delete(id);
     this.#rides.get(peer)?.delete(sink);
-    peer.send(['closed', sink]);
+    peer.send(['closed', sink, isRenewed]);
   }
 }
 

@@ -14,8 +14,8 @@ export type Note =
   | readonly [kind: 'open', sink: number, address: string, ride: string, isPresent?: boolean]
   | readonly [kind: 'text', sink: number, text: string]
   | readonly [kind: 'done', sink: number]
-  | readonly [kind: 'credit', sink: number, size: number]
-  | readonly [kind: 'closed', sink: number]
+  | readonly [kind: 'credit', sink: number, size: number, isLeased?: boolean]
+  | readonly [kind: 'closed', sink: number, isRenewed?: boolean]
   | readonly [kind: 'end', address: string, ride: string];
 
 /** The number of the last batch that its sender has taken, and perhaps a batch: its number, and its notes as JSON. */

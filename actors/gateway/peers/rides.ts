@@ -120,10 +120,16 @@ export class Rides {
       for (const search of this.#searches) if (search.tag === note[1]) search.finish(peer);
     } else if (note[0] === 'credit') {
       const opened = this.#sinks.get(note[1]);
-      opened?.answer(opened.sink);
-      opened?.sink.allow(note[2]);
-    } else if (note[0] === 'closed') this.#sinks.get(note[1])?.sink.destroy();
-    else this.#carriers.hear(peer, note);
+      if (!opened) return;
+      opened.sink.isLeased ||= note[3] === true;
+      opened.answer(opened.sink);
+      opened.sink.allow(note[2]);
+    } else if (note[0] === 'closed') {
+      const sink = this.#sinks.get(note[1])?.sink;
+      if (!sink) return;
+      sink.isRenewed = note[2] === true;
+      sink.destroy();
+    } else this.#carriers.hear(peer, note);
   }
 
   #lose(peer: Peer): void {

@@ -3,7 +3,7 @@
  * next request stays away. So the gateway renews such a stream soon.
  *
  * That would make all riders of a carrier ask again, and so many requests can block a browser's connections. So a carrier
- * stays while its browser makes other requests that name it, and the gateway asks for one with a `ping`.
+ * stays while its browser opens or ends rides on it, and the gateway asks for such a request with a `ping`.
  */
 
 /** A lease lasts so many milliseconds at most. */
@@ -23,7 +23,7 @@ export class Lease {
     this.#endAt = since + presentMillis * (1 - Math.random() / 4) - pollMillis;
   }
 
-  /** Call it for a request that names the carrier. */
+  /** Call it when a request opens or ends a ride. */
   extend(now: number): void {
     this.#endAt = now + presentMillis - pollMillis;
     this.#pingAt = now + pingMillis;

@@ -33,6 +33,8 @@ export interface Terms {
   readonly known: string | undefined;
   /** False for the wire of release 0.4.0, which has no deltas. */
   readonly isV2: boolean;
+  /** True if the client answers the event `ping`. That of release 0.5.0 does not. */
+  readonly answersPings: boolean;
   readonly endAt: number;
   /** The longest silence. A comment ends it, so that proxies and the client know that the stream lives. */
   readonly beatMillis: number;
@@ -117,11 +119,13 @@ export class Stream {
     this.#hasWritten = false;
   }
 
-  /** A request has named this stream as its carrier, so the browser still has a network. */
-  hear(isPresent: boolean): void {
+  /** A request has opened or ended a ride on this stream, so the browser still has a network. True if it has a lease for its rides. */
+  hear(isPresent: boolean): boolean {
+    if (!this.terms.answersPings) return false;
     const now = performance.now();
     if (isPresent) this.lease ??= new Lease(now);
     this.lease?.extend(now);
+    return this.lease !== undefined;
   }
 
   /** Makes the client ask again at once. */

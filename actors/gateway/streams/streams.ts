@@ -68,10 +68,11 @@ export class Streams {
     }
     const known = exchange.header('last-event-id');
     const beatMillis = isV2 ? limits.heartbeatMillis : releasedBeatMillis;
-    const stream = new Stream(sink, { user, share, known, isV2, endAt, beatMillis, problemOf });
-    // a ride ends with its carrier, which has the lease
-    if (isPresent && !via) stream.lease = new Lease(since);
-    this.#greet(stream, self, !via && valuesIn(exchange.query, 'carry').length > 0);
+    const carry = via ? [] : valuesIn(exchange.query, 'carry');
+    const answersPings = carry.includes('2');
+    const stream = new Stream(sink, { user, share, known, isV2, answersPings, endAt, beatMillis, problemOf });
+    if (isPresent && !sink.isLeased) stream.lease = new Lease(since);
+    this.#greet(stream, self, carry.length > 0);
     if (admission.isOutdated(user)) stream.renew();
     const begun = Promise.all(paths.map((path) => this.#subscriber.subscribe(stream, path, self)));
     this.#keep(stream, sink, self, begun);
@@ -146,7 +147,7 @@ export class Streams {
     const { isV2, beatMillis } = stream.terms;
     const { rides } = peersOf(this.host.env);
     const offer = carries && rides.isReachable ? rides.offer(stream) : undefined;
-    if (offer) stream.add({ catchUp: () => offer.drained(), stop: () => offer.close() });
+    if (offer) stream.add({ catchUp: () => offer.drained(), stop: () => offer.close(stream.isRenewed) });
     const hello = { server: this.host.name, ...(isV2 && { beat: beatMillis, self, address: offer?.address }) };
     stream.write(`retry: 500\nevent: hello\ndata: ${JSON.stringify(hello)}\n\n`);
   }
@@ -159,6 +160,7 @@ export class Streams {
     sink.onClose = () => {
       this.#streams.delete(stream);
       if (this.#pages.get(self) === stream) this.#pages.delete(self);
+      stream.isRenewed ||= sink.isRenewed === true;
       stream.end();
       void begun.then(() => stream.terms.share.release());
     };

@@ -1,16 +1,21 @@
 /** The requests by which a stream rides on another. test/system/gateway tries them in browsers. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
+import { presence } from '../../../actors/client/index.js';
 import { presentMillis } from '../../../actors/gateway/streams/lease.js';
+import { lingerMillis } from '../../../actors/gateway/streams/subscriber.js';
 import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
 import { ask, type Asked, begin, outcomeOf, Reading } from './asking.js';
 import { startChat } from './chat.js';
 import { startSite } from './site.js';
 
+const presentPath = 'rooms:presence:1.%5B%22idle%22%5D/k';
+
 /** Ann's stream at one gateway, and bob's requests at another. */
-async function startCarrier(t: ExecutionContext) {
-  const { url, servers } = await startChat(t, 2, { subscriptionsMax: 1, streamMillis: 3_600_000 });
-  const carrier = new Reading(await begin(`${url}/watch?v=2&carry=1`, { body: '["rooms/private"]' }));
+async function startCarrier(t: ExecutionContext, version = 2) {
+  const { url, servers, clientOf } = await startChat(t, 2, { subscriptionsMax: 1, streamMillis: 3_600_000 });
+  const carrier = new Reading(await begin(`${url}/watch?v=2&carry=${version}`, { body: '["rooms/private"]' }));
   await carrier.untilValues(1);
   const { address } = JSON.parse(carrier.events[0]!.data!) as { address: string };
   const via = `${servers[1]!.url}/watch?v=2&via=${address}`;
@@ -29,7 +34,7 @@ async function startCarrier(t: ExecutionContext) {
     return String(rides);
   };
   const countOf = (name: string): number => carrier.events.filter(({ event }) => event === name).length;
-  return { via, post, ride, textOf, countOf };
+  return { via, post, ride, textOf, countOf, clientOf };
 }
 
 test("a ride has its own user's rights and limits, and gives its room back", async (t) => {
@@ -42,8 +47,10 @@ test("a ride has its own user's rights and limits, and gives its room back", asy
 });
 
 secondTier('a ride with a presence stays while its carrier answers pings, and ends with it if not', async (t) => {
-  const { post, ride, textOf, countOf } = await startCarrier(t);
-  const present = await ride('rooms:presence:1.%5B%22idle%22%5D/k', 'BOB');
+  const { post, ride, textOf, countOf, clientOf } = await startCarrier(t);
+  const present = await ride(presentPath, 'BOB');
+  let listed = 0;
+  presence(clientOf('cy').rooms.of('k'), 'idle').subscribe((others) => (listed = others?.length ?? listed));
   for (const until = performance.now() + presentMillis; performance.now() < until;) {
     const pings = countOf('ping');
     await post('&end=none');
@@ -51,6 +58,16 @@ secondTier('a ride with a presence stays while its carrier answers pings, and en
   }
   t.deepEqual([countOf('renew'), textOf(present).includes('renew')], [0, false]);
   await eventually(() => countOf('renew') === 1, 'the end of the carrier');
+  await sleep(lingerMillis.usual + 500);
+  t.is(listed, 1, 'the rider gets as long to come back as any page after a renewal');
+  await eventually(() => listed === 0, 'the end of the entry');
+});
+
+secondTier('a ride with a presence is renewed alone if its carrier is of release 0.5.0', async (t) => {
+  const { ride, textOf, countOf } = await startCarrier(t, 1);
+  const present = await ride(presentPath, 'BOB');
+  await eventually(() => textOf(present).includes('renew'), 'the end of the ride');
+  t.deepEqual([countOf('renew'), countOf('ping')], [0, 0]);
 });
 
 test('no stranger, other site or link sends a stream to a carrier', async (t) => {
