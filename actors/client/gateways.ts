@@ -38,6 +38,8 @@ export class Gateways {
   #hasAsyncHeaders = false;
   /** How long answers have lately taken to begin, in milliseconds; 0 before the first. */
   #latency = 0;
+  /** What that was after the last answer that cannot have waited for a connection. */
+  #provenLatency = 0;
   /** By `performance.now`: until when a server may be frozen, and when the last probe has left. */
   #suspectsUntil = 0;
   #probedAt = 0;
@@ -155,7 +157,9 @@ export class Gateways {
   #noteLatency(since: number, signal: AbortSignal): void {
     const now = performance.now();
     const mayHaveQueued = this.riding?.via !== undefined && now < this.#suspectsUntil && !this.#longTries.has(signal);
-    this.#latency = Math.max(mayHaveQueued ? Math.min(now - since, this.#latency) : now - since, this.#latency / 2);
+    const millis = Math.min(now - since, mayHaveQueued ? this.#provenLatency : Infinity);
+    this.#latency = Math.max(millis, this.#latency / 2);
+    if (!mayHaveQueued) this.#provenLatency = this.#latency;
   }
 
   /**

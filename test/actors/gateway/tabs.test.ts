@@ -235,12 +235,15 @@ for (const [who, via, silences, isPatient] of [
     const gateways = new Gateways([url], {});
     gateways.riding = { via, signal: never };
     gateways.suspect();
-    const first = new Attempt([]);
-    gateways.expect(first, silences);
-    const late = gateways.fetch({ path: 'late', headers: {} }, {}, first.signal);
-    await pass(3000);
-    requests[0]?.answer(new Response(null, { status: 204 }));
-    await late;
+    // quick answers in between must not make it forget
+    for (const [index, millis] of [3000, 0, 1500, 0, 1500].entries()) {
+      const attempt = new Attempt([]);
+      gateways.expect(attempt, index === 0 ? silences : 0);
+      const answer = gateways.fetch({ path: 'late', headers: {} }, {}, attempt.signal);
+      await pass(millis);
+      requests.findLast(({ query }) => !query.has('failed'))?.answer(new Response(null, { status: 204 }));
+      await answer;
+    }
     const next = new Attempt([]);
     gateways.expect(next, 0);
     await pass(2000);
