@@ -38,7 +38,7 @@ export class Gateways {
   #hasAsyncHeaders = false;
   /** How long answers have lately taken to begin, in milliseconds; 0 before the first. */
   #latency = 0;
-  /** What that was after the last answer that cannot have waited for a connection. */
+  /** What that was after the last answer that has counted in full. */
   #provenLatency = 0;
   /** By `performance.now`: until when a server may be frozen, and when the last probe has left. */
   #suspectsUntil = 0;
@@ -151,8 +151,8 @@ export class Gateways {
 
   /**
    * A rider's request may have waited for a connection that another tab's request to a frozen server held. If that made
-   * the rider patient, its own tries would hold the connections ever longer. So it believes in a slow server only after
-   * all its short tries have failed.
+   * the rider patient, its own tries would hold the connections ever longer. So under suspicion only the answer to a long
+   * try counts in full.
    */
   #noteLatency(since: number, signal: AbortSignal): void {
     const now = performance.now();

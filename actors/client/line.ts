@@ -111,6 +111,7 @@ export class Line {
   close(): void {
     this.#closeTabs();
     this.#listen(false);
+    this.gateways.riding = undefined;
     this.isAsleep = false;
   }
 
