@@ -51,9 +51,14 @@ export async function forceOrphans(
   const { nodes, member = name, missing = '' } = advice.exec(explanation)?.groups ?? {};
   const ended = (missing.match(/\w+#\d+/g) ?? []).filter((id) => hasEnded(domain, id));
   assert(ended.length > 0, `${name} names no missing node, or no way to force: ${explanation}`);
-  const names = nodes?.split("', '") ?? domain.nodes.map((node) => node.name);
-  await domain
-    .until(domainOf(domain.node(member).system).forceOn(names))
+  const force = (names: string[]) => domain.until(domainOf(domain.node(member).system).forceOn(names));
+  await force(nodes?.split("', '") ?? domain.nodes.map((node) => node.name))
+    .catch((error: unknown) => {
+      // a joiner cannot know whom the member hears, so its advice has no names, and the member's refusal gives them
+      const heard = /those who can be heard are (.+?): name these/.exec(String(error))?.[1];
+      if (nodes !== undefined || heard === undefined) throw error;
+      return force(heard.split(', '));
+    })
     .catch((error: unknown) => assert.match(String(error), /starts anew .* try again/));
   return `the wait for ${ended.join(' ')}`;
 }

@@ -5,6 +5,7 @@ import { testDomain } from '../../../actors/testkit/index.js';
 import { resumeStreams } from '../../../transport/simulation/medium.js';
 import { cut, mend } from '../../../transport/simulation/network.js';
 import { forceFromOutside } from '../../harness/operator.js';
+import { forceOrphans } from '../excusing/orphans.js';
 import { areOrphans, forceOrphansOn } from './orphans.js';
 import { World } from './world.js';
 
@@ -113,6 +114,14 @@ test('J13: a joiner names the member at which forceOn ends the wait, in its log 
   t.regex(adviceOf(domain), /c is still in the domain: .* force it on there, which would give up .* missing: a#1/);
   await t.throwsAsync(forceAt('b'), { name: 'CannotForce', message: /c is still in the domain: .* force it on there/ });
   await forceAt('c');
+  await expectWrites(t, domain);
+});
+
+test("a run that follows a joiner's advice names the nodes that the member hears", async (t) => {
+  const domain = await stagedWithMember(t);
+  // it runs, but has not yet said a word
+  domain.start('d');
+  t.is(await forceOrphans(domain, 'b', domain.node('b').actors), 'the wait for a#1');
   await expectWrites(t, domain);
 });
 
