@@ -442,3 +442,13 @@ test('a batch or a listing of sends ends between two messages, unless one fills 
     [2, 2, 5],
   );
 });
+
+test('a setAside that rejects stops neither the repair nor the process', async (t) => {
+  let calls = 0;
+  const props = { initialState: 0, digests: 1, setAside: () => Promise.reject(new Error(`call ${++calls}`)) };
+  const fleet = await Fleet.open(t, programOf('replicated', add, props));
+  await fleet.roll(programOf('replicated', double, props), 'a');
+  await fleet.ask(1);
+  await fleet.domain.advance(5000);
+  t.deepEqual([await fleet.states(), calls], [[1, 1, 1], 1]);
+});
