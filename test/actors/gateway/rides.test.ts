@@ -1,5 +1,4 @@
 /** The requests by which a stream rides on another. test/system/gateway tries them in browsers. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { presence } from '../../../actors/client/index.js';
 import { presentMillis } from '../../../actors/gateway/streams/lease.js';
@@ -51,16 +50,19 @@ secondTier('a ride with a presence stays while its carrier answers pings, and en
   const present = await ride(presentPath, 'BOB');
   let listed = 0;
   presence(clientOf('cy').rooms.of('k'), 'idle').subscribe((others) => (listed = others?.length ?? listed));
-  for (const until = performance.now() + presentMillis; performance.now() < until;) {
+  let answeredAt = performance.now();
+  for (const until = answeredAt + presentMillis; performance.now() < until;) {
     const pings = countOf('ping');
+    answeredAt = performance.now();
     await post('&end=none');
     await eventually(() => countOf('ping') > pings, 'a ping');
   }
-  t.deepEqual([countOf('renew'), textOf(present).includes('renew')], [0, false]);
+  t.deepEqual([countOf('renew'), textOf(present).includes('renew'), listed], [0, false, 1]);
   await eventually(() => countOf('renew') === 1, 'the end of the carrier');
-  await sleep(lingerMillis.usual + 500);
-  t.is(listed, 1, 'the rider gets as long to come back as any page after a renewal');
   await eventually(() => listed === 0, 'the end of the entry');
+  // a stall of the machine only makes this time longer
+  const lingered = performance.now() - answeredAt - presentMillis;
+  t.true(lingered > 2 * lingerMillis.usual, `${lingered} ms: a rider gets as long to come back as any renewed page`);
 });
 
 secondTier('a ride with a presence is renewed alone if its carrier is of release 0.5.0', async (t) => {
