@@ -56,7 +56,7 @@ export class Line {
       this.post(`watch?via=${hello?.address as string}&end=${id}`, until);
     const carry = tabs && carrierOf(signal, (id) => void endRide(id).catch(attempt.end));
     let pong: Attempt | undefined;
-    /** The end of a ride that does not exist shows that the browser has a network. Without one, the gateway renews it. */
+    /** Ends a ride that does not exist. Any such request shows the gateway that the browser still has a network. */
     const answerPing = (): void => {
       pong?.end();
       pong = new Attempt([signal]);
