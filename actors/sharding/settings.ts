@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { messageOf } from '../../transport/errors.js';
 import { isOnlyAfterSwitch } from '../common/after-switch.js';
-import { synchronous } from '../common/unawaited.js';
+import { guardedLabel } from '../common/label.js';
 import { encodeValue } from '../codec/values.js';
 import { claimsFrom } from '../host/options/claims.js';
 import type { RefCodec } from '../codec/wire-format.js';
@@ -31,6 +31,7 @@ export interface Settings
   /** True for objects and sharded maps: see node/switching.ts. */
   readonly isOnlyAfterSwitch: boolean;
   readonly digests: number;
+  /** Never throws. It is `String` itself if the keys have no label. */
   readonly label: (key: string) => string;
   /** The failure domains of this node. */
   readonly zone: string;
@@ -82,7 +83,7 @@ export function settingsOf(
   const settings = {
     ...{ name, initialState, initialStateFunc, snapshotEvery, isHost, layer },
     // the inspector knows by this very function that keys are no secrets
-    label: label === String ? String : (synchronous(label) ?? String),
+    label: label === undefined || label === String ? String : guardedLabel(label),
     versions: versionsIn(name, f, props, {
       stated: [['initialState', 'initialStateFunc'], ['restore'], ['immutable']],
       inherited: [],

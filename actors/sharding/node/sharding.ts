@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import type { Subject } from 'rxjs';
 import { must } from '../../../lib/assert.js';
 import { isSettled } from '../../../lib/member/phase.js';
-import { labelled } from '../../common/label.js';
+import { shortLabel } from '../../common/label.js';
 import type { Host, LocalMember } from '../../host/host.js';
 import type { Timer } from '../../host/runtime/runtime.js';
 import type { RowTransfers } from '../../store/row-transfers.js';
@@ -149,8 +149,7 @@ export function shardFor({ shards }: Sharding, key: string): LocalShard {
 
 /** A key as logs, errors and the inspector show it. */
 export function labelOf({ settings }: Sharding, key: string): string {
-  const label = labelled(() => settings.label(key));
-  return typeof label === 'string' ? label : `(${label.fault})`;
+  return shortLabel(settings.label(key));
 }
 
 /** This node's replica of a shard, if it has one. */

@@ -38,7 +38,7 @@ export function described(found: ReadonlyMap<string, unknown>, { label }: Settin
     try {
       return `key ${inspect(label(key))}: ${unsendable(state, 'state', refs).message}`;
     } catch (error) {
-      return `a key at which a proxy or the label throws: ${messageOf(error)}`;
+      return `a key at which a proxy throws: ${messageOf(error)}`;
     }
   });
   return lines.join('; ') + (found.size > namedMax ? `; and ${found.size - namedMax} more` : '');
