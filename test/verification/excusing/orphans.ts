@@ -23,12 +23,16 @@ export function hasEnded(domain: Domain, id: string): boolean {
 
 /**
  * The names of the running nodes that a domain has admitted, if the trace shows that each was excluded and that all members
- * of the last primary view have ended. Otherwise none.
+ * of their lineage's last primary view have ended. Otherwise none.
  */
 export function orphansIn(domain: Domain): string[] {
   const views = domain.trace.flatMap((one) => (one.e === 'view' && one.g === '$domain' && one.primary ? one : []));
+  const running = new Set(domain.nodes.flatMap(({ id }) => idsOf(domain, id)));
+  // a lineage that no running process was ever in has gone, and nobody waits for it
+  const known = new Set(views.filter(({ m }) => m.some((id) => running.has(id))).map(({ dom }) => dom));
+  const newest = views.findLast(({ dom }) => known.has(dom))?.dom;
   // a node that lags installs an earlier view later
-  const lineage = views.filter(({ dom }) => dom === views.at(-1)?.dom).toSorted((a, b) => a.k - b.k);
+  const lineage = views.filter(({ dom }) => dom === newest).toSorted((a, b) => a.k - b.k);
   const excluded = lineage.flatMap(({ left }) => left.flatMap(([id, cause]) => (cause === 'left' ? [] : id)));
   const admitted = domain.nodes
     .map(({ name, id }) => ({ name, ids: idsOf(domain, id) }))

@@ -248,3 +248,28 @@ test('cuts excuses no wait of a newcomer alone, nor of an earlier member that wa
   world.start('d');
   t.false(areOrphans(world));
 });
+
+test('cuts excuses the wait although a restarted node has founded a domain of its own, once that has ended', async (t) => {
+  const world = new World(1);
+  const { domain } = world;
+  t.teardown(() => domain.stop());
+  await startInTurn(domain, 'abc', (name) => world.start(name));
+  const repair = await exclude(domain, 'cb');
+  domain.crash('a');
+  world.start('a');
+  const { id } = domain.node('a');
+  domain.partition(['a']);
+  await domain.until(() => domain.trace.some((one) => one.e === 'view' && one.primary && one.dom === id));
+  t.false(areOrphans(world));
+  await domain.leave('a');
+  repair();
+  domain.heal();
+  await domain.advance(20_000);
+  t.true(areOrphans(world));
+  await forceOrphansOn(world);
+  t.deepEqual(
+    world.excused.map(({ covers }) => covers),
+    [['the wait for a#1']],
+  );
+  await domain.expectConverged();
+});
