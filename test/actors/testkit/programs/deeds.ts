@@ -199,7 +199,7 @@ function leaveLog(stage: Stage, incarnation: Incarnation): void {
  * Returns a function that gives the members which keep the messages of a leaving one. Call it after the leave, as they
  * may have left meanwhile.
  */
-function successorsOf({ incarnations }: Stage, incarnation: Incarnation): () => readonly Incarnation[] {
+function successorsOf({ domain, incarnations }: Stage, incarnation: Incarnation): () => readonly Incarnation[] {
   const members = incarnations.filter(
     (other) => other !== incarnation && other.phase === 'up' && other.log && isInView(other),
   );
@@ -216,7 +216,16 @@ function successorsOf({ incarnations }: Stage, incarnation: Incarnation): () => 
     });
   const logs = new Map(members.map((member) => [member, member.log]));
   return () =>
-    members.filter((member) => member.log === logs.get(member) && !apart.has(member) && !isLeftBehind(member, last));
+    members
+      .filter((member) => member.log === logs.get(member) && !apart.has(member) && !isLeftBehind(member, last))
+      .filter((member) => !excludedWith(domain, id).includes(member.node.id));
+}
+
+/** The ids of the members that the group has excluded in the view of this member's latest leave, which it never sees. */
+function excludedWith({ trace }: Stage['domain'], leaver: string): string[] {
+  const departures = trace.flatMap((one) => (one.e === 'view' && one.g === 'log' ? [one.left] : []));
+  const left = departures.findLast((all) => all.some(([id, cause]) => id === leaver && cause === 'left')) ?? [];
+  return left.flatMap(([id, cause]) => (cause === 'left' ? [] : id));
 }
 
 function say(stage: Stage, incarnation: Incarnation, how: Saying): void {
