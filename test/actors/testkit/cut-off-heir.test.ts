@@ -16,7 +16,11 @@ test('the last copy ends with its node if the only one that stays is cut off, an
     ],
   });
   t.deepEqual(problems, []);
-  t.like(excused[0], { name: excuses.allGone, covers: ['a1.1'] });
+  // one view removes both b, which is cut off, and c, which leaves; then a leaves with the only copy
+  t.deepEqual(
+    excused,
+    ['a1.1', 'a1.2'].map((id) => ({ name: excuses.allGone, covers: [id] })),
+  );
   t.regex(log.join('\n'), /a warn the last copy of 'log' ends with this node/);
   t.regex(log.join('\n'), /b error 'log' goes on with the state of .* Check whether it lacks writes/);
 });
