@@ -6,6 +6,7 @@ import test from 'ava';
 import { Attempt } from '../../../actors/client/attempt.js';
 import { connect } from '../../../actors/client/connect.js';
 import { Gateways } from '../../../actors/client/gateways.js';
+import { Line } from '../../../actors/client/line.js';
 import { bodyOfRide, carrierOf } from '../../../actors/client/rides.js';
 import { Tabs } from '../../../actors/client/tabs.js';
 import type { ClientStatus, Live } from '../../../actors/client/types.js';
@@ -224,6 +225,20 @@ test.serial('a carrier answers each ping, with one request at a time that ends w
   await stream.close();
   await pass(100);
   t.deepEqual(pongs(), ['own true', 'own true']);
+});
+
+test.serial('a tab that watches nothing any more counts as a rider no longer', async (t) => {
+  await seated('one', 'two');
+  const gateways = new Gateways([url], {});
+  const ignore = (): void => undefined;
+  const line = new Line(gateways, () => Promise.resolve(), ignore);
+  const attempt = new Attempt([]);
+  void line.read(attempt, { request: () => new Promise(ignore), greet: ignore, take: ignore });
+  await pass(100);
+  t.regex(gateways.riding?.via ?? '', /^(one|two)$/);
+  attempt.end();
+  line.close();
+  t.is(gateways.riding, undefined);
 });
 
 for (const [who, via, silences, isPatient] of [
