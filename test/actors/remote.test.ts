@@ -30,7 +30,6 @@ import { inside } from '../../actors/host/nact/nact-internals.js';
 import { receiveRemote } from '../../actors/messages/remote.js';
 import { encodeValue } from '../../actors/codec/values.js';
 import type { NodeId } from '../../lib/ids.js';
-import { isOfBusyMachine } from '../harness/phrases.js';
 import { cuttingHub, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { secondTier } from '../harness/tiers.js';
 import { eventually, patience } from '../harness/waiting.js';
@@ -211,7 +210,7 @@ test.serial('replicas can answer through a ref in a multicast, one or all of the
   await eventually(() => kept.got.length === 6, 'an answer from each');
   for (const { lines } of logs)
     t.deepEqual(
-      lines.filter((line) => line.startsWith('warn') && !isOfBusyMachine(line)),
+      lines.filter((line) => line.startsWith('warn')),
       [],
     );
 });

@@ -1,7 +1,7 @@
 /** The library still writes each phrase whose absence a test demands. */
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { isOfBusyMachine, phrases, writers } from './phrases.js';
+import { phrases, writers } from './phrases.js';
 
 const root = new URL('../../../', import.meta.url);
 
@@ -19,12 +19,4 @@ test('each phrase whose absence a test demands is in a string of the files that 
     ),
   );
   t.deepEqual(lacking, [], 'after a rewording, change the phrase in phrases.ts and in the tests that use it');
-});
-
-test('a busy machine excuses a warning of slowness, and no other line', (t) => {
-  const slow = 'the disk of a#1 is slow: one call has held up the process for 239 ms';
-  t.deepEqual(
-    [`warn ${slow}`, `12:00:00 warn ${slow}`, `error ${slow}`, 'warn the disk of a#1 is full'].map(isOfBusyMachine),
-    [true, true, false, false],
-  );
 });

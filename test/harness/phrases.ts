@@ -84,8 +84,3 @@ export const writers = {
 export function phrases(...some: readonly (keyof typeof writers)[]): RegExp {
   return new RegExp(some.join('|'));
 }
-
-/** True for a warning that is right on a machine that is busy with other tests. A test in real time must allow it. */
-export function isOfBusyMachine(line: string): boolean {
-  return /(^| )warn ((the disk of \S+|shard \d+ of \S+) is slow: |.* a slow member: the process of )/.test(line);
-}

@@ -5,7 +5,6 @@ import { read } from 'nact-groups';
 import { testDomain } from 'nact-groups/testkit';
 import { auctionHouse, type SendMail } from '../../../examples/auctions.js';
 import { run, shows } from '../../harness/examples.js';
-import { isOfBusyMachine } from '../../harness/phrases.js';
 import { secondTier } from '../../harness/tiers.js';
 import { freshDomain } from '../../harness/waiting.js';
 
@@ -56,7 +55,5 @@ secondTier.serial(
 test.serial('the program takes bids, and shows who leads', async (t) => {
   const one = run(t, 'auctions', freshDomain());
   one.child.stdin?.write('ann 10\nbob 5\nbob much\n');
-  await shows(one, 'no money');
-  const lines = one.output.split('\n').filter((line) => !isOfBusyMachine(line));
-  t.regex(lines.join('\n'), /ann leads with 10\naccepted\ntoo low\nno money/);
+  await t.notThrowsAsync(shows(one, 'ann leads with 10\naccepted\ntoo low\nno money'));
 });

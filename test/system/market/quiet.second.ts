@@ -4,7 +4,6 @@ import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { isOfBusyMachine } from '../../harness/phrases.js';
 import { freePort } from '../../harness/ports.js';
 import { stageOf } from '../../harness/stage.js';
 import { eventually, freshDomain, patience } from '../../harness/waiting.js';
@@ -21,6 +20,8 @@ interface Options {
 
 /** The only line that the market itself prints. */
 const isPayment = /^payment /;
+/** These warnings are true on a machine that is busy with other tests. */
+const ofBusyMachine = / warn ((the disk of \S+|shard \d+ of \S+) is slow: |.* a slow member: the process of )/;
 
 const script = `
 import { leaveDomain } from 'nact-groups';
@@ -186,7 +187,7 @@ async function staysQuiet(t: ExecutionContext, market: Market, optionsOf: (serve
   const lines = market.output.split('\n').filter(Boolean);
   t.true(lines.some((line) => isPayment.test(line)));
   t.deepEqual(
-    lines.filter((line) => !isPayment.test(line) && !isOfBusyMachine(line)),
+    lines.filter((line) => !isPayment.test(line) && !ofBusyMachine.test(line)),
     [],
   );
 }

@@ -10,7 +10,6 @@ import type { ExecutionContext } from 'ava';
 import { domainMulticast } from '../../../transport/addresses.js';
 import { runCli } from '../../harness/commands.js';
 import { startMember } from '../../harness/member-process.js';
-import { isOfBusyMachine } from '../../harness/phrases.js';
 import { cli, stageOf } from '../../harness/stage.js';
 import { outwardAddress } from '../../harness/private-network.js';
 import { freshDomain } from '../../harness/waiting.js';
@@ -339,8 +338,5 @@ test.serial('a command ends silently when its output is closed, and a member lea
   b.command('set color green');
   t.is((await a.view(['a'], mark))['cause'], 'left: b');
   t.is(await b.exited, 0);
-  t.deepEqual(
-    b.log.filter((line) => !isOfBusyMachine(line)),
-    [],
-  );
+  t.deepEqual(b.log, []);
 });

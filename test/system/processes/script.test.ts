@@ -8,7 +8,6 @@ import * as core from '../../../actors/index.js';
 import * as objects from '../../../actors/objects/index.js';
 import * as toolkit from '../../../actors/toolkit/index.js';
 import { type Event, type EventProcess, startEventProcess } from '../../harness/event-process.js';
-import { isOfBusyMachine } from '../../harness/phrases.js';
 import { freePort } from '../../harness/ports.js';
 import { stageOf } from '../../harness/stage.js';
 import { rememberingLogger } from '../../harness/systems.js';
@@ -44,10 +43,7 @@ for (const transport of sweep(['tcp', 'the default transport'], [])) {
     const orderly = run('orderly', 'script');
     t.like(await add(orderly), { count: 2, worker: server.child.pid });
     t.is(await end(orderly), 0);
-    t.deepEqual(
-      orderly.log.filter((line) => !isOfBusyMachine(line)),
-      [],
-    );
+    t.deepEqual(orderly.log, []);
 
     first.child.kill('SIGSTOP');
     await eventually(() => server.log.join().includes('suspect'), 'a suspicion');
@@ -89,8 +85,10 @@ needing(secondTier.serial, lastRelease)(`a script calls a server of release ${la
     .domain(server.system)
     .views.subscribe(({ nodes }) => t.deepEqual(nodes[1]?.metadata, { a: 'b' }))
     .unsubscribe();
+  // a busy machine can make the server's disk slow, and the server rightly says so
+  const ofSlowDisk = /^warn the disk of \S+ is slow: /;
   t.deepEqual(
-    lines.filter((line) => /^(warn|error)/.test(line) && !isOfBusyMachine(line)),
+    lines.filter((line) => /^(warn|error)/.test(line) && !ofSlowDisk.test(line)),
     [],
   );
 });
