@@ -79,7 +79,10 @@ export function holderWait(node: Node, group: Group): RecoveryWait | null {
   if (group.replica.kind === 'present' || (group.flush?.repeatDelay ?? 0) < flushRepeatMax) return null;
   const who = holdersIn(node.domain, group).map(({ id }) => id);
   if (who.length === 0) return null;
-  return { what: `the nodes that have the group's state and are cut off${adviceForGroup(node, 'it')}; missing`, who };
+  return {
+    what: `the nodes that have the group's state and are cut off${adviceForGroup(node, 'that state')}; missing`,
+    who,
+  };
 }
 
 /** Says in the log, now and then, that a group waits for holders. */
