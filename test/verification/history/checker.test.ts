@@ -349,6 +349,31 @@ test('RESUMES: the votes of two histories make no majority together', (t) => {
   t.deepEqual(broken(plain, secondHistory, meeting, aside, isolate(100, 'a'), finish(1500)), ['RESUMES']);
 });
 
+test("RESUMES: a group may wait for a holder of the winning history, although the loser's holder is there", (t) => {
+  const setup: Setup = { ...plain, groups: [...plain.groups, { name: 'few', isDurable: false, members: ['a', 'c'] }] };
+  const few = (facts: Fact[]): Fact[] => facts.map((fact) => ({ ...fact, group: 'few' }));
+  const goOn = [900, 1800].flatMap((at) => [
+    ...write(at, `b${at}`, 'b2', 'c1'),
+    ...write(at + 9, `c${at}`, 'c1', 'b2'),
+  ]);
+  const owesWrite = (won: Fact[], ...rest: Fact[]): boolean => {
+    const apart = [secondHistory, few(won), kill(43, 'a2'), few(write(48, 'lost', 'c1'))];
+    const { violations } = judged(setup, [
+      ...apart,
+      heal(50),
+      show(60, ['c1'], ['y'], ['x']),
+      rest,
+      goOn,
+      finish(1900),
+    ]);
+    return violations.some(({ property, detail }) => property === 'RESUMES' && detail.includes("'few'"));
+  };
+  const won = write(42, 'won', 'a2');
+  t.false(owesWrite(won, aside));
+  t.true(owesWrite(won), 'c has not given way');
+  t.true(owesWrite([], aside), 'the winner has no holder');
+});
+
 test('RESUMES: without voters, a second history may lose its quorum only once it has heard the first', (t) => {
   t.deepEqual(broken(unstated, secondHistory, finish(1500)), ['RESUMES']);
   t.deepEqual(broken(unstated, secondHistory, heal(50), isolate(100, 'c'), finish(1500)), []);

@@ -420,6 +420,24 @@ test('J9: of two domains with writes the larger wins, and the other keeps its st
   t.regex(site.complaints('c'), /error 'all' goes on with the state of another history.*setAside/);
 });
 
+test("J9: the winner's group waits for its own holder, and after a force goes on from the loser's copy", async (t) => {
+  const site = await Site.open('c', {});
+  site.split('abx', 'c');
+  site.spawn('c', 'few');
+  await site.write('c', 'by c', 'few');
+  site.start('abx');
+  await site.form('abx');
+  site.spawn('x', 'few');
+  await site.write('x', 'by x', 'few');
+  await site.write('a', 'by a');
+  site.split('abc', 'x');
+  await site.form('abc');
+  t.false(await site.confirms('c', 'few'));
+  t.regex(site.waits('c', 'few'), /would give up that state; missing: x/);
+  await site.domain.until(domainOf(site.domain.node('c').system).forceOn(['a', 'b', 'c']));
+  t.deepEqual(await site.list('c', 'few'), ['by c']);
+});
+
 /** Starts a process that has to be refused. Returns the reason. */
 async function refusalOf(site: Site, machine: string): Promise<string> {
   site.start(machine);

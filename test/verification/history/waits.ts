@@ -5,6 +5,7 @@
 import { amnesiaOfDomain } from './amnesia.js';
 import type { Conditions, Incarnation, Stretch } from './conditions.js';
 import { type Excuse, excuses } from './excuses.js';
+import { only } from './facts.js';
 import type { Group } from './findings.js';
 
 /** What some machines that run and can talk are able to know at one time. */
@@ -184,6 +185,12 @@ export class Majority {
     const knowing = this.#memories.filter(({ learnt }) => learnt <= held.at).map(({ machine }) => machine);
     if (conditions.votersAmong(knowing).length < conditions.majority) return absent.length > 0;
     const witnesses = holders.left(held, at).filter((one) => this.#isHere(one));
+    // the history that has won waits for its own holders, whatever state the loser had
+    const isOfOtherHistory = (one: Incarnation): boolean =>
+      group.writes
+        .map(({ write }) => holders.ever(write, at))
+        .some((all) => all.includes(one) && !witnesses.some((witness) => all.includes(witness)));
+    if (witnesses.every((one) => this.#hasGivenWay(one, held.at)) && absent.some(isOfOtherHistory)) return true;
     const hasLater = (one: Incarnation): boolean =>
       group.writes.some((wrote) => wrote.at > held.at && wrote.at <= at && holders.ever(wrote.write, at).includes(one));
     const mayHaveOutlasted = (one: Incarnation): boolean =>
@@ -203,6 +210,13 @@ export class Majority {
         .flatMap((stretch) => conditions.reaches(stretch))
         .some((reach) => reach.includes(one.machine) && witnesses.every(({ machine }) => !reach.includes(machine)));
     return absent.some((one) => hasLater(one) || mayHaveOutlasted(one) || mayHaveBeenChosen(one));
+  }
+
+  /** True if the process has set a state aside since this time, because its history has lost against another (J9). */
+  #hasGivenWay({ process }: Incarnation, since: number): boolean {
+    return this.groups
+      .flatMap(({ facts }) => only(facts, 'setAside'))
+      .some((fact) => fact.process === process && fact.at > since && fact.at <= this.at);
   }
 
   /** True if the group may have had a view without this member in that time. */
