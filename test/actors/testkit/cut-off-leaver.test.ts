@@ -2,18 +2,28 @@
 import test from 'ava';
 import { excuses } from './programs/excuses.js';
 import { play } from './programs/play.js';
+import type { Step } from './programs/program.js';
 
-test('a node that is cut off leaves its group and then its domain, and warns of the dispatch that it drops', async (t) => {
-  const { problems, excused, log } = await play({
-    ...{ seed: 1, begin: 3, quorum: 'majority', minimumNodes: 1, voters: 4 },
-    steps: [
-      { when: 'let in', who: 'oldest', do: 'cut', way: 'out' },
-      { when: 'let in', who: 'oldest', do: 'say', how: 'dispatch' },
-      { when: 2105, who: 'oldest', do: 'leave group' },
-      { when: 'let in', who: 'oldest', do: 'leave' },
-      { when: 1682, do: 'start again' },
-    ],
+/** The steps after the leaves decide whether the others regain their quorum, and so exclude the leaver. */
+const courses: readonly [why: string, leavesAfter: number, rest: Step[]][] = [
+  ['left the domain', 2105, []],
+  ['the others did not hear this node', 0, [{ when: 'receiving', do: 'start again' }]],
+];
+
+for (const [why, leavesAfter, rest] of courses) {
+  test(`a node that is cut off leaves its group and then its domain, and drops its dispatch with '${why}'`, async (t) => {
+    const { problems, excused, log } = await play({
+      ...{ seed: 1, begin: 3, quorum: 'majority', minimumNodes: 1, voters: 4 },
+      steps: [
+        { when: 'let in', who: 'oldest', do: 'cut', way: 'out' },
+        { when: 'let in', who: 'oldest', do: 'say', how: 'dispatch' },
+        { when: leavesAfter, who: 'oldest', do: 'leave group' },
+        { when: 'let in', who: 'oldest', do: 'leave' },
+        ...rest,
+        { when: 1682, do: 'start again' },
+      ],
+    });
+    t.deepEqual({ problems, excused }, { problems: [], excused: [{ name: excuses.cutOffLeaver, covers: ['a1.1'] }] });
+    t.regex(log.join('\n'), new RegExp(`a warn multicasts 1 to 1 of 'log' failed: ${why}`));
   });
-  t.deepEqual({ problems, excused }, { problems: [], excused: [{ name: excuses.cutOffLeaver, covers: ['a1.1'] }] });
-  t.regex(log.join('\n'), /a warn multicasts 1 to 1 of 'log' failed: left the domain/);
-});
+}

@@ -156,56 +156,51 @@ function lacksQuorum({ domain }: Stage, { name }: Incarnation): boolean {
   return domain.log.findLast((line) => news.test(line))?.includes('not in touch') === true;
 }
 
+/** Tells the ledger of the dispatches that a node has dropped, with a warning, as it left its domain. */
+function noteDropped(stage: Stage, incarnation: Incarnation, hasWarned: (pattern: string) => boolean): void {
+  const { ledger } = stage;
+  // a node that is cut off, or that a cut has excluded, cannot pass its dispatches on, and says so
+  if (hasWarned('multicasts .* failed: .* did not hear'))
+    ledger.giveUp(ledger.openOf(incarnation).filter(({ hasMetCut }) => hasMetCut));
+  // crashes and leaves can cut it off from a quorum too
+  if (lacksQuorum(stage, incarnation) && hasWarned('.*multicasts .* (failed: left the domain|were never sent)'))
+    ledger.giveUp(ledger.openOf(incarnation));
+}
+
 function goAway(stage: Stage, incarnation: Incarnation): void {
-  const { domain, leaving } = stage;
+  const { domain, ledger, leaving } = stage;
   if (!mayLeave(incarnation, stage.incarnations, stage.program)) return;
-  const noteEnd = watchLeave(stage, incarnation);
+  const successors = successorsOf(stage, incarnation);
   incarnation.phase = 'leaving';
   leaving.set(incarnation, domain.now + leaveWithin);
+  const [cuts, hasWarned] = [stage.cuts, warningsOf(stage, incarnation)];
   void leaveDomain(incarnation.node.system).then(() => {
     incarnation.phase = 'left';
     incarnation.endedAt = domain.now;
     leaving.delete(incarnation);
-    noteEnd();
+    const wasCut = cuts.length > 0 || stage.cuts !== cuts;
+    noteDropped(stage, incarnation, hasWarned);
+    if (wasCut && hasWarned('.*(without the consent|multicasts .* failed: )')) ledger.abandon(incarnation);
+    else ledger.bequeath(incarnation, successors(), domain.now);
   });
 }
 
 function leaveLog(stage: Stage, incarnation: Incarnation): void {
   const { log } = incarnation;
   if (!log) return;
-  const noteEnd = watchLeave(stage, incarnation);
+  const successors = successorsOf(stage, incarnation);
   incarnation.log = undefined;
-  const { ledger } = stage;
+  const { domain, ledger } = stage;
   const [open, hasWarned] = [ledger.openOf(incarnation), warningsOf(stage, incarnation)];
   void leave(log).then(() => {
     // the test kit also resolves a leave that a crash has cut short
     if (incarnation.phase === 'dead') return;
     if (hasWarned('multicasts .* failed: left before it was in') && !isInDomain(incarnation))
       ledger.giveUp(open.filter(({ hasMetCut }) => hasMetCut));
-    noteEnd();
+    // the leave of the domain ends that of the group too
+    if (incarnation.phase !== 'up') noteDropped(stage, incarnation, hasWarned);
+    ledger.bequeath(incarnation, successors(), domain.now);
   });
-}
-
-/**
- * Returns a function that tells the ledger of the end of a leave, of the group or of the domain. The node's leave also
- * ends an open leave of the group, so what the node has warned of counts for both.
- */
-function watchLeave(stage: Stage, incarnation: Incarnation): () => void {
-  const { domain, ledger, cuts } = stage;
-  const successors = successorsOf(stage, incarnation);
-  const hasWarned = warningsOf(stage, incarnation);
-  return () => {
-    if (incarnation.phase === 'up') return ledger.bequeath(incarnation, successors(), domain.now);
-    const wasCut = cuts.length > 0 || stage.cuts !== cuts;
-    // a node that is cut off, or that a cut has excluded, cannot pass its dispatches on, and says so
-    if (hasWarned('multicasts .* failed: .* did not hear'))
-      ledger.giveUp(ledger.openOf(incarnation).filter(({ hasMetCut }) => hasMetCut));
-    // crashes and leaves can cut it off from a quorum too
-    if (lacksQuorum(stage, incarnation) && hasWarned('.*multicasts .* (failed: left the domain|were never sent)'))
-      ledger.giveUp(ledger.openOf(incarnation));
-    if (wasCut && hasWarned('.*(without the consent|multicasts .* failed: )')) ledger.abandon(incarnation);
-    else ledger.bequeath(incarnation, successors(), domain.now);
-  };
 }
 
 /**
