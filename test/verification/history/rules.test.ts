@@ -420,7 +420,8 @@ test('J9: of two domains with writes the larger wins, and the other keeps its st
   t.regex(site.complaints('c'), /error 'all' goes on with the state of another history.*setAside/);
 });
 
-test("J9: the winner's group waits for its own holder, and after a force goes on from the loser's copy", async (t) => {
+/** The history of c has lost. Both histories have a state of `few`, but the winner's is only at x, which is cut off. */
+async function withSilentWinner(): Promise<Site> {
   const site = await Site.open('c', {});
   site.split('abx', 'c');
   site.spawn('c', 'few');
@@ -432,10 +433,28 @@ test("J9: the winner's group waits for its own holder, and after a force goes on
   await site.write('a', 'by a');
   site.split('abc', 'x');
   await site.form('abc');
+  return site;
+}
+
+test("J9: a group waits for the winner's holder, and then sets the loser's state aside", async (t) => {
+  const site = await withSilentWinner();
   t.false(await site.confirms('c', 'few'));
   t.regex(site.waits('c', 'few'), /would give up that state; missing: x/);
+  t.deepEqual(await site.settle('c', 'few'), ['by x']);
+  t.deepEqual(domainOf(site.domain.node('c').system).setAside.get('few'), ['by c']);
+});
+
+test("J9: a group goes on from the loser's state if an operator gives the winner's holder up", async (t) => {
+  const site = await withSilentWinner();
+  t.false(await site.confirms('c', 'few'));
   await site.domain.until(domainOf(site.domain.node('c').system).forceOn(['a', 'b', 'c']));
   t.deepEqual(await site.list('c', 'few'), ['by c']);
+});
+
+test("J9: a group goes on from the loser's state if the winner's holder has ended", async (t) => {
+  const site = await withSilentWinner();
+  await site.restart('x');
+  t.deepEqual(await site.settle('c', 'few'), ['by c']);
 });
 
 /** Starts a process that has to be refused. Returns the reason. */

@@ -190,7 +190,8 @@ export class Majority {
       group.writes
         .map(({ write }) => holders.ever(write, at))
         .some((all) => all.includes(one) && !witnesses.some((witness) => all.includes(witness)));
-    if (witnesses.every((one) => this.#hasGivenWay(one, held.at)) && absent.some(isOfOtherHistory)) return true;
+    const hasLost = !isDurable && witnesses.every((one) => this.#hasGivenWay(one, held.at));
+    if (hasLost && absent.some(isOfOtherHistory)) return true;
     const hasLater = (one: Incarnation): boolean =>
       group.writes.some((wrote) => wrote.at > held.at && wrote.at <= at && holders.ever(wrote.write, at).includes(one));
     const mayHaveOutlasted = (one: Incarnation): boolean =>
