@@ -350,13 +350,13 @@ test('RESUMES: the votes of two histories make no majority together', (t) => {
 });
 
 test("RESUMES: a group may wait for a holder of the winning history, although the loser's holder is there", (t) => {
-  const setup: Setup = { ...plain, groups: [...plain.groups, { name: 'few', isDurable: false, members: ['a', 'c'] }] };
   const few = (facts: Fact[]): Fact[] => facts.map((fact) => ({ ...fact, group: 'few' }));
   const goOn = [900, 1800].flatMap((at) => [
     ...write(at, `b${at}`, 'b2', 'c1'),
     ...write(at + 9, `c${at}`, 'c1', 'b2'),
   ]);
-  const owesWrite = (won: Fact[], ...rest: Fact[]): boolean => {
+  const owesWrite = (won: Fact[], rest: Fact[], isDurable = false): boolean => {
+    const setup: Setup = { ...plain, groups: [...plain.groups, { name: 'few', isDurable, members: ['a', 'c'] }] };
     const apart = [secondHistory, few(won), kill(43, 'a2'), few(write(48, 'lost', 'c1'))];
     const { violations } = judged(setup, [
       ...apart,
@@ -369,9 +369,10 @@ test("RESUMES: a group may wait for a holder of the winning history, although th
     return violations.some(({ property, detail }) => property === 'RESUMES' && detail.includes("'few'"));
   };
   const won = write(42, 'won', 'a2');
-  t.false(owesWrite(won, aside));
-  t.true(owesWrite(won), 'c has not given way');
-  t.true(owesWrite([], aside), 'the winner has no holder');
+  t.false(owesWrite(won, [aside]));
+  t.true(owesWrite(won, []), 'c has not given way');
+  t.true(owesWrite([], [aside]), 'the winner has no holder');
+  t.true(owesWrite(won, [aside], true), 'the group is durable');
 });
 
 test('RESUMES: without voters, a second history may lose its quorum only once it has heard the first', (t) => {
