@@ -61,6 +61,9 @@ export class CsvRows implements RowCutter {
       const remedy = 'give one of them to --key-column, or make the first line name the columns';
       throw faultAt(file, record, `there is no column ${excerpt(keyColumn)}, but ${listed(heads)}: ${remedy}`);
     }
+    // the layout is only a guess from the header's first characters
+    if (isExport && !heads.includes('version') && !flags.skipColumn?.includes('version'))
+      throw faultAt(file, record, `there is no column "version", but ${listed(heads)}: ${this.#remedyOfVersion()}`);
     const seen = new Set<string>();
     for (const [at, head] of heads.entries()) {
       if (seen.has(head))
@@ -68,6 +71,11 @@ export class CsvRows implements RowCutter {
       if (head === keyColumn || (head !== '' && !flags.skipColumn?.includes(head))) seen.add(head);
     }
     return heads;
+  }
+
+  /** The way on for a file that looks like an export, but lacks its versions. */
+  #remedyOfVersion(): string {
+    return this.flags.keyColumn === undefined ? 'if these are plain rows, give --key-column key' : 'mend it';
   }
 
   /** Spreadsheets add empty cells without a head. */
@@ -134,10 +142,13 @@ export class CsvRows implements RowCutter {
     const { keyColumn = 'key', skipColumn = [] } = flags;
     const textAt = (head: string): string => textIn((cells[heads.indexOf(head)] as Cell).text, layout.separator);
     const version = skipColumn.includes('version') ? undefined : textAt('version');
-    if (version !== undefined && !/^\d{1,15}$/.test(version)) {
-      const remedy = flags.keyColumn === undefined ? 'if these are plain rows, give --key-column key' : 'mend it';
-      throw faultAt(file, { line }, `${excerpt(version)} is no version of export: ${remedy}`, 'version');
-    }
+    if (version !== undefined && !/^\d{1,15}$/.test(version))
+      throw faultAt(
+        file,
+        { line },
+        `${excerpt(version)} is no version of export: ${this.#remedyOfVersion()}`,
+        'version',
+      );
     const keyOf = layout.isUntouched && keyColumn === 'key' ? checkedKey : keyIn;
     const key = readAt(file, { line }, keyColumn, () => keyOf(textAt(keyColumn)));
     const all = heads.flatMap((head, at): PlainField[] => {

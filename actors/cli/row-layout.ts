@@ -47,8 +47,8 @@ export function layoutOf(head: Buffer, file: string, { keyColumn }: RowFlags): L
 /** Other programs quote their heads too. But then they also quote the version, or it is no whole number. */
 function isAsExported(marked: string): boolean {
   const [, row = ''] = marked.replace(/"[^"]*"?/g, '').split('\n', 2);
-  if (/^\ufeff"key"[,;]"row"[,;]"version"/.test(marked)) return true;
-  return /^\ufeff"key"[,;]"version"/.test(marked) && /^(?:$|[,;]\d+(?:[,;\r]|$))/.test(row);
+  if (/^\ufeff"key"([,;])"row"\1"version"(?:\1|[\r\n]|$)/.test(marked)) return true;
+  return /^\ufeff"key"([,;])"version"(?:\1|[\r\n]|$)/.test(marked) && /^(?:$|[,;]\d+(?:[,;\r]|$))/.test(row);
 }
 
 /** The one that sets the key's column apart, or else the most frequent one. */

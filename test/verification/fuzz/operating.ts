@@ -6,7 +6,7 @@ import { PartialMessage } from '../../../actors/operating/encryption.js';
 import { entryIn, lineOf } from '../../../actors/cli/entry-lines.js';
 import { PartMaker } from '../../../actors/cli/import-parts.js';
 import { lineOfObject, recordIn } from '../../../actors/cli/object-lines.js';
-import { layoutOf } from '../../../actors/cli/row-layout.js';
+import { layoutOf, type RowFlags } from '../../../actors/cli/row-layout.js';
 import { RowReader } from '../../../actors/cli/row-reader.js';
 import { LineFault, LineReader } from '../../../actors/cli/text-lines.js';
 import { adminRpc, isOfOperator, type Said } from '../../../lib/inspection/admin-rpc.js';
@@ -128,8 +128,7 @@ const plainRows: Target = {
       '\ufeff"key";"version";"a"\r\n"\'1";0;1,5\r\n',
     ].flatMap((text) => [Buffer.from(text), Buffer.from(`\ufeff${text}`, 'utf16le')]),
   run(input) {
-    const flags = { keyColumn: 'key' };
-    const read = (cut: number): unknown => {
+    const read = (cut: number, flags: RowFlags): unknown => {
       try {
         const reader = new RowReader('file', layoutOf(Buffer.from(input), 'file', flags), flags);
         return [input.subarray(0, cut), input.subarray(cut), undefined].flatMap((bytes) => [...reader.take(bytes)]);
@@ -138,7 +137,7 @@ const plainRows: Target = {
         return 'refused';
       }
     };
-    deepStrictEqual(read(input.length >> 1), read(0));
+    for (const flags of [{ keyColumn: 'key' }, {}]) deepStrictEqual(read(input.length >> 1, flags), read(0, flags));
   },
 };
 

@@ -98,3 +98,13 @@ test('a wrong file of plain rows is refused with its line, its column and the wa
   ] as const)
     for (const size of [1, Infinity]) t.throws(() => rowsIn(text, size), { message });
 });
+
+test('a header that only begins like that of an export is read as plain rows, or refused with the way on', (t) => {
+  const plain = rowsIn('\ufeff"key";"version""";"a"\r\n"k";0;"x"\r\n', Infinity, { keyColumn: 'key' });
+  t.deepEqual(valuesOf(plain), [['k', '0', 'x']]);
+  t.throws(() => rowsIn('key;version,a;b\nk;0;x\n', Infinity, {}), {
+    message: /:1: there is no column "version", but "key", "version,a", "b": .*give --key-column key/,
+  });
+  const mixed = '\ufeff"key";"version",a\r\n"k";0;x\r\n';
+  t.throws(() => rowsIn(mixed, Infinity, { keyColumn: 'key' }), { message: /^file:1: / });
+});
