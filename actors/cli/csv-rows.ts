@@ -75,7 +75,8 @@ export class CsvRows implements RowCutter {
 
   /** The way on for a file that looks like an export, but lacks its versions. */
   #remedyOfVersion(): string {
-    return this.flags.keyColumn === undefined ? 'if these are plain rows, give --key-column key' : 'mend it';
+    if (this.layout.isUntouched) return 'mend it, or give --skip-column version';
+    return 'if these are plain rows, give --key-column key';
   }
 
   /** Spreadsheets add empty cells without a head. */

@@ -36,7 +36,7 @@ export function layoutOf(head: Buffer, file: string, { keyColumn }: RowFlags): L
   if (/^\[\s*(?:[{[\]"\d]|$)/.test(text)) return { ...plain, format: 'array' };
   const [hint = '', named] = separatorLine.exec(text) ?? [];
   const header = /^(?:"[^"]*"|[^"\r\n]+)*/.exec(text.slice(hint.length).replace(/^[\s,;]*[\r\n]/, ''))?.[0] ?? '';
-  const separator = named ?? separatorOf(header, keyColumn);
+  const separator = named ?? separatorOf(header, keyColumn ?? 'key');
   const heads = header.split(separator);
   const isUntouched = isAsExported(marked);
   const isExport = keyColumn === undefined ? /^"?key"?[,;\t]"?version"?(?:[,;\t]|$)/.test(header) : isUntouched;
@@ -52,7 +52,7 @@ function isAsExported(marked: string): boolean {
 }
 
 /** The one that sets the key's column apart, or else the most frequent one. */
-function separatorOf(header: string, keyColumn: string | undefined): string {
+function separatorOf(header: string, keyColumn: string): string {
   const bare = header.replace(/"[^"]*"/g, '');
   const frequent = separators.toSorted((one, other) => bare.split(other).length - bare.split(one).length);
   const hasKey = (separator: string): boolean =>

@@ -108,3 +108,14 @@ test('a header that only begins like that of an export is read as plain rows, or
   const mixed = '\ufeff"key";"version",a\r\n"k";0;x\r\n';
   t.throws(() => rowsIn(mixed, Infinity, { keyColumn: 'key' }), { message: /^file:1: / });
 });
+
+test('a wrong version in an untouched export gets a remedy that works', (t) => {
+  const text = '\ufeff"key","version","a"\r\n"k",0,2\r\n"j",,3\r\n';
+  t.throws(() => rowsIn(text, Infinity, {}), { message: /:3: .*mend it, or give --skip-column version/ });
+  t.is(rowsIn(text, Infinity, { skipColumn: ['version'] }).length, 2);
+});
+
+test('an export that was saved again keeps its separator, although a head has many commas', (t) => {
+  const [row] = rowsIn('key;version;a,b,c,d\nk;0;x\n', Infinity, {});
+  t.like(row, { key: 'k', version: 0, fields: [{ name: 'a,b,c,d' }] });
+});
