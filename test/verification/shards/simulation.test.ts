@@ -1,6 +1,8 @@
 /** A short form of `npm run verify -- shards`, and a test of its oracle. */
 import test from 'ava';
+import { secondTier } from '../../harness/tiers.js';
 import type { Books } from './actor.js';
+import { excuses } from './excuses.js';
 import { faultInSends, KeyOracle } from './oracle.js';
 import { isExcluded } from './outages.js';
 import { play } from './run.js';
@@ -17,6 +19,17 @@ test('H3: a shard that resumes from a copy leaves out an undelivered message tha
   t.regex(world.domain.log.join('\n'), /'keyed\+3of8' leaves out a message of its last life/);
   t.false(world.broken.has(3));
 });
+
+secondTier(
+  'a process that has left the actors keeps no copy when the holders crash just after its leave',
+  async (t) => {
+    const { world, violation } = await play(760_589_843, true);
+    t.is(violation, undefined);
+    t.regex(world.story.join('\n'), /a leaves the actors\n[^]*crash: c\n[^]*last copy of keyed\+1of3 is gone/);
+    // a had applied this message, and its member of the shard had not stopped yet
+    t.true(world.excused.some(({ name, covers }) => name === excuses.allGone && covers.includes('b#6:83 of k3')));
+  },
+);
 
 test('a holder that the others have excluded is not in the quorum, even before it notices', (t) => {
   const config = (number: number, names: string, id = 'test') => ({
