@@ -238,12 +238,13 @@ export class World {
 
   /**
    * The messages of a shard that are in the memory of any running process but this one. A process that has left the
-   * actors has handed its shards over, although its members stop a moment later.
+   * actors keeps no copy, although its members stop only a moment later.
    */
   #heldOf(shard: number, gone: string): Set<string> {
     const states = this.domain.nodes.flatMap(({ name: node, system, actors }) => {
       const member = hostOf(system).members.get(shardGroup(name, shard, this.plan.shards));
-      const state = node === gone || !actors.keyed ? undefined : (member?.membership.state as ShardState | undefined);
+      const hasLeft = !actors.keyed && member?.phase.kind === 'leaving';
+      const state = node === gone || hasLeft ? undefined : (member?.membership.state as ShardState | undefined);
       return [...(state?.actors.values() ?? [])] as Books[];
     });
     return new Set(states.flatMap(({ got }) => got));
