@@ -15,6 +15,7 @@
  *
  * Invariants, which test/lib/member-phases.test.ts checks in every order of events:
  * - The member asks the core to join only while it is out of the group.
+ * - A member that leaves in good order ends only when it is out of the group, so that its successor can join.
  * - A replica that has missed a delivery is not used again before the member has joined anew.
  * - A member that has begun to leave for good never joins again, and ends. One that has only begun a *tentative* leave
  *   ends or stays. Any other becomes `active` once the faults stop.
@@ -195,9 +196,10 @@ function isTentative(phase: MemberPhase): boolean {
 }
 
 function stepHealed(phase: Living, why: string): Stepped {
+  // a later incarnation has joined already, and a leave has to wait until that one is out
+  if (phase.behind > 0) return to(phase);
   if (phase.kind === 'leaving') return to(phase, { kind: 'finish', why: phase.fault ?? 'it has left' });
-  // a later incarnation has joined already
-  if (phase.kind !== 'rejoining' || phase.behind > 0) return to(phase);
+  if (phase.kind !== 'rejoining') return to(phase);
   return to(
     waiting(phase),
     { kind: 'end-membership', why },

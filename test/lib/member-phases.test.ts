@@ -50,9 +50,15 @@ function raise(world: World, event: MemberEvent): void {
     else if (effect.kind === 'join-group' || effect.kind === 'leave-group') world.inbox.push(effect.kind);
     else if (effect.kind === 'send-held') world.isHolding = false;
     else if (effect.kind === 'rejoin' && !effect.backsOff) join(world);
-    else if (effect.kind === 'finish') raise(world, end);
+    else if (effect.kind === 'finish') finish(world);
     else if (effect.kind === 'clean-up') world.mailbox = [];
   }
+}
+
+/** The core would take a successor's join for that of this member, and then carry out this member's leave. */
+function finish(world: World): void {
+  must(world.core === 'out' && !world.inbox.includes('join-group'), 'a member ends while the core still has it');
+  raise(world, end);
 }
 
 function takeRequest(world: World): void {

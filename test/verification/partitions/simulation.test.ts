@@ -34,6 +34,19 @@ test.serial('P10: a seed whose forced minority waits for a node that has given w
   t.deepEqual(world.excused, [{ name: excuses.forcedMinority, covers: ['the wait for d#7'] }]);
 });
 
+test.serial(
+  'a slow member that leaves just after a partition has healed does not take its successor along',
+  async (t) => {
+    const { world, violation } = await play(271402770);
+    t.is(violation, undefined);
+    // the actor comes to the end of its side only after the node's restart and the leave
+    t.regex(
+      storyOf(world).join('\n'),
+      /b#6 reborn [^]*leave a group b g\n.*join a group b g[^]*b#6 carry [^]*b#6 left /,
+    );
+  },
+);
+
 test.serial('a seed of partitions gives the same run again', async (t) => {
   t.deepEqual(storyOf((await play(22)).world), storyOf((await play(22)).world));
 });
