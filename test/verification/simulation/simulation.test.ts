@@ -55,3 +55,14 @@ test('H3: a request that only the copy of an excluded member has taken counts as
     'the seed has such a request',
   );
 });
+
+test('R5: a request takes effect again if its client retries it at a state that has been through a force', (t) => {
+  const { world, result } = run(1_052_552_464, libraryCore, libraryChecker);
+  t.deepEqual(result.violations, []);
+  const course = world.trace.flatMap((one) => {
+    if (!one.p.startsWith('c#') || !('g' in one) || one.g !== 'stock2') return [];
+    if (one.e === 'excluded') return one.why?.includes('forced') ? 'forced' : 'gives way';
+    return one.e === 'deliver' && one.r === 'a#1:6' && one.repeated !== true ? 'applies' : [];
+  });
+  t.deepEqual(course.slice(0, 4), ['applies', 'forced', 'gives way', 'applies']);
+});

@@ -378,6 +378,8 @@ function beginAnew(world: World, process: Process, node: Node, effect: Effect & 
   const onFailure = (property: string, detail: string): void => fail(world, property, `${process.id}: ${detail}`);
   const staying = [...process.replicas].filter(([group]) => !process.leaving.has(group));
   const states = new Map(staying.map(([group, replica]) => [group, lastStateOf(replica, onFailure)]));
+  // a forced domain has none of the earlier clients, so it forgets their requests (R5)
+  if (effect.forced !== undefined) for (const state of states.values()) state?.requests.clear();
   const former = formerNodeOf(node, effect.isDisplaced === true);
   endIncarnation(process);
   start(world, process, effect.forced === 'found', { former, states });
