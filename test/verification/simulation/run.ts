@@ -209,16 +209,14 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
   return true;
 }
 
-/** True if no living node is in a domain, and the last nodes of all that they remember have left, crashed or given way. */
+/** True if no living node is in a domain, and the last nodes of all that they remember have left or crashed. */
 function areOrphans(world: World): boolean {
   const alive = living(world).map(({ node }) => node!.membership);
   if (alive.some(({ id, options }) => world.chains.known.has(id) || options.quorum !== 'majority')) return false;
   const remembered = alive.flatMap(({ recovered }): string[] => (recovered?.config ? [recovered.config.id] : []));
   const lasts = lastStates(world.chains).filter(({ dom }) => remembered.includes(dom));
-  // the process of an excluded node goes on with its votes, unless it has given way to another domain (J9)
-  const excluded = world.trace.flatMap((one) =>
-    one.e === 'excluded' && !one.why?.includes('goes on instead') ? one.p : [],
-  );
+  // the process of an excluded node goes on
+  const excluded = world.trace.flatMap(({ e, p }) => (e === 'excluded' ? p : []));
   const running = new Set([...excluded, ...alive.map(({ id }) => id)]);
   return lasts.length > 0 && lasts.every(({ m }) => m.every((id) => !running.has(id)));
 }

@@ -2,9 +2,7 @@
  * A short run of the simulator, and that a seed is all it takes to play a run again.
  */
 import test from 'ava';
-import { restartWait } from '../../../lib/membership/restart/presence.js';
 import { secondTier } from '../../harness/tiers.js';
-import { excuses } from './excuses.js';
 import { libraryChecker, libraryCore } from './library.js';
 import { cutKinds } from './plan.js';
 import { run } from './run.js';
@@ -67,14 +65,4 @@ test('R5: a request takes effect again if its client retries it at a state that 
     return one.e === 'deliver' && one.r === 'a#1:6' && one.repeated !== true ? 'applies' : [];
   });
   t.deepEqual(course.slice(0, 4), ['applies', 'forced', 'gives way', 'applies']);
-});
-
-test('J13: after two domains have given way to each other, all wait with an excluded node, and advise a force', (t) => {
-  const { world, result } = run(2_029_143_493, libraryCore, libraryChecker);
-  t.deepEqual(result.violations, []);
-  t.like(result.excused, [{ name: excuses.orphans }]);
-  const whys = world.trace.flatMap((one) => (one.e === 'excluded' ? `${one.p}: ${one.why ?? ''}` : []));
-  t.regex(whys.join('\n'), /b#2: the domain c#3 [^]*f#6: the others did not hear [^]*c#3: the domain b#2 /);
-  for (const { node } of world.processes)
-    if (node) t.regex(restartWait(node.membership)?.what ?? '', /forceOn\(\[('\w',? ?){4}\]\)/);
 });
