@@ -108,6 +108,8 @@ export interface Sequel {
   readonly holders: readonly Holder[];
   /** True if this process bootstraps it. */
   readonly bootstraps: boolean;
+  /** The last lineage without writes that this process has given up, and that can decide nothing without it (J13). */
+  readonly dissolved?: DomainId | undefined;
 }
 
 /** What a transition needs of the control plane. For everybody else, `phase` is read-only. */

@@ -16,7 +16,7 @@ import type { Control } from '../control.js';
 import { domainTag } from '../domain-ids.js';
 import type { Forced } from '../outputs.js';
 import { end, endOrLeave, type Sequel } from '../phase.js';
-import { absentFrom, confirmsDeaths, fillAllSeats, votersOf } from '../quorum.js';
+import { absentFrom, confirmsDeaths, fillAllSeats, isQuorum, votersOf } from '../quorum.js';
 import { asHolder, holdersOf, holdsOnlyPlacements, keepsRoster, unknownLast } from '../roster.js';
 import { hasFolder, nodeOf, succeeds, type Config, type Holder, type Seat } from '../configuration.js';
 import { hasEnded } from '../fates.js';
@@ -36,6 +36,7 @@ export function isForming(m: Control, config: Config): boolean {
 
 /** True if the lineage is over, given that these answers cannot bring it back. */
 export function isOver(m: Control, config: Config, answers: readonly Presence[], now: Millis): boolean {
+  if (m.options.former?.dissolved === config.id) return !isHeardElsewhere(m, config, answers, now);
   const voters = votersOf(config);
   const absent = absentFrom(config, answers);
   // without stated voters, a process that has no votes answers no call
@@ -116,6 +117,16 @@ export function endLineage(m: Control, config: Config, why: string, bootstraps: 
   giveUp(m, config, { why, isFinal: true, sequel: { holders, bootstraps } });
 }
 
+/**
+ * True if the others can decide no later configuration without this member, and no excluded node holds a state. Stated
+ * voters, directories and verified deaths have their own ways to tell that a lineage is over.
+ */
+function dissolvesWithout(m: Control, config: Config): boolean {
+  if (votersOf(config) > 0 || config.nodes.some(hasFolder) || confirmsDeaths(config)) return false;
+  if (m.phase.kind !== 'member' || m.isWritten || !keepsRoster(config) || holdersOf(config).length > 0) return false;
+  return m.instance.acceptor.accepted === null && !isQuorum(config, (id) => id !== m.id);
+}
+
 /** Abandons a lineage for one of higher precedence. A lineage that never had groups has only passed a history on. */
 export function giveWay(m: Control, config: Config, why: string): void {
   // the node keeps its backup for the next lineage. This one may have found its majority without the node's knowledge
@@ -126,8 +137,9 @@ export function giveWay(m: Control, config: Config, why: string): void {
   const hasVotes = presenceOf(m, config).incarnations.length > 0;
   // a lineage without writes may have some elsewhere by now, so nobody else is told to give it up
   const isFinal = isDisplaced || (hasVotes && (!keepsRoster(config) || m.ledger.groupRecords.size > 0));
+  const dissolution = dissolvesWithout(m, config) && { dissolved: config.id };
   forgetUnusedSwitch(m);
   m.isWritten &&= !isDisplaced;
-  const sequel = { holders: m.isWritten ? holdersOf(config) : [], bootstraps: false };
+  const sequel = { holders: m.isWritten ? holdersOf(config) : [], bootstraps: false, ...dissolution };
   giveUp(m, config, { why, isFinal, sequel, ...(isDisplaced ? { isDisplaced } : {}) });
 }

@@ -126,7 +126,8 @@ export function formerIncarnationOf(m: Control): FormerIncarnation {
 /** What the next lineage inherits. An incarnation that has never had a configuration passes on what it got. */
 export function sequelOf({ phase, config, options }: Control): Sequel {
   const holders = (config === null && options.former?.holders) || [];
-  return (phase.kind === 'over' && phase.sequel) || { holders, bootstraps: false };
+  const sequel = (phase.kind === 'over' && phase.sequel) || { holders, bootstraps: false };
+  return { dissolved: options.former?.dissolved, ...sequel };
 }
 
 /** Takes up what the last incarnation has passed on. A voter answers recovery rounds even if it inherits nothing. */

@@ -66,3 +66,11 @@ test('R5: a request takes effect again if its client retries it at a state that 
   });
   t.deepEqual(course.slice(0, 4), ['applies', 'forced', 'gives way', 'applies']);
 });
+
+test('J13: after two domains have given way to each other, their nodes form one by themselves', (t) => {
+  const { world, result } = run(2_029_143_493, libraryCore, libraryChecker);
+  t.deepEqual([result.violations, result.excused], [[], []]);
+  // f still knows the configuration that has excluded it, and passes it on to all
+  const whys = world.trace.flatMap((one) => (one.e === 'excluded' ? `${one.p}: ${one.why ?? ''}` : []));
+  t.regex(whys.join('\n'), /b#2: the domain c#3 [^]*f#6: the others did not hear [^]*c#3: the domain b#2 /);
+});

@@ -100,6 +100,7 @@ function ofMembership(m: Control): string {
     set(others, ([id, { strongerSince }]) => lineage(id) + flags(strongerSince !== null)),
     set(m.admission.excludedFrom, place),
     config === null ? sequel.holders.map(ofHolder).join('') + flags(sequel.bootstraps) : '',
+    ...(sequel.dissolved === undefined ? [] : [lineage(sequel.dissolved)]),
     set(m.ledger.ended.slice(-1), lineage),
   ].join(' ');
 }
