@@ -108,7 +108,7 @@ export interface Sequel {
   readonly holders: readonly Holder[];
   /** True if this process bootstraps it. */
   readonly bootstraps: boolean;
-  /** The last lineage without writes that this process has given up, and that can decide nothing without it (J13). */
+  /** The last lineage without writes that this process has given up as its only member (J13). */
   readonly dissolved?: DomainId | undefined;
 }
 

@@ -16,7 +16,7 @@ import type { Control } from '../control.js';
 import { domainTag } from '../domain-ids.js';
 import type { Forced } from '../outputs.js';
 import { end, endOrLeave, type Sequel } from '../phase.js';
-import { absentFrom, confirmsDeaths, fillAllSeats, isQuorum, votersOf } from '../quorum.js';
+import { absentFrom, confirmsDeaths, fillAllSeats, votersOf } from '../quorum.js';
 import { asHolder, holdersOf, holdsOnlyPlacements, keepsRoster, unknownLast } from '../roster.js';
 import { hasFolder, nodeOf, succeeds, type Config, type Holder, type Seat } from '../configuration.js';
 import { hasEnded } from '../fates.js';
@@ -118,13 +118,13 @@ export function endLineage(m: Control, config: Config, why: string, bootstraps: 
 }
 
 /**
- * True if the others can decide no later configuration without this member, and no excluded node holds a state. Stated
- * voters, directories and verified deaths have their own ways to tell that a lineage is over.
+ * True if this process is the only member and knows of no holder, so that no other can have writes of the lineage or go on
+ * with it. Stated voters, directories and verified deaths have their own ways to tell that a lineage is over.
  */
 function dissolvesWithout(m: Control, config: Config): boolean {
   if (votersOf(config) > 0 || config.nodes.some(hasFolder) || confirmsDeaths(config)) return false;
   if (m.phase.kind !== 'member' || m.isWritten || !keepsRoster(config) || holdersOf(config).length > 0) return false;
-  return m.instance.acceptor.accepted === null && !isQuorum(config, (id) => id !== m.id);
+  return config.nodes.length === 1 && m.instance.acceptor.accepted === null;
 }
 
 /** Abandons a lineage for one of higher precedence. A lineage that never had groups has only passed a history on. */
