@@ -17,7 +17,9 @@ import { singlesOf } from '../multicasts/deliveries.js';
 
 /** What an ended incarnation passes on. The copies of a displaced lineage rank below all others. */
 export function formerNodeOf({ membership, copies }: Node, isDisplaced: boolean): FormerNode {
-  const kept = [...copies].map(([group, copy]) => [group, isDisplaced ? { ...copy, bootstrapper: 0 } : copy] as const);
+  const kept = [...copies].map(
+    ([group, copy]) => [group, isDisplaced ? { ...copy, bootstrapper: 0, heir: undefined } : copy] as const,
+  );
   return { ...formerIncarnationOf(membership), copies: new Map(kept) };
 }
 
@@ -68,7 +70,10 @@ export function judgeCopies(node: Node, config: Config): void {
   const bootstrappers = [bootstrapperOf(config.id), ...holders.map(({ bootstrapper }) => bootstrapper)];
   for (const [group, copy] of node.copies) {
     const isForeign = !bootstrappers.includes(copy.bootstrapper);
-    if (isForeign) node.copies.set(group, { ...copy, bootstrapper: 0, last: copy.isWritten ? copy.last : 0 });
+    // the domain forgets an earlier lineage with its last holder, which may be an earlier incarnation of this process
+    const isContinued = !isForeign || (copy.heir !== undefined && bootstrappers.includes(copy.heir));
+    const demoted = { bootstrapper: 0, last: copy.isWritten ? copy.last : 0, heir: undefined };
+    node.copies.set(group, { ...copy, ...(isContinued ? { heir: bootstrapperOf(config.id) } : demoted) });
     node.areCopiesGivenUp ||= copy.isWritten && (isForeign || !isAwaited);
   }
 }

@@ -17,6 +17,8 @@ export interface KeptCopy extends MemoryCopy {
   readonly timeOrigin: number;
   /** True if the history that it belongs to had writes. */
   readonly isWritten: boolean;
+  /** The bootstrapper of the last lineage that has taken this process in as a continuation of the copy's own. */
+  readonly heir?: number | undefined;
   /** The requests whose effects it contains. */
   readonly served: readonly ServedRequests[];
 }

@@ -69,6 +69,7 @@ function ofProcess(world: World, { node, program }: Process): string {
     member?.replica.kind,
     member?.flush && flags(member.flush.cut !== null),
     copy && `&${copy.bootstrapper}@${copy.last}`,
+    copy && flags((copy.heir ?? copy.bootstrapper) !== copy.bootstrapper),
     flags(state !== null, isWhole(state ?? [...(earlier?.state ?? []), ...(earlier?.rest ?? [])])),
     flags(had.has(last[0] ?? 0), had.has(last.at(-1) ?? 0), earlier?.wasAlone === true),
   ].join(' ');

@@ -1,0 +1,25 @@
+/** A copy from an earlier lineage keeps its rank when its node is excluded from the next lineage too. */
+import test from 'ava';
+import { play } from './programs/play.js';
+
+test('H3: a refounded domain resumes from the latest copy, although both holders were excluded from it in turn', async (t) => {
+  const { problems, excused, log } = await play({
+    ...{ seed: 188180, begin: 4, quorum: 'majority', minimumNodes: 1, voters: 4 },
+    steps: [
+      { when: 0, who: 'youngest', do: 'cut', way: 'both' },
+      { when: 5444, who: 'newcomers', do: 'cut', way: 'both' },
+      { when: 2094, who: 'oldest', do: 'say', how: 'ask' },
+      { when: 673, who: 'second', do: 'crash' },
+      { when: 755, who: 'oldest', do: 'crash' },
+      { when: 'in view', do: 'start', count: 4 },
+      { when: 7247, who: 'newcomers', do: 'cut', way: 'in' },
+      { when: 'in', who: 'newcomers', do: 'say', how: 'request' },
+      { when: 28, who: 'youngest', do: 'cut', way: 'both' },
+      { when: 'in view', who: 'oldest', do: 'cut', way: 'both' },
+      { when: 4762, who: 'youngest', do: 'cut', way: 'in' },
+    ],
+  });
+  t.deepEqual({ problems, excused }, { problems: [], excused: [] });
+  // d returns while the domain still awaits a holder of the earlier lineage, and c only after that
+  t.regex(log.join('\n'), /founded anew[^]*d#11 starts anew[^]*c#10 starts anew[^]*goes on with the state of c#15/);
+});
