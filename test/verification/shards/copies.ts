@@ -6,6 +6,8 @@ import type { Traced } from '../../../lib/trace/format.js';
 export class LatestCopies {
   readonly #latest = new Map<string, { readonly view: string; readonly nodes: Set<string> }>();
   readonly #seen = new Set<string>();
+  /** Memberships whose copies count no more, as `node group`. One that is leaving may still install views. */
+  readonly #ended = new Set<string>();
   #read = 0;
 
   constructor(private readonly trace: readonly Traced[]) {}
@@ -14,6 +16,7 @@ export class LatestCopies {
   lose(node: string, isLost: (group: string) => boolean): string[] {
     for (const record of this.trace.slice(this.#read)) this.#take(record);
     this.#read = this.trace.length;
+    for (const group of this.#latest.keys()) if (isLost(group)) this.#ended.add(`${node} ${group}`);
     return [...this.#latest].flatMap(([group, { nodes }]) =>
       isLost(group) && nodes.delete(node) && nodes.size === 0 ? [group] : [],
     );
@@ -23,6 +26,8 @@ export class LatestCopies {
     // a joiner writes its first view when it has the state
     if (record.e !== 'view' || record.g === '$domain') return;
     const { p, g } = record;
+    if (record.prev === null) this.#ended.delete(`${nameOf(p)} ${g}`);
+    if (this.#ended.has(`${nameOf(p)} ${g}`)) return;
     const view = `${g} ${record.dom} ${record.v}`;
     if (!this.#seen.has(view)) this.#latest.set(g, { view, nodes: new Set() });
     this.#seen.add(view);

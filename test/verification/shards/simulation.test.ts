@@ -31,6 +31,13 @@ secondTier(
   },
 );
 
+secondTier('a process that has left the actors keeps no copy, even if its member installs a last view', async (t) => {
+  const { world, violation } = await play(123_631_616);
+  t.is(violation, undefined);
+  t.regex(world.story.join('\n'), /c leaves the actors\n.*losePower: a\n.*losePower: b\n[^]*gives up shard 0/);
+  t.regex(world.domain.log.join('\n'), /c warn the last member of 'keyed\+0of8' leaves/);
+});
+
 test('a holder that the others have excluded is not in the quorum, even before it notices', (t) => {
   const config = (number: number, names: string, id = 'test') => ({
     id,
