@@ -2,6 +2,7 @@
 import type { Host } from '../../../actors/host/host.js';
 import { hostOf } from '../../../actors/host/registry.js';
 import type { TestDomain } from '../../../actors/testkit/domain.js';
+import { nameOf } from '../../../lib/ids.js';
 import { isSettled } from '../../../lib/member/phase.js';
 import { shardGroup } from '../../../lib/shard-names.js';
 import { name } from './actor.js';
@@ -11,7 +12,7 @@ import type { Call, Caller } from './traffic.js';
 
 /** What is watched of a run. */
 interface Watched {
-  readonly domain: Pick<TestDomain<Caller>, 'now' | 'nodes' | 'simulation'>;
+  readonly domain: Pick<TestDomain<Caller>, 'now' | 'nodes' | 'simulation' | 'trace'>;
   readonly plan: Plan;
   readonly doomed: ReadonlySet<number>;
 }
@@ -52,12 +53,21 @@ export class Outages {
   /** Why a call may have failed by now; undefined if it may not. */
   excuseOf({ caller, keyed, key, at }: Call, error?: Error): string | undefined {
     this.#poll();
-    if ((this.#inQuorum.get(caller.id)?.since ?? Infinity) > at && error?.name !== 'ShardLost') return excuses.noQuorum;
     const { from = 0, to = -Infinity } = this.#missing.get(keyed.shardOf(key)) ?? {};
+    // a call that ends with its node's exclusion names the shard if that is missing just then
+    const isNamedRightly = error?.name !== 'ShardLost' || (to === this.#polledAt && this.#isExcludedNow(caller));
+    if ((this.#inQuorum.get(caller.id)?.since ?? Infinity) > at && isNamedRightly) return excuses.noQuorum;
     const isEarly = error?.name === 'ShardLost' && this.world.plan.isDurable && to - from < diskMillis;
     if (to + newsMillis >= at && (!isEarly || this.world.doomed.has(keyed.shardOf(key)))) return excuses.noReplica;
     // it goes by the last placement that it has seen
     return this.#inQuorum.has(caller.id) ? undefined : excuses.noQuorum;
+  }
+
+  /** True if the caller's node has learned of its exclusion at this very moment. */
+  #isExcludedNow(caller: Caller): boolean {
+    const { trace, now } = this.world.domain;
+    const last = trace.findLast(({ e, p }) => e === 'excluded' && nameOf(p) === nameOf(caller.id));
+    return last !== undefined && now - last.t / 1e6 < 1;
   }
 
   #poll(): void {

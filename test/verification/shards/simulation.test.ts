@@ -38,6 +38,15 @@ secondTier('a process that has left the actors keeps no copy, even if its member
   t.regex(world.domain.log.join('\n'), /c warn the last member of 'keyed\+0of8' leaves/);
 });
 
+secondTier('a call that ends with the exclusion of its node may name a durable shard that has just gone', async (t) => {
+  const { world, violation } = await play(1_293_679_761);
+  t.is(violation, undefined);
+  t.true(world.counts.has('call: fails with ShardLost'));
+  t.true(
+    world.excused.some(({ name, covers }) => name === excuses.noQuorum && covers.includes('the multicast z#12:211')),
+  );
+});
+
 test('a holder that the others have excluded is not in the quorum, even before it notices', (t) => {
   const config = (number: number, names: string, id = 'test') => ({
     id,
