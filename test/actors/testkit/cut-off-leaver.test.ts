@@ -1,4 +1,4 @@
-/** A node leaves its domain while its leave of a group still waits for a quorum. */
+/** A node leaves its domain while it cannot pass its dispatches on. */
 import test from 'ava';
 import { excuses } from './programs/excuses.js';
 import { play } from './programs/play.js';
@@ -27,3 +27,18 @@ for (const [why, leavesAfter, rest] of courses) {
     t.regex(log.join('\n'), new RegExp(`a warn multicasts 1 to 1 of 'log' failed: ${why}`));
   });
 }
+
+test('a node that a stall has excluded leaves before it starts anew, and warns of the dispatch that it drops', async (t) => {
+  const { problems, excused, log } = await play({
+    ...{ seed: 1, begin: 3, quorum: 'verified-deaths', minimumNodes: 1 },
+    steps: [
+      { when: 'let in', do: 'start again' },
+      { when: 'in', who: 'oldest', do: 'stall', millis: 1854, says: false },
+      { when: 100, who: 'second', do: 'stall', millis: 2819, says: true },
+      { when: 0, do: 'start again' },
+      { when: 'in view', who: 'second', do: 'leave' },
+    ],
+  });
+  t.deepEqual({ problems, excused }, { problems: [], excused: [{ name: excuses.cutOffLeaver, covers: ['b1.1'] }] });
+  t.regex(log.join('\n'), /b warn multicasts 1 to 1 of 'log' failed: the others did not hear this node/);
+});

@@ -158,10 +158,11 @@ function lacksQuorum({ domain }: Stage, { name }: Incarnation): boolean {
 
 /** Tells the ledger of the dispatches that a node has dropped, with a warning, as it left its domain. */
 function noteDropped(stage: Stage, incarnation: Incarnation, hasWarned: (pattern: string) => boolean): void {
-  const { ledger } = stage;
-  // a node that is cut off, or that a cut has excluded, cannot pass its dispatches on, and says so
+  const { domain, ledger } = stage;
+  const hasStalled = domain.now - incarnation.stoodStillAt < leaveWithin;
+  // a node that is cut off, or that a cut or a stall has excluded, cannot pass its dispatches on, and says so
   if (hasWarned('multicasts .* failed: .* did not hear'))
-    ledger.giveUp(ledger.openOf(incarnation).filter(({ hasMetCut }) => hasMetCut));
+    ledger.giveUp(ledger.openOf(incarnation).filter(({ hasMetCut }) => hasMetCut || hasStalled));
   // crashes and leaves can cut it off from a quorum too
   if (lacksQuorum(stage, incarnation) && hasWarned('.*multicasts .* (failed: left the domain|were never sent)'))
     ledger.giveUp(ledger.openOf(incarnation));
