@@ -162,7 +162,9 @@ function noteDropped(stage: Stage, incarnation: Incarnation, hasWarned: (pattern
   const hasStalled = domain.now - incarnation.stoodStillAt < leaveWithin;
   // a node that is cut off, or that a cut or a stall has excluded, cannot pass its dispatches on, and says so
   if (hasWarned('multicasts .* failed: .* did not hear'))
-    ledger.giveUp(ledger.openOf(incarnation).filter(({ hasMetCut }) => hasMetCut || hasStalled));
+    ledger.giveUp(
+      ledger.openOf(incarnation).filter(({ hasMetCut, as }) => hasMetCut || (hasStalled && as === incarnation.node.id)),
+    );
   // crashes and leaves can cut it off from a quorum too
   if (lacksQuorum(stage, incarnation) && hasWarned('.*multicasts .* (failed: left the domain|were never sent)'))
     ledger.giveUp(ledger.openOf(incarnation));
