@@ -34,7 +34,7 @@ test('damage to the last sync of the only replica after a power loss loses that 
   t.deepEqual(await linesAfterDamage(t, ['a']), ['first']);
 });
 
-secondTier('a run that ruins all logs cuts none within its last sync', async (t) => {
+secondTier('a seed that cuts all logs loses nothing once its cut is moved before the last sync', async (t) => {
   const { world, violation } = await play(1_662_768_951);
   t.is(violation, undefined);
   t.true(world.counts.has('a cut spares the last sync'));
