@@ -6,7 +6,6 @@ import { some } from '../simulation/subsets.js';
 import { isKeeper } from './cluster.js';
 import { excuses } from './excuses.js';
 import { storm } from './faults.js';
-import { lastSyncOf } from './last-sync.js';
 import type { World } from './world.js';
 
 /** Prepares to spoil a disk, and returns the deed. */
@@ -37,14 +36,6 @@ const spoilers: Record<string, Spoiler> = {
   'a wiped disk': (_, disk) => () => disk.wipe(),
   'a disk that is rolled back': (_, disk) => disk.backUp(),
 };
-
-/** Cuts logs where a reader can notice it. If no intact log takes part, a cut in the last sync loses that by design. */
-const cutNoticeably: Spoiler = (world, spoiled) =>
-  eachFile('.log', (disk, file, offset) => {
-    const most = lastSyncOf(disk, file) - 1;
-    if (offset > most) world.note('a cut spares the last sync', file);
-    disk.cut(file, Math.min(offset, most));
-  })(world, spoiled);
 
 /** Spoils one machine's disk, while the others run or while all are down. No confirmed message may be lost. */
 async function spoil(world: World, victim: string): Promise<void> {
@@ -172,8 +163,7 @@ export async function ruin(world: World): Promise<void> {
   for (const name of machines) {
     for (const what of some(random, [pick(random, ['cut logs', 'lost logs']), 'damaged votes'], 0.3)) {
       world.note(`${what} after a storm`, name);
-      const spoiler = what === 'cut logs' ? cutNoticeably : spoilers[what]!;
-      spoiler(world, cluster.domain.disk(name))();
+      spoilers[what]!(world, cluster.domain.disk(name))();
     }
   }
   for (let rounds = 0; rounds < 2; rounds++) {

@@ -2,9 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { multicast, read, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
-import { secondTier } from '../../harness/tiers.js';
 import { lastSyncOf } from './last-sync.js';
-import { play } from './run.js';
 
 /** Confirms two lines, cuts the power, and damages the last sync at a. Returns the lines after the restart. */
 async function linesAfterDamage(t: ExecutionContext, nodes: readonly string[]): Promise<unknown> {
@@ -32,10 +30,4 @@ test('damage to the last sync after a power loss loses nothing if another replic
 
 test('damage to the last sync of the only replica after a power loss loses that sync alone', async (t) => {
   t.deepEqual(await linesAfterDamage(t, ['a']), ['first']);
-});
-
-secondTier('a seed that cuts all logs loses nothing once its cut is moved before the last sync', async (t) => {
-  const { world, violation } = await play(1_662_768_951);
-  t.is(violation, undefined);
-  t.true(world.counts.has('a cut spares the last sync'));
 });
