@@ -6,6 +6,7 @@ import { some } from '../simulation/subsets.js';
 import { isKeeper } from './cluster.js';
 import { excuses } from './excuses.js';
 import { storm } from './faults.js';
+import { HiddenCuts } from './last-sync.js';
 import type { World } from './world.js';
 
 /** Prepares to spoil a disk, and returns the deed. */
@@ -153,24 +154,34 @@ export async function disaster(world: World): Promise<void> {
 
 /**
  * After a storm, any number of machines lose logs or votes, and any of them start. The groups may wait for ever
- * then, but they must not go on without a confirmed message.
+ * then, but they must not go on without a confirmed message. last-sync.ts has the one exception. This ends the run.
  */
 export async function ruin(world: World): Promise<void> {
   const { cluster, random } = world;
   world.repair();
   cluster.domain.losePower();
   const machines = [...new Map(world.places.map((name) => [name[0], name])).values()];
+  const hidden = new HiddenCuts(world);
+  const cutLogs = eachFile('.log', (disk, file, offset) => {
+    hidden.note(disk, file, offset);
+    disk.cut(file, offset);
+  });
+  const intact = new Set(machines.map((name) => name.charAt(0)));
   for (const name of machines) {
     for (const what of some(random, [pick(random, ['cut logs', 'lost logs']), 'damaged votes'], 0.3)) {
       world.note(`${what} after a storm`, name);
-      spoilers[what]!(world, cluster.domain.disk(name))();
+      (what === 'cut logs' ? cutLogs : spoilers[what]!)(world, cluster.domain.disk(name))();
+      if (what.endsWith('logs')) intact.delete(name.charAt(0));
     }
   }
   for (let rounds = 0; rounds < 2; rounds++) {
     cluster.crash(...cluster.names);
     cluster.start(...some(random, machines, 0.7));
     world.note('some machines start', cluster.names);
+    const started = cluster.names.map((name) => name.charAt(0));
+    hidden.start(started, [...intact.intersection(new Set(started))]);
     for (const name of cluster.names) for (const group of cluster.groups) void cluster.send(name, group);
     if (!(await cluster.within(3500, () => cluster.domain.missing() === undefined))) world.excuseWait(excuses.disks);
   }
+  hidden.stop();
 }

@@ -2,7 +2,12 @@
 import test, { type ExecutionContext } from 'ava';
 import { multicast, read, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
-import { lastSyncOf } from './last-sync.js';
+import type { Violation } from '../../../lib/trace/finding.js';
+import { secondTier } from '../../harness/tiers.js';
+import { excuses } from './excuses.js';
+import { HiddenCuts, lastSyncOf } from './last-sync.js';
+import { play } from './run.js';
+import { World } from './world.js';
 
 /** Confirms two lines, cuts the power, and damages the last sync at a. Returns the lines after the restart. */
 async function linesAfterDamage(t: ExecutionContext, nodes: readonly string[]): Promise<unknown> {
@@ -30,4 +35,43 @@ test('damage to the last sync after a power loss loses nothing if another replic
 
 test('damage to the last sync of the only replica after a power loss loses that sync alone', async (t) => {
   t.deepEqual(await linesAfterDamage(t, ['a']), ['first']);
+});
+
+secondTier('a run that cuts the last sync of its only readable log loses one position, and counts it', async (t) => {
+  const { world, violation } = await play(1_662_768_951);
+  t.is(violation, undefined);
+  t.deepEqual(
+    world.excused.flatMap(({ name, covers }) => (name === excuses.lastSync ? covers : [])),
+    ['g resumes at position 56, and position 57 was durable'],
+  );
+});
+
+test('the excuse covers no earlier message, no other log, and no restart beside an intact log', async (t) => {
+  // two machines with one group, and the power loss drops the write of the synced offset
+  const world = new World(104);
+  const { cluster } = world;
+  const { domain } = cluster;
+  await world.recover();
+  const name = world.places[0] ?? '';
+  const { id } = domain.node(name);
+  await cluster.put(name);
+  domain.losePower();
+  const [disk, file = ''] = [domain.disk(name), cluster.logs(name)[0]];
+  const cuts = new HiddenCuts(world);
+  cuts.note(disk, file, lastSyncOf(disk, file));
+  const explains = (lost: number, from = id): boolean => {
+    const events = [
+      { e: 'durable', g: 'g', pos: 9 },
+      { e: 'resumed', g: 'g', pos: 9 - lost, from },
+    ];
+    return cuts.explains({ property: 'DURABLE', events } as unknown as Violation);
+  };
+  const [own, other] = world.places.map((place) => place.charAt(0)) as [string, string];
+  const { confirmed } = cluster.oracles.get('g')!;
+  const before = [...confirmed];
+  cuts.start([own, other], [other]);
+  t.deepEqual([explains(1), confirmed], [false, before]);
+  cuts.start([own], []);
+  t.deepEqual([explains(1), explains(2), explains(1, 'b#99')], [true, false, false]);
+  t.deepEqual(confirmed, before.slice(0, -1));
 });

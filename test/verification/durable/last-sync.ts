@@ -1,6 +1,27 @@
-/** The records of a log's last sync. After a power loss, damage to them looks like an unfinished write. */
+/**
+ * After a power loss, damage to a log's last sync looks like an unfinished write. A run may lose the messages in the damaged
+ * records, and no others. It may lose them only if it restarts without an intact log of that view.
+ */
+import { basename } from 'node:path';
 import { decodeHead, decodeSyncedOffset, sharedFormat, syncedOffsetSlots } from '../../../actors/disk/format.js';
-import type { TestDisk } from '../../../actors/testkit/index.js';
+import { wholeRecords } from '../../../actors/disk/log-reader.js';
+import { parseLogName } from '../../../actors/disk/names.js';
+import { GuaranteeViolated, type TestDisk } from '../../../actors/testkit/index.js';
+import { incarnationOf, type NodeId } from '../../../lib/ids.js';
+import type { Violation } from '../../../lib/trace/finding.js';
+import { excuses } from './excuses.js';
+import type { World } from './world.js';
+
+/** A cut that no reader can notice. */
+interface HiddenCut {
+  readonly group: string;
+  /** The incarnation that wrote the log. */
+  readonly writer: number;
+  /** The ids of the messages in the records that are gone. */
+  readonly messages: readonly string[];
+  /** True once the log's machine has started without an intact log beside it. */
+  isUncovered: boolean;
+}
 
 /** The offset from which a reader takes a bad record for the log's end. Infinite if a shared log has the last records. */
 export function lastSyncOf(disk: TestDisk, file: string): number {
@@ -9,4 +30,55 @@ export function lastSyncOf(disk: TestDisk, file: string): number {
   if (!head || head.format === sharedFormat) return Infinity;
   const offsets = syncedOffsetSlots.flatMap((slot) => decodeSyncedOffset(bytes, head.salt, slot)?.synced ?? []);
   return offsets.length > 0 ? Math.max(...offsets) : Infinity;
+}
+
+/** The cuts of a run that fall into a last sync. */
+export class HiddenCuts {
+  readonly #cuts: HiddenCut[] = [];
+
+  constructor(private readonly world: World) {}
+
+  /** Call it before a log is cut. */
+  note(disk: TestDisk, file: string, offset: number): void {
+    const [from, bytes, name] = [lastSyncOf(disk, file), Buffer.from(disk.read(file)), parseLogName(basename(file))];
+    if (offset < from || !name) return;
+    const kept = wholeRecords(bytes.subarray(from, offset), decodeHead(file, bytes)!.salt, from).bytes.length;
+    const messages = bytes.toString('latin1', from + kept).match(/[a-z]\d+:\d+/g) ?? [];
+    this.world.note('a cut in the last sync', file);
+    this.#cuts.push({ group: name.escaped, writer: name.incarnation, messages, isUncovered: false });
+  }
+
+  /** Call it when machines start. Each is a letter, and `intact` are those of them whose logs were left alone. */
+  start(machines: readonly string[], intact: readonly string[]): void {
+    const { domain, oracles } = this.world.cluster;
+    for (const cut of this.#cuts) {
+      const view = domain.trace
+        .flatMap((one) => (one.e === 'view' && one.g === cut.group ? one : []))
+        .findLast(({ p }) => incarnationOf(p as NodeId) === cut.writer);
+      if (!view || !machines.includes(view.p.charAt(0)) || view.m.some((id) => intact.includes(id.charAt(0)))) continue;
+      cut.isUncovered = true;
+      oracles.get(cut.group)!.doubtOnly(cut.messages);
+    }
+  }
+
+  /** Ends the cluster, and checks the run as `Cluster.stop` does. Counts the losses that such cuts explain. */
+  stop(): void {
+    const { cluster, excused } = this.world;
+    try {
+      cluster.stop();
+    } catch (error) {
+      if (!(error instanceof GuaranteeViolated) || !error.violations.every((one) => this.explains(one))) throw error;
+      excused.push({ name: excuses.lastSync, covers: error.violations.map(({ sentence }) => sentence) });
+      cluster.checkSafety();
+    }
+  }
+
+  /** True if a group has resumed from such a log, and lacks no more positions than the cut has taken. */
+  explains({ property, events: [confirmed, resumed] }: Violation): boolean {
+    if (property !== 'DURABLE' || confirmed?.e !== 'durable' || resumed?.e !== 'resumed' || !resumed.from) return false;
+    const [writer, lost] = [incarnationOf(resumed.from as NodeId), confirmed.pos - resumed.pos];
+    return this.#cuts.some(
+      (cut) => cut.isUncovered && cut.group === resumed.g && cut.writer === writer && lost <= cut.messages.length,
+    );
+  }
 }

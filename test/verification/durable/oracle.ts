@@ -41,6 +41,13 @@ export class Oracle {
     this.#history = this.#everywhere.history;
   }
 
+  /** These messages may be lost. Later states may differ from the first of them on. */
+  doubtOnly(ids: readonly string[]): void {
+    this.confirmed.splice(0, Infinity, ...this.confirmed.filter((id) => !ids.includes(id)));
+    const at = this.#history.findIndex((line) => ids.some((id) => line.startsWith(`${id} `)));
+    if (at >= 0) this.#history = this.#history.slice(0, at);
+  }
+
   /** An operator has given up what the missing disks hold. */
   forget(): void {
     this.confirmed.length = 0;

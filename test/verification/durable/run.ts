@@ -23,8 +23,8 @@ export async function play(seed: number, hasVoters = false): Promise<Played> {
       await world.recover();
     }
     await storm(world);
-    await (chance(world.random, 0.5) ? ruin(world) : world.recover());
-    cluster.stop();
+    if (chance(world.random, 0.5)) await ruin(world);
+    else await world.recover().then(() => cluster.stop());
     return { world, violation: undefined };
   } catch (error) {
     const members = cluster.names.filter((name) => isKeeper(name) && cluster.host(name).phase === 'running');
