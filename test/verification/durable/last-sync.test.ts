@@ -59,10 +59,11 @@ test('the excuse covers no earlier message, no other log, and no restart beside 
   const [disk, file = ''] = [domain.disk(name), cluster.logs(name)[0]];
   const cuts = new HiddenCuts(world);
   cuts.note(disk, file, lastSyncOf(disk, file));
+  const last = domain.trace.flatMap((one) => (one.e === 'durable' ? one.pos : [])).at(-1) ?? 0;
   const explains = (lost: number, from = id): boolean => {
     const events = [
-      { e: 'durable', g: 'g', pos: 9 },
-      { e: 'resumed', g: 'g', pos: 9 - lost, from },
+      { e: 'durable', g: 'g', pos: last },
+      { e: 'resumed', g: 'g', pos: last - lost, from, t: (domain.now + 1) * 1e6 },
     ];
     return cuts.explains({ property: 'DURABLE', events } as unknown as Violation);
   };
@@ -74,4 +75,6 @@ test('the excuse covers no earlier message, no other log, and no restart beside 
   cuts.start([own], []);
   t.deepEqual([explains(1), explains(2), explains(1, 'b#99')], [true, false, false]);
   t.deepEqual(confirmed, before.slice(0, -1));
+  cuts.start([own, other], [other]);
+  t.false(explains(1), 'an intact log has come later');
 });

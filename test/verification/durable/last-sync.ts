@@ -7,6 +7,7 @@ import { decodeHead, decodeSyncedOffset, sharedFormat, syncedOffsetSlots } from 
 import { wholeRecords } from '../../../actors/disk/log-reader.js';
 import { parseLogName } from '../../../actors/disk/names.js';
 import { GuaranteeViolated, type TestDisk } from '../../../actors/testkit/index.js';
+import { readRecord } from '../../../lib/durable/records.js';
 import { incarnationOf, type NodeId } from '../../../lib/ids.js';
 import type { Violation } from '../../../lib/trace/finding.js';
 import { excuses } from './excuses.js';
@@ -17,10 +18,11 @@ interface HiddenCut {
   readonly group: string;
   /** The incarnation that wrote the log. */
   readonly writer: number;
-  /** The ids of the messages in the records that are gone. */
+  /** The first position that is gone, and the ids of the messages from there on. */
+  readonly position: number;
   readonly messages: readonly string[];
-  /** True once the log's machine has started without an intact log beside it. */
-  isUncovered: boolean;
+  /** For each start of machines, its time in milliseconds, and whether the log took part without an intact one. */
+  readonly starts: { readonly at: number; readonly isAlone: boolean }[];
 }
 
 /** The offset from which a reader takes a bad record for the log's end. Infinite if a shared log has the last records. */
@@ -42,10 +44,17 @@ export class HiddenCuts {
   note(disk: TestDisk, file: string, offset: number): void {
     const [from, bytes, name] = [lastSyncOf(disk, file), Buffer.from(disk.read(file)), parseLogName(basename(file))];
     if (offset < from || !name) return;
-    const kept = wholeRecords(bytes.subarray(from, offset), decodeHead(file, bytes)!.salt, from).bytes.length;
-    const messages = bytes.toString('latin1', from + kept).match(/[a-z]\d+:\d+/g) ?? [];
+    const { salt } = decodeHead(file, bytes)!;
+    const end = from + wholeRecords(bytes.subarray(from, offset), salt, from).bytes.length;
+    const gone = wholeRecords(bytes.subarray(end), salt, end);
+    const [position] = gone.records.map(readRecord).flatMap((one) => (one.kind === 'messages' ? one.position : []));
+    if (position === undefined) return;
+    const messages =
+      Buffer.from(gone.bytes)
+        .toString('latin1')
+        .match(/[a-z]\d+:\d+/g) ?? [];
     this.world.note('a cut in the last sync', file);
-    this.#cuts.push({ group: name.escaped, writer: name.incarnation, messages, isUncovered: false });
+    this.#cuts.push({ group: name.escaped, writer: name.incarnation, position, messages, starts: [] });
   }
 
   /** Call it when machines start. Each is a letter, and `intact` are those of them whose logs were left alone. */
@@ -55,9 +64,13 @@ export class HiddenCuts {
       const view = domain.trace
         .flatMap((one) => (one.e === 'view' && one.g === cut.group ? one : []))
         .findLast(({ p }) => incarnationOf(p as NodeId) === cut.writer);
-      if (!view || !machines.includes(view.p.charAt(0)) || view.m.some((id) => intact.includes(id.charAt(0)))) continue;
-      cut.isUncovered = true;
-      oracles.get(cut.group)!.doubtOnly(cut.messages);
+      const isAlone =
+        view !== undefined &&
+        machines.includes(view.p.charAt(0)) &&
+        !view.m.some((id) => intact.includes(id.charAt(0)));
+      cut.starts.push({ at: domain.now, isAlone });
+      // if the group resumes only at a later start, the trace checker still demands these messages
+      if (isAlone) oracles.get(cut.group)!.doubtOnly(cut.messages);
     }
   }
 
@@ -73,12 +86,12 @@ export class HiddenCuts {
     }
   }
 
-  /** True if a group has resumed from such a log, and lacks no more positions than the cut has taken. */
+  /** True if a group has resumed from such a log, right before the cut, while no machine with an intact log ran. */
   explains({ property, events: [confirmed, resumed] }: Violation): boolean {
     if (property !== 'DURABLE' || confirmed?.e !== 'durable' || resumed?.e !== 'resumed' || !resumed.from) return false;
-    const [writer, lost] = [incarnationOf(resumed.from as NodeId), confirmed.pos - resumed.pos];
-    return this.#cuts.some(
-      (cut) => cut.isUncovered && cut.group === resumed.g && cut.writer === writer && lost <= cut.messages.length,
-    );
+    const writer = incarnationOf(resumed.from as NodeId);
+    return this.#cuts
+      .filter((cut) => cut.group === resumed.g && cut.writer === writer && cut.position === resumed.pos + 1)
+      .some(({ starts }) => starts.findLast(({ at }) => at <= resumed.t / 1e6)?.isAlone === true);
   }
 }
