@@ -186,7 +186,12 @@ export function transportOf(process: SimulatedProcess): TransportFactory {
           if (!isAlive()) return resolve();
           // deliver what was written before
           schedule(medium.agenda, medium.now + 2 * medium.options.delayMax, () => {
-            if (isAlive()) process.end();
+            if (isAlive()) {
+              // the end of its sockets ends a pause too, and its files still have to close
+              const { overdue } = process;
+              process.end();
+              for (const run of overdue) run();
+            }
             resolve();
           });
         }),
