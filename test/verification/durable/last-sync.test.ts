@@ -60,9 +60,9 @@ test('the excuse covers no earlier message, no other log, and no restart beside 
   const cuts = new HiddenCuts(world);
   cuts.note(disk, file, lastSyncOf(disk, file));
   const last = domain.trace.flatMap((one) => (one.e === 'durable' ? one.pos : [])).at(-1) ?? 0;
-  const explains = (lost: number, from = id): boolean => {
+  const explains = (lost: number, from = id, confirmation = {}): boolean => {
     const events = [
-      { e: 'durable', g: 'g', pos: last },
+      { e: 'durable', g: 'g', pos: last, t: 0, ...confirmation },
       { e: 'resumed', g: 'g', pos: last - lost, from, t: (domain.now + 1) * 1e6 },
     ];
     return cuts.explains({ property: 'DURABLE', events } as unknown as Violation);
@@ -74,6 +74,8 @@ test('the excuse covers no earlier message, no other log, and no restart beside 
   t.deepEqual([explains(1), confirmed], [false, before]);
   cuts.start([own], []);
   t.deepEqual([explains(1), explains(2), explains(1, 'b#99')], [true, false, false]);
+  t.false(explains(1, id, { pos: last + 1 }), 'more was confirmed than the log had');
+  t.false(explains(1, id, { t: (domain.now + 1) * 1e6 }), 'it was confirmed after the cut');
   t.deepEqual(confirmed, before.slice(0, -1));
   cuts.start([own, other], [other]);
   t.false(explains(1), 'an intact log has come later');

@@ -18,8 +18,11 @@ interface HiddenCut {
   readonly group: string;
   /** The incarnation that wrote the log. */
   readonly writer: number;
-  /** The first position that is gone, and the ids of the messages from there on. */
-  readonly position: number;
+  /** The time of the cut, in milliseconds. */
+  readonly at: number;
+  /** The positions that are gone, and the ids of their messages. */
+  readonly first: number;
+  readonly last: number;
   readonly messages: readonly string[];
   /** For each start of machines, its time in milliseconds, and whether the log took part without an intact one. */
   readonly starts: { readonly at: number; readonly isAlone: boolean }[];
@@ -47,14 +50,16 @@ export class HiddenCuts {
     const { salt } = decodeHead(file, bytes)!;
     const end = from + wholeRecords(bytes.subarray(from, offset), salt, from).bytes.length;
     const gone = wholeRecords(bytes.subarray(end), salt, end);
-    const [position] = gone.records.map(readRecord).flatMap((one) => (one.kind === 'messages' ? one.position : []));
-    if (position === undefined) return;
+    const batches = gone.records.map(readRecord).filter((one) => one.kind === 'messages');
+    const [head, tail] = [batches[0], batches.at(-1)];
+    if (!head || !tail) return;
+    const [first, last, at] = [head.position, tail.position + tail.count - 1, this.world.cluster.domain.now];
     const messages =
       Buffer.from(gone.bytes)
         .toString('latin1')
         .match(/[a-z]\d+:\d+/g) ?? [];
     this.world.note('a cut in the last sync', file);
-    this.#cuts.push({ group: name.escaped, writer: name.incarnation, position, messages, starts: [] });
+    this.#cuts.push({ group: name.escaped, writer: name.incarnation, at, first, last, messages, starts: [] });
   }
 
   /** Call it when machines start. Each is a letter, and `intact` are those of them whose logs were left alone. */
@@ -86,12 +91,16 @@ export class HiddenCuts {
     }
   }
 
-  /** True if a group has resumed from such a log, right before the cut, while no machine with an intact log ran. */
+  /** True if a group has resumed from such a log while no intact one was there, and lacks only what the cut has taken. */
   explains({ property, events: [confirmed, resumed] }: Violation): boolean {
     if (property !== 'DURABLE' || confirmed?.e !== 'durable' || resumed?.e !== 'resumed' || !resumed.from) return false;
     const writer = incarnationOf(resumed.from as NodeId);
     return this.#cuts
-      .filter((cut) => cut.group === resumed.g && cut.writer === writer && cut.position === resumed.pos + 1)
+      .filter((cut) => cut.group === resumed.g && cut.writer === writer)
+      .filter(
+        ({ at, first, last }) =>
+          resumed.pos === first - 1 && confirmed.pos <= last && confirmed.t <= Math.ceil(at * 1e6),
+      )
       .some(({ starts }) => starts.findLast(({ at }) => at <= resumed.t / 1e6)?.isAlone === true);
   }
 }
