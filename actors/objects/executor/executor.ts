@@ -15,8 +15,8 @@
  *   │            runMethod            the method: its inner calls, steps and rows (*)
  *   │            awaitDependency      a type or a service that this process lacks         restart
  *   │            drainInnerCalls      the calls that the method has not awaited (*)
- *   │            loadTimers           the disk: the object's timers
- *   │   check ┌► checkAborted                                                             restart, fail
+ *   │         ┌► loadTimers           the disk: the object's timers
+ *   │   check │  checkAborted                                                             restart, fail
  *   │         │  checkIndexesInForce                                                      restart
  *   │         ├─ awaitIndexKeys       a process that has the function of an index         fail
  *   │         ├─ awaitReplicas        the replicas, while much is unconfirmed
@@ -78,6 +78,8 @@ const steps: readonly ((execution: Execution) => Next)[] = [
 ];
 const firstOfRun = steps.indexOf(run.limitResumptions);
 const firstCheck = steps.indexOf(check.checkAborted);
+/** Where the checks begin again. A load holds only what its dry run has read, and rows may have moved during a wait. */
+const beforeChecks = steps.indexOf(run.loadTimers);
 const firstOfEnd = steps.indexOf(end.endCall);
 
 /** Acts on the answer of a step, and takes the following steps. After `go`, that is the one at `place`. */
@@ -87,7 +89,7 @@ function proceed(execution: Execution, place: number, next: Next = go): Promise<
       case 'go':
         break;
       case 'wait': {
-        const afterWait = place > firstCheck && place <= firstOfEnd ? firstCheck : place;
+        const afterWait = place > firstCheck && place <= firstOfEnd ? beforeChecks : place;
         execution.activation.noteActivity(next.what);
         return next.until((answer) => proceed(execution, afterWait, answer));
       }

@@ -72,7 +72,7 @@ export function drainInnerCalls({ services, run, journaled }: Execution): Next {
 
 /** Fetches the timers that `awaitInboxes` counts. No other check needs rows that may be on disk. */
 export function loadTimers({ services: { coordinator, backpressure }, run }: Execution): Next {
-  if (!run.outcome.effects.some(({ kind }) => kind === 'after')) return go;
+  if (coordinator.isOver || !run.outcome.effects.some(({ kind }) => kind === 'after')) return go;
   return wait('the disk', (resume) => coordinator.rows.load(() => backpressure.hasTooManyTimers(run), resume));
 }
 

@@ -1,6 +1,6 @@
 /** What holds while objects wait for their rows. */
 import test from 'ava';
-import { read } from '../../../../actors/index.js';
+import { groupRef, read, spawnReplicated } from '../../../../actors/index.js';
 import { watch } from '../../../../actors/objects/index.js';
 import { secondTier } from '../../../harness/tiers.js';
 import { nodes, seen, started, upTo } from '../scripted.js';
@@ -82,4 +82,23 @@ test('states and timers go through a split while calls wait for them', async (t)
   await domain.until(Promise.all([addToAll(1), lists.split(0), addToAll(2)]));
   await domain.advance(21_000);
   for (const key of keys) t.deepEqual(await list(key), [1, 2, 3]);
+});
+
+test('a run that waits for room for its sends loads its timers anew, as others may have gone to the disk', async (t) => {
+  const { domain, act, list } = await started(t, coldProps([1]));
+  const send = (bytes: number, hasTimer = false) =>
+    act('k', (ctx, { system, self }) => {
+      ctx.send(groupRef<Uint8Array>(system, 'sink'), new Uint8Array(bytes));
+      if (hasTimer) ctx.after(100, self).add('rung');
+    });
+  for (const bytes of [3e6, 3e6, 3e6]) await domain.until(send(bytes));
+  const waiting = send(1, true);
+  await domain.advance(100);
+  // too large for the front, so this is the first timer on the disk
+  await domain.until(act('other', (ctx, { self }) => ctx.after(60_000, self).add('x'.repeat(400))));
+  await domain.advance(100);
+  spawnReplicated(domain.node('a').system, (n: number) => n + 1, 'sink', { initialState: 0 });
+  await domain.until(waiting);
+  await domain.advance(200);
+  t.deepEqual(await list('k'), ['rung']);
 });
