@@ -60,6 +60,8 @@ export class SimulatedProcess implements Station {
   readonly machineGone: boolean = false;
   inbox: NodeEvent[] = [];
   livenessConnections: readonly string[] = [];
+  /** Those that wait for the end of this incarnation. */
+  readonly onEnd: (() => void)[] = [];
   /** True if it has a machine to itself, so that only the network tells it anything about the others. */
   isApart = false;
   /** The earlier processes of such a machine whose end its system can confirm, by identity. */
@@ -108,6 +110,7 @@ export class SimulatedProcess implements Station {
     this.handlers = undefined;
     this.probes.clear();
     dropStreams(this.world, this);
+    for (const run of this.onEnd.splice(0)) run();
   }
 
   /** Runs something now, or after the pause. */
@@ -184,15 +187,10 @@ export function transportOf(process: SimulatedProcess): TransportFactory {
       close: () =>
         new Promise((resolve) => {
           if (!isAlive()) return resolve();
-          // deliver what was written before
+          process.onEnd.push(resolve);
+          // deliver what was written before. A paused process closes nothing until it continues
           schedule(medium.agenda, medium.now + 2 * medium.options.delayMax, () => {
-            if (isAlive()) {
-              // the end of its sockets ends a pause too, and its files still have to close
-              const { overdue } = process;
-              process.end();
-              for (const run of overdue) run();
-            }
-            resolve();
+            if (isAlive()) process.whenRunning(() => process.end());
           });
         }),
     };
