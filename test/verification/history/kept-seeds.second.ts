@@ -37,3 +37,9 @@ test.serial(
     t.true(hasWaited, 'a voter that knows the configuration has waited for more than two timeouts');
   },
 );
+
+test.serial('a loser that stops for its logs owes no write while its leave waits for a group', async (t) => {
+  const { problems, world } = await play(643_763_639, { setup: 'voters', leases: true });
+  t.deepEqual(problems, []);
+  t.regex(world.domain.log.join('\n'), /a#7 stops, because it cannot keep [^]*a#7 leaves without the consent/);
+});

@@ -14,6 +14,7 @@ import {
 import { Caller } from './caller.js';
 import type { Surroundings } from './surroundings.js';
 import { Conditions } from './conditions.js';
+import { leaveMillisMax } from '../../../actors/node/leave-domain.js';
 import { type Fact, failureBy, type Fields, only } from './facts.js';
 import { remedies } from './operator.js';
 import type { Plan } from './plan.js';
@@ -136,7 +137,10 @@ export class World {
     this.running.set(machine, one);
     const end = (): void => {
       if (one.isStopping || this.running.get(machine) !== one) return;
-      this.#end(machine, one, failureBy(this.#errorsOf(machine, one)));
+      const errors = this.#errorsOf(machine, one);
+      const how = failureBy(errors);
+      if (how === 'displaced') this.#tellOwnStop(one, errors);
+      this.#end(machine, one, how);
     };
     let seen = '';
     domainOf(node.system).views.subscribe({
@@ -151,6 +155,13 @@ export class World {
       complete: end,
     });
     one.caller = new Caller(node.system, this.#surroundings(machine, one));
+  }
+
+  /** A loser that stops for its logs leaves as any other node does. It owes no write during the time that a leave may take. */
+  #tellOwnStop({ process }: Running, errors: readonly string[]): void {
+    const at = parseFloat(errors.find((line) => line.includes('stops, because it cannot keep')) ?? '');
+    if (!(this.domain.now - at <= leaveMillisMax)) return;
+    this.facts.splice(this.facts.findLastIndex((fact) => fact.at <= at) + 1, 0, { kind: 'stopping', at, process });
   }
 
   #errorsOf(machine: string, { started }: Running): string[] {
