@@ -2,6 +2,7 @@
 import test from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import type { Control } from '../../../lib/membership/control.js';
+import { only } from './facts.js';
 import { faultNames, storm } from './faults.js';
 import { play, type Problem } from './run.js';
 
@@ -41,5 +42,7 @@ test.serial(
 test.serial('a loser that stops for its logs owes no write while its leave waits for a group', async (t) => {
   const { problems, world } = await play(643_763_639, { setup: 'voters', leases: true });
   t.deepEqual(problems, []);
-  t.regex(world.domain.log.join('\n'), /a#7 stops, because it cannot keep [^]*a#7 leaves without the consent/);
+  const [stop, end] = only(world.facts, 'stopping', 'ended').filter(({ process }) => process === 'a1');
+  t.like(end, { how: 'displaced' });
+  t.true(stop !== undefined && end !== undefined && end.at - stop.at > 5000, 'its leave has taken seconds');
 });
