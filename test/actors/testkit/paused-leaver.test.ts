@@ -7,6 +7,7 @@ import { testDomain } from '../../../actors/testkit/index.js';
 for (const [how, durable] of [
   ['resume', true],
   ['resume', false],
+  ['crash', true],
   ['crash', false],
 ] as const)
   test(`a node ${durable ? 'with' : 'without'} a log that is paused at the very end of its leave ends with its ${how}`, async (t) => {
