@@ -310,8 +310,8 @@ export class TestDomain<Actors> {
   crash(node: string | TestNode<Actors>): void {
     const { name, process, host, system } = this.#find(node);
     this.#living.delete(name);
-    // the calls of its disk that ended during a pause never return now, so its files never finish closing
-    if (process.paused) host.left.resolve();
+    // a call of its disk that is paused or held never returns now, so the leave cannot wait for its files to close
+    host.left.resolve();
     process.end();
     this.#machines.kill(name);
     for (const actor of actorsUnder(host.system)) (actor as { afterStop?: unknown }).afterStop = () => undefined;

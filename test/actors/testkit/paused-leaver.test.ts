@@ -1,4 +1,4 @@
-/** A process that is paused while it closes its files and sockets stays until it continues or crashes. */
+/** A process that is held up while it closes its files and sockets stays until it continues or crashes. */
 import test from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import { leaveDomain, multicast, spawnReplicated } from '../../../actors/index.js';
@@ -30,3 +30,22 @@ for (const [how, durable] of [
     domain[how]('a');
     await t.notThrowsAsync(domain.until(left, 5000));
   });
+
+test('a crash resolves a leave that waits for a sync', async (t) => {
+  const domain = await testDomain({
+    nodes: ['a'],
+    groups: { directory: 'data' },
+    spawn: (system) =>
+      spawnReplicated(system, (sum: number, n: number) => sum + n, 'till', { initialState: 0, durable: true }),
+  });
+  t.teardown(() => domain.stop());
+  const { system, actors } = domain.node('a');
+  const host = hostOf(system);
+  await domain.until(multicast(actors, 1).stable);
+  domain.disk('a').holdSyncs();
+  const left = leaveDomain(system);
+  await domain.until(() => host.phase === 'left');
+  await domain.advance(1000);
+  domain.crash('a');
+  await t.notThrowsAsync(domain.until(left, 5000));
+});
