@@ -43,6 +43,8 @@ export class P2pQueues {
   readonly told = new Map<GroupId, CausalPast>();
   /** The groups that may have moved since the last point-to-point message, by name; null: all. */
   untold: Set<string> | null = null;
+  /** The last view of each shard that this node has left since then, by name, if the peer stayed in the shard (L7). */
+  readonly shardsLeft = new Map<string, { readonly id: GroupId; readonly view: ViewId }>();
   /** For the trace: how many messages this node has taken in to send, and how many it has handed out. */
   sent = 0;
   read = 0;

@@ -3,6 +3,7 @@ import type { Effect } from '../events.js';
 import { groupDue, serveGroup } from '../group/group.js';
 import type { Group } from '../state/group.js';
 import { keepPast } from '../p2p/past.js';
+import { keepViewOfShard } from '../p2p/sending.js';
 import { reviewAsks } from '../requests/asking.js';
 import { forgetCopy } from './former.js';
 import { moveP2pMessages, noteLostState } from './point-to-point.js';
@@ -45,7 +46,10 @@ function serveAll(node: Node): ReadonlySet<Group> {
       node.dirty.delete(group);
       serveGroup(node, group);
       if (node.membership.outputs.length > 0) carryOut(node);
-      if (group.ended) keepPast(node, group);
+      if (group.ended) {
+        keepPast(node, group);
+        keepViewOfShard(node, group);
+      }
       noteDue(node, group);
       node.moved.add(group);
       served.add(group);

@@ -29,6 +29,13 @@ export function contextFor(node: Node, peer: NodeId, p2pMessages: P2pQueues): Ca
     p2pMessages.told.set(group, past);
     if (told?.view !== past.view || changed.length > 0) groups.push({ group, view: past.view, entries: changed });
   };
+  if (p2pMessages.shardsLeft.size > 0) {
+    for (const [name, { id, view }] of p2pMessages.shardsLeft) {
+      const state = node.domain?.groups.get(name);
+      if (state?.id === id && state.members.some((member) => member.node === peer)) add(id, { view, seqnos: none });
+    }
+    p2pMessages.shardsLeft.clear();
+  }
   for (const { id, current, isShard, skipped } of takeUntold(node, p2pMessages)) {
     if (skipped && skipped.view >= (current?.view.id ?? 0)) {
       add(id, joined(current ? pastIn(current) : node.pasts.get(id), skipped));

@@ -43,6 +43,14 @@ export function linkTo(node: Node, peer: NodeId): Link | undefined {
   return link;
 }
 
+/** L7: lets the next message to each member of a shard name the last view that this node had before it left. */
+export function keepViewOfShard(node: Node, { name, id, isShard, lastInstall }: Group): void {
+  if (!isShard || !lastInstall) return;
+  for (const { node: peer } of node.domain?.groups.get(name)?.members ?? []) {
+    if (peer !== node.self) linkTo(node, peer)?.p2pMessages.shardsLeft.set(name, { id, view: lastInstall.target });
+  }
+}
+
 /** True if the link to a node has room for more state; false if the node is gone. */
 export function linkHasRoom(node: Node, to: NodeId): boolean {
   const link = node.links.get(to);

@@ -94,6 +94,30 @@ test('a point-to-point message that is passed on after a view change waits for t
   t.true((at(net, 'r').node.groups.get('g')?.current?.view.id ?? 0) > before);
 });
 
+test('L7: a node that has left a shard tells its last view to the members that stay, and to nobody else', (t) => {
+  const net = withStranger(['p', 'y', 'r', 'x']);
+  const groupAt = (name: string) => at(net, name).node.groups.get('g');
+  for (const name of ['p', 'y', 'r', 'x']) groupAt(name)!.isShard = true;
+  net.rule = ({ holds, to }) => (to === 'at-r' && holds.includes('install') ? 'hold' : 'pass');
+  act(net, at(net, 'x'), { kind: 'leave-group', group: 'g' });
+  runUntil(net, () => groupAt('p')?.current?.view.members.length === 3, 'p has the view');
+  const view = groupAt('p')!.current!.view.id;
+  // the next flush would also tell r of the view
+  net.rule = ({ holds, to }) =>
+    to === 'at-r' && (holds.includes('install') || holds.includes('finish')) ? 'hold' : 'pass';
+  act(net, at(net, 'p'), { kind: 'leave-group', group: 'g' });
+  runUntil(net, () => groupAt('p') === undefined, 'p has left');
+  for (const to of ['r', 'q']) write(net, 'p', to, 'one');
+  run(net, 100);
+  t.true(groupAt('r')!.current!.view.id < view);
+  t.deepEqual([read(net, 'r'), read(net, 'q')], [[], ['one']]);
+  t.is(at(net, 'q').node.pasts.size, 0);
+  net.rule = () => 'pass';
+  release(net);
+  runUntil(net, () => read(net, 'r').length === 1, 'r has the letter');
+  t.true(groupAt('r')!.current!.view.id >= view);
+});
+
 test("a point-to-point message follows its writer's multicasts in a view that the writer had announced before it was in it", (t) => {
   const net = withStranger(['p', 'r']);
   write(net, 'p', 'q', 'there is a group');

@@ -298,6 +298,16 @@ export const mutants: readonly Mutant[] = [
     title: 'L6: a message waits for multicasts of the view that a stranded member waits for, and for no earlier ones',
   },
   {
+    rule: 'L7',
+    name: 'a node that has left a shard tells nothing of it',
+    why: 'Its message reaches a member that still lacks the view in which it has answered.',
+    file: 'lib/node/serving.ts',
+    find: 'keepViewOfShard(node, group);',
+    replace: '',
+    test: 'test/lib/point-to-point.test.ts',
+    title: 'L7: a node that has left a shard tells its last view to the members that stay, and to nobody else',
+  },
+  {
     rule: 'R1',
     name: 'a request is not uniform',
     why: 'Those who delivered and answered it may die with it, and the group forgets what it said.',
