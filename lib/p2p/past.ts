@@ -32,7 +32,8 @@ export function contextFor(node: Node, peer: NodeId, p2pMessages: P2pQueues): Ca
   if (p2pMessages.shardsLeft.size > 0) {
     for (const [name, { id, view }] of p2pMessages.shardsLeft) {
       const state = node.domain?.groups.get(name);
-      if (state?.id === id && state.members.some((member) => member.node === peer)) add(id, { view, seqnos: none });
+      const hasStayed = state?.id === id && state.members.some((each) => each.node === peer && each.joined <= view);
+      if (hasStayed) add(id, { view, seqnos: none });
     }
     p2pMessages.shardsLeft.clear();
   }
@@ -150,6 +151,11 @@ export function passOn(node: Node, { groups }: CausalContext): void {
  */
 export function followPasts(node: Node, config: Config): void {
   for (const name of node.lostStates.keys()) if (!config.groups.has(name)) node.lostStates.delete(name);
+  for (const { p2pMessages } of node.links.values()) {
+    const { shardsLeft } = p2pMessages;
+    if (shardsLeft.size <= config.groups.size) continue;
+    for (const name of shardsLeft.keys()) if (!config.groups.has(name)) shardsLeft.delete(name);
+  }
   const tellers = [...node.links.values()].filter(({ p2pMessages }) => p2pMessages.told.size > config.groups.size);
   if (node.pasts.size === 0 && tellers.length === 0) return;
   const views = new Map([...config.groups.values()].map(({ id, view }) => [id, view]));

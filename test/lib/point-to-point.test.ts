@@ -227,6 +227,41 @@ test('a reader drops point-to-point messages of an excluded node that may follow
   t.deepEqual(read(net, 'b'), []);
 });
 
+test('L7: a node that has left a shard tells nothing of it to a member that has since joined anew', (t) => {
+  const net = grouped(['y', 'p', 'r']);
+  const groupAt = (name: string) => at(net, name).node.groups.get('g');
+  groupAt('p')!.isShard = true;
+  for (const name of ['p', 'r']) {
+    act(net, at(net, name), { kind: 'leave-group', group: 'g' });
+    runUntil(net, () => groupAt(name) === undefined, `${name} has left`);
+  }
+  net.rule = ({ holds, to }) => (to === 'at-r' && holds.includes('install') ? 'hold' : 'pass');
+  join(net, 'r');
+  runUntil(net, () => at(net, 'p').node.domain?.groups.get('g')?.members.length === 2, 'r is a member again');
+  write(net, 'p', 'r', 'one');
+  run(net, 100);
+  t.is(groupAt('r')!.current, null);
+  t.deepEqual(read(net, 'r'), ['one']);
+});
+
+test('a silent link forgets shards that are gone', (t) => {
+  const net = withStranger(['p']);
+  for (const group of ['h1', 'h2', 'h3', 'h4']) {
+    for (const name of ['p', 'q']) {
+      join(net, name, group);
+      runUntil(net, () => actorOf(at(net, name), group).status === 'active', `${name} is in ${group}`);
+      at(net, name).node.groups.get(group)!.isShard = true;
+    }
+    for (const name of ['p', 'q']) {
+      act(net, at(net, name), { kind: 'leave-group', group });
+      runUntil(net, () => !at(net, name).node.groups.has(group), `${name} leaves ${group}`);
+    }
+  }
+  runUntil(net, () => isQuiet(net), 'all is quiet');
+  const { size } = at(net, 'p').node.links.get(at(net, 'q').node.self)!.p2pMessages.shardsLeft;
+  t.true(size <= 1, `${size}`);
+});
+
 test('a link forgets groups that are gone', (t) => {
   const net = withStranger(['p']);
   for (const group of ['h1', 'h2', 'h3', 'h4']) {
