@@ -62,6 +62,19 @@ const [a, b, c] = [write('a1', null), write('b1', 'a1'), write('c1', 'b1')];
 const removal = write('b1', 'a1', [], { verb: 'remove' });
 const watched = [subscribe(), ...a, ...b, ...c];
 const outage: Outage = { processes: ['p'], from: 0, until: Infinity };
+/** A run of `a` at this process makes a nested call, and is later told that the result is erased. */
+const inner = (process: string): Line[] => [
+  call('a'),
+  call('a/n', { how: 'nested', ticket: 'x', process }),
+  ...run('a/n1', null),
+];
+const erased = (process: string): Line => ({
+  event: 'result',
+  ticket: 'x',
+  failure: { code: 'conflict', message: 'its outcome has gone with its object', mayHaveTakenEffect: true },
+  process,
+});
+const outer = [...run('a1', 'a/n1'), result('a1', 'a/n1')];
 
 /** The one violation, or null; the history; what was told; an outage. */
 const stories: readonly (readonly [RegExp | null, string, (Line | Line[])[], Outage?])[] = [
@@ -109,6 +122,10 @@ const stories: readonly (readonly [RegExp | null, string, (Line | Line[])[], Out
   [/^SERVED.*timeout/, '', [call('a'), failed(true)], { ...outage, processes: ['q'] }],
   [/^SERVED.*timeout/, '', [call('a'), failed(true)], { ...outage, from: 5 }],
   [/^SERVED.*conflict/, '', [call('a'), failed(false, 'conflict')], outage],
+  [null, 'a/n1 a1 b1', [inner('q'), outer, removal, erased('q')]],
+  [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('p'), outer, removal, erased('p')]],
+  [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('q'), outer, erased('q'), removal]],
+  [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('q'), outer, b, erased('q')]],
   [/^SERVED.*watcher/, '', [subscribe(), { event: 'unsubscribe', watcher: 'w', why: 'ShardLost' }]],
 ];
 

@@ -1,5 +1,5 @@
 /** Judges a run of the workload by what its callers, methods and watchers have told, and by the last states. */
-import { type Evidence, wordsOf } from '../told.js';
+import { type Evidence, type Told, wordsOf } from '../told.js';
 import { faultsInHistories, faultsInIds, faultsInResults, faultsInSends, faultsInTimers } from './commits.js';
 import { faultsInErrands, happeningsInErrands } from './errands.js';
 import { faultsInEvents } from './events.js';
@@ -10,14 +10,29 @@ import { faultsInPayments, happeningsInPayments } from './payments.js';
 /** No fault explains these. */
 const misuses = ['conflict', 'cycle', 'unknown', 'too-large', 'TypeError'];
 
+/**
+ * True if a stale run has made this nested call: its method has committed at another process, with this call, and the
+ * called object was removed after that. The manual keeps a result of a removed object only until its caller has ended.
+ */
+function hasOutlivedResult(facts: Facts, { id, key, how, process }: Told<'call'>, until: number): boolean {
+  const [method, own] = [facts.commits.get(id.replace(/\/[^/]*$/, '')), facts.commits.get(id)];
+  if (how !== 'nested' || !method || !own || method.process === process) return false;
+  if ((facts.returns.get(method.mark)?.time ?? Infinity) > until) return false;
+  const later = facts.marksOf(key).slice(own.index + 1);
+  return later.map((mark) => facts.runs.get(mark)).some((run) => run?.verb === 'remove' && run.time <= until);
+}
+
 /** Each call ends, and fails only in an outage. A method passes the failure of a nested call on to its own caller. */
 function* faultsInService(facts: Facts): Iterable<string> {
   const { living, told } = facts.evidence;
-  for (const { ticket, id, key, how, verb, process, time } of facts.calls.values()) {
+  for (const call of facts.calls.values()) {
+    const { ticket, id, key, how, verb, process, time } = call;
     const result = facts.results.get(ticket);
     if (!result && living.includes(process)) yield `SERVED: the ${how} ${id} of ${key} has not ended`;
     if (!result?.failure) continue;
     const { code, message } = result.failure;
+    const isErased = code === 'conflict' && message.includes('its outcome has gone with its object');
+    if (isErased && hasOutlivedResult(facts, call, result.time)) continue;
     const isExpected = how === 'nested' || (verb === 'hang' && code === 'time-limit');
     if (misuses.includes(code) || !(isExpected || facts.isStruck(process, time, result.time)))
       yield `SERVED: the ${how} ${id} of ${key} has failed with ${code}: ${message}`;
