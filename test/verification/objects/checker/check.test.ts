@@ -63,9 +63,9 @@ const removal = write('b1', 'a1', [], { verb: 'remove' });
 const watched = [subscribe(), ...a, ...b, ...c];
 const outage: Outage = { processes: ['p'], from: 0, until: Infinity };
 /** A run of `a` at this process makes a nested call, and is later told that the result is erased. */
-const inner = (process: string): Line[] => [
+const inner = (process: string, ticket = 'x'): Line[] => [
   call('a'),
-  call('a/n', { how: 'nested', ticket: 'x', process }),
+  call('a/n', { how: 'nested', ticket, process }),
   ...run('a/n1', null),
 ];
 const erased = (process: string): Line => ({
@@ -74,6 +74,7 @@ const erased = (process: string): Line => ({
   failure: { code: 'conflict', message: 'its outcome has gone with its object', mayHaveTakenEffect: true },
   process,
 });
+const stall: Outage = { ...outage, processes: ['q'] };
 const outer = [...run('a1', 'a/n1'), result('a1', 'a/n1')];
 
 /** The one violation, or null; the history; what was told; an outage. */
@@ -122,10 +123,12 @@ const stories: readonly (readonly [RegExp | null, string, (Line | Line[])[], Out
   [/^SERVED.*timeout/, '', [call('a'), failed(true)], { ...outage, processes: ['q'] }],
   [/^SERVED.*timeout/, '', [call('a'), failed(true)], { ...outage, from: 5 }],
   [/^SERVED.*conflict/, '', [call('a'), failed(false, 'conflict')], outage],
-  [null, 'a/n1 a1 b1', [inner('q'), outer, removal, erased('q')]],
-  [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('p'), outer, removal, erased('p')]],
-  [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('q'), outer, erased('q'), removal]],
-  [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('q'), outer, b, erased('q')]],
+  [null, 'a/n1 a1 b1', [inner('q'), outer, removal, erased('q')], stall],
+  [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('q'), outer, removal, erased('q')]],
+  [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('p'), outer, removal, erased('p')], outage],
+  [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('q'), outer, erased('q'), removal], stall],
+  [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('q'), outer, b, erased('q')], stall],
+  [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('r', 'y'), outer, removal, inner('q')[1]!, erased('q')], stall],
   [/^SERVED.*watcher/, '', [subscribe(), { event: 'unsubscribe', watcher: 'w', why: 'ShardLost' }]],
 ];
 

@@ -11,13 +11,14 @@ import { faultsInPayments, happeningsInPayments } from './payments.js';
 const misuses = ['conflict', 'cycle', 'unknown', 'too-large', 'TypeError'];
 
 /**
- * True if a stale run has made this nested call: its method has committed at another process, with this call, and the
- * called object was removed after that. The manual keeps a result of a removed object only until its caller has ended.
+ * True if a fault has held up this nested call while its method committed at another process, and the called object was
+ * removed after the call had committed. The manual keeps a result of a removed object only until its caller has ended.
  */
-function hasOutlivedResult(facts: Facts, { id, key, how, process }: Told<'call'>, until: number): boolean {
+function hasOutlivedResult(facts: Facts, { id, key, how, process, time }: Told<'call'>, until: number): boolean {
   const [method, own] = [facts.commits.get(id.replace(/\/[^/]*$/, '')), facts.commits.get(id)];
   if (how !== 'nested' || !method || !own || method.process === process) return false;
-  if ((facts.returns.get(method.mark)?.time ?? Infinity) > until) return false;
+  const ended = facts.returns.get(method.mark)?.time ?? Infinity;
+  if (ended < time || until < ended || !facts.isStruck(process, time, until)) return false;
   const later = facts.marksOf(key).slice(own.index + 1);
   return later.map((mark) => facts.runs.get(mark)).some((run) => run?.verb === 'remove' && run.time <= until);
 }
