@@ -1,12 +1,18 @@
 /** When `cuts` accepts the wait of excluded nodes whose domain has ended without them (J13). */
+import { hostOf } from '../../../actors/host/registry.js';
 import { explain } from '../../../actors/index.js';
 import { forceOrphans, orphansIn } from '../excusing/orphans.js';
 import { excuses } from './excuses.js';
 import { timeout, type World } from './world.js';
 
-/** True if the run has `quorum: 'majority'` without voters or a directory, and the trace shows that wait. */
+/**
+ * True if the run has `quorum: 'majority'` without voters or a directory, and the trace shows that wait. One of the nodes
+ * must know of its exclusion: otherwise they all wait for a quorum, as after crashes.
+ */
 export function areOrphans({ domain, setup, hasVoters }: World): boolean {
-  return setup.quorum === 'majority' && !hasVoters && !setup.isDurable && orphansIn(domain).length > 0;
+  if (setup.quorum !== 'majority' || hasVoters || setup.isDurable) return false;
+  const phaseOf = (name: string) => hostOf(domain.node(name).system).incarnation.core?.membership.phase.kind;
+  return orphansIn(domain).some((name) => phaseOf(name) !== 'member');
 }
 
 /** Forces the domain on as `explain` advises, and counts the wait. */

@@ -28,6 +28,12 @@ test.serial('D7: a seed whose excluded node still passes its exclusion on is for
   t.like(world.excused, [{ name: excuses.orphans }]);
 });
 
+test.serial('a seed whose excluded nodes never learn of that is forced on as after a lost quorum', async (t) => {
+  const { world, violation } = await play(2060845758);
+  t.is(violation, undefined);
+  t.deepEqual(world.excused, [{ name: excuses.quorum, covers: ['the wait of b#2 c#3'] }]);
+});
+
 test.serial('P10: a seed whose forced minority waits for a node that has given way is forced on', async (t) => {
   const { world, violation } = await play(711141225, true);
   t.is(violation, undefined);
