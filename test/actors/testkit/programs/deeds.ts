@@ -107,8 +107,12 @@ export function heal(stage: Stage, millis?: number): void {
 }
 
 function crash(stage: Stage, incarnation: Incarnation): void {
-  const { domain, ledger, incarnations, program } = stage;
-  if (!mayDie(incarnation, incarnations, program, domain.now)) return;
+  if (mayDie(incarnation, stage.incarnations, stage.program, stage.domain.now)) kill(stage, incarnation);
+}
+
+/** Ends a process without a leave. */
+export function kill(stage: Stage, incarnation: Incarnation): void {
+  const { domain, ledger } = stage;
   ledger.interrupt(incarnation);
   incarnation.phase = 'dead';
   stage.lastDeathAt = incarnation.endedAt = domain.now;

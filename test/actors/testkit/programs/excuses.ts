@@ -12,4 +12,6 @@ export const excuses = {
   lastCopy: 'A node that leaves waits 20 s for a hand-over that stands still',
   /** Only as test/verification/excusing/orphans.ts defines it. The run then forces the domain on. */
   orphans: 'a node was excluded, and all others have gone',
+  /** Only as `two-histories.ts` defines it. The run then chooses one of the domains. */
+  twoHistories: 'The voters belong to two domains that both have writes',
 } as const satisfies Excuses;

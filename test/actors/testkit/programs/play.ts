@@ -18,6 +18,7 @@ import { doStep, endStalls, heal, leaveWithin } from './deeds.js';
 import type { Program } from './program.js';
 import { type Incarnation, isInView } from './incarnation.js';
 import { isThere, openStage, reach, startNew, type Stage } from './stage.js';
+import { chooseHistory, twoHistoriesOn } from './two-histories.js';
 
 /** In simulated milliseconds, as all times here. */
 const convergeWithin = 20_000;
@@ -99,18 +100,26 @@ async function conclude(stage: Stage, excused: Excused[]): Promise<Problem[]> {
   return judgeState(stage, excused);
 }
 
-/** Waits for convergence. Forces the domain on if only excluded nodes are left, which then wait by design. */
-async function converge({ domain, program, incarnations }: Stage, excused: Excused[]): Promise<void> {
+/** Waits for convergence. Ends one wait that needs an operator by design. */
+async function converge(stage: Stage, excused: Excused[]): Promise<void> {
   try {
-    await domain.expectConverged(convergeWithin);
+    await stage.domain.expectConverged(convergeWithin);
   } catch (error) {
-    const mayWait = error instanceof NotInTime && program.quorum === 'majority' && program.voters === undefined;
-    const orphans = mayWait ? orphansIn(domain) : [];
-    const one = incarnations.find(({ name, phase, log }) => phase === 'up' && log && orphans.includes(name));
-    if (one?.log === undefined) throw error;
-    excused.push({ name: excuses.orphans, covers: [await forceOrphans(domain, one.name, one.log)] });
-    await domain.expectConverged(convergeWithin);
+    const wait = error instanceof NotInTime ? await endWait(stage) : undefined;
+    if (!wait) throw error;
+    excused.push(wait);
+    await stage.domain.expectConverged(convergeWithin);
   }
+}
+
+/** Acts as an operator if two histories wait for each other, or only excluded nodes are left. Returns that wait. */
+async function endWait(stage: Stage): Promise<Excused | undefined> {
+  const { domain, program, incarnations } = stage;
+  const histories = twoHistoriesOn(stage);
+  if (histories) return { name: excuses.twoHistories, covers: [await chooseHistory(stage, histories)] };
+  const orphans = program.quorum === 'majority' && program.voters === undefined ? orphansIn(domain) : [];
+  const one = incarnations.find(({ name, phase, log }) => phase === 'up' && log && orphans.includes(name));
+  return one?.log && { name: excuses.orphans, covers: [await forceOrphans(domain, one.name, one.log)] };
 }
 
 /** Waits for the leaves. False if one takes too long. */
