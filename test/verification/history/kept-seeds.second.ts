@@ -46,3 +46,12 @@ test.serial('a loser that stops for its logs owes no write while its leave waits
   t.like(end, { how: 'displaced' });
   t.true(stop !== undefined && end !== undefined && end.at - stop.at > 5000, 'its leave has taken seconds');
 });
+
+test.serial('J11: nodes that have given way to the domain of an excluded node still wait after its end', async (t) => {
+  const { problems, world } = await play(1_934_083_330, { setup: 'minimum' });
+  t.deepEqual(problems, []);
+  const last = world.domain.log.findLast((line) => line.includes(' a warn the restart waits')) ?? '';
+  t.regex(last, /forceOn\(.*missing: b-411#1, a-741#3/);
+  const [end] = only(world.facts, 'ended').filter(({ process }) => process === 'c1');
+  t.true(end !== undefined && end.at < parseFloat(last), 'the excluded node has ended by then');
+});

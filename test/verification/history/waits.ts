@@ -159,11 +159,14 @@ export class Majority {
     const members = this.#memories.filter((one) => lastWriteOf(one) === since);
     const staying = members.filter(({ learnt }) => learnt <= at).map(({ machine }) => machine);
     // a node that hears another history may give way to it, and so give its vote up (J11)
-    const hearsOther = ({ awake, carries }: Stretch): boolean =>
+    // that holds also after the node that it has heard has ended
+    const isOfOther = (one: Incarnation, machine: string, then: number): boolean =>
+      [Math.min(then, at), at].some((time) => amnesia?.divides([one.machine, machine], time));
+    const hearsOther = ({ awake, carries, to }: Stretch): boolean =>
       missing.some(
         (one) =>
           awake.get(one.machine) === one &&
-          staying.some((machine) => carries(one.machine, machine) && amnesia?.divides([one.machine, machine], at)),
+          staying.some((machine) => carries(one.machine, machine) && isOfOther(one, machine, to)),
       );
     const isSteady = conditions.couldTalk(staying, since, at) && !conditions.during(since, at).some(hearsOther);
     return missing.length > 0 && !(isSteady && staying.length > missing.length);
