@@ -375,6 +375,15 @@ test("RESUMES: a group may wait for a holder of the winning history, although th
   t.true(owesWrite(won, [aside], true), 'the group is durable');
 });
 
+test('RESUMES: without voters, nodes that have given way still wait when the node that they heard has ended', (t) => {
+  const met = [...secondHistory, heal(50), ...kill(70, 'c1'), ...start(80, 'c2')];
+  const gaveWay = (when: number): Fact => ({ kind: 'gaveWay', at: 1200, process: 'a2', when });
+  t.deepEqual(broken(unstated, met, gaveWay(60), finish(1500)), []);
+  t.deepEqual(broken(unstated, met, finish(1500)), ['RESUMES'], 'nobody has given way');
+  t.deepEqual(broken(unstated, met, gaveWay(45), finish(1500)), ['RESUMES'], 'it has heard nobody then');
+  t.deepEqual(broken(unstated, met, gaveWay(75), finish(1500)), ['RESUMES'], 'the other had ended by then');
+});
+
 test('RESUMES: without voters, a second history may lose its quorum only once it has heard the first', (t) => {
   t.deepEqual(broken(unstated, secondHistory, finish(1500)), ['RESUMES']);
   t.deepEqual(broken(unstated, secondHistory, heal(50), isolate(100, 'c'), finish(1500)), []);

@@ -37,6 +37,7 @@ export class Conditions {
   /** Voters, the spare and those without a vote. */
   readonly machines: readonly string[];
   readonly forcings: readonly Fact<'forced'>[];
+  readonly givingsWay: readonly Fact<'gaveWay'>[];
   readonly #forwarders: Fact<'forwarder'>[];
   readonly #wipes: Fact<'wiped'>[];
 
@@ -48,6 +49,7 @@ export class Conditions {
     this.majority = Math.floor(setup.machines.length / 2) + 1;
     this.machines = [...setup.machines, ...(setup.twins?.slice(1) ?? []), ...(setup.nonVoters ?? [])];
     this.forcings = only(facts, 'forced');
+    this.givingsWay = only(facts, 'gaveWay');
     this.#forwarders = only(facts, 'forwarder');
     this.#wipes = only(facts, 'wiped');
     const end = only(facts, 'finished')[0]?.at ?? facts.at(-1)?.at ?? 0;

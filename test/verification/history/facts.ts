@@ -50,6 +50,8 @@ export interface Fields {
   leased: { process: string; group: string; asked: number; saw: readonly string[]; about?: string };
   /** The process has logged an error, and has these writes in `domain(system).setAside`. */
   setAside: { process: string; group: string; writes: readonly string[] };
+  /** At the time `when`, the process has logged that its history with writes gives way to another. */
+  gaveWay: { process: string; when: number };
   /** What `explain` says at a member of a group that has had no write within the bound. */
   explained: { process: string; group: string; waiting: readonly string[] };
   /** An exclusive lock is granted, and its `lost` has not aborted. */

@@ -42,6 +42,8 @@ function textOf(fact: Fact): string {
       return `${fact.process} read ${fact.about ?? 'all'} of '${fact.group}' under a lease, and saw ${fact.saw.length}`;
     case 'setAside':
       return `${fact.process} has set ${fact.writes.length} writes aside`;
+    case 'gaveWay':
+      return `${fact.process} has given way to another history at ${(fact.when / 1000).toFixed(3)}`;
     case 'explained':
       return `${fact.process} explains '${fact.group}': ${fact.waiting.join('; ')}`;
     case 'granted':

@@ -159,17 +159,24 @@ export class Majority {
     const members = this.#memories.filter((one) => lastWriteOf(one) === since);
     const staying = members.filter(({ learnt }) => learnt <= at).map(({ machine }) => machine);
     // a node that hears another history may give way to it, and so give its vote up (J11)
-    // that holds also after the node that it has heard has ended
-    const isOfOther = (one: Incarnation, machine: string, then: number): boolean =>
-      [Math.min(then, at), at].some((time) => amnesia?.divides([one.machine, machine], time));
-    const hearsOther = ({ awake, carries, to }: Stretch): boolean =>
+    const hearsOther = ({ awake, carries }: Stretch): boolean =>
       missing.some(
         (one) =>
           awake.get(one.machine) === one &&
-          staying.some((machine) => carries(one.machine, machine) && isOfOther(one, machine, to)),
+          staying.some((machine) => carries(one.machine, machine) && amnesia?.divides([one.machine, machine], at)),
       );
     const isSteady = conditions.couldTalk(staying, since, at) && !conditions.during(since, at).some(hearsOther);
+    if (members.some((one) => this.#hasYieldedTo(one, missing, since))) return true;
     return missing.length > 0 && !(isSteady && staying.length > missing.length);
+  }
+
+  /** True if the process has given its vote up since this time, when it heard one of those that are missing now (J11). */
+  #hasYieldedTo({ process, machine }: Incarnation, missing: readonly Incarnation[], since: number): boolean {
+    const hearsOne = ({ awake, carries }: Stretch): boolean =>
+      missing.some((one) => awake.get(one.machine) === one && carries(one.machine, machine));
+    return this.conditions.givingsWay
+      .filter((fact) => fact.process === process && fact.when >= since && fact.when <= this.at)
+      .some(({ when }) => this.conditions.during(when, when).some(hearsOne));
   }
 
   /** True if a process that may be alive, or a disk that is away, may have writes that these machines lack. */

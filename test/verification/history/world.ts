@@ -350,6 +350,10 @@ export class World {
     if (isOver()) return true;
     for (const { process, node, caller } of running.values())
       if (!node.isPaused) for (const said of caller?.explain() ?? []) this.tell('explained', { process, ...said });
+    for (const [machine, one] of running) {
+      const line = this.#errorsOf(machine, one).findLast((each) => each.includes('both have confirmed writes'));
+      if (line !== undefined) this.tell('gaveWay', { process: one.process, when: parseFloat(line) });
+    }
     return false;
   }
 }
