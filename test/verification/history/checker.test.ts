@@ -377,9 +377,11 @@ test("RESUMES: a group may wait for a holder of the winning history, although th
 
 test('RESUMES: without voters, nodes that have given way still wait when the node that they heard has ended', (t) => {
   const met = [...secondHistory, heal(50), ...kill(70, 'c1'), ...start(80, 'c2')];
-  const gaveWay = (when: number): Fact => ({ kind: 'gaveWay', at: 1200, process: 'a2', when });
+  const gaveWay = (when: number, names = ['a2', 'b2']): Fact[] =>
+    names.map((process) => ({ kind: 'gaveWay', at: 1200, process, when }));
   t.deepEqual(broken(unstated, met, gaveWay(60), finish(1500)), []);
   t.deepEqual(broken(unstated, met, finish(1500)), ['RESUMES'], 'nobody has given way');
+  t.deepEqual(broken(unstated, met, gaveWay(60, ['a2']), finish(1500)), ['RESUMES'], 'b has not given way');
   t.deepEqual(broken(unstated, met, gaveWay(45), finish(1500)), ['RESUMES'], 'it has heard nobody then');
   t.deepEqual(broken(unstated, met, gaveWay(75), finish(1500)), ['RESUMES'], 'the other had ended by then');
 });

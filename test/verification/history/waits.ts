@@ -166,7 +166,9 @@ export class Majority {
           staying.some((machine) => carries(one.machine, machine) && amnesia?.divides([one.machine, machine], at)),
       );
     const isSteady = conditions.couldTalk(staying, since, at) && !conditions.during(since, at).some(hearsOther);
-    if (members.some((one) => this.#hasYieldedTo(one, missing, since))) return true;
+    // nobody here has a vote any more if all that have written have given way
+    const writers = this.#memories.filter((one) => lastWriteOf(one) > -Infinity);
+    if (writers.length > 0 && writers.every((one) => this.#hasYieldedTo(one, missing, since))) return true;
     return missing.length > 0 && !(isSteady && staying.length > missing.length);
   }
 
