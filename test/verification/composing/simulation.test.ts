@@ -3,6 +3,7 @@ import test from 'ava';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { sweep } from '../../harness/tiers.js';
 import type { Books } from './actor.js';
+import { excuses } from './excuses.js';
 import { faultsIn, type Outcome } from './oracle.js';
 import { play } from './run.js';
 import { metByCut } from './world.js';
@@ -18,6 +19,15 @@ for (const [seed, hasVoters] of sweep([
     t.true(world.counts.get('SEND')! > 0 && world.counts.get('TIMER')! > 0);
   });
 }
+
+test.serial('a crash may lose a send of a node whose replica had left and come back long before', async (t) => {
+  const { world, violation } = await play(785_333_751, true);
+  t.is(violation, undefined);
+  t.deepEqual(
+    world.excused.filter(({ covers }) => covers.includes('o24/0')).map(({ name }) => name),
+    [excuses.lostNote],
+  );
+});
 
 test('a cut also meets a node that has not been let in yet, but no other node of the larger side', async (t) => {
   const domain = await testDomain({ groups: { voters: 3 }, spawn: () => undefined });

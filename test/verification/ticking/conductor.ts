@@ -52,6 +52,8 @@ export class Conductor {
   /** The incarnations that faults have met since the last calm, and those from which a replica has ever left. */
   readonly #struck = new Set<string>();
   readonly #leavers = new Set<string>();
+  /** Those of them that have begun to leave since the last calm. The end of any other one is a fault. */
+  readonly #leaving = new Set<string>();
   readonly #calms: Calm[] = [];
   readonly #faults: string[] = [];
   #arrivals = 0;
@@ -113,7 +115,10 @@ export class Conductor {
 
   /** Says that a node or its replicas begin to leave. That alone loses none of the notes that it sends. */
   noteLeave(node: string): void {
-    for (const { name, id } of this.hall.domain.nodes) if (name === node) this.#leavers.add(id);
+    for (const { id } of this.hall.domain.nodes.filter(({ name }) => name === node)) {
+      this.#leavers.add(id);
+      this.#leaving.add(id);
+    }
   }
 
   /** Lets some seconds pass in a repaired domain. Ticks must be on time then, and no later fault excuses earlier notes. */
@@ -122,6 +127,7 @@ export class Conductor {
     await domain.advance(arrivalMillis);
     this.#land();
     this.#struck.clear();
+    this.#leaving.clear();
     const from = this.#clock();
     await domain.advance(1200);
     for (let left = 3; left > 0; left--) this.hall.conduct();
@@ -158,7 +164,7 @@ export class Conductor {
     const isGone = (node: string): boolean => !nodes.some(({ id }) => id === node);
     for (const { fate, sender } of this.#flights) {
       const ends = [sender, fate.receiver];
-      const hasEnded = isGone(fate.receiver) || (isGone(sender) && !this.#leavers.has(sender));
+      const hasEnded = isGone(fate.receiver) || (isGone(sender) && !this.#leaving.has(sender));
       fate.isStruck ||= hasEnded || ends.some((id) => this.#struck.has(id));
       fate.isHurried ||= ends.some((id) => this.#leavers.has(id));
       fate.isOrdered &&= !this.#leavers.has(fate.receiver);
