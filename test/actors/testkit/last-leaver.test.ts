@@ -59,3 +59,22 @@ test('a newcomer that stalls until the last member has excluded it and left wait
   t.deepEqual(problems, []);
   t.deepEqual(excused, [{ name: excuses.orphans, covers: ['the wait for a#1'] }]);
 });
+
+test('a leaver whose multicast waits for the first majority of the voters ends soon after that has come', async (t) => {
+  const { problems, excused } = await play({
+    seed: 1,
+    begin: 1,
+    quorum: 'majority',
+    minimumNodes: 1,
+    voters: 2,
+    steps: [
+      { when: 0, do: 'start again' },
+      { when: 0, who: 'newcomers', do: 'say', how: 'uniform' },
+      { when: 0, who: 'oldest', do: 'cut', way: 'in' },
+      { when: 'started', who: 'newcomers', do: 'leave' },
+      { when: 10_405, who: 'youngest', do: 'cut', way: 'both' },
+    ],
+  });
+  t.deepEqual(problems, []);
+  t.deepEqual(excused[0], { name: excuses.lastCopy, covers: ['the leave of b1'] });
+});

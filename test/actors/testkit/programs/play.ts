@@ -135,7 +135,9 @@ async function endLeaves(stage: Stage, excused: Excused[]): Promise<boolean> {
     if (saidAt('this node stays (to hand over|until)') < due - leaveWithin) return false;
     // all faults are over, so only the lack of a quorum may hold a hand-over up
     const isWedged = hostOf(node.system).incarnation.core?.quorate === false;
-    ends.set(leaver, isWedged ? bound + handOverWithin : saidAt('in touch with a quorum again') + restWithin);
+    // a domain that has its voters for the first time has never lost a quorum
+    const quorateAt = saidAt('(in touch with a quorum again|the domain has \\d+ voters)');
+    ends.set(leaver, isWedged ? bound + handOverWithin : quorateAt + restWithin);
     excused.push({ name: excuses.lastCopy, covers: [`the leave of ${label}`] });
   }
   await reach(stage, () => leaving.size === 0, handOverWithin);
