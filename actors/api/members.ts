@@ -18,7 +18,7 @@ import { pendingOf } from '../member/composing/describing.js';
 import { lend } from '../member/mutation-guard.js';
 import { beginFlush } from '../member/flushes.js';
 import { requestLeave } from '../member/lifecycle.js';
-import { answerReads, traceLeasedRead, isWedged } from '../member/reads.js';
+import { answerReads, traceLeasedRead, isWedged, settleOnDisks } from '../member/reads.js';
 import { hold, holdMulticast, isBehindHeld, mustWait, ownCaller, whyHeld } from '../messages/backpressure.js';
 import { keyedBehind, type KeyedRef, outsideOf, readItself } from '../messages/references.js';
 import { multicastFromOutside, type OutsideGroup } from '../messages/requesting.js';
@@ -92,6 +92,8 @@ function checkMulticast(options: MulticastOptions): void {
  * With `linearizable`, the state also has every multicast in total order that any node had completed before the call.
  * That takes one uniform multicast without content, so the read waits until every member has acknowledged it.
  *
+ * With `lease` in a durable group, the read resolves only when all members have the state that it has seen on disk.
+ *
  * Without `linearizable`, a wedged replica (one that is cut off from most of its domain) answers at once. The second
  * argument of `f` says that the replica is wedged: other nodes may have gone on, and the last multicasts of this node
  * may be missing.
@@ -119,7 +121,27 @@ export function read<State, Result>(
   const keyed = keyedBehind(ref);
   if (keyed) return readKeyed(keyed, f as (state: unknown) => unknown, options) as Promise<Awaited<Result>>;
   const own = (ref as { [readItself]?: (f: unknown) => Promise<Awaited<Result>> } | undefined)?.[readItself];
-  return own ? own(f) : readMember(memberOf(ref), f, options);
+  if (own) return own(f);
+  const member = memberOf(ref);
+  return member.isDurable && options?.lease ? readDurably(member, f, options) : readMember(member, f, options);
+}
+
+/** {@link read} under a lease in a durable group. No later read may lack what this one shows, so it waits for the disks. */
+async function readDurably<State, Result>(
+  member: LocalMember,
+  f: (state: State, at: ReadContext) => Result,
+  options: ReadOptions,
+): Promise<Awaited<Result>> {
+  checkRead(f, options);
+  const onDisks = unwatched();
+  const look = (state: State, at: ReadContext): Result => {
+    const result = f(state, at);
+    settleOnDisks(member, onDisks);
+    return result;
+  };
+  const result = await readMember(member, look, options);
+  await onDisks.promise;
+  return result;
 }
 
 /**

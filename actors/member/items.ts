@@ -300,6 +300,7 @@ export function apply(
     case 'task':
       return item.run();
     case 'durable':
+      member.membership.durablePosition = item.position;
       noteDurable(member.outbox, item.position);
       noteSynced(member, item.position);
       tellUpTo(member, item.position);

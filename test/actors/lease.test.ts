@@ -90,3 +90,72 @@ secondTier('a node asks for no lease when nobody has wanted one for a minute', a
   await domain.advance(61_000);
   t.false(environment(system).hasLease());
 });
+
+/** A durable counter. b has a lease, and has applied a write that the disk of a holds back. */
+async function heldBack(t: ExecutionContext) {
+  const domain = await testDomain({
+    nodes: 3,
+    groups: { directory: 'data', voters: 3 },
+    spawn: (system) =>
+      spawnReplicated(system, (sum: number, more: number) => sum + more, 'sum', { initialState: 0, durable: true }),
+  });
+  t.teardown(() => domain.stop());
+  const b = domain.node('b');
+  await domain.until(multicast(b.actors, 1).durable);
+  await domain.until(() => environment(b.system).hasLease());
+  const latest = () => read(b.actors, (sum) => sum, { lease: true });
+  const now = domain.now;
+  t.deepEqual([await domain.until(latest()), domain.now], [1, now], 'with all on disk, the read does not wait');
+  const release = domain.disk('a').holdSyncs();
+  await domain.until(multicast(b.actors, 1, { uniform: true }).delivered);
+  const results: unknown[] = [];
+  const note = (result: unknown) => results.push(result);
+  void latest().then(note, note);
+  await domain.advance(100);
+  return { domain, release, results };
+}
+
+test('a read of a durable actor shows a write only once all disks have it', async (t) => {
+  const { domain, release, results } = await heldBack(t);
+  t.deepEqual(results, []);
+  release();
+  await domain.advance(100);
+  t.deepEqual(results, [2]);
+});
+
+test('a read that waits for the disks fails if its node is excluded', async (t) => {
+  const { domain, release, results } = await heldBack(t);
+  domain.partition(['b']);
+  release();
+  await domain.advance(5000);
+  domain.heal();
+  await domain.expectConverged();
+  t.like(results, [{ name: 'NotAMember' }]);
+});
+
+test('a read of an idle durable actor ends without a lease, at a joiner, and after a restart of all', async (t) => {
+  const domain = await testDomain({
+    nodes: 3,
+    groups: { directory: 'data' },
+    spawn: (system) =>
+      spawnReplicated(system, (sum: number, more: number) => sum + more, 'sum', { initialState: 0, durable: true }),
+  });
+  t.teardown(() => domain.stop());
+  const latestAt = (name: string) =>
+    domain.until(
+      read(domain.node(name).actors, (sum) => sum, { lease: true }),
+      1000,
+    );
+  const leasedAt = async (name: string): Promise<number> => {
+    await domain.expectConverged();
+    await domain.until(() => environment(domain.node(name).system).hasLease());
+    return latestAt(name);
+  };
+  await domain.until(multicast(domain.node('a').actors, 1).durable);
+  t.is(await latestAt('b'), 1);
+  domain.start('d');
+  t.is(await leasedAt('d'), 1);
+  domain.losePower();
+  for (const name of 'abcd') domain.start(name);
+  t.is(await leasedAt('a'), 1);
+});

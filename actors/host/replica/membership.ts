@@ -65,6 +65,8 @@ export class Membership {
   hasMessages = false;
   /** The position of the last delivery. */
   position = 0;
+  /** In a durable group: all members have the deliveries up to this position on disk. */
+  durablePosition = 0;
   /** The latest time among the deliveries. */
   time = 0;
   view: View | undefined;

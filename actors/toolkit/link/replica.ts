@@ -137,7 +137,9 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
     // a read stays behind the writes that this process has called before
     if (!this.needsQuorum || !this.env.hasLease() || !this.isCurrent || this.calls.hasWrites) return undefined;
     let now: { readonly result: T | undefined } | undefined;
-    const reached = read(this.member, () => (now = { result: f() }), underLease);
+    const { promise: reached, resolve, reject } = Promise.withResolvers<NonNullable<typeof now>>();
+    // the read itself waits for the disks too, but a flush asks them at once
+    read(this.member, () => resolve((now = { result: f() })), underLease).catch(reject);
     if (now && !this.#mayLackDisks) return now.result;
     return this.unlessCut<T>((end) => {
       reached.then(({ result }) => this.#onDisks().then(() => end(result))).catch(() => end());
