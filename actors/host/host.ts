@@ -242,8 +242,6 @@ export interface Waiter {
   index: ReadIndex | null;
   /** True if the read need not see what other members have completed. */
   readonly isLocal: boolean;
-  /** Set for a read that has its result already: the state that it has seen, which must first be on all disks. */
-  readonly seen?: { readonly membership: Membership; readonly position: number };
   readonly run: () => void;
   readonly reject: (error: Error) => void;
 }

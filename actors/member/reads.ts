@@ -5,9 +5,7 @@ import { hasReached, placed, type ReadIndex } from '../../lib/group/leased-reads
 import { wedgedFor } from '../../lib/inspection/inspect.js';
 import { hasState } from '../../lib/member/phase.js';
 import type { LocalMember, Waiter } from '../host/host.js';
-import type { Deferred } from '../queues/deferred.js';
 import { sentBefore } from '../queues/receipts.js';
-import { NotAMember } from '../types/errors.js';
 
 /** Runs the reads that need not wait any more. */
 export function answerReads(member: LocalMember): void {
@@ -19,32 +17,9 @@ export function answerReads(member: LocalMember): void {
   for (const waiter of waiters) {
     if (waiter.index?.held) place(member, waiter, waiter.index);
     const isThere = (!waiter.isHeld && sentBefore(waiter.outbox, waiter.mark)) || (waiter.isLocal && isWedged(member));
-    const isApplied = member.mailbox.applied >= waiter.enqueued && isThere && isAtIndex(member, waiter);
-    if (waiter.seen ? isSettled(member, waiter.seen) : isApplied) waiter.run();
+    if (member.mailbox.applied >= waiter.enqueued && isThere && isAtIndex(member, waiter)) waiter.run();
     else member.waiters.push(waiter);
   }
-}
-
-/** True once the state that a read has seen is on all disks, or its membership has ended. */
-function isSettled({ membership }: LocalMember, seen: NonNullable<Waiter['seen']>): boolean {
-  return membership !== seen.membership || membership.durablePosition >= seen.position;
-}
-
-/**
- * N6: resolves when all members have this replica's present state on disk. A durable group resumes from any log of its
- * last view, so until then a crash of the others can take that state back. Unlike a flush, this reports no lost multicast.
- */
-export function settleOnDisks(
-  member: LocalMember,
-  { resolve, reject }: Pick<Deferred<void>, 'resolve' | 'reject'>,
-): void {
-  const { membership, group, outbox } = member;
-  const seen = { membership, position: membership.position };
-  if (isSettled(member, seen)) return resolve();
-  const why = 'its node was excluded before all members had the state of the read on disk';
-  const run = () => (member.membership === membership ? resolve() : reject(new NotAMember(group, why)));
-  const unordered = { mark: [], isHeld: false, outbox, marker: 0, enqueued: 0, index: null, isLocal: false };
-  member.waiters.push({ ...unordered, seen, run, reject });
 }
 
 /** Once the core has delivered what it held at the call, the read waits for the mailbox as it is then. */

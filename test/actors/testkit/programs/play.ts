@@ -127,7 +127,7 @@ async function endLeaves(stage: Stage, excused: Excused[]): Promise<boolean> {
   const { domain, leaving } = stage;
   const bound = Math.max(domain.now, ...leaving.values());
   if (await reach(stage, () => leaving.size === 0, bound - domain.now)) return true;
-  const ends = new Map<Incarnation, number>();
+  const ends = new Map<Incarnation, () => number>();
   for (const [leaver, due] of leaving) {
     const { name, label, node } = leaver;
     const saidAt = (words: string): number =>
@@ -135,13 +135,13 @@ async function endLeaves(stage: Stage, excused: Excused[]): Promise<boolean> {
     if (saidAt('this node stays (to hand over|until)') < due - leaveWithin) return false;
     // all faults are over, so only the lack of a quorum may hold a hand-over up
     const isWedged = hostOf(node.system).incarnation.core?.quorate === false;
-    // a domain that has its voters for the first time has never lost a quorum
-    const quorateAt = saidAt('(in touch with a quorum again|the domain has \\d+ voters)');
-    ends.set(leaver, isWedged ? bound + handOverWithin : quorateAt + restWithin);
+    const end = isWedged ? bound + handOverWithin : saidAt('in touch with a quorum again') + restWithin;
+    // a node that has never had a quorum may still be about to get its first
+    ends.set(leaver, () => (end > -Infinity ? end : saidAt('the domain has \\d+ voters') + restWithin));
     excused.push({ name: excuses.lastCopy, covers: [`the leave of ${label}`] });
   }
   await reach(stage, () => leaving.size === 0, handOverWithin);
-  return leaving.size === 0 && [...ends].every(([{ endedAt }, end]) => endedAt <= end);
+  return leaving.size === 0 && [...ends].every(([{ endedAt }, end]) => endedAt <= end());
 }
 
 async function judgeState({ domain, ledger, incarnations }: Stage, excused: Excused[]): Promise<Problem[]> {
