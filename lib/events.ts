@@ -170,8 +170,8 @@ export type DurableItem =
       readonly position: Position;
       readonly served: readonly ServedRequests[];
     }
-  /** All members have everything up to this position on disk. */
-  | { readonly kind: 'durable'; readonly position: Position };
+  /** All members have this view, and everything up to this position, on disk. */
+  | { readonly kind: 'durable'; readonly view: ViewId; readonly position: Position };
 
 /** What a member's actor gets, strictly in this order. */
 export type GroupItem =

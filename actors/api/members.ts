@@ -18,7 +18,8 @@ import { pendingOf } from '../member/composing/describing.js';
 import { lend } from '../member/mutation-guard.js';
 import { beginFlush } from '../member/flushes.js';
 import { requestLeave } from '../member/lifecycle.js';
-import { answerReads, traceLeasedRead, isWedged, settleOnDisks } from '../member/reads.js';
+import { answerReads, traceLeasedRead, isWedged } from '../member/reads.js';
+import { whenOnDisks } from '../member/durable/reading.js';
 import { hold, holdMulticast, isBehindHeld, mustWait, ownCaller, whyHeld } from '../messages/backpressure.js';
 import { keyedBehind, type KeyedRef, outsideOf, readItself } from '../messages/references.js';
 import { multicastFromOutside, type OutsideGroup } from '../messages/requesting.js';
@@ -93,6 +94,7 @@ function checkMulticast(options: MulticastOptions): void {
  * That takes one uniform multicast without content, so the read waits until every member has acknowledged it.
  *
  * With `lease` in a durable group, the read resolves only when all members have the state that it has seen on disk.
+ * If your function changes its state in place, let `f` return a copy, since the replica goes on meanwhile.
  *
  * Without `linearizable`, a wedged replica (one that is cut off from most of its domain) answers at once. The second
  * argument of `f` says that the replica is wedged: other nodes may have gone on, and the last multicasts of this node
@@ -133,14 +135,14 @@ async function readDurably<State, Result>(
   options: ReadOptions,
 ): Promise<Awaited<Result>> {
   checkRead(f, options);
-  const onDisks = unwatched();
+  const seen: { onDisks?: Promise<void> | undefined } = {};
   const look = (state: State, at: ReadContext): Result => {
     const result = f(state, at);
-    settleOnDisks(member, onDisks);
+    seen.onDisks = whenOnDisks(member);
     return result;
   };
   const result = await readMember(member, look, options);
-  await onDisks.promise;
+  await seen.onDisks;
   return result;
 }
 

@@ -48,6 +48,7 @@ import { installState } from './stepping.js';
 import { faulted } from './supervision.js';
 import { takeView, viewTaken } from './taking-views.js';
 import { giveStates } from './durable/catching-up.js';
+import { releaseReads } from './durable/reading.js';
 import { noteThrown } from './durable/recovering.js';
 import { takeCarried, bootstrapWith } from './merging/merge.js';
 import { carryState } from './merging/carried.js';
@@ -300,7 +301,7 @@ export function apply(
     case 'task':
       return item.run();
     case 'durable':
-      member.membership.durablePosition = item.position;
+      releaseReads(member, item);
       noteDurable(member.outbox, item.position);
       noteSynced(member, item.position);
       tellUpTo(member, item.position);

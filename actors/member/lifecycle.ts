@@ -19,6 +19,7 @@ import { endHolding, returnRequests } from '../messages/backpressure.js';
 import { closeUnsent, failRest, failUnconfirmed } from '../queues/receipts.js';
 import { NotAMember } from '../types/errors.js';
 import { carryAcrossJoin, giveUp } from './carrying.js';
+import { failHeldReads } from './durable/reading.js';
 import { warnOfLost } from './composing/draining.js';
 import { endFlushes, endToldFlushes } from './flushes.js';
 import { abandonComponent, sendHeld } from './merging/holding.js';
@@ -135,6 +136,7 @@ function endMembership(member: LocalMember, why: string): void {
   membership.view = membership.viewInfo = stream.view = undefined;
   abandonState(member, why);
   failUnconfirmed(member.outbox, why);
+  failHeldReads(member, new NotAMember(group, why));
   // after a partition they wait for the merge instead
   if (!member.merging) endToldFlushes(member, new NotAMember(group, why));
 }
@@ -195,6 +197,7 @@ function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): 
   if (stream.status !== status) emitStatus(stream, status, why.message);
   for (const waiter of member.waiters) waiter.reject(why);
   member.waiters = [];
+  failHeldReads(member, why);
   endFlushes(member, why);
   giveUp(member, why instanceof NotAMember ? why.why : why.message);
   host.runtime.cancel(member.rejoins?.timer);

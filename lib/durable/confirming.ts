@@ -86,7 +86,7 @@ export function confirm(node: Node, group: Group, durability: Durability, state:
     state.repeatDelay = repeatDelay;
     state.repeatAt = Infinity;
     trace(node, { e: 'durable', g: group.name, v: String(id), pos: position });
-    group.items.push({ kind: 'durable', position });
+    group.items.push({ kind: 'durable', view: id, position });
   }
   for (let held = durability.answers.first; held && held.position <= position; held = durability.answers.first) {
     durability.answers.shift();

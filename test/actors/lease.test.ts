@@ -1,6 +1,15 @@
 /** Reads under a lease, as callers see them: they need no message, and see every completed write. */
 import test, { type ExecutionContext } from 'ava';
-import { domain as domainOf, environment, GroupWedged, multicast, read, spawnReplicated } from '../../actors/index.js';
+import {
+  domain as domainOf,
+  environment,
+  GroupWedged,
+  leave,
+  multicast,
+  read,
+  spawnReplicated,
+} from '../../actors/index.js';
+import type { SimulatedDisk } from '../../actors/testkit/disk.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { sharedMap } from '../../actors/toolkit/index.js';
 import { secondTier } from '../harness/tiers.js';
@@ -158,4 +167,36 @@ test('a read of an idle durable actor ends without a lease, at a joiner, and aft
   domain.losePower();
   for (const name of 'abcd') domain.start(name);
   t.is(await leasedAt('a'), 1);
+});
+
+test('a read of a durable actor shows what onView has done only once all disks have that view', async (t) => {
+  const domain = await testDomain({
+    nodes: 3,
+    groups: { directory: 'data' },
+    spawn: (system) =>
+      spawnReplicated(system, (size: number) => size, 'size', {
+        initialState: 0,
+        durable: true,
+        onView: (_, { members }) => members.length,
+      }),
+  });
+  t.teardown(() => domain.stop());
+  const b = domain.node('b');
+  await domain.until(multicast(b.actors, 1).durable);
+  await domain.until(() => environment(b.system).hasLease());
+  // the domain's own votes must still reach that disk
+  const release = (domain.disk('a') as SimulatedDisk).hold(
+    ({ kind, path }) => kind === 'sync' && path.includes('size'),
+  );
+  await domain.until(leave(domain.node('c').actors));
+  await domain.advance(50);
+  t.is(await domain.until(read(b.actors, (size) => size)), 2);
+  t.true(environment(b.system).hasLease('size'));
+  const results: number[] = [];
+  void read(b.actors, (size) => size, { lease: true }).then((size) => results.push(size));
+  await domain.advance(100);
+  t.deepEqual(results, []);
+  release();
+  await domain.advance(100);
+  t.deepEqual(results, [2]);
 });

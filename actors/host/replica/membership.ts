@@ -7,6 +7,7 @@
  */
 import type { Hash } from 'node:crypto';
 import type { Step } from '../../../lib/durable/replay.js';
+import type { Deferred } from '../../queues/deferred.js';
 import type { PendingTimer } from '../../queues/timers.js';
 import type { Deliveries, TransferToken, ViewInfo } from '../../../lib/events.js';
 import type { Feed } from '../../codec/feed.js';
@@ -20,6 +21,12 @@ import type { Ancestry } from './merging.js';
 import type { Results } from '../../queues/results.js';
 import { KeyListings } from './key-listings.js';
 import type { LeaveProbes } from './leave-probes.js';
+
+/** A point in a group's history: the id of a view, and the position of the last delivery. */
+export interface HistoryPoint {
+  readonly view: number;
+  readonly position: number;
+}
 
 /** One unbroken membership of a node in a group. */
 export class Membership {
@@ -65,8 +72,10 @@ export class Membership {
   hasMessages = false;
   /** The position of the last delivery. */
   position = 0;
-  /** In a durable group: all members have the deliveries up to this position on disk. */
-  durablePosition = 0;
+  /** In a durable group: the point up to which all members have the history on disk. */
+  onDisks: HistoryPoint | undefined;
+  /** The reads under a lease that have seen a later point, the oldest first: see member/durable/reading.ts. */
+  heldReads: { readonly seen: HistoryPoint; readonly done: Deferred }[] | undefined;
   /** The latest time among the deliveries. */
   time = 0;
   view: View | undefined;
