@@ -13,7 +13,8 @@ function covers(one: HistoryPoint, other: HistoryPoint): boolean {
 
 /** Resolves when this replica's present state is on all disks; undefined if it is. Unlike a flush, it reports no loss. */
 export function whenOnDisks({ membership }: LocalMember): Promise<void> | undefined {
-  const seen = { view: membership.viewInfo?.id ?? Infinity, position: membership.position };
+  // a state that has just arrived or been replayed may lack its first view, which then covers it
+  const seen = { view: membership.viewInfo?.id ?? 0, position: membership.position };
   if (membership.onDisks && covers(membership.onDisks, seen)) return undefined;
   const reads = (membership.heldReads ??= []);
   const last = reads.at(-1);
