@@ -2,6 +2,7 @@
 import test from 'ava';
 import { excuses } from './programs/excuses.js';
 import { play } from './programs/play.js';
+import { programOf } from './programs/shrink.js';
 
 test('a leaver tells the newcomer that stays which process held the state', async (t) => {
   const { problems, log } = await play({
@@ -77,4 +78,10 @@ test('a leaver whose multicast waits for the first majority of the voters ends s
   });
   t.deepEqual(problems, []);
   t.deepEqual(excused[0], { name: excuses.lastCopy, covers: ['the leave of b1'] });
+});
+
+test('a leaver whose multicast never gets a majority of the voters ends within the time of a hand-over', async (t) => {
+  const { problems, excused } = await play(programOf(1_195_433_672, true));
+  t.deepEqual(problems, []);
+  t.like(excused[0], { name: excuses.lastCopy });
 });

@@ -28,6 +28,8 @@ const beginWithin = 10_000;
 const handOverWithin = 20_000;
 /** What is left of the time to leave after a hand-over, and time to close. */
 const restWithin = 4000;
+/** What a node logs when it is first in a domain with a majority of the voters. */
+const hasVoters = 'the domain has \\d+ voters';
 
 /** A property that does not hold. */
 export interface Problem {
@@ -134,10 +136,12 @@ async function endLeaves(stage: Stage, excused: Excused[]): Promise<boolean> {
       parseFloat(domain.log.findLast((line) => new RegExp(` ${name} \\w+ ${words}`).test(line)) ?? '-Infinity');
     if (saidAt('this node stays (to hand over|until)') < due - leaveWithin) return false;
     // all faults are over, so only the lack of a quorum may hold a hand-over up
-    const isWedged = hostOf(node.system).incarnation.core?.quorate === false;
-    const end = isWedged ? bound + handOverWithin : saidAt('in touch with a quorum again') + restWithin;
-    // a node that has never had a quorum may still be about to get its first
-    ends.set(leaver, () => (end > -Infinity ? end : saidAt('the domain has \\d+ voters') + restWithin));
+    const { core } = hostOf(node.system).incarnation;
+    const end = core?.quorate === false ? bound + handOverWithin : saidAt('in touch with a quorum again') + restWithin;
+    // a node that has never had a majority of the voters lacks a quorum too, until it says that it has them
+    const afterFirst = (at: number): number => (at > -Infinity ? at + restWithin : bound + handOverWithin);
+    const hasBegun = stage.program.voters === undefined || saidAt(hasVoters) > -Infinity;
+    ends.set(leaver, () => (hasBegun || end > -Infinity ? end : afterFirst(saidAt(hasVoters))));
     excused.push({ name: excuses.lastCopy, covers: [`the leave of ${label}`] });
   }
   await reach(stage, () => leaving.size === 0, handOverWithin);
