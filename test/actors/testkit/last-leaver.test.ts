@@ -81,7 +81,7 @@ test('a leaver whose multicast waits for the first majority of the voters ends s
 });
 
 test('a leaver whose multicast never gets a majority of the voters ends within the time of a hand-over', async (t) => {
-  const { problems, excused } = await play(programOf(1_195_433_672, true));
+  const { problems, excused } = await play(await programOf(1_195_433_672, true));
   t.deepEqual(problems, []);
   t.like(excused[0], { name: excuses.lastCopy });
 });
