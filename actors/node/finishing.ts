@@ -20,8 +20,6 @@ export const graceMillis = 5000;
 
 /** The time between two polls of the hand-overs, in milliseconds. */
 const pollMillis = 100;
-/** The log waits so long for another replica to say that it stays, in milliseconds. */
-const answerMillis = 500;
 
 /** Work may begin other work as it ends, such as a job that takes a lock. So all are asked again, but not for ever. */
 const roundsMax = 3;
@@ -77,8 +75,7 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
     // any group may yet send, but hand-overs and targets may need the others until now
     for (const member of round > 0 && sources.length === 0 ? busy : sources) closeAdmission(member);
     for (let awaited; (awaited = handOvers.awaited());) {
-      // the process may be killed before it can say more
-      if (runtime.now() >= since + grace + answerMillis) handOvers.tell(awaited);
+      handOvers.tell(awaited);
       await sleep(runtime, pollMillis);
     }
   }
@@ -93,7 +90,11 @@ function watchLeave(host: Host, handOvers: HandOvers, members: ReadonlyMap<strin
   if (!core) return;
   const sending = new Set(handOvers.sending.keys());
   const poll = (): void => {
-    if (handOvers.awaited()) host.leaveBy = Math.max(host.leaveBy, runtime.now() + leaveMillisMax - graceMillis);
+    const awaited = handOvers.awaited();
+    if (awaited) {
+      host.leaveBy = Math.max(host.leaveBy, runtime.now() + leaveMillisMax - graceMillis);
+      handOvers.tell(awaited);
+    }
     timer = runtime.after(pollMillis, poll, 'background');
   };
   let timer = runtime.after(pollMillis, poll, 'background');

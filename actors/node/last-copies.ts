@@ -16,6 +16,8 @@ const movingMillis = 2000;
 const patienceMillis = 20_000;
 /** A call counts as hung after so many milliseconds: a node with such a call still leaves before Docker kills it. */
 const hungMillis = 5000;
+/** The log waits so long for another replica to say that it stays, in milliseconds. */
+const answerMillis = 500;
 
 /** The groups for which a node that leaves has to stay. */
 interface Awaited {
@@ -72,9 +74,13 @@ export class HandOvers {
     return copies.length + senders.length > 0 ? { copies, senders: senders.map(([member]) => member) } : undefined;
   }
 
-  /** Logs once for each reason why the node stays. It warns only if no other node and no disk has what a kill would end. */
+  /**
+   * Logs once for each reason why the node stays beyond its grace, since the process may be killed before it can say
+   * more. It warns only if no other node and no disk has what a kill would end.
+   */
   tell({ copies, senders }: Awaited): void {
-    const { log } = this.host;
+    const { log, runtime } = this.host;
+    if (runtime.now() < this.graceEnd + answerMillis) return;
     const sendersThat = (areOnlyHere: boolean): string[] =>
       senders.filter((member) => (isAlone(member) && !member.isDurable) === areOnlyHere).map(({ group }) => group);
     const [onlyHere, kept] = [sendersThat(true), sendersThat(false)];

@@ -85,3 +85,22 @@ test('a leaver whose multicast never gets a majority of the voters ends within t
   t.deepEqual(problems, []);
   t.like(excused[0], { name: excuses.lastCopy });
 });
+
+test('a leaver that stays for a joiner which came during its leave says so', async (t) => {
+  const { problems, log } = await play({
+    seed: 1,
+    begin: 2,
+    quorum: 'majority',
+    minimumNodes: 1,
+    voters: 3,
+    steps: [
+      { when: 0, who: 'newcomers', do: 'leave' },
+      { when: 100, who: 'youngest', do: 'leave' },
+      { when: 0, do: 'start again' },
+      { when: 'in', who: 'newcomers', do: 'cut', way: 'out' },
+      { when: 'in', who: 'newcomers', do: 'crash' },
+    ],
+  });
+  t.deepEqual(problems, []);
+  t.regex(log.join('\n'), / a warn this node stays to hand over the last copy of 'log'/);
+});
