@@ -140,8 +140,8 @@ async function endLeaves(stage: Stage, excused: Excused[]): Promise<boolean> {
     const end = core?.quorate === false ? bound + handOverWithin : saidAt('in touch with a quorum again') + restWithin;
     // a node that has never had a majority of the voters lacks a quorum too, until it says that it has them
     const afterFirst = (at: number): number => (at > -Infinity ? at + restWithin : bound + handOverWithin);
-    const hasBegun = stage.program.voters === undefined || saidAt(hasVoters) > -Infinity;
-    ends.set(leaver, () => (hasBegun || end > -Infinity ? end : afterFirst(saidAt(hasVoters))));
+    const isKnown = end > -Infinity || stage.program.voters === undefined;
+    ends.set(leaver, () => (isKnown ? end : afterFirst(saidAt(hasVoters))));
     excused.push({ name: excuses.lastCopy, covers: [`the leave of ${label}`] });
   }
   await reach(stage, () => leaving.size === 0, handOverWithin);
