@@ -19,7 +19,7 @@ const hungMillis = 5000;
 /** The log waits so long for another replica to say that it stays, in milliseconds. */
 const answerMillis = 500;
 
-/** The groups for which a node that leaves has to stay. */
+/** The groups for which a node that leaves has to stay. It names none for a joiner that another replica could serve. */
 interface Awaited {
   /** Their last copies are on the way to other nodes. */
   readonly copies: readonly string[];
@@ -70,8 +70,13 @@ export class HandOvers {
       return isAlone(member) || (now < this.graceEnd && hasSent) || !hasStayer(member);
     });
     const shards = isRunning ? members.flatMap((member) => member.sharded?.lastCopies() ?? []) : [];
-    const copies = [...new Set([...this.#giving.map(({ group }) => group), ...shards])];
-    return copies.length + senders.length > 0 ? { copies, senders: senders.map(([member]) => member) } : undefined;
+    if (this.#giving.length + shards.length + senders.length === 0) return undefined;
+    const isLast = (member: LocalMember): boolean => {
+      const group = groupOf(core, member);
+      return isRunning || (group !== undefined && isOnlyReplica(group));
+    };
+    const copies = [...new Set([...this.#giving.filter(isLast).map(({ group }) => group), ...shards])];
+    return { copies, senders: senders.map(([member]) => member) };
   }
 
   /**

@@ -1,5 +1,7 @@
 /** A node leaves while another holder of its state crashes. */
 import test from 'ava';
+import { leaveDomain, multicast, spawnReplicated } from '../../../actors/index.js';
+import { testDomain } from '../../../actors/testkit/index.js';
 import { excuses } from './programs/excuses.js';
 import { play } from './programs/play.js';
 import { programOf } from './programs/shrink.js';
@@ -103,4 +105,25 @@ test('a leaver that stays for a joiner which came during its leave says so', asy
   });
   t.deepEqual(problems, []);
   t.regex(log.join('\n'), / a warn this node stays to hand over the last copy of 'log'/);
+});
+
+test('a leaver that gives a joiner the state beside a replica that stays calls that no last copy', async (t) => {
+  const restored = Promise.withResolvers<number>();
+  const domain = await testDomain({
+    nodes: ['a', 'b'],
+    spawn: (system, node) =>
+      spawnReplicated(system, (sum: number, n: number) => sum + n, 'till', {
+        initialState: 0,
+        ...(node === 'c' && { restore: () => restored.promise }),
+      }),
+  });
+  t.teardown(() => domain.stop());
+  await domain.until(multicast(domain.node('a').actors, 1).stable);
+  domain.start('c');
+  await domain.advance(1000);
+  const left = leaveDomain(domain.node('a').system, { grace: 0 });
+  await domain.advance(1500);
+  restored.resolve(1);
+  await domain.until(left);
+  t.notRegex(domain.log.join('\n'), /last copy/);
 });
