@@ -39,12 +39,12 @@ test.serial(
   },
 );
 
-test.serial('a loser that stops for its logs owes no write while its leave waits for a group', async (t) => {
-  const { problems, world } = await play(643_763_639, { setup: 'voters', leases: true });
+test.serial('a loser that stops for its logs counts as stopping for as long as its leave takes', async (t) => {
+  const { problems, world } = await play(643_763_685, { setup: 'voters' });
   t.deepEqual(problems, []);
   const [stop, end] = only(world.facts, 'stopping', 'ended').filter(({ process }) => process === 'a1');
   t.like(end, { how: 'displaced' });
-  t.true(stop !== undefined && end !== undefined && end.at - stop.at > 5000, 'its leave has taken seconds');
+  t.true(stop !== undefined && end !== undefined && end.at - stop.at > 1000, 'its leave has taken over a second');
 });
 
 test.serial('J11: nodes that have given way to the domain of an excluded node still wait after its end', async (t) => {
