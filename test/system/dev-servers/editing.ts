@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { freePort } from '../../harness/ports.js';
 import { endWithThisProcess, kill, openStage } from '../../harness/stage.js';
 import { eventually, patience } from '../../harness/waiting.js';
@@ -45,17 +46,23 @@ async function expectCode(get: Get, step: number, sum: number): Promise<void> {
     assert.equal(await get(page), `module ${step}, sums ${sum} ${sum}, jobs ${step}.`);
 }
 
+/** Saves the module at a person's pace. A file watcher may drop a change that comes right after another. */
+async function save(text: string): Promise<void> {
+  await setTimeout(300);
+  writeFileSync('shop.js', text);
+}
+
 for (const line of servers) {
   const stage = openStage('dev-server');
   try {
     writeFileSync('shop.js', shop(1));
     await withServer(line, stage.folder, async (get) => {
       await expectCode(get, 1, 1);
-      writeFileSync('shop.js', shop(10));
+      await save(shop(10));
       await expectCode(get, 10, 11);
-      writeFileSync('shop.js', `${shop(50)} throw new Error('a slip');`);
+      await save(`${shop(50)} throw new Error('a slip');`);
       await eventually(async () => (await get('look')) === '500', 'the error of a broken module');
-      writeFileSync('shop.js', shop(100));
+      await save(shop(100));
       await expectCode(get, 100, 111);
     });
     await withServer(line, stage.folder, (get) => expectCode(get, 100, 211));
