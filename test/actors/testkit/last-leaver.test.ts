@@ -1,4 +1,4 @@
-/** A node leaves while another holder of its state crashes. */
+/** A node leaves in adverse moments: its leave ends in time, keeps the state if it can, and says why it takes long. */
 import test from 'ava';
 import { leaveDomain, multicast, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
