@@ -55,3 +55,9 @@ test.serial('J11: nodes that have given way to the domain of an excluded node st
   const [end] = only(world.facts, 'ended').filter(({ process }) => process === 'c1');
   t.true(end !== undefined && end.at < parseFloat(last), 'the excluded node has ended by then');
 });
+
+test.serial('a seed with leases whose loser stops for its logs shows no violation', async (t) => {
+  const { problems, world } = await play(643_763_639, { setup: 'voters', leases: true });
+  t.deepEqual(problems, []);
+  t.true(only(world.facts, 'ended').some(({ how }) => how === 'displaced'));
+});
