@@ -9,6 +9,7 @@ import {
   read,
   spawnReplicated,
 } from '../../actors/index.js';
+import { spawnSharded } from '../../actors/sharding/index.js';
 import type { SimulatedDisk } from '../../actors/testkit/disk.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { sharedMap } from '../../actors/toolkit/index.js';
@@ -199,4 +200,54 @@ test('a read of a durable actor shows what onView has done only once all disks h
   release();
   await domain.advance(100);
   t.deepEqual(results, [2]);
+});
+
+/** As {@link heldBack}, with a keyed actor. */
+async function keyHeldBack(t: ExecutionContext) {
+  const domain = await testDomain({
+    nodes: 3,
+    groups: { directory: 'data', voters: 3 },
+    spawn: (system) =>
+      spawnSharded(system, (sum: number, more: number) => sum + more, 'sums', {
+        initialState: 0,
+        durable: true,
+        shards: 1,
+      }).of('k'),
+  });
+  t.teardown(() => domain.stop());
+  const [b, c] = [domain.node('b'), domain.node('c')];
+  await domain.until(multicast(c.actors, 1).durable);
+  await domain.expectConverged();
+  await domain.until(() => environment(b.system).hasLease());
+  const latest = () => read(b.actors, (sum) => sum, { lease: true });
+  const now = domain.now;
+  t.deepEqual([await domain.until(latest()), domain.now], [1, now], 'with all on disk, the read does not wait');
+  const release = domain.disk('a').holdSyncs();
+  multicast(c.actors, 1).delivered.catch(() => undefined);
+  await domain.advance(20);
+  t.is(await domain.until(read(b.actors, (sum) => sum)), 2);
+  const results: unknown[] = [];
+  const note = (result: unknown) => results.push(result);
+  void latest().then(note, note);
+  await domain.advance(100);
+  return { domain, release, results };
+}
+
+test('a read of a durable keyed actor shows a write only once all disks have it', async (t) => {
+  const { domain, release, results } = await keyHeldBack(t);
+  t.deepEqual(results, []);
+  release();
+  await domain.advance(100);
+  t.deepEqual(results, [2]);
+});
+
+test('a read of a keyed actor that waits for the disks is made again if its node is excluded', async (t) => {
+  const { domain, release, results } = await keyHeldBack(t);
+  domain.partition(['b']);
+  release();
+  await domain.advance(5000);
+  await domain.until(multicast(domain.node('c').actors, 1).durable);
+  domain.heal();
+  await domain.expectConverged();
+  t.deepEqual(results, [3]);
 });

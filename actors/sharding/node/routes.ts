@@ -256,11 +256,15 @@ export class Route implements ShardRoute {
       isRead = true;
       const { version } = member.membership;
       const store = storeOf(this.sharding.settings, part);
-      // a layer presents copies of packed states, so those can wait for the disks (rule Z13)
-      const safety = !isPlain && this.sharding.settings.layer?.present ? untilSafe(member) : undefined;
+      const isPacked = this.sharding.settings.layer?.present !== undefined;
+      // no crash may take back what such a read shows (rules N6 and Z13)
+      const safety = options?.lease || (isPacked && !isPlain) ? untilSafe(member) : undefined;
       const find = (actors: typeof part.actors): unknown => {
         const found = { hasBegun: actors.has(key), state: actors.get(key), version };
-        return safety?.then((isSafe) => (isSafe ? f(found, at) : this.#fetch(key, f, isCaughtUp))) ?? f(found, at);
+        if (!safety) return f(found, at);
+        // only a packed state stays as it is during the wait, so the reader must see any other state now
+        const result = isPacked ? safety.then((isSafe) => isSafe && f(found, at)) : f(found, at);
+        return Promise.all([safety, result]).then(([isSafe]) => (isSafe ? result : this.#fetch(key, f, isCaughtUp)));
       };
       return store ? statesIn(store, [key]).then(find) : find(part.actors);
     };
