@@ -251,3 +251,33 @@ test('a read of a keyed actor that waits for the disks is made again if its node
   await domain.expectConverged();
   t.deepEqual(results, [3]);
 });
+
+test('a change to the result of a keyed read that has waited for the disks stays out of the replica', async (t) => {
+  const domain = await testDomain({
+    nodes: 3,
+    groups: { directory: 'data' },
+    spawn: (system) =>
+      spawnSharded(system, (list: number[], more: number[]) => [...list, ...more], 'lists', {
+        initialState: [],
+        durable: true,
+        shards: 1,
+      }),
+  });
+  t.teardown(() => domain.stop());
+  const [b, c] = [domain.node('b'), domain.node('c')];
+  // the guard cannot keep a copy of so large a shard, only of what a read has given out
+  const ballast = Array.from({ length: 3000 }, (_, index) => index);
+  for (let key = 0; key < 40; key++) multicast(c.actors.of(`ballast ${key}`), ballast);
+  await domain.until(multicast(c.actors.of('k'), [3, 1]).durable);
+  await domain.expectConverged();
+  await domain.until(() => environment(b.system).hasLease());
+  const release = domain.disk('a').holdSyncs();
+  multicast(c.actors.of('k'), [2]);
+  await domain.advance(20);
+  const reading = read(b.actors.of('k'), (list) => list, { lease: true });
+  await domain.advance(20);
+  release();
+  (await domain.until(reading)).reverse();
+  await domain.until(multicast(c.actors.of('k'), [9]).durable);
+  t.deepEqual(await domain.until(read(b.actors.of('k'), (list) => [...list])), [3, 1, 2, 9]);
+});

@@ -245,6 +245,7 @@ export class Route implements ShardRoute {
     const isPlain = !options?.lease && !options?.linearizable;
     let isRead = false;
     let lags = false;
+    let isKept: Promise<boolean> | undefined;
     const own = (state: unknown, at: ReadContext): unknown => {
       // the member may have lost its state or the shard while the read waited
       const part = isOpen(this.sharding, head) && partAt(state as ShardState, number - head.number);
@@ -256,21 +257,20 @@ export class Route implements ShardRoute {
       isRead = true;
       const { version } = member.membership;
       const store = storeOf(this.sharding.settings, part);
+      // a layer presents copies of packed states, so those can wait for the disks (rule Z13)
       const isPacked = this.sharding.settings.layer?.present !== undefined;
-      // no crash may take back what such a read shows (rules N6 and Z13)
-      const safety = options?.lease || (isPacked && !isPlain) ? untilSafe(member) : undefined;
+      const safety = isPacked && !isPlain ? untilSafe(member) : undefined;
+      // any other state may change in place, so the reader sees it now, and its result waits
+      if (!isPacked && options?.lease) isKept = untilSafe(member);
       const find = (actors: typeof part.actors): unknown => {
         const found = { hasBegun: actors.has(key), state: actors.get(key), version };
-        if (!safety) return f(found, at);
-        // only a packed state stays as it is during the wait, so the reader must see any other state now
-        const result = isPacked ? safety.then((isSafe) => isSafe && f(found, at)) : f(found, at);
-        return Promise.all([safety, result]).then(([isSafe]) => (isSafe ? result : this.#fetch(key, f, isCaughtUp)));
+        return safety?.then((isSafe) => (isSafe ? f(found, at) : this.#fetch(key, f, isCaughtUp))) ?? f(found, at);
       };
       return store ? statesIn(store, [key]).then(find) : find(part.actors);
     };
     try {
       const result = await readMember(member, own, options, !isWedged);
-      if (isRead) return result;
+      if (isRead && (!isKept || (await isKept))) return result;
     } catch (error) {
       // the shard has moved away meanwhile
       if (isRead || !(error instanceof NotAMember)) throw error;
