@@ -75,6 +75,13 @@ const erased = (process: string): Line => ({
   process,
 });
 const stall: Outage = { ...outage, processes: ['q'] };
+/** As {@link inner}, but the nested call throws, and the run at p hears that. */
+const throwing: Line[] = [
+  ...inner('q').slice(0, 2),
+  call('a/n', { how: 'nested', ticket: 'y' }),
+  begin('a/n1', null),
+  result('a/n1', null, { ticket: 'y', hasThrown: true }),
+];
 const outer = [...run('a1', 'a/n1'), result('a1', 'a/n1')];
 
 /** The one violation, or null; the history; what was told; an outage. */
@@ -129,6 +136,8 @@ const stories: readonly (readonly [RegExp | null, string, (Line | Line[])[], Out
   [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('q'), outer, erased('q'), removal], stall],
   [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('q'), outer, b, erased('q')], stall],
   [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('r', 'y'), outer, removal, inner('q')[1]!, erased('q')], stall],
+  [null, 'a1 b1', [throwing, run('a1', null), result('a1', null), removal, erased('q')], stall],
+  [/^SERVED.*conflict/, 'a1 b1', [throwing, run('a1', null), result('a1', null), b, erased('q')], stall],
   [/^SERVED.*watcher/, '', [subscribe(), { event: 'unsubscribe', watcher: 'w', why: 'ShardLost' }]],
 ];
 

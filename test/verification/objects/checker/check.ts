@@ -10,17 +10,25 @@ import { faultsInPayments, happeningsInPayments } from './payments.js';
 /** No fault explains these. */
 const misuses = ['conflict', 'cycle', 'unknown', 'too-large', 'TypeError'];
 
+/** The run that has given a call its outcome. It has committed, or a caller has got its error. */
+function decidingRun({ commits, results, runs }: Facts, id: string): Told<'run'> | undefined {
+  const thrown = results.values().map(({ hasThrown, mark }) => (hasThrown && mark ? runs.get(mark) : undefined));
+  return commits.get(id) ?? thrown.find((run) => run?.id === id);
+}
+
 /**
  * True if a fault has held up this nested call while its method committed at another process, and the called object was
- * removed after the call had committed. The manual keeps a result of a removed object only until its caller has ended.
+ * removed after the call had run. The manual keeps an outcome of a removed object only until its caller has ended.
  */
 function hasOutlivedResult(facts: Facts, { id, key, how, process, time }: Told<'call'>, until: number): boolean {
-  const [method, own] = [facts.commits.get(id.replace(/\/[^/]*$/, '')), facts.commits.get(id)];
+  const [method, own] = [facts.commits.get(id.replace(/\/[^/]*$/, '')), decidingRun(facts, id)];
   if (how !== 'nested' || !method || !own || method.process === process) return false;
   const ended = facts.returns.get(method.mark)?.time ?? Infinity;
   if (ended < time || until < ended || !facts.isStruck(process, time, until)) return false;
-  const later = facts.marksOf(key).slice(own.index + 1);
-  return later.map((mark) => facts.runs.get(mark)).some((run) => run?.verb === 'remove' && run.time <= until);
+  const commits = facts.marksOf(key).map((mark) => facts.runs.get(mark));
+  return commits.some(
+    (run) => run?.verb === 'remove' && run !== facts.runs.get(own.mark) && own.time <= run.time && run.time <= until,
+  );
 }
 
 /** Each call ends, and fails only in an outage. A method passes the failure of a nested call on to its own caller. */
