@@ -93,8 +93,9 @@ function checkMulticast(options: MulticastOptions): void {
  * With `linearizable`, the state also has every multicast in total order that any node had completed before the call.
  * That takes one uniform multicast without content, so the read waits until every member has acknowledged it.
  *
- * With `lease` in a durable group, the read resolves only when all members have the state that it has seen on disk.
- * If your function changes its state in place, let `f` return a copy, since the replica goes on meanwhile.
+ * With `lease` in a durable group, the read settles only when all members have the state that it has seen on disk.
+ * `f` runs before that wait, so act on its result, not inside it. If your function changes its state in place, let `f`
+ * return a copy, since the replica goes on meanwhile. If a keyed actor's replica is lost meanwhile, `f` runs again.
  *
  * Without `linearizable`, a wedged replica (one that is cut off from most of its domain) answers at once. The second
  * argument of `f` says that the replica is wedged: other nodes may have gone on, and the last multicasts of this node
@@ -137,13 +138,15 @@ async function readDurably<State, Result>(
   checkRead(f, options);
   const seen: { onDisks?: Promise<void> | undefined } = {};
   const look = (state: State, at: ReadContext): Result => {
-    const result = f(state, at);
     seen.onDisks = whenOnDisks(member);
-    return result;
+    return f(state, at);
   };
-  const result = await readMember(member, look, options);
-  await seen.onDisks;
-  return result;
+  try {
+    return await readMember(member, look, options);
+  } finally {
+    // an error of `f` tells of the state too
+    await seen.onDisks;
+  }
 }
 
 /**

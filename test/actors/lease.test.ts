@@ -102,7 +102,7 @@ secondTier('a node asks for no lease when nobody has wanted one for a minute', a
 });
 
 /** A durable counter. b has a lease, and has applied a write that the disk of a holds back. */
-async function heldBack(t: ExecutionContext) {
+async function heldBack(t: ExecutionContext, look = (sum: number) => sum) {
   const domain = await testDomain({
     nodes: 3,
     groups: { directory: 'data', voters: 3 },
@@ -113,7 +113,7 @@ async function heldBack(t: ExecutionContext) {
   const b = domain.node('b');
   await domain.until(multicast(b.actors, 1).durable);
   await domain.until(() => environment(b.system).hasLease());
-  const latest = () => read(b.actors, (sum) => sum, { lease: true });
+  const latest = () => read(b.actors, look, { lease: true });
   const now = domain.now;
   t.deepEqual([await domain.until(latest()), domain.now], [1, now], 'with all on disk, the read does not wait');
   const release = domain.disk('a').holdSyncs();
@@ -203,7 +203,7 @@ test('a read of a durable actor shows what onView has done only once all disks h
 });
 
 /** As {@link heldBack}, with a keyed actor. */
-async function keyHeldBack(t: ExecutionContext) {
+async function keyHeldBack(t: ExecutionContext, look = (sum: number) => sum) {
   const domain = await testDomain({
     nodes: 3,
     groups: { directory: 'data', voters: 3 },
@@ -219,7 +219,7 @@ async function keyHeldBack(t: ExecutionContext) {
   await domain.until(multicast(c.actors, 1).durable);
   await domain.expectConverged();
   await domain.until(() => environment(b.system).hasLease());
-  const latest = () => read(b.actors, (sum) => sum, { lease: true });
+  const latest = () => read(b.actors, look, { lease: true });
   const now = domain.now;
   t.deepEqual([await domain.until(latest()), domain.now], [1, now], 'with all on disk, the read does not wait');
   const release = domain.disk('a').holdSyncs();
@@ -281,3 +281,16 @@ test('a change to the result of a keyed read that has waited for the disks stays
   await domain.until(multicast(c.actors.of('k'), [9]).durable);
   t.deepEqual(await domain.until(read(b.actors.of('k'), (list) => [...list])), [3, 1, 2, 9]);
 });
+
+for (const [kind, setUp] of Object.entries({ replicated: heldBack, keyed: keyHeldBack })) {
+  test(`the error of a reader of a ${kind} actor waits for the disks as a result does`, async (t) => {
+    const { domain, release, results } = await setUp(t, (sum) => {
+      if (sum > 1) throw new Error(`sold out at ${sum}`);
+      return sum;
+    });
+    t.deepEqual(results, []);
+    release();
+    await domain.advance(100);
+    t.like(results, [{ message: 'sold out at 2' }]);
+  });
+}

@@ -272,8 +272,10 @@ export class Route implements ShardRoute {
       const result = await readMember(member, own, options, !isWedged);
       if (isRead && (!isKept || (await isKept))) return result;
     } catch (error) {
+      // the reader's error tells of the state too, so it waits as a result does
+      if (isRead && (!isKept || (await isKept))) throw error;
       // the shard has moved away meanwhile
-      if (isRead || !(error instanceof NotAMember)) throw error;
+      if (!isRead && !(error instanceof NotAMember)) throw error;
     }
     if (!lags) return this.#fetch(key, f, isCaughtUp);
     return this.#read(key, f, options, await this.#catchUp(key, isPlain));
