@@ -138,6 +138,12 @@ const stories: readonly (readonly [RegExp | null, string, (Line | Line[])[], Out
   [/^SERVED.*conflict/, 'a/n1 a1 b1', [inner('r', 'y'), outer, removal, inner('q')[1]!, erased('q')], stall],
   [null, 'a1 b1', [throwing, run('a1', null), result('a1', null), removal, erased('q')], stall],
   [/^SERVED.*conflict/, 'a1 b1', [throwing, run('a1', null), result('a1', null), b, erased('q')], stall],
+  [
+    /^SERVED.*conflict/,
+    'b1 a1',
+    [write('b1', null, [], { verb: 'remove' }), throwing, write('a1', null).slice(1), erased('q')],
+    stall,
+  ],
   [/^SERVED.*watcher/, '', [subscribe(), { event: 'unsubscribe', watcher: 'w', why: 'ShardLost' }]],
 ];
 

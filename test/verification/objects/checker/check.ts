@@ -25,10 +25,9 @@ function hasOutlivedResult(facts: Facts, { id, key, how, process, time }: Told<'
   if (how !== 'nested' || !method || !own || method.process === process) return false;
   const ended = facts.returns.get(method.mark)?.time ?? Infinity;
   if (ended < time || until < ended || !facts.isStruck(process, time, until)) return false;
-  const commits = facts.marksOf(key).map((mark) => facts.runs.get(mark));
-  return commits.some(
-    (run) => run?.verb === 'remove' && run !== facts.runs.get(own.mark) && own.time <= run.time && run.time <= until,
-  );
+  const marks = [...facts.runs.keys()];
+  const later = facts.marksOf(key).filter((mark) => marks.indexOf(mark) > marks.indexOf(own.mark));
+  return later.map((mark) => facts.runs.get(mark)).some((run) => run?.verb === 'remove' && run.time <= until);
 }
 
 /** Each call ends, and fails only in an outage. A method passes the failure of a nested call on to its own caller. */
