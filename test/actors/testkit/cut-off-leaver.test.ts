@@ -1,4 +1,4 @@
-/** A node leaves its domain while it cannot pass its dispatches on. */
+/** A node leaves its domain or its group while it cannot pass its dispatches on. */
 import test from 'ava';
 import { excuses } from './programs/excuses.js';
 import { play } from './programs/play.js';
@@ -41,4 +41,21 @@ test('a node that a stall has excluded leaves before it starts anew, and warns o
   });
   t.deepEqual({ problems, excused }, { problems: [], excused: [{ name: excuses.cutOffLeaver, covers: ['b1.1'] }] });
   t.regex(log.join('\n'), /b warn multicasts 1 to 1 of 'log' failed: the others did not hear this node/);
+});
+
+test('a member that a stall has excluded leaves its group, and warns of the dispatch that it drops', async (t) => {
+  const { problems, excused, log } = await play({
+    ...{ seed: 208182, begin: 3, quorum: 'verified-deaths', minimumNodes: 1 },
+    steps: [
+      { when: 'in', do: 'start again' },
+      { when: 100, who: 'oldest', do: 'stall', millis: 1382, says: true },
+      { when: 45, do: 'start again' },
+      { when: 'let in', who: 'second', do: 'leave' },
+      { when: 153, do: 'start', count: 1 },
+      { when: 'offered', who: 'second', do: 'say', how: 'dispatch' },
+      { when: 'started', who: 'oldest', do: 'leave group' },
+    ],
+  });
+  t.deepEqual({ problems, excused }, { problems: [], excused: [{ name: excuses.cutOffLeaver, covers: ['a1.1'] }] });
+  t.regex(log.join('\n'), /a warn multicasts 1 to 1 of 'log' failed: the others did not hear this node/);
 });
