@@ -56,6 +56,6 @@ test('a member that a stall has excluded leaves its group, and warns of the disp
       { when: 'started', who: 'oldest', do: 'leave group' },
     ],
   });
-  t.deepEqual({ problems, excused }, { problems: [], excused: [{ name: excuses.cutOffLeaver, covers: ['a1.1'] }] });
+  t.deepEqual({ problems, excused }, { problems: [], excused: [{ name: excuses.underWay, covers: ['a1.1'] }] });
   t.regex(log.join('\n'), /a warn multicasts 1 to 1 of 'log' failed: the others did not hear this node/);
 });

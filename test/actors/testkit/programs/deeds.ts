@@ -148,10 +148,8 @@ export function endStalls({ alarms }: Stage): void {
   alarms.clear();
 }
 
-type Warnings = (pattern: string) => boolean;
-
 /** Returns a function that tells whether the process has logged a matching warning since this call. */
-function warningsOf({ domain }: Stage, { name }: Incarnation): Warnings {
+function warningsOf({ domain }: Stage, { name }: Incarnation): (pattern: string) => boolean {
   const logged = domain.log.length;
   return (pattern) => domain.log.slice(logged).some((line) => new RegExp(` ${name} warn ${pattern}`).test(line));
 }
@@ -162,18 +160,15 @@ function lacksQuorum({ domain }: Stage, { name }: Incarnation): boolean {
   return domain.log.findLast((line) => news.test(line))?.includes('not in touch') === true;
 }
 
-/** Tells the ledger of the dispatches that a leaver has dropped, with a warning, after a cut or a stall of the node `id`. */
-function noteUnheard(stage: Stage, incarnation: Incarnation, hasWarned: Warnings, id: string): void {
+/** Tells the ledger of the dispatches that a node has dropped, with a warning, as it left its domain. */
+function noteDropped(stage: Stage, incarnation: Incarnation, hasWarned: (pattern: string) => boolean): void {
   const { domain, ledger } = stage;
   const hasStalled = domain.now - incarnation.stoodStillAt < leaveWithin;
+  // a node that is cut off, or that a cut or a stall has excluded, cannot pass its dispatches on, and says so
   if (hasWarned('multicasts .* failed: .* did not hear'))
-    ledger.giveUp(ledger.openOf(incarnation).filter(({ hasMetCut, as }) => hasMetCut || (hasStalled && as === id)));
-}
-
-/** Tells the ledger of the dispatches that a node has dropped, with a warning, as it left its domain. */
-function noteDropped(stage: Stage, incarnation: Incarnation, hasWarned: Warnings): void {
-  const { ledger } = stage;
-  noteUnheard(stage, incarnation, hasWarned, incarnation.node.id);
+    ledger.giveUp(
+      ledger.openOf(incarnation).filter(({ hasMetCut, as }) => hasMetCut || (hasStalled && as === incarnation.node.id)),
+    );
   // crashes and leaves can cut it off from a quorum too
   if (lacksQuorum(stage, incarnation) && hasWarned('.*multicasts .* (failed: left the domain|were never sent)'))
     ledger.giveUp(ledger.openOf(incarnation));
@@ -212,7 +207,9 @@ function leaveLog(stage: Stage, incarnation: Incarnation): void {
       ledger.giveUp(open.filter(({ hasMetCut }) => hasMetCut));
     // the leave of the domain ends that of the group too
     if (incarnation.phase !== 'up') noteDropped(stage, incarnation, hasWarned);
-    else noteUnheard(stage, incarnation, hasWarned, id);
+    // a member that has left does not come back after a stall's exclusion, so it cannot repeat its dispatches
+    else if (domain.now - incarnation.stoodStillAt < leaveWithin && hasWarned('multicasts .* failed: .* did not hear'))
+      ledger.doubtDispatches(open.filter(({ as }) => as === id));
     ledger.bequeath(incarnation, successors(), domain.now);
   });
 }

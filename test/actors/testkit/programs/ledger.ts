@@ -102,9 +102,9 @@ export class Ledger {
     for (const said of this.#said) said.excuse = excuse;
   }
 
-  /** Notes that any incarnation may be excluded, so that what it has dispatched so far may fail. */
-  doubtDispatches(): void {
-    for (const said of this.#said) said.hasMetCut = true;
+  /** Notes that an exclusion may make these dispatches fail; by default, all that were made so far. */
+  doubtDispatches(messages: readonly Said[] = this.#said): void {
+    for (const said of messages) said.hasMetCut = true;
   }
 
   /** Notes that an incarnation has left the group gracefully. The remaining members keep its messages. */
