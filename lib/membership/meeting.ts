@@ -44,6 +44,8 @@ export function noteDomain(
   noteDomainHeard(m, now);
   if (!m.discoveredDomains.has(domain) && m.discoveredDomains.size >= discoveredDomainsMax) return null;
   const discoveredDomain = entryOf(m.discoveredDomains, domain, () => createDiscoveredDomain(m, domain, now));
+  // a node that starts anew has forgotten which of its peers have successors, and may claim too much for a moment
+  const isRefuted = size === 0 && discoveredDomain.heardAt - discoveredDomain.strongerAt > m.options.timeout;
   discoveredDomain.heardAt = now;
   discoveredDomain.number = Math.max(discoveredDomain.number, number);
   // nodes that are cut off from the rest of their domain say 0, which tells nothing of the rest
@@ -59,9 +61,11 @@ export function noteDomain(
   const asSaid = precedence ? { ...discoveredDomain, precedence } : discoveredDomain;
   const isStronger =
     goesOnInstead(m, config, domain, asSaid, now) && (size > 0 || discoveredDomain.precedence !== null);
+  const countsAnew = isStronger
+    ? isRefuted
+    : size > 0 || (precedence && hasLostMajority(m, config, discoveredDomain, now));
+  if (countsAnew) discoveredDomain.strongerSince = null;
   if (isStronger) noteStronger(m, discoveredDomain, now);
-  else if (size > 0 || (precedence && hasLostMajority(m, config, discoveredDomain, now)))
-    discoveredDomain.strongerSince = null;
   // a domain with a quorum needs no recovery round, and none is held beside a history that this one may have to respect
   const isHeld = size > 0 && (domain === config.id || isStronger || isBare);
   if (m.config === null && (isHeld || isIntruding(m, config, domain, discoveredDomain, now))) {

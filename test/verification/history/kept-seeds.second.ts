@@ -61,3 +61,10 @@ test.serial('a seed with leases whose loser stops for its logs shows no violatio
   t.deepEqual(problems, []);
   t.true(only(world.facts, 'ended').some(({ how }) => how === 'displaced'));
 });
+
+test.serial('J11: one claim of an excluded node does not add up with late packets from long before', async (t) => {
+  const { problems, world } = await play(1_774_924_327, { setup: 'minimum', leases: true });
+  t.deepEqual(problems, []);
+  const losers = world.domain.log.filter((line) => line.includes('both have confirmed writes'));
+  t.deepEqual(losers.map((line) => /(\w) error/.exec(line)?.[1]).toSorted(), ['b', 'e']);
+});
