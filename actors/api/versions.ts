@@ -20,7 +20,7 @@ export function versions(ref: GroupRef<never>): Versions {
 
 /**
  * Switches to the newest version now, also with `switchWhen: 'told'`. Resolves with that version once all replicas
- * run it. Rejects if a process lacks it, or if `upgrade` throws.
+ * run it. Rejects if a process lacks it, or if `upgrade` throws. The call waits until this process has joined the group.
  *
  * @example
  * ```ts

@@ -1,12 +1,12 @@
 /** Shows and switches versions, for a program or an operator. */
-import { isGone } from '../../lib/member/phase.js';
+import { isGone, isSettled } from '../../lib/member/phase.js';
 import { sleep } from '../common/sleep.js';
 import type { LocalMember } from '../host/host.js';
 import { rollouts } from '../member/versions/rollout.js';
 import { InvalidOption, NotAMember } from '../types/errors.js';
 import type { Versions } from '../types/versions.js';
 
-/** A switch polls its progress so often, and gives announcements that are under way so many polls. */
+/** A switch polls its progress so often, and gives announcements so many polls from the end of the member's join. */
 const pollMillis = 50;
 const pollsOfGrace = 20;
 
@@ -21,15 +21,18 @@ export function describeVersions(member: LocalMember): Versions {
 export async function switchNow(member: LocalMember): Promise<number> {
   const rollout = rollouts.get(member);
   if (!rollout) throw new InvalidOption(`'${member.group}' has no other version: give it version and previous`);
-  for (let polls = 0; !isGone(member); polls++) {
-    const version = rollout.newest();
+  for (let polls = 0; !isGone(member);) {
+    const version = Math.max(rollout.newest(), rollout.ownNewest());
     const refusal = rollout.refusalOf(version);
-    if (rollout.describe().current === version) return version;
+    // a process that has just joined may not have heard yet that others have a newer version
+    const isNewest = rollout.hasHeardAll() || polls >= pollsOfGrace;
+    if (isNewest && rollout.describe().current === version) return version;
     if (refusal === undefined) rollout.allow(version);
     else if (polls >= pollsOfGrace) {
       rollout.allow(0);
       throw new InvalidOption(`'${member.group}' cannot switch: ${refusal}`);
     }
+    if (polls > 0 || isSettled(member)) polls++;
     await sleep(member.host.runtime, pollMillis);
   }
   throw new NotAMember(member.group, 'it has left');

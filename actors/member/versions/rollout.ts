@@ -214,6 +214,17 @@ export class Rollout {
     return Math.max(0, ...this.#all().flatMap(({ runs }) => runs));
   }
 
+  /** The newest version that this process has. */
+  ownNewest(): number {
+    return Math.max(...this.subject.runs);
+  }
+
+  /** True if every process that may hold up a switch has announced its versions. */
+  hasHeardAll(): boolean {
+    const all = this.#all(true);
+    return all.length > 0 && all.every(({ id }) => this.#heard.has(id));
+  }
+
   /** Why no word of an operator can bring this version about. */
   refusalOf(version: number): string | undefined {
     return this.#lackOf(version) ?? this.#all().find(({ failure }) => typeof failure === 'string')?.failure;

@@ -1,6 +1,6 @@
 /** A function that states its version changes at one position (rules U1 to U3). */
 import test from 'ava';
-import { type Context, explain, InvalidOption, switchVersion, versions } from '../../../actors/index.js';
+import { type Context, explain, InvalidOption, read, switchVersion, versions } from '../../../actors/index.js';
 import { phrases } from '../../harness/phrases.js';
 import { secondTier } from '../../harness/tiers.js';
 import { Fleet, kinds, programOf } from './fleet.js';
@@ -47,6 +47,16 @@ for (const kind of kinds) {
       t.deepEqual(await fleet.ask(1), [2, 3]);
       await fleet.domain.until(() => versions(fleet.domain.node('a').actors.all).unneeded.includes(0), 2000);
       t.deepEqual(fleet.errors, []);
+    });
+
+    test(`${title}: a process that has just started can give the word`, async (t) => {
+      const fleet = await Fleet.open(t, old);
+      await fleet.roll(next({ previous, switchWhen: 'told' }));
+      await fleet.domain.leave('c');
+      const { all, one } = fleet.domain.start('c').actors;
+      // it has its state, and the announcements of the versions are still on their way
+      const order = read(one, () => undefined).then(() => switchVersion(all));
+      t.is(await fleet.domain.until(order), 2);
     });
 
     test(`${title}: a process that lacks the group's version is refused`, async (t) => {
@@ -119,6 +129,15 @@ test('no version may go while a shard is away, whose log may need it', async (t)
   fleet.domain.crash('c');
   await fleet.domain.advance(5000);
   t.deepEqual(versions(fleet.domain.node('a').actors.all).unneeded, []);
+});
+
+test('a caller that alone has the new version cannot give the word', async (t) => {
+  const fleet = await Fleet.open(t, programOf('keyed', v1, { initialState: 0 }));
+  fleet.program = programOf('keyed', v2, { initialState: { sum: 0 }, version: 2, previous, replica: false });
+  const { all } = fleet.domain.start('d').actors;
+  await t.throwsAsync(fleet.domain.until(switchVersion(all)), {
+    message: /version 2 waits .* at [abc], [abc], [abc]$/,
+  });
 });
 
 secondTier('a switch that was refused does not happen later by itself', async (t) => {
