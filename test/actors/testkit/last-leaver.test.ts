@@ -127,3 +127,21 @@ test('a leaver that gives a joiner the state beside a replica that stays calls t
   await domain.until(left);
   t.notRegex(domain.log.join('\n'), /last copy/);
 });
+
+test('a leaver without a quorum that gives way to another domain ends soon after it has joined that', async (t) => {
+  const { problems, excused, log } = await play({
+    ...{ seed: 1, begin: 2, quorum: 'majority', minimumNodes: 1, voters: 3 },
+    steps: [
+      { when: 'receiving', who: 'newcomers', do: 'crash' },
+      { when: 'let in', who: 'youngest', do: 'cut', way: 'out' },
+      { when: 0, who: 'youngest', do: 'leave' },
+      { when: 278, do: 'start again' },
+      { when: 6111, who: 'oldest', do: 'cut', way: 'out' },
+      { when: 'in', do: 'start', count: 1 },
+      { when: 'in view', who: 'newcomers', do: 'say', how: 'ask' },
+    ],
+  });
+  t.deepEqual(problems, []);
+  t.deepEqual(excused[0], { name: excuses.lastCopy, covers: ['the leave of a1'] });
+  t.regex(log.join('\n'), /a warn this node stays[^]* a info .* goes on instead[^]* a info a#5 has left/);
+});

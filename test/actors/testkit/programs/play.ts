@@ -30,6 +30,8 @@ const handOverWithin = 20_000;
 const restWithin = 4000;
 /** What a node logs when it is first in a domain with a majority of the voters. */
 const hasVoters = 'the domain has \\d+ voters';
+/** What a node logs when it gains a quorum: the first majority, a return, or another domain. */
+const gainsQuorum = `(${hasVoters}|in touch with a quorum again|\\S+ is in domain)`;
 
 /** A property that does not hold. */
 export interface Problem {
@@ -136,12 +138,11 @@ async function endLeaves(stage: Stage, excused: Excused[]): Promise<boolean> {
       parseFloat(domain.log.findLast((line) => new RegExp(` ${name} \\w+ ${words}`).test(line)) ?? '-Infinity');
     if (saidAt('this node stays (to hand over|until)') < due - leaveWithin) return false;
     // all faults are over, so only the lack of a quorum may hold a hand-over up
-    const { core } = hostOf(node.system).incarnation;
-    const end = core?.quorate === false ? bound + handOverWithin : saidAt('in touch with a quorum again') + restWithin;
-    // a node that has never had a majority of the voters lacks a quorum too, until it says that it has them
-    const afterFirst = (at: number): number => (at > -Infinity ? at + restWithin : bound + handOverWithin);
-    const isKnown = end > -Infinity || stage.program.voters === undefined;
-    ends.set(leaver, () => (isKnown ? end : afterFirst(saidAt(hasVoters))));
+    const isWedged = hostOf(node.system).incarnation.core?.quorate === false;
+    // a domain with voters has no quorum before its first majority
+    const lacksQuorum = (): boolean =>
+      isWedged || (stage.program.voters !== undefined && saidAt(hasVoters) === -Infinity);
+    ends.set(leaver, () => (lacksQuorum() ? bound + handOverWithin : saidAt(gainsQuorum) + restWithin));
     excused.push({ name: excuses.lastCopy, covers: [`the leave of ${label}`] });
   }
   await reach(stage, () => leaving.size === 0, handOverWithin);
