@@ -145,3 +145,9 @@ test('a leaver without a quorum that gives way to another domain ends soon after
   t.deepEqual(excused[0], { name: excuses.lastCopy, covers: ['the leave of a1'] });
   t.regex(log.join('\n'), /a warn this node stays[^]* a info .* goes on instead[^]* a info a#5 has left/);
 });
+
+test('a leaver that has given way may still be joining the other domain when its time to leave is over', async (t) => {
+  const { problems, excused } = await play(await programOf(410_475_024, true));
+  t.deepEqual(problems, []);
+  t.like(excused[0], { name: excuses.lastCopy });
+});

@@ -30,8 +30,6 @@ const handOverWithin = 20_000;
 const restWithin = 4000;
 /** What a node logs when it is first in a domain with a majority of the voters. */
 const hasVoters = 'the domain has \\d+ voters';
-/** What a node logs when it gains a quorum: the first majority, a return, or another domain. */
-const gainsQuorum = `(${hasVoters}|in touch with a quorum again|\\S+ is in domain)`;
 
 /** A property that does not hold. */
 export interface Problem {
@@ -139,10 +137,14 @@ async function endLeaves(stage: Stage, excused: Excused[]): Promise<boolean> {
     if (saidAt('this node stays (to hand over|until)') < due - leaveWithin) return false;
     // all faults are over, so only the lack of a quorum may hold a hand-over up
     const isWedged = hostOf(node.system).incarnation.core?.quorate === false;
+    const hasGivenWay = saidAt('the domain .* goes on instead') >= due - leaveWithin;
+    const regained = saidAt('in touch with a quorum again');
     // a domain with voters has no quorum before its first majority
     const lacksQuorum = (): boolean =>
       isWedged || (stage.program.voters !== undefined && saidAt(hasVoters) === -Infinity);
-    ends.set(leaver, () => (lacksQuorum() ? bound + handOverWithin : saidAt(gainsQuorum) + restWithin));
+    // a node that has given way may still be joining the other domain
+    const gained = (): number => Math.max(regained, saidAt(hasGivenWay ? '\\S+ is in domain' : hasVoters));
+    ends.set(leaver, () => (lacksQuorum() ? bound + handOverWithin : gained() + restWithin));
     excused.push({ name: excuses.lastCopy, covers: [`the leave of ${label}`] });
   }
   await reach(stage, () => leaving.size === 0, handOverWithin);
