@@ -10,6 +10,7 @@ import type { Declare } from '../../harness/tiers.js';
 
 /** The commit of each release, the newest first. A test compares this with the table in CONTRIBUTING.md. */
 export const commits = {
+  '0.6.0': 'ffae81fa',
   '0.5.0': 'fa23f316',
   '0.4.0': '8dd480fc',
   '0.3.0': '4e5ceaaa',
