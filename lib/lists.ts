@@ -1,16 +1,5 @@
 /** Helpers for arrays. */
 
-/** The entry of a map for a key. If there is none yet, `make` makes it. */
-export function entryOf<K, V>(
-  map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
-  key: K,
-  make: () => NoInfer<V>,
-): V {
-  let value = map.get(key);
-  if (value === undefined) map.set(key, (value = make()));
-  return value;
-}
-
 /** So many zeros. A short array takes a third of the memory of a typed one, and is made ten times as fast. */
 export function zeros(length: number): number[] {
   return new Array<number>(length).fill(0);

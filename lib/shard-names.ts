@@ -6,7 +6,6 @@
  */
 import { must } from './assert.js';
 import { groupsMax, shardsMax } from './limits.js';
-import { entryOf } from './lists.js';
 
 /** What the name of a shard's group says. */
 export interface ShardName {
@@ -144,7 +143,7 @@ export function listsByActors<Item extends { readonly group: string }>(
   const lists = new Map<string, { name: string; shards: number; items: Item[] }>();
   for (const { name, shard, shards, item } of named.sort((one, other) => one.shard - other.shard))
     if (shard < shards && item.group === shardGroup(name, shard, shards))
-      entryOf(lists, shardGroup(name, 0, shards), () => ({ name, shards, items: [] })).items.push(item);
+      lists.getOrInsertComputed(shardGroup(name, 0, shards), () => ({ name, shards, items: [] })).items.push(item);
   return [...lists.values()];
 }
 

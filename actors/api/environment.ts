@@ -17,7 +17,6 @@ import { extendEarlyRefs } from '../messages/references.js';
 import type { CompatibleDefaults } from '../types/options.js';
 import type { Codec } from '../types/props.js';
 import type { View } from '../types/views.js';
-import { entryOf } from '../../lib/lists.js';
 import { nextRound } from '../host/runtime/run-loop.js';
 import { delayMax } from '../host/runtime/runtime.js';
 
@@ -159,7 +158,7 @@ const known = new WeakMap<object, FullEnvironment>();
  * ```
  */
 export function environment(ref: Ref<never>): FullEnvironment {
-  return entryOf(known, ref, () => create(hostOf(ref), ref));
+  return known.getOrInsertComputed(ref, () => create(hostOf(ref), ref));
 }
 
 function create(host: Host, ref: Ref<never>): FullEnvironment {

@@ -1,5 +1,4 @@
 /** The replicated state of the demo: a departure board. */
-import { entryOf } from '../../lib/lists.js';
 import { airportOf, delayOf, type DemoEvent } from './demo-input.js';
 
 /** What the board has for one airport. */
@@ -34,7 +33,7 @@ export function emptyBoard({ total }: { readonly total: number }): Board {
 export function apply(board: Board, message: BoardMessage): Board {
   if ('total' in message) return emptyBoard(message);
   const { id, record } = message;
-  const line = entryOf(board.airports, airportOf(record), () => ({ flights: 0, delay: 0, chain: 0 }));
+  const line = board.airports.getOrInsertComputed(airportOf(record), () => ({ flights: 0, delay: 0, chain: 0 }));
   line.flights += 1;
   line.delay += delayOf(record);
   line.chain = Math.imul(line.chain ^ id, 16_777_619) >>> 0;

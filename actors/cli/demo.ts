@@ -15,7 +15,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createHash } from 'node:crypto';
 import { messageOf } from '../../transport/errors.js';
-import { entryOf } from '../../lib/lists.js';
 import { defaultInput, readInput, airportOf, delayOf, eventOf } from './demo-input.js';
 import { Demo, type DemoProcess, number } from './demo-state.js';
 import { enterAll, type Boards, boardsOf, gather } from './demo-course.js';
@@ -147,7 +146,7 @@ function expectedRows({ input, total }: Demo): Sums[] {
   const lines = new Map<string, { flights: number; delay: number }>();
   for (let id = 0; id < total; id++) {
     const { record } = eventOf(input, id);
-    const line = entryOf(lines, airportOf(record), () => ({ flights: 0, delay: 0 }));
+    const line = lines.getOrInsertComputed(airportOf(record), () => ({ flights: 0, delay: 0 }));
     line.flights += 1;
     line.delay += delayOf(record);
   }

@@ -1,5 +1,4 @@
 /** Turns the lines of a file into parts that each fit one commit. It remembers the keys, and holds one line at a time. */
-import { entryOf } from '../../lib/lists.js';
 import type { ImportPart, ObjectRecord, RowRecord, Versioned } from '../common/object-records.js';
 import { NoValue } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
@@ -117,7 +116,7 @@ export class PartMaker {
 
   #begin(record: ObjectRecord, line: number): Open {
     const { key, state, rows, hasMore } = record;
-    const lines = entryOf(this.#linesByKey, shardOf(key, keyMaps), () => new Map<string, number>());
+    const lines = this.#linesByKey.getOrInsertComputed(shardOf(key, keyMaps), () => new Map<string, number>());
     const earlier = lines.get(key);
     if (earlier !== undefined) throw new NoValue(`line ${earlier} has the key ${excerpt(key)} too: keep one`);
     lines.set(key, line);

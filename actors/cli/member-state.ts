@@ -6,7 +6,6 @@
  *
  * The state changes in place: a copy of a large state for each message would cost more than the message.
  */
-import { entryOf } from '../../lib/lists.js';
 import { digestOf } from '../index.js';
 
 /** A message to the group. Byte arrays only create load. */
@@ -60,7 +59,9 @@ export function stateDigest(state: MemberState): string {
 const hashes = new Map<string, number>();
 
 function hashText(text: string): number {
-  return entryOf(hashes, text, () => text.split('').reduce((hash, char) => mix(hash, char.charCodeAt(0)), 0));
+  return hashes.getOrInsertComputed(text, () =>
+    text.split('').reduce((hash, char) => mix(hash, char.charCodeAt(0)), 0),
+  );
 }
 
 /** One step of FNV-1a. */

@@ -6,7 +6,6 @@ import { readFileSync, existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { entryOf } from '../../lib/lists.js';
 import { Refusal } from './asking.js';
 
 const types: Readonly<Record<string, string>> = {
@@ -43,7 +42,7 @@ export function fileAt(url: URL, traces: ReadonlyMap<string, () => string>): [ty
   }
   const where = whereIs(url.pathname);
   if (where === null || !existsSync(where)) throw new Refusal(404, 'This page does not exist.');
-  return [types[path.extname(where)] ?? 'text/plain', entryOf(contents, where, () => readFileSync(where))];
+  return [types[path.extname(where)] ?? 'text/plain', contents.getOrInsertComputed(where, () => readFileSync(where))];
 }
 
 function whereIs(address: string): string | null {

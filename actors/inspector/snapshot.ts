@@ -8,7 +8,6 @@ import type { GroupSeen, MatrixSeen, NodeSeen, DomainSnapshot } from './format.j
 import { healthOf } from './health.js';
 import { groupsMax, type Monitor } from './monitor.js';
 import { groupAround } from '../../lib/inspection/group-rows.js';
-import { entryOf } from '../../lib/lists.js';
 import { isSharded } from '../../lib/wire/capabilities.js';
 import { allShardsOf } from '../../lib/shard-names.js';
 
@@ -58,7 +57,7 @@ type StateOf = (group: string) => StateReport;
 /** Each of thousands of shards may ask for the report of its actors. */
 function remembering(stateOf: StateOf): StateOf {
   const known = new Map<string, StateReport>();
-  return (group) => entryOf(known, group, () => stateOf(group));
+  return (group) => known.getOrInsertComputed(group, () => stateOf(group));
 }
 
 /** The group that holds the shard of this address, and the number of its shards. */

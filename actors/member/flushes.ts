@@ -9,7 +9,6 @@
  */
 import type { ViewInfo } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
-import { entryOf } from '../../lib/lists.js';
 import type { LocalMember } from '../host/host.js';
 import type { Deferred } from '../queues/deferred.js';
 import type { Outbox } from '../queues/receipts.js';
@@ -39,7 +38,7 @@ interface Account {
 const accounts = new WeakMap<LocalMember, Account>();
 
 function accountOf(member: LocalMember): Account {
-  return entryOf(accounts, member, () => ({}));
+  return accounts.getOrInsertComputed(member, () => ({}));
 }
 
 /** The token of the last flush. Tokens are unique in the process. */

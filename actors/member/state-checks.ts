@@ -2,7 +2,6 @@
  * Finds a state that cannot be sent soon after it arises, and not only when a deploy needs it. The oldest member encodes
  * what has changed, in the background, and throws the bytes away.
  */
-import { entryOf } from '../../lib/lists.js';
 import { isSettled } from '../../lib/member/phase.js';
 import { messageOf } from '../../transport/errors.js';
 import { type SnapshotEncoder, snapshotEncoder, stateEncoder } from '../codec/snapshot.js';
@@ -82,7 +81,7 @@ export function watchState(member: LocalMember): void {
   const { host, behavior, settings, membership } = member;
   if (membership.view?.rank !== 0 || (behavior.snapshot && !untried.has(member)) || settings.kind === 'plain') return;
   if (member.handOver || host.routes.has(member.group)) return;
-  entryOf(checks, member, () => new BackgroundCheck(host, () => checkState(member))).request();
+  checks.getOrInsertComputed(member, () => new BackgroundCheck(host, () => checkState(member))).request();
 }
 
 function* checkState(member: LocalMember): Generator<void, void> {

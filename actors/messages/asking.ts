@@ -32,7 +32,6 @@ import { commit } from './sending.js';
 import type { AskOptions, Asked, Replies, Reply, Unanswered } from '../types/questions.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { Member as ViewMember } from '../types/views.js';
-import { entryOf } from '../../lib/lists.js';
 
 /** How long an `ask` waits if its caller does not say, in milliseconds. */
 const timeoutDefault = 5000;
@@ -96,9 +95,12 @@ type AnyMessage = any;
 const repliers = new WeakMap<object, Map<string, Map<NodeId, ViewMember>>>();
 
 function memberAt(host: Host, group: string, id: NodeId): ViewMember {
-  const groups = entryOf(repliers, host.domain.value ?? host, () => new Map<string, Map<NodeId, ViewMember>>());
-  const members = entryOf(groups, group, () => new Map<NodeId, ViewMember>());
-  return entryOf(members, id, () => memberMaker(host, group)({ id, name: nameOf(id), joined: 0 }));
+  const groups = repliers.getOrInsertComputed(
+    host.domain.value ?? host,
+    () => new Map<string, Map<NodeId, ViewMember>>(),
+  );
+  const members = groups.getOrInsertComputed(group, () => new Map<NodeId, ViewMember>());
+  return members.getOrInsertComputed(id, () => memberMaker(host, group)({ id, name: nameOf(id), joined: 0 }));
 }
 
 function wanted(replies: unknown): Wanted {

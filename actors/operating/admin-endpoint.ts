@@ -3,7 +3,6 @@
  */
 import type { Effect } from '../../lib/events.js';
 import { type AdminRpc, adminRpcPacket, isOfOperator } from '../../lib/inspection/admin-rpc.js';
-import { entryOf } from '../../lib/lists.js';
 import type { NodeInfo } from '../../lib/membership/configuration.js';
 import { objectionToOperator } from '../host/callbacks/authorizing.js';
 import type { Host, LocalMember } from '../host/host.js';
@@ -37,7 +36,7 @@ export function takeAdminRpc(
   const { incarnation } = host;
   const peer = { incarnation: source, address: from };
   const reply = (answer: AdminRpc['said']): void => send(host, incarnation, peer, { session, said: answer });
-  const server = entryOf(adminServers, host, () => createServer(host));
+  const server = adminServers.getOrInsertComputed(host, () => createServer(host));
   server.take({ source, address: from, session, send: reply }, said);
 }
 
@@ -52,7 +51,7 @@ export function operatorWithin(host: Host): Operator {
     distance: ({ id }) => (id === incarnation.id ? 0 : incarnation.core?.membership.suspects.has(id) ? 2 : 1),
     send: (to, message) => send(host, incarnation, to, message),
   };
-  return entryOf(operators, incarnation, () => new Operator(channel));
+  return operators.getOrInsertComputed(incarnation, () => new Operator(channel));
 }
 
 type Peer = Pick<NodeInfo, 'incarnation' | 'address'>;

@@ -1,7 +1,6 @@
 /** Carries out an operator's request at a node: finds the action, asks `authorize`, writes the log, and runs it. */
 import { inspect } from 'node:util';
 import { spellMarks } from '../../lib/direction-marks.js';
-import { entryOf } from '../../lib/lists.js';
 import type { ObserverIdentity } from '../../lib/state/options.js';
 import { decodeValue, encodeValue } from '../codec/values.js';
 import { mayEnter, objectionToOperator } from '../host/callbacks/authorizing.js';
@@ -39,9 +38,9 @@ export function offer(host: Host, group: string, actions: Actions): () => void {
     if (typeof action?.run !== 'function' || !['function', 'undefined'].includes(typeof action.changes))
       throw new InvalidOption(`the action '${name}' needs a function run, and may have a function changes`);
   }
-  const groups = entryOf(offers, host, () => new Map());
+  const groups = offers.getOrInsertComputed(host, () => new Map());
   const own = { actions };
-  const all = entryOf(groups, group, () => new Set()).add(own);
+  const all = groups.getOrInsertComputed(group, () => new Set()).add(own);
   return () => void (all.delete(own) && all.size === 0 && groups.delete(group));
 }
 

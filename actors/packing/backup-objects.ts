@@ -1,5 +1,4 @@
 /** Reads one type's objects in a backup as a restore would have them. It has one group in memory at a time. */
-import { entryOf } from '../../lib/lists.js';
 import { rangesOf, type ShardRange } from '../../lib/shard-names.js';
 import { defaultCodec } from '../codec/codec.js';
 import type { ObjectPage, PageQuery } from '../common/object-records.js';
@@ -98,7 +97,8 @@ export class BackupObjects {
       (each) => each.name === root.kind && each.shard <= shardOf(root.key, each.shards),
     );
     if (!range) this.open.inDoubt += 1;
-    const decisions = range && (await entryOf(this.#decisions, range, () => this.#replay(range).then(decisionsIn)));
+    const decisions =
+      range && (await this.#decisions.getOrInsertComputed(range, () => this.#replay(range).then(decisionsIn)));
     return decisions?.get(id)?.tips.find((each) => isSameObject(each.place, place))?.tip ?? noIntent;
   }
 

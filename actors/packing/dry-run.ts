@@ -10,7 +10,6 @@ import type { Item } from '../objects/replica/rows/queries.js';
 import { declaredAmong, renewedRows, renewedState, versionOf } from '../objects/replica/rows/renewing.js';
 import { encodeKey } from '../objects/model/row-keys.js';
 import { decodeShown, encodeShown } from '../operating/values.js';
-import { entryOf } from '../../lib/lists.js';
 import { shardOf } from '../sharding/keys.js';
 
 /** One map takes only 16 million keys. */
@@ -75,8 +74,8 @@ export class DryRun {
   #duplicateOf(key: string, listing: string): string | undefined {
     let fault: string | undefined;
     for (const { index, position } of valuesIn(this.#functions, listing)) {
-      const owners = entryOf(this.#owners, shardOf(position, ownerMaps), () => new Map<string, string>());
-      const owner = entryOf(owners, position, () => key);
+      const owners = this.#owners.getOrInsertComputed(shardOf(position, ownerMaps), () => new Map<string, string>());
+      const owner = owners.getOrInsertComputed(position, () => key);
       const both = (): string => `${this.#type.title(owner)} and ${this.#type.title(key)}`;
       if (owner !== key)
         fault ??= `${both()} both have ${JSON.stringify(shownAt(position))} in the unique index '${index.name}'`;

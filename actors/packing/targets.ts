@@ -2,7 +2,6 @@
  * Finds the sends that a shard still owes. A target drops repetitions by their source's name, and a packed shard loses
  * that name. So what the target has taken must be dropped now, by the counters in its log.
  */
-import { entryOf } from '../../lib/lists.js';
 import { groupAtOrBelow, ownerOfGroup, partIn } from '../../lib/shard-names.js';
 import { blocksOf, prefixBytes } from '../codec/send-batch.js';
 import { RelayLink } from '../host/replica/effect-state.js';
@@ -50,8 +49,8 @@ export class Targets {
     if (group === undefined) return [];
     const part = partIn(group, address);
     const all = await (part === 0
-      ? entryOf(this.#read, group, () => this.#readCounters(group))
-      : entryOf(this.#replayed, group, () => this.#replayCounters(group)));
+      ? this.#read.getOrInsertComputed(group, () => this.#readCounters(group))
+      : this.#replayed.getOrInsertComputed(group, () => this.#replayCounters(group)));
     return all.filter((counter) => counter.part === part);
   }
 

@@ -6,7 +6,6 @@
  */
 import type { Ref } from 'nact';
 import { Counter, Gauge, Histogram, register, type Registry } from 'prom-client';
-import { entryOf } from '../../lib/lists.js';
 import { InvalidOption } from '../types/errors.js';
 import { hostOf } from '../host/registry.js';
 import type { Host } from '../host/host.js';
@@ -34,7 +33,7 @@ export function registerMetrics(
 ): () => void {
   const host = hostOf(system);
   const names = Object.keys(labels).sort();
-  const registered = entryOf(byRegistry, registry, () => new RegistryMetrics(registry, names));
+  const registered = byRegistry.getOrInsertComputed(registry, () => new RegistryMetrics(registry, names));
   if (String(registered.labelNames) !== String(names)) {
     const spelled = (some: readonly string[]) => (some.length === 0 ? 'no labels' : `the labels ${some.join(', ')}`);
     throw new InvalidOption(

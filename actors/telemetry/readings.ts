@@ -2,7 +2,6 @@
  * Reads a node's counters and gauges. After an exclusion a node restarts as a new incarnation with new counters. Here
  * they continue from the old values, so that they stay monotonic.
  */
-import { entryOf } from '../../lib/lists.js';
 import { holding, lack } from '../../lib/inspection/inspect.js';
 import { statisticsOf } from '../api/domain.js';
 import type { Host, LocalMember } from '../host/host.js';
@@ -194,7 +193,7 @@ export class Readings {
 
   /** Turns a counter that restarts into one that never falls. `value` is undefined if there is nothing to read now. */
   #risen(key: string, value: number | undefined): number {
-    const counter = entryOf(this.#rising, key, () => ({ last: 0, before: 0 }));
+    const counter = this.#rising.getOrInsertComputed(key, () => ({ last: 0, before: 0 }));
     if (value !== undefined && value < counter.last) counter.before += counter.last;
     counter.last = value ?? counter.last;
     return counter.before + counter.last;

@@ -7,7 +7,6 @@
  */
 import type { GroupItem } from '../../lib/events.js';
 import { groupsLeftMax } from '../../lib/limits.js';
-import { entryOf } from '../../lib/lists.js';
 import type { Host, LocalMember, Meter } from '../host/host.js';
 import { foldedAt } from '../host/shards/shard-owners.js';
 import type { Outbox } from '../queues/receipts.js';
@@ -84,9 +83,9 @@ export class Tally implements Meter {
   }
 
   #of(member: LocalMember): Counted {
-    return entryOf(this.#counted, member, () => {
+    return this.#counted.getOrInsertComputed(member, () => {
       const group = foldedAt(member.host, member.group);
-      return entryOf(this.groups, group, () => {
+      return this.groups.getOrInsertComputed(group, () => {
         if (this.groups.size >= this.host.members.size + groupsLeftMax) this.#forgetLeft();
         const counts = { viewChanges: 0, multicasts: 0, deliveries: 0, droppedMessages: 0 };
         return { attributes: attributesOf(this.host, group), counts };

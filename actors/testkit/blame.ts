@@ -1,6 +1,5 @@
 /** Tells the faults of a user's function from those of the library. */
 import { nameOf } from '../../lib/ids.js';
-import { entryOf } from '../../lib/lists.js';
 import { ownerOfGroup } from '../../lib/shard-names.js';
 import { keyOf } from '../../lib/trace/copies.js';
 import { type Violation, violationsMax } from '../../lib/trace/finding.js';
@@ -43,7 +42,7 @@ export class Blame {
     const view = member?.membership.viewInfo;
     if (!member?.isCompared || view?.position !== record.pos) return;
     this.#hashes.set(keyOf(p, g, v), h);
-    const first = entryOf(this.#firsts, keyOf(g, view.domain, v), () => record);
+    const first = this.#firsts.getOrInsertComputed(keyOf(g, view.domain, v), () => record);
     const sentence = `${first.p} and ${p} enter view ${v} with different states`;
     if (first.h !== h) this.#unequal.push({ property: 'STATE', sentence, events: [first, record] });
   }

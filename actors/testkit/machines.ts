@@ -1,7 +1,6 @@
 /** Maps the nodes of a test to simulated machines, each with one disk. */
 import { schedule } from '../../transport/simulation/event-queue.js';
 import { createRandom, fork, type SimulationRandom } from '../../transport/simulation/random.js';
-import { entryOf } from '../../lib/lists.js';
 import type { Traced } from '../../lib/trace/format.js';
 import { type Mount, SimulatedDisk } from './disk.js';
 import { Misused, show } from './errors.js';
@@ -27,7 +26,7 @@ export class Machines {
 
   /** The disk of the node with this name, whether it runs or not. */
   diskOf(node: string): SimulatedDisk {
-    return entryOf(this.#disks, this.machineOf(node), () => new SimulatedDisk(fork(this.#random)));
+    return this.#disks.getOrInsertComputed(this.machineOf(node), () => new SimulatedDisk(fork(this.#random)));
   }
 
   /** Call it before the first node starts, and before each that starts after all were down. */

@@ -1,5 +1,4 @@
 /** The objects under test that share a definition: their keys, indexes and unique values. */
-import { entryOf } from '../../lib/lists.js';
 import type { Packed } from '../common/packing.js';
 import type { Hit, IndexQuery } from '../objects/client/query-wire.js';
 import { indexQueryOf, queriesOf } from '../objects/indexes/handle.js';
@@ -95,7 +94,7 @@ export class Peers {
     const asOwner = ({ key: own }: Peer, state: Packed | undefined): Owner | undefined =>
       state !== undefined && isAt(type, index, position, [own, state]) ? [own, state] : undefined;
     const get = async (): Promise<Owner | undefined> => {
-      await branch.look(entryOf(this.#valueLocks, position, () => ({ turns: new Turns() })));
+      await branch.look(this.#valueLocks.getOrInsertComputed(position, () => ({ turns: new Turns() })));
       const peers = [...this.byKey.values()];
       const committed = peers.filter((peer) => asOwner(peer, peer.stored()));
       for (const { party } of committed) await branch.look(party);

@@ -9,7 +9,6 @@ import {
   type PlacementMessage,
   type Report,
 } from '../../actors/sharding/placement/state.js';
-import { entryOf } from '../../lib/lists.js';
 import type { Member } from '../../actors/index.js';
 
 /** What it takes until the placement is settled again. */
@@ -50,7 +49,7 @@ export function modelPlacement(hosts: number): Modelled {
     for (; !state.isBalanced || state.slots.some((slot) => incomingOf(slot).length > 0); waves++) {
       const got = new Map<string, Report['shards'][number][]>();
       for (const [shard, slot] of state.slots.entries())
-        for (const node of incomingOf(slot)) entryOf(got, node, () => []).push([shard, history]);
+        for (const node of incomingOf(slot)) got.getOrInsertComputed(node, () => []).push([shard, history]);
       for (const [node, held] of got) report(node, { shards: held });
       moves += [...got.values()].flat().length;
       if (got.size === 0) apply('', { kind: 'tick' });

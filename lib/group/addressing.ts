@@ -4,7 +4,6 @@ import { must } from '../assert.js';
 import { type Audience, type Recipient, nobody } from '../links/audience.js';
 import { type Packer, toAudience } from '../links/outbox.js';
 import { doubt } from '../links/routing.js';
-import { entryOf } from '../lists.js';
 import type { Node } from '../state/node.js';
 import type { AgreedView } from '../state/view.js';
 import { tagOf } from '../wire/packet.js';
@@ -18,7 +17,7 @@ export function toMembers(node: Node, view: AgreedView): Packer {
 /** The audience of a view; null if its packets go to all nodes. */
 export function audienceOf(node: Node, view: AgreedView): Audience | null {
   if (view.members.length === 1) return nobody;
-  return entryOf(node.routing.audiences, view.ranks, () => findAudience(node, view));
+  return node.routing.audiences.getOrInsertComputed(view.ranks, () => findAudience(node, view));
 }
 
 function findAudience({ domain, self, routing }: Node, { ranks }: AgreedView): Audience | null {

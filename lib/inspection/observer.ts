@@ -6,7 +6,7 @@
  */
 import { type Incarnation, type Millis, type NodeId, incarnationOf } from '../ids.js';
 import { pollEvery, nodesMax, shownKeptFor } from '../limits.js';
-import { entryOf, setRecent } from '../lists.js';
+import { setRecent } from '../lists.js';
 import { applyConfigChange, departuresIn } from '../membership/config-change.js';
 import { controlMessage, domainTag, type ControlMessage, type ControlOptions } from '../membership/membership.js';
 import { speaks } from '../membership/protocol.js';
@@ -129,7 +129,14 @@ export function overhearPacket(observer: Observer, bytes: Uint8Array, from: stri
 }
 
 function heard({ nodes }: Observer, source: Incarnation, address: string, now: Millis): HeardNode {
-  const node = entryOf(nodes, source, () => ({ address, heardAt: now, lag: 0, proof: 0, shown: null, shownAt: now }));
+  const node = nodes.getOrInsertComputed(source, () => ({
+    address,
+    heardAt: now,
+    lag: 0,
+    proof: 0,
+    shown: null,
+    shownAt: now,
+  }));
   node.heardAt = now;
   node.address = address;
   if (nodes.size > nodesMax) {

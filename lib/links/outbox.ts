@@ -11,7 +11,7 @@ import {
   smallDatagramsForMax,
   tappedFor,
 } from '../limits.js';
-import { entryOf, setRecent } from '../lists.js';
+import { setRecent } from '../lists.js';
 import { type Audience, type Recipient, Shares, Channel } from './audience.js';
 import { Writer } from '../wire/bytes.js';
 import {
@@ -163,7 +163,10 @@ function packer(
   address: string,
   bytesMax: number,
 ): Packer {
-  return entryOf(out.packers, `${by} ${destination} ${address}`, () => new Packer(by, destination, address, bytesMax));
+  return out.packers.getOrInsertComputed(
+    `${by} ${destination} ${address}`,
+    () => new Packer(by, destination, address, bytesMax),
+  );
 }
 
 /** A writer with room for a section of `bytes`, its header included. A packet that lacks the room goes out first. */
@@ -281,7 +284,8 @@ function distribute(out: PacketOutbox, bytes: Uint8Array): void {
     if (audience.recipients.length === 0) continue;
     const part = bytes.subarray(start, runs[i + 1]?.start);
     for (const to of audience.recipients) {
-      if (!served?.has(to.incarnation)) entryOf(copies, to.incarnation, () => ({ to, parts: [] })).parts.push(part);
+      if (!served?.has(to.incarnation))
+        copies.getOrInsertComputed(to.incarnation, () => ({ to, parts: [] })).parts.push(part);
     }
   }
   for (const to of shares.taps.values()) {
@@ -302,7 +306,7 @@ function publish(
   const audience = runs[0]?.audience;
   if (channels === null || audience === undefined || audience.recipients.length < 2) return undefined;
   if (runs.some((run) => run.audience.channel !== audience.channel)) return undefined;
-  const channel = entryOf(channels, audience.channel, () => new Channel(audience));
+  const channel = channels.getOrInsertComputed(audience.channel, () => new Channel(audience));
   channel.audience = audience;
   channel.isUsed = true;
   channel.saved += (audience.recipients.length - 1) * (bytes.length + packetCostBytes);

@@ -11,7 +11,6 @@
  * Nodes tell each other what they know, since an end is for ever (`inquiring.ts`).
  */
 import { incarnationOf, type Millis, type NodeId } from '../ids.js';
-import { entryOf } from '../lists.js';
 import { departuresIn } from './config-change.js';
 import { nodeOf, type Config, type ConfigChange, type Seat } from './configuration.js';
 import { wake, type Control } from './control.js';
@@ -34,7 +33,7 @@ export function isSuccessor({ id: self, options, recovered }: Control, { id, add
 
 /** What this node knows of a node's process. If it knows nothing, it begins to keep a record. */
 export function fateOf({ fates: { known } }: Control, config: Config, id: NodeId): Fate {
-  return entryOf(known, id, () => ({ process: nodeOf(config, id)?.process ?? '', hasEnded: false }));
+  return known.getOrInsertComputed(id, () => ({ process: nodeOf(config, id)?.process ?? '', hasEnded: false }));
 }
 
 /** Notes that the process of a node has ended. */

@@ -24,7 +24,6 @@ import type { Presence } from './restart/recovered-state.js';
 import { knownConfig } from './restart/votes.js';
 import { outranks, precedenceOf, winsOver, ranksAsComplete } from './precedence.js';
 import type { Config } from './configuration.js';
-import { entryOf } from '../lists.js';
 
 /** A silence between two heartbeats of a domain with precedence counts as this share of a timeout at most (J11). */
 const silenceShareMax = 2 / 3;
@@ -43,7 +42,9 @@ export function noteDomain(
   const isBare = message.kind === 'invitation';
   noteDomainHeard(m, now);
   if (!m.discoveredDomains.has(domain) && m.discoveredDomains.size >= discoveredDomainsMax) return null;
-  const discoveredDomain = entryOf(m.discoveredDomains, domain, () => createDiscoveredDomain(m, domain, now));
+  const discoveredDomain = m.discoveredDomains.getOrInsertComputed(domain, () =>
+    createDiscoveredDomain(m, domain, now),
+  );
   // a node that starts anew has forgotten which of its peers have successors, and may claim too much for a moment
   const isRefuted = size === 0 && discoveredDomain.heardAt - discoveredDomain.strongerAt > m.options.timeout;
   discoveredDomain.heardAt = now;

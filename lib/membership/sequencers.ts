@@ -6,7 +6,6 @@
  * the latest configuration, and members by the one that made their view.
  */
 import type { Rank } from '../ids.js';
-import { entryOf } from '../lists.js';
 import { shardsMax } from '../limits.js';
 import { isSharded } from '../wire/capabilities.js';
 import { type Config, type GroupState, membershipIn } from './configuration.js';
@@ -70,7 +69,7 @@ function turnByHalving(shard: number, shards: number, holders: number): number {
   // any program can give a group such a name
   if (shards > shardsMax) return 0;
   if (dealt.size >= dealtMax) dealt.clear();
-  return entryOf(dealt, `${shards} ${holders}`, () => dealTurns(shards, holders))[shard] ?? 0;
+  return dealt.getOrInsertComputed(`${shards} ${holders}`, () => dealTurns(shards, holders))[shard] ?? 0;
 }
 
 /**

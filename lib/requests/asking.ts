@@ -21,12 +21,12 @@ import { dropContact, endAsk, lostTouch, isSame, openAsk, settle } from './answe
 import { sendBatch } from './serving.js';
 import { type OpenRequest, type Contact, takeBack } from '../state/asks.js';
 import { must } from '../assert.js';
-import { entryOf, setRecent } from '../lists.js';
+import { setRecent } from '../lists.js';
 
 /** This node asks a group through one of its members. */
 export function beginRequest(node: Node, event: NodeEvent & { kind: 'request' }): void {
   const ask = openAsk(node, event.group, event, event.payload, 0);
-  entryOf(node.asks.unsent, event.group, () => []).push(ask);
+  node.asks.unsent.getOrInsertComputed(event.group, () => []).push(ask);
 }
 
 /** Sends the requests that have just come, and if it is time all others that no contact has in hand. */
@@ -109,7 +109,7 @@ function sendToContact(node: Node, batch: readonly OpenRequest[]): void {
 /** The member through which this node asks a group. If it has none, and it is time, it chooses one. */
 function contactOf(node: Node, group: string): Contact {
   const { asks } = node;
-  const contact = entryOf(asks.contacts, group, (): Contact => ({
+  const contact = asks.contacts.getOrInsertComputed(group, (): Contact => ({
     member: null,
     againAt: -Infinity,
     refusals: 0,

@@ -1,7 +1,6 @@
 /** A node's open requests to groups. Plain data: the functions are in `requests/`. */
 import type { Wanted } from '../events.js';
 import type { MessageNumber, Millis, NodeId } from '../ids.js';
-import { entryOf } from '../lists.js';
 import type { GroupMember, LeaveCause } from '../membership/configuration.js';
 
 /** A request of this node that has not ended. */
@@ -86,7 +85,7 @@ export function takeBack(ask: OpenRequest): void {
 /** Adds a request whose number is above those of all that are open in its group. */
 export function addRequest({ open, queues }: OpenRequests, ask: OpenRequest): void {
   open.set(ask.number, ask);
-  if (ask.payload) entryOf(queues, ask.group, () => new Set()).add(ask);
+  if (ask.payload) queues.getOrInsertComputed(ask.group, () => new Set()).add(ask);
 }
 
 /** Removes an open request. */

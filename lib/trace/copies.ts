@@ -5,7 +5,6 @@
  * a transfer or a snapshot. So the copies of a group form trees, and the path to a copy is all that its state has been
  * through. What a dying replica did alone is on a branch that ends, and a replayed log is a branch of its own.
  */
-import { entryOf } from '../lists.js';
 import type { Violation } from './finding.js';
 import type { Traced } from './format.js';
 import type { History, Of } from './history.js';
@@ -52,7 +51,7 @@ export function copiesIn(history: History, records: readonly Traced[], isComplet
     records.flatMap((record) => (record.e === 'resumed' || record.e === 'durable' ? record.g : [])),
   );
   const copyOf = ({ g, c }: { readonly g: string; readonly c: string }): Copy =>
-    entryOf(copies, keyOf(g, c), () => ({ group: g, steps: [], saves: [], loaded: null, isFinal: false }));
+    copies.getOrInsertComputed(keyOf(g, c), () => ({ group: g, steps: [], saves: [], loaded: null, isFinal: false }));
   for (const record of records) {
     if (record.e === 'diverged') diverged.add(record.g);
     else if (record.e === 'saved') copyOf(record).saves.push(record);
@@ -177,7 +176,7 @@ export class Agreement {
     const { g, dom, v, pos } = step;
     const name = this.nameOf(step);
     const lists = [keyOf(g, dom, v, 'at', pos), keyOf(g, dom, v, 'of', name)].map((key) =>
-      entryOf(this.#steps, key, () => []),
+      this.#steps.getOrInsertComputed(key, () => []),
     );
     for (const list of lists) if (!list.some((each) => this.#standsFor(each, step))) list.push(step);
     const other = lists

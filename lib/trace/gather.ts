@@ -2,7 +2,6 @@
  * Reads the records, once and in order, into a {@link History}. The records of one process must stand in the order in
  * which it wrote them. It does not matter how the records of different processes are interleaved.
  */
-import { entryOf } from '../lists.js';
 import type { Traced } from './format.js';
 import type { Of, StateIn, TracedView } from './history.js';
 import { domainGroup, History, Multicast, Process, Stay, TracedGroup, TracedMembership, Track } from './history.js';
@@ -19,7 +18,7 @@ export function gather(
 ): History {
   const history = new History(found, records, quiesced, new Set(alive));
   records.forEach((record, at) => {
-    const process = entryOf(history.processes, record.p, () => new Process(record.p));
+    const process = history.processes.getOrInsertComputed(record.p, () => new Process(record.p));
     process.last = record;
     (takers[record.e] as Taker<Traced> | undefined)?.(history, process, record, at);
   });
@@ -86,7 +85,12 @@ function takeP2pMessage(history: History, process: Process, record: Of<'tell'> |
   });
   process.touched.clear();
   const [from, to] = record.e === 'tell' ? [record.p, record.to] : [record.from, record.p];
-  const between = entryOf(history.correspondences, `${from}\n${to}`, () => ({ from, to, tells: [], tolds: [] }));
+  const between = history.correspondences.getOrInsertComputed(`${from}\n${to}`, () => ({
+    from,
+    to,
+    tells: [],
+    tolds: [],
+  }));
   const end = { record, between, marks };
   process.p2pMessages.push(end);
   (record.e === 'tell' ? between.tells : between.tolds).push(end);
@@ -178,7 +182,7 @@ function takeDeliver(track: Track, record: Of<'deliver'>, at: number): void {
   membership.deliveredLast = stay;
   touch(track);
   if (record.r !== undefined) {
-    entryOf(group.requests, record.r, () => []).push(delivery);
+    group.requests.getOrInsertComputed(record.r, () => []).push(delivery);
     track.requests.add(record.r);
   }
   if (multicast.sender === record.p && multicast.own === null) {
@@ -262,11 +266,11 @@ function mayTransmit(track: Track, record: Of<'send'> | Of<'xmit'>): boolean {
 }
 
 function groupOf({ groups }: History, name: string): TracedGroup {
-  return entryOf(groups, name, () => new TracedGroup(name));
+  return groups.getOrInsertComputed(name, () => new TracedGroup(name));
 }
 
 function trackOf(history: History, process: Process, name: string): Track {
-  return entryOf(process.tracks, name, () => new Track(history, process, groupOf(history, name)));
+  return process.tracks.getOrInsertComputed(name, () => new Track(history, process, groupOf(history, name)));
 }
 
 function newMembership(track: Track): TracedMembership {
@@ -281,17 +285,17 @@ function newMembership(track: Track): TracedMembership {
 function viewOf(history: History, group: TracedGroup, record: Of<'view'>): TracedView {
   // a trace from another writer may not name the lineage: then there is only one
   const dom = record.dom ?? '';
-  const lineage = entryOf(group.lineages, dom, () => ({ group, dom, views: new Map(), epochs: [] }));
+  const lineage = group.lineages.getOrInsertComputed(dom, () => ({ group, dom, views: new Map(), epochs: [] }));
   if (lineage.views.size === 0) history.lineages.push(lineage);
   const { v: id, k, m: members } = record;
-  return entryOf(lineage.views, id, () => {
+  return lineage.views.getOrInsertComputed(id, () => {
     const ranks = new Map(members.map((member, rank) => [member, rank]));
     return { lineage, id, k, record, members, ranks, stays: [], together: [], resumed: null };
   });
 }
 
 function multicastOf(history: History, group: TracedGroup, id: string): Multicast {
-  return entryOf(group.multicasts, id, () => {
+  return group.multicasts.getOrInsertComputed(id, () => {
     const multicast = new Multicast(id, id.slice(0, Math.max(0, id.lastIndexOf(':'))), group);
     history.multicasts.push(multicast);
     return multicast;

@@ -2,7 +2,6 @@
  * Tells the saves of a shard apart. Their hash covers only the system state (copies.ts), which most messages to keyed
  * actors leave as it is. So a copy comes from the latest save with its hash that lies before its own first step.
  */
-import { entryOf } from '../lists.js';
 import { type Copy, keyOf } from './copies.js';
 
 /** The same copies, with a position in each hash. */
@@ -15,7 +14,7 @@ export function withPositions(copies: readonly Copy[]): Copy[] {
       .filter(({ i }) => i > 0 || !copy.loaded)
       .map((save) => {
         const pos = after.get(save.i) ?? 0;
-        entryOf(positions, keyOf(save.g, save.h), () => []).push(pos);
+        positions.getOrInsertComputed(keyOf(save.g, save.h), () => []).push(pos);
         return { ...save, h: keyOf(save.h, pos) };
       });
     return { ...copy, saves };

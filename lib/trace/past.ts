@@ -11,7 +11,6 @@
  * walked the send. So a past travels between processes as it did in the run, also through processes that are in none of
  * the groups.
  */
-import { entryOf } from '../lists.js';
 import { looksLikeShard } from '../shard-names.js';
 import type {
   History,
@@ -131,7 +130,7 @@ function finish(walker: Walker): void {
 
 /** Follows a process in one group up to a mark. */
 function follow(walker: Walker, mark: TracedProgress): void {
-  const place = entryOf(walker.places, mark.track, () => new PastCursor());
+  const place = walker.places.getOrInsertComputed(mark.track, () => new PastCursor());
   for (; place.sent < mark.sent; place.sent++) {
     const multicast = mark.track.sends[place.sent]!;
     if (multicast.sentIn !== null) move(walker, place, multicast.sentIn, multicast.seen);

@@ -10,7 +10,6 @@
  */
 import type { Incarnation, Millis } from '../ids.js';
 import { pieceOverheadBytes, piecesBytesMax, piecesKeptFor, sectionInPiecesBytesMax } from '../limits.js';
-import { entryOf } from '../lists.js';
 import { createDigest, digest, spellDigest, update } from './digest.js';
 import { type Reader, Malformed, Writer, owned } from './bytes.js';
 import { readU32, writeU32 } from './packet.js';
@@ -69,7 +68,13 @@ export function takePiece(
   if (length > sectionInPiecesBytesMax || at + bytes.length > length || bytes.length === 0) {
     throw new Malformed(`a piece of ${bytes.length} bytes at ${at} of ${length}`);
   }
-  const one = entryOf(all.partial, key, (): Partial => ({ kind, length, pieces: new Map(), got: 0, lastAt: now }));
+  const one = all.partial.getOrInsertComputed(key, (): Partial => ({
+    kind,
+    length,
+    pieces: new Map(),
+    got: 0,
+    lastAt: now,
+  }));
   if (one.kind !== kind || one.length !== length) throw new Malformed('pieces of two sections under one name');
   one.lastAt = now;
   if (one.pieces.has(at)) return null;

@@ -7,7 +7,6 @@
  *
  * Everything before the tag is authenticated.
  */
-import { entryOf } from '../../lib/lists.js';
 import { addressBytes, endpointAt, type HostPort } from '../addresses.js';
 import type { DomainKey } from '../keyring.js';
 import { tagBytes, blocksOf, decrypt, encrypt } from './aes-gcm.js';
@@ -117,6 +116,6 @@ export class SenderIncarnation {
   }
 
   #keyUnder(key: DomainKey): Buffer {
-    return entryOf(this.#keys, key, () => key.derive('datagrams', this.#name));
+    return this.#keys.getOrInsertComputed(key, () => key.derive('datagrams', this.#name));
   }
 }

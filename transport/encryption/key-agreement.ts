@@ -13,7 +13,6 @@ import {
   type KeyObject,
 } from 'node:crypto';
 import { givenBytes, type Cipher } from '../../lib/keying/cipher.js';
-import { entryOf } from '../../lib/lists.js';
 import { decrypt, encrypt, tagBytes, blocksOf } from './aes-gcm.js';
 import { domainKey, keyBytes, type DomainKey } from '../keyring.js';
 
@@ -108,7 +107,7 @@ export class KeyPair implements Cipher {
   }
 
   #keyFor(publicKey: string, context: string): Uint8Array | null {
-    const shared = entryOf(this.#shared, publicKey, () => this.#agree(publicKey));
+    const shared = this.#shared.getOrInsertComputed(publicKey, () => this.#agree(publicKey));
     return shared && shared.derive('group key', Buffer.from(context));
   }
 

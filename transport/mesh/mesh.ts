@@ -22,7 +22,6 @@
  *   A failed dial counts as a break if stream messages were queued.
  */
 import type { Socket } from 'node:net';
-import { entryOf } from '../../lib/lists.js';
 import { Connection } from '../connections/connection.js';
 import { Dialler } from '../connections/dialling.js';
 import type { RecordChannel } from '../connections/handshake.js';
@@ -104,7 +103,7 @@ export class Mesh {
 
   /** The peer of this address. */
   at(address: string): MeshPeer {
-    return entryOf(this.peers, address, () => new MeshPeer(address));
+    return this.peers.getOrInsertComputed(address, () => new MeshPeer(address));
   }
 
   /** Forgets a peer that has no connection and no attempt under way. */

@@ -7,7 +7,6 @@
  */
 import { Backoff } from '../../lib/backoff.js';
 import { seedDialsMax } from '../../lib/limits.js';
-import { entryOf } from '../../lib/lists.js';
 import { addressFault, canonicalAddress, parseAddress, type HostPort } from '../addresses.js';
 
 /** A target that cannot be connected to is tried again after 100 ms, then after twice as long each time, up to a second. */
@@ -71,7 +70,7 @@ export class Targets {
 
   /** The target at an endpoint. */
   at(endpoint: HostPort): DialTarget {
-    return entryOf(this.#targets, canonicalAddress(endpoint), () => new DialTarget(endpoint));
+    return this.#targets.getOrInsertComputed(canonicalAddress(endpoint), () => new DialTarget(endpoint));
   }
 
   /** Replaces the seeds. */

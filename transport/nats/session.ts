@@ -2,7 +2,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { NatsConnection, ServerInfo, Subscription } from '@nats-io/transport-node';
 import { silentMillisMax } from '../../lib/limits.js';
-import { entryOf } from '../../lib/lists.js';
 import { silentTicksMax, startTicks, within } from '../waiting.js';
 import { loginMillisMax } from './client.js';
 import { payloadBytesMin, type NatsServer } from './nats-options.js';
@@ -97,7 +96,8 @@ export class NatsSession {
     for (const [subject, subscription] of this.#channels) {
       if (!this.interest.channels.includes(subject) && this.#channels.delete(subject)) subscription.unsubscribe();
     }
-    for (const subject of this.interest.channels) entryOf(this.#channels, subject, () => this.#subscribe(subject));
+    for (const subject of this.interest.channels)
+      this.#channels.getOrInsertComputed(subject, () => this.#subscribe(subject));
   }
 
   #subscribe(subject: string): Subscription {

@@ -11,7 +11,6 @@
  */
 import { Backoff } from '../../lib/backoff.js';
 import { guestsMax, silentMillisMax, streamBacklogBytesMax } from '../../lib/limits.js';
-import { entryOf } from '../../lib/lists.js';
 import { MessageReader } from '../connections/messages.js';
 import { pollUntil, silentTicksMax, startTicks, tickMillis } from '../waiting.js';
 import type { TransportHandlers } from '../transport.js';
@@ -118,7 +117,7 @@ export class NatsStreams {
   }
 
   #writerTo(to: string): StreamWriter {
-    return entryOf(this.#writers, to, () => new StreamWriter(this.signalling, to));
+    return this.#writers.getOrInsertComputed(to, () => new StreamWriter(this.signalling, to));
   }
 
   #break(writer: StreamWriter, why: string, wasUp = writer.isUp): void {

@@ -6,7 +6,6 @@
  * to a verdict. So random noise and a scenario's "hold the install from a to b" are the same thing.
  */
 import type { Found } from '../../lib/events.js';
-import { entryOf } from '../../lib/lists.js';
 import { type SimulationRandom, between } from './random.js';
 
 /** A packet on its way from one address to one other. */
@@ -115,7 +114,7 @@ export function datagramDelays(network: Network, packet: SimulatedPacket): numbe
 export function connectionOf(network: Network, a: string, b: string): SimulatedConnection {
   const ends = a < b ? ([a, b] as const) : ([b, a] as const);
   const key = `${ends[0]}|${ends[1]}`;
-  return entryOf(network.connections, key, () => ({ ends, epoch: 0, lastArrival: new Map(), stalled: [] }));
+  return network.connections.getOrInsertComputed(key, () => ({ ends, epoch: 0, lastArrival: new Map(), stalled: [] }));
 }
 
 /** What the network does with a stream message. */

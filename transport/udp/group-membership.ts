@@ -7,7 +7,6 @@
  */
 import type { Socket, RemoteInfo } from 'node:dgram';
 import { networkInterfaces } from 'node:os';
-import { entryOf } from '../../lib/lists.js';
 import { formatAddress, usableInterfaces, type Interface } from '../addresses.js';
 import { codeOf, messageOf } from '../errors.js';
 import type { Reporter } from '../reporter.js';
@@ -81,7 +80,8 @@ export class GroupMembership {
     }
     const failed = (error: unknown): void =>
       this.options.reporter.report('channel', `a group's members send this node unicasts instead: ${messageOf(error)}`);
-    for (const host of hosts) void entryOf(this.#channels, host, () => this.#open(host, 'channel').catch(failed));
+    for (const host of hosts)
+      void this.#channels.getOrInsertComputed(host, () => this.#open(host, 'channel').catch(failed));
   }
 
   async #open(host: string, what: string): Promise<Socket> {

@@ -15,7 +15,6 @@
 import type { RemoteInfo } from 'node:dgram';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { channelsMax } from '../../lib/limits.js';
-import { entryOf } from '../../lib/lists.js';
 import { formatAddress, type HostPort, endpointOf, domainTag, isLoopback } from '../addresses.js';
 import { streamsMagic } from '../connections/handshake.js';
 import { DatagramsIn } from '../encryption/datagrams-in.js';
@@ -139,7 +138,7 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
       subscribe: (numbers) => membership.subscribe(isClosing ? [] : numbers),
       publish(channel, bytes) {
         if (published.size > channelsMax) published.clear();
-        const to = entryOf(published, channel, () => channelEndpoint(multicast, channel));
+        const to = published.getOrInsertComputed(channel, () => channelEndpoint(multicast, channel));
         return send(bytes, to);
       },
     };

@@ -3,7 +3,6 @@
  * function has returned. The library rejects such a promise with {@link WouldDeadlock}.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { entryOf } from '../../../lib/lists.js';
 import type { Guard } from '../../queues/own-receipt.js';
 import { WouldDeadlock } from '../../types/errors.js';
 import type { Host, LocalMember } from '../host.js';
@@ -129,7 +128,7 @@ const guards = new WeakMap<Host, Guard>();
 
 /** {@link guard} for the receipts of a host. */
 export function guardOf(host: Host): Guard {
-  return entryOf(guards, host, () => ({
+  return guards.getOrInsertComputed(host, () => ({
     isOn: () => trusted !== undefined || callsOpen > 0,
     check: (group, what, refuse) => guard(host, group, what, refuse),
   }));

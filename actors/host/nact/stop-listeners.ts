@@ -1,12 +1,11 @@
 /** Tells listeners that an actor is about to stop, or that a node is about to leave its domain. */
-import { entryOf } from '../../../lib/lists.js';
 import type { NactParent } from './nact-internals.js';
 
 const listeners = new WeakMap<NactParent, Set<() => void>>();
 
 /** The functions that are called before this actor or system stops. */
 export function stopListenersOf(actor: NactParent): Set<() => void> {
-  return entryOf(listeners, actor, () => {
+  return listeners.getOrInsertComputed(actor, () => {
     const stop = actor.stop.bind(actor);
     actor.stop = () => {
       announceStop(actor);

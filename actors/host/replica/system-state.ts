@@ -7,7 +7,6 @@
  */
 import type { ViewInfo } from '../../../lib/events.js';
 import { backlogBytesHigh, backlogHigh } from '../../../lib/limits.js';
-import { entryOf } from '../../../lib/lists.js';
 import type { Precedent } from '../../codec/precedents.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { Timers } from '../../queues/timers.js';
@@ -93,7 +92,7 @@ export function counterKey({ source, part }: Pick<Counter, 'source' | 'part'>): 
 
 /** Adds a counter behind those of the earlier epochs. */
 export function addCounter({ counters }: SystemState, counter: Counter): void {
-  entryOf(counters, counterKey(counter), () => []).push(counter);
+  counters.getOrInsertComputed(counterKey(counter), () => []).push(counter);
 }
 
 /** Ends the batches of which a counter is gone, so that the rest of their sends do not count. */
@@ -111,7 +110,7 @@ export function chainOf(first: BatchCursor | undefined): BatchCursor[] {
 
 /** Makes the group's sends to a target wait for one of an ancestor. */
 export function addPrecedent({ precedents }: SystemState, precedent: Precedent): void {
-  entryOf(precedents, precedent[0], () => []).push(precedent);
+  precedents.getOrInsertComputed(precedent[0], () => []).push(precedent);
 }
 
 /** The sends from `first` on came with this origin in their header. See member/composing/forks.ts. */

@@ -4,7 +4,6 @@
  *
  * Times are in nanoseconds of the machine's monotonic clock, as in the records.
  */
-import { entryOf } from '../../../lib/lists.js';
 import { spellCause } from '../../../lib/inspection/causes.js';
 import { domainGroup, nodeName as nameOf } from '../../../lib/trace/history.js';
 import type { Seen } from '../format.js';
@@ -103,7 +102,7 @@ export class PageHistory {
     if ('side' in record && groupOf(record) === null) return;
     if (!(record.e in multicastReaders)) return readers[record.e]?.(this, record as never);
     const { g, id } = record as RecordOf<'send'>;
-    const multicast = entryOf(this.multicasts, `${g}\n${id}`, () => new DrawnMulticast(id, g, every));
+    const multicast = this.multicasts.getOrInsertComputed(`${g}\n${id}`, () => new DrawnMulticast(id, g, every));
     if (record.e === 'send' || record.e === 'deliver') multicast.strength = `${record.u ? 'uniform ' : ''}${record.o}`;
     multicastReaders[record.e]?.(multicast, record as never);
   }
@@ -199,13 +198,13 @@ const multicastReaders: Readers<DrawnMulticast> = {
   sendfail: (multicast, { why }) => (multicast.failed = why),
   deliver: takeDelivery,
   transitional: takeDelivery,
-  received: ({ received }, { t, p }) => entryOf(received, p, () => t),
+  received: ({ received }, { t, p }) => received.getOrInsertComputed(p, () => t),
   stable: (multicast, { t }) => (multicast.stable = Math.min(multicast.stable ?? Infinity, t)),
 };
 
 function takeDelivery(multicast: DrawnMulticast, record: RecordOf<'deliver' | 'transitional'>): void {
   multicast.view ??= record.v;
-  entryOf(multicast.delivered, record.p, () => record);
+  multicast.delivered.getOrInsertComputed(record.p, () => record);
 }
 
 const readers: Readers<PageHistory> = {
@@ -220,7 +219,7 @@ const readers: Readers<PageHistory> = {
   diverged: (history, record) => mark(history, record, `has a different state at position ${record.pos}`),
   unmerged: (history, record) => mark(history, record, `gives up the state of a side: ${record.why}`, 'diverged'),
   merge({ merges }, { t, p, g, c, m, dom, pos }) {
-    entryOf(merges, [g, c, dom, pos].join('\n'), () => ({ group: g, names: m, at: new Map() })).at.set(p, t);
+    merges.getOrInsertComputed([g, c, dom, pos].join('\n'), () => ({ group: g, names: m, at: new Map() })).at.set(p, t);
   },
   contained({ views }, { t, p, g, c }) {
     for (const view of views.get(g)?.values() ?? []) if (view.carried.has(c)) view.contained.set(p, t);
@@ -243,7 +242,7 @@ function touch(history: PageHistory, id: string, t: number): DrawnProcess {
 
 /** Notes a process that others name, even if none of its own records were seen. */
 function meet({ processes }: PageHistory, id: string, t: number): DrawnProcess {
-  return entryOf(processes, id, () => ({ first: t, last: t, end: null }));
+  return processes.getOrInsertComputed(id, () => ({ first: t, last: t, end: null }));
 }
 
 function mark({ marks }: PageHistory, record: Seen, text: string, kind = record.e): void {
@@ -257,7 +256,7 @@ export function groupOf(record: Seen): string | null {
 
 function takeView(history: PageHistory, record: RecordOf<'view'>): void {
   const { t, p, g, v, k, m, joined, left, dom, primary } = record;
-  const views = entryOf(history.views, g, () => new Map<string, DrawnView>());
+  const views = history.views.getOrInsertComputed(g, () => new Map<string, DrawnView>());
   let view = findView(history, record);
   if (!view) {
     // the cause of a first view that was seen from outside is unknown

@@ -1,6 +1,5 @@
 /** Paints the space-time diagram. Time runs to the right, or down on a narrow screen, as in older drawings. */
 import { shortened } from '../../../lib/ids.js';
-import { entryOf } from '../../../lib/lists.js';
 import { type Canvas, charsMax, type DiagramPoint, nameSize, round } from './canvas.js';
 import { type DomAttributes, path, svg } from './dom.js';
 import type { DrawnMulticast } from './history.js';
@@ -46,7 +45,7 @@ function shownTime({ isDown, width, height, length, place }: Canvas): DomAttribu
 }
 
 function colour(process: string): string {
-  return entryOf(colours, process, () => `c${colours.size % coloursMax}`);
+  return colours.getOrInsertComputed(process, () => `c${colours.size % coloursMax}`);
 }
 
 function paintTick({ u, label }: Diagram['ticks'][number], canvas: Canvas): SVGElement[] {

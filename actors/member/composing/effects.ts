@@ -5,7 +5,7 @@
  * Invariant: whether a call throws depends only on the replicated state and the call's arguments.
  */
 import { inspect } from 'node:util';
-import { entryOf, none } from '../../../lib/lists.js';
+import { none } from '../../../lib/lists.js';
 import { must } from '../../../lib/assert.js';
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import {
@@ -279,7 +279,7 @@ function commitAll(member: LocalMember, { effects, isOfView, tellings, sendsOfBa
   for (const effect of effects) {
     if (held && effect.kind === 'send' && sendsOfBackup-- > 0)
       holdSend(
-        entryOf(held, effect.target, () => []),
+        held.getOrInsertComputed(effect.target, () => []),
         effect.message,
       );
     else commit(member, effect, position);

@@ -7,7 +7,6 @@
  * The same marker tells the replicas what the targets have confirmed. One marker is under way at a time.
  */
 import type { Delivery } from '../../../lib/events.js';
-import { entryOf } from '../../../lib/lists.js';
 import { isSending, isSettled } from '../../../lib/member/phase.js';
 import { encode } from '../../codec/encoder.js';
 import { decode } from '../../codec/decoder.js';
@@ -110,7 +109,7 @@ function askMarker(member: LocalMember, state: Relay, need: Need): void {
 
 function linkOf({ host }: LocalMember, { links }: Relay, log: SendLog): RelayLink {
   const { confirmed } = log;
-  return entryOf(links, log, () => new RelayLink(confirmed, log.end === undefined, host.runtime.now()));
+  return links.getOrInsertComputed(log, () => new RelayLink(confirmed, log.end === undefined, host.runtime.now()));
 }
 
 function delay(member: LocalMember, state: Relay): void {

@@ -5,7 +5,6 @@
 import { dirname, join } from 'node:path';
 import { must } from '../../../lib/assert.js';
 import { incarnationOf, nameOf } from '../../../lib/ids.js';
-import { entryOf } from '../../../lib/lists.js';
 import { isSettled } from '../../../lib/member/phase.js';
 import { type GroupMember, nodeByIncarnation } from '../../../lib/membership/configuration.js';
 import { placedShard } from '../../../lib/membership/shards.js';
@@ -39,7 +38,7 @@ interface Watch {
 const watches = new WeakMap<Host, Watch>();
 
 function watchOf(host: Host): Watch {
-  return entryOf(watches, host, () => ({ due: new Set(), misfits: new Map(), told: [] }));
+  return watches.getOrInsertComputed(host, () => ({ due: new Set(), misfits: new Map(), told: [] }));
 }
 
 /** Call it after each change of the domain. */
@@ -101,7 +100,7 @@ function logsAt(host: Host, matters: (name: string) => boolean): Map<string, Idl
     const group = config.groups.get(shard.group);
     const isWriter = ({ node }: GroupMember): boolean => incarnationOf(node) === incarnation;
     const view = group?.members.some(isWriter) ? group.view : (shard.former.findLast(isWriter)?.last ?? 0);
-    entryOf(found, shard.name, () => []).push([shard.shard, view]);
+    found.getOrInsertComputed(shard.name, () => []).push([shard.shard, view]);
   }
   return found;
 }

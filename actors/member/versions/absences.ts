@@ -1,6 +1,5 @@
 /** Which processes may be about to return with the old program. A switch would shut them out, so it waits for them. */
 import type { ViewInfo } from '../../../lib/events.js';
-import { entryOf } from '../../../lib/lists.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { votersOf, votingIn } from '../../../lib/membership/quorum.js';
 import { isScript } from '../../../lib/wire/capabilities.js';
@@ -36,7 +35,7 @@ const byMember = new WeakMap<LocalMember, Absences>();
 
 /** A member without versions has them too: only it can tell the first new process whether that replaces another. */
 export function absencesOf(member: LocalMember): Absences {
-  return entryOf(byMember, member, () => new Absences());
+  return byMember.getOrInsertComputed(member, () => new Absences());
 }
 
 /** The ids of the nodes with the option `script`. No switch waits for them. */

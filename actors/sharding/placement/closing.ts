@@ -5,7 +5,6 @@
  * Invariant: no plan depends on sightings.
  */
 import { nameOf, type NodeId } from '../../../lib/ids.js';
-import { entryOf } from '../../../lib/lists.js';
 import type { IdleLogs } from '../../host/shard-route.js';
 import { isLost, type PlacementState, type Sighting, type Slot } from './state.js';
 
@@ -64,6 +63,6 @@ export function sightingsOf({ sightings = [], slots, terms }: PlacementState, sl
 export function whyClosed(state: PlacementState | undefined, first: number): string | undefined {
   const causes = new Map<string, string>();
   for (const { node, why } of state ? sightingsOf(state, state.slots[first]) : [])
-    entryOf(causes, nameOf(node as NodeId), () => why);
+    causes.getOrInsertComputed(nameOf(node as NodeId), () => why);
   return causes.size > 0 ? [...causes.values()].slice(0, causesMax).join('. Also, ') : undefined;
 }

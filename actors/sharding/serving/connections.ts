@@ -3,7 +3,6 @@
  * shares one point-to-point message. Those are reliable while both nodes stay in the domain.
  */
 import type { NodeId } from '../../../lib/ids.js';
-import { entryOf } from '../../../lib/lists.js';
 import { objectionTo } from '../../host/callbacks/authorizing.js';
 import { postToLayer } from '../../messages/remote.js';
 import { GroupRefused, RequestRefused } from '../../types/errors.js';
@@ -238,8 +237,7 @@ export class Connections {
     const { loop, incarnation, options } = this.sharding.host;
     if (this.#self !== incarnation.id) this.#dropDeparted();
     const bytesMax = Math.min(frameBytes, options.messageBytesMax / 2);
-    return entryOf(
-      this.#peers,
+    return this.#peers.getOrInsertComputed(
       node,
       () => new Peer(node, bytesMax, () => loop.beforePolledSend(() => this.#flush(node))),
     );

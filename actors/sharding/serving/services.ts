@@ -1,7 +1,6 @@
 /** Begins and ends what this node serves over connections: its watchers, and the terms of a layer. */
 import { distinctUntilChanged, map, Observable } from 'rxjs';
 import type { NodeId } from '../../../lib/ids.js';
-import { entryOf } from '../../../lib/lists.js';
 import { decodeValue } from '../../codec/values.js';
 import { NotAMember } from '../../types/errors.js';
 import type { FullPort } from '../layer.js';
@@ -134,7 +133,7 @@ export class Services implements FullPort {
   /** This process's subscriptions to a key's shard. */
   watchingOf(key: string): Watching {
     const shard = shardFor(this.sharding, key);
-    return entryOf(this.#watching, shard, () => new Watching(this.sharding, shard, this.connections));
+    return this.#watching.getOrInsertComputed(shard, () => new Watching(this.sharding, shard, this.connections));
   }
 
   /** Called as a member begins to apply a message for a key, or a command that may concern all. */
@@ -160,7 +159,7 @@ export class Services implements FullPort {
     if (service === 'term') return running.terms?.wake(offset);
     if (service !== 'watch' || !canServe(member) || !partAt(member.membership.state as ShardState, offset))
       return undefined;
-    const watched = entryOf(running.watched, offset, () => new Watched(sharding, member, offset));
+    const watched = running.watched.getOrInsertComputed(offset, () => new Watched(sharding, member, offset));
     return watched.check() ? watched : undefined;
   }
 
@@ -169,7 +168,11 @@ export class Services implements FullPort {
     const { host, settings } = sharding;
     const { member, group, number: first } = shard;
     if (!member && !this.#running.has(group)) return;
-    const running = entryOf(this.#running, group, (): Running => ({ first, watched: new Map(), begunAt: -Infinity }));
+    const running = this.#running.getOrInsertComputed(group, (): Running => ({
+      first,
+      watched: new Map(),
+      begunAt: -Infinity,
+    }));
     const isChosen = !!settings.layer && serverOf(sharding, shard, 'term')?.node === host.incarnation.id;
     const lacksTerm = !running.tenure?.check(isChosen && !sharding.end && !this.#endsToConvert(running)) && isChosen;
     running.terms?.check();

@@ -4,7 +4,6 @@
  */
 import { sleep } from '../../common/sleep.js';
 import { hash } from 'node:crypto';
-import { entryOf } from '../../../lib/lists.js';
 import { messageOf } from '../../../transport/errors.js';
 import { encodeValue } from '../../codec/values.js';
 import { stackOf, summaryOf, thrownOf } from '../../common/thrown.js';
@@ -69,7 +68,7 @@ function drop({ keys, views, written }: Subscriber, key: string, view: string | 
 }
 
 function noteWritten({ written }: Subscriber, key: string, starts: Iterable<string> = ['']): void {
-  for (const start of starts) entryOf(written, key, () => new Set()).add(start);
+  for (const start of starts) written.getOrInsertComputed(key, () => new Set()).add(start);
 }
 
 /** Call it inside the read, which may have waited for the very commit that a `want` asks for. */
@@ -106,11 +105,9 @@ export class Watched extends Service {
         subscriber.wants += 1;
         if (view === undefined) subscriber.keys.add(key);
         else
-          entryOf(
-            entryOf(subscriber.views, key, () => new Map()),
-            view,
-            () => ({ digest: '', isStale: true }),
-          );
+          subscriber.views
+            .getOrInsertComputed(key, () => new Map())
+            .getOrInsertComputed(view, () => ({ digest: '', isStale: true }));
         subscriber.changed.add(key);
       }
       this.#wake(subscriber);

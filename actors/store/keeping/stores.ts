@@ -7,7 +7,6 @@
 import { join } from 'node:path';
 import { must } from '../../../lib/assert.js';
 import type { LoggedVolume } from '../../../lib/durable/records.js';
-import { entryOf } from '../../../lib/lists.js';
 import { failure, lossRemedy } from '../../disk/failures.js';
 import type { Folder } from '../../disk/folder.js';
 import type { LogWriter } from '../../disk/log-writer.js';
@@ -215,7 +214,7 @@ export class Stores {
 
   /** What the logs of a family name. */
   references(family: string): Promise<Reference[]> {
-    return entryOf(this.#references, family, () => new LogReferences(this.folder, family)).lasting();
+    return this.#references.getOrInsertComputed(family, () => new LogReferences(this.folder, family)).lasting();
   }
 
   /** A read or a write has failed: closes the store, and ends its users (rule CP8). */

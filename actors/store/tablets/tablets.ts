@@ -4,7 +4,6 @@
  *
  * Changes and pinned rows are never dropped. Whoever flushes keeps the changes well below the bound.
  */
-import { entryOf } from '../../../lib/lists.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import type { Tablet, TabletData } from '../tablet-types.js';
 import type { Volume, VolumeName } from '../volume.js';
@@ -61,7 +60,7 @@ export class Tablets implements Home {
 
   /** The same object gives the same tablet. From then on, only the tablet may change its `changes`. */
   open(data: TabletData): Tablet {
-    const tablet = entryOf(this.#opened, data, () => new CachedTablet(data, this));
+    const tablet = this.#opened.getOrInsertComputed(data, () => new CachedTablet(data, this));
     this.#counted.add(tablet.ref);
     return tablet;
   }

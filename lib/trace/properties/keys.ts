@@ -8,7 +8,6 @@
  * A group that is split off goes on with its parent's past. So the history of a key or a shard runs through several groups.
  */
 import { ownerOfGroup, shardAt, siblingOf } from '../../shard-names.js';
-import { entryOf } from '../../lists.js';
 import { type Copies, type Copy, follow, keyOf, type Step } from '../copies.js';
 import { violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
@@ -77,7 +76,7 @@ export function keys(one: Finding, kept: Finding, history: History, copies: Copi
     past.last = step;
     const message = { name: keyOf(placeOf(step), past.turn), step };
     const key = past.keys.get(k) ?? { last: past.start, confirmed: past.start };
-    const home = entryOf(homes, keyOf(ownerOfGroup(g), k), () => step);
+    const home = homes.getOrInsertComputed(keyOf(ownerOfGroup(g), k), () => step);
     const shard = shardOf(step);
     const address = siblingOf(g, shard);
     const homeAddress = siblingOf(home.g, shardOf(home));
@@ -90,7 +89,7 @@ export function keys(one: Finding, kept: Finding, history: History, copies: Copi
     one.held += 1;
     if (key.last !== undefined && isAgreed(step) && !copies.diverged.has(g)) {
       const before = keyOf(k, key.last?.name ?? '');
-      const other = entryOf(befores, message.name, () => ({ step, before }));
+      const other = befores.getOrInsertComputed(message.name, () => ({ step, before }));
       if (other.before !== before)
         violate(one, `the replicas of ${g} differ in the past of key ${k}`, other.step, step);
     }
@@ -176,8 +175,8 @@ class Forks {
 
   add(subject: string, before: Message | null | undefined, message: Message): void {
     if (before === undefined) return;
-    const links = entryOf(this.#followers, subject, () => new Map<string, Message[]>());
-    const followers = entryOf(links, before?.name ?? '', () => []);
+    const links = this.#followers.getOrInsertComputed(subject, () => new Map<string, Message[]>());
+    const followers = links.getOrInsertComputed(before?.name ?? '', () => []);
     if (!followers.some(({ name }) => name === message.name)) followers.push(message);
   }
 
@@ -254,7 +253,7 @@ function confirmedIn(records: readonly Traced[], groups: ReadonlySet<string>): S
     else if (record.e === 'asked' && record.outcome === 'ok') done.push(record.r);
     else if (record.e === 'deliver' && record.r !== undefined && !record.repeated) {
       const place = placeOf({ pos: 0, ...record, dom: lineages.get(keyOf(record.p, record.g)) ?? '' });
-      entryOf(places, record.r, () => new Set()).add(place);
+      places.getOrInsertComputed(record.r, () => new Set()).add(place);
     }
   }
   // a request whose first delivery was lost with its shard has two places, and no record says which one counts
@@ -266,7 +265,7 @@ function lossesIn(history: History, records: readonly Traced[], durable: Readonl
   const ordered = new Map<string, Map<string, AllowedLoss>>();
   const views = new Map<string, Of<'view'>>();
   const note = ({ g, t }: Of<'given-up' | 'resumed'>, name: string, loss: Omit<AllowedLoss, 't'>): void => {
-    const losses = entryOf(ordered, g, () => new Map<string, AllowedLoss>());
+    const losses = ordered.getOrInsertComputed(g, () => new Map<string, AllowedLoss>());
     losses.set(name, { ...loss, t: Math.min(t, losses.get(name)?.t ?? t) });
   };
   for (const record of records) {

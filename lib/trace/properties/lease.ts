@@ -7,7 +7,6 @@
  *
  * Both compare the times of different processes, so they are judged only where all traces have one clock.
  */
-import { entryOf } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
 import { domainGroup, type Of } from '../history.js';
@@ -28,7 +27,7 @@ export function lease(found: Finding, records: readonly Traced[]): void {
   const readers = new Map<string, Reader>();
   const create = (): Reader => ({ reads: [], deliveries: [], departures: [] });
   for (const record of records) {
-    if (record.e === 'leased') entryOf(readers, keyOf(record.g, record.p), create).reads.push(record);
+    if (record.e === 'leased') readers.getOrInsertComputed(keyOf(record.g, record.p), create).reads.push(record);
   }
   if (readers.size === 0) return;
   const confirmed = new Map<string, Confirmation>();

@@ -1,7 +1,6 @@
 /** Checks merges after a partition: the members of a group merge the same states, none twice, and lose none. */
 import type { Content, MergingGroup, ReplicaPoint, TracedReplica } from '../partitions/replicas.js';
 import { contentOf, nameOf, ordersOf, pointOf } from '../partitions/replicas.js';
-import { entryOf } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
 import { type History, type Of, only } from '../history.js';
@@ -18,7 +17,7 @@ export function mergeAgreement(found: Finding, history: History, groups: readonl
     const firsts = new Map<string, Passage>();
     for (const passage of group.replicas.flatMap((replica) => passagesOf(replica, final.includes(replica)))) {
       const { way, view, merges } = passage;
-      const first = entryOf(firsts, way, () => passage);
+      const first = firsts.getOrInsertComputed(way, () => passage);
       if (first !== passage) found.held += merges.length;
       if (spell(first) === spell(passage)) continue;
       const both = `${first.view.p} merges ${spell(first)} and ${view.p} merges ${spell(passage)}`;

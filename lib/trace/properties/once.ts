@@ -10,7 +10,6 @@ import { violate, type Finding } from '../finding.js';
 import type { TracedGroup, History, TracedMembership, Of, TracedDelivery } from '../history.js';
 import { domainGroup, only } from '../history.js';
 import { holds, originsOf } from '../origins.js';
-import { entryOf } from '../../lists.js';
 import { nameOf } from '../../ids.js';
 
 type Servings = readonly TracedDelivery[];
@@ -39,7 +38,7 @@ function checkAgreement(found: Finding, servings: Servings): void {
   const first = new Map<string, TracedDelivery>();
   for (const serving of servings) {
     const { record } = serving;
-    const other = entryOf(first, record.id, () => serving);
+    const other = first.getOrInsertComputed(record.id, () => serving);
     if (isApplied(other) !== isApplied(serving)) {
       const sentence = `${other.record.p} and ${record.p} do not agree whether ${record.id} repeats request ${record.r ?? ''}`;
       violate(found, sentence, other.record, record);
@@ -56,7 +55,7 @@ function checkApplications(found: Finding, history: History, request: string, se
   for (const serving of servings) {
     const { membership } = serving.stay;
     if (!isApplied(serving)) continue;
-    const before = entryOf(applied, membership, () => serving);
+    const before = applied.getOrInsertComputed(membership, () => serving);
     if (before !== serving)
       violate(found, `${serving.record.p} applies request ${request} twice`, before.record, serving.record);
   }

@@ -14,7 +14,6 @@ import type { TracedAnswer, TracedAsk, History, TracedMembership, Of, TracedDeli
 import { only } from '../history.js';
 import { originsOf } from '../origins.js';
 import { keyOf } from '../copies.js';
-import { entryOf } from '../../lists.js';
 
 /** What the traces say of one question. */
 interface Question {
@@ -31,7 +30,7 @@ interface Question {
 export function rpc(found: Finding, history: History): void {
   const questions = new Map<string, Question>();
   const questionOf = ({ g, r }: Of<'ask' | 'answered' | 'asked'>): Question =>
-    entryOf(questions, keyOf(g, r), () => {
+    questions.getOrInsertComputed(keyOf(g, r), () => {
       return { servings: history.groups.get(g)?.requests.get(r) ?? [], answers: new Map(), silent: new Set() };
     });
   for (const record of only('ask', history.records)) {
@@ -50,7 +49,7 @@ function checkAnswer(found: Finding, history: History, question: Question, answe
   const { record, isDelivered } = answer;
   const { p, r } = record;
   if (record.silent) return void question.silent.add(p);
-  const answers = entryOf(question.answers, p, () => []);
+  const answers = question.answers.getOrInsertComputed(p, () => []);
   // a group that all members left has forgotten what it served
   if (answers.length > 0 && answers.length >= applications(question, p).filter(Boolean).length)
     violate(found, `${p} answers ${r} twice`, answers[0], record);

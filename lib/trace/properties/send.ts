@@ -2,7 +2,6 @@
  * Checks the messages of `ctx.send`, along the history of each replica's state (../copies.ts). A *stream* is the sends
  * of one epoch of a source to one target. A target is an address: in a split it may pass to another group.
  */
-import { entryOf } from '../../lists.js';
 import { groupAtOrBelow, ownerOfGroup, partIn } from '../../shard-names.js';
 import { followSplits } from '../bequests.js';
 import { Agreement, type Copies, type Copy, keyOf, mayBeLost, type Step } from '../copies.js';
@@ -208,7 +207,7 @@ function targetOf({ to, g }: Taken): string {
 
 function streamOf({ streams }: Judging, step: Posted | Taken | Of<'outbox'>): Stream {
   const [source, target] = step.e === 'taken' ? [step.from, targetOf(step)] : [step.g, step.to];
-  return entryOf(streams, keyOf(source, target, step.f.split(forkMark)[0]!), () => {
+  return streams.getOrInsertComputed(keyOf(source, target, step.f.split(forkMark)[0]!), () => {
     return {
       source,
       posted: new Map(),
@@ -238,7 +237,7 @@ function gatherStep(judging: Judging, { isFinal }: Copy, step: Step): void {
 }
 
 function addVariant<Send extends Posted | Taken>(byNumber: Map<number, Send[]>, step: Send): void {
-  const variants = entryOf(byNumber, step.n, () => []);
+  const variants = byNumber.getOrInsertComputed(step.n, () => []);
   if (!variants.some(({ h, dom, v }) => h === step.h && dom === step.dom && v === step.v)) variants.push(step);
 }
 

@@ -1,5 +1,4 @@
 /** The part of KEY-HISTORY that is about splits: a child begins with what its parent had at the split (rule Z15). */
-import { entryOf } from '../../lists.js';
 import { keyOf } from '../copies.js';
 import { violate, type Finding } from '../finding.js';
 import type { Of } from '../history.js';
@@ -11,7 +10,7 @@ export class Splits<Past> {
   constructor(private readonly finding: Finding) {}
 
   add(step: Of<'split'>, past: Past): void {
-    entryOf(this.#byChild, step.to, () => []).push({ step, past });
+    this.#byChild.getOrInsertComputed(step.to, () => []).push({ step, past });
   }
 
   /** True if a trace shows that this group was split off. */

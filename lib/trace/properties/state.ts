@@ -2,7 +2,6 @@
  * Checks that a replicated state is the same at all members wherever the traces can be compared, and that a joiner gets
  * exactly the group's state at its first view.
  */
-import { entryOf } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
 import type { History, TracedMembership, Of, Stay, TracedView } from '../history.js';
 import { deliveriesIn, domainGroup, isTotal, only, tracksIn, viewsIn } from '../history.js';
@@ -40,7 +39,7 @@ function checkPositions(found: Finding, view: TracedView): void {
   for (const stay of view.stays) {
     if (stay.until === null) continue;
     for (const record of stay.hashes) {
-      const first = entryOf(byPosition, record.pos, () => record);
+      const first = byPosition.getOrInsertComputed(record.pos, () => record);
       if (first === record) continue;
       found.held += 1;
       if (first.h === record.h) continue;

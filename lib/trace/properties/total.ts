@@ -6,7 +6,6 @@
  * position, or not at all: virtual synchrony allows it. The checker reports this as a contamination, not as a
  * violation.
  */
-import { entryOf } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
 import type { History, Of, Stay, TracedDelivery, TracedView } from '../history.js';
 import { isTotal } from '../history.js';
@@ -177,7 +176,7 @@ function clash(table: Table, delivery: Of<'deliver'>): Of<'deliver'> | null {
 }
 
 function enter(table: Table, delivery: Of<'deliver'>): void {
-  for (const key of [delivery.id, delivery.pos ?? 0]) entryOf(table, key, () => delivery);
+  for (const key of [delivery.id, delivery.pos ?? 0]) table.getOrInsertComputed(key, () => delivery);
 }
 
 function agree(found: Finding, agreed: Table, delivery: Of<'deliver'>): void {

@@ -8,7 +8,6 @@
 import { violate, type Finding } from '../finding.js';
 import type { History, GroupLineage, Of, TracedView } from '../history.js';
 import { domainGroup, nodeName, only, tracksIn, viewsIn } from '../history.js';
-import { entryOf } from '../../lists.js';
 
 /**
  * SELF-INCL: a view names the process that installs it. It names no member twice, and never two incarnations of one
@@ -72,7 +71,7 @@ export function primaryUniqueness(found: Finding, history: History): void {
     for (const { record } of [...lineage.views.values()].flatMap(({ stays }) => stays)) {
       if (!record.primary) continue;
       found.held += 1;
-      const first = entryOf(byNumber, record.k, () => record);
+      const first = byNumber.getOrInsertComputed(record.k, () => record);
       if (!sameMembers(first.m, record.m) || first.v !== record.v) {
         violate(found, `the domain has two primary states of number ${record.k}`, first, record);
       }

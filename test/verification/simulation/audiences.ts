@@ -1,6 +1,5 @@
 /** Checks A1 in every run: a view's frames, ack vectors and requests for frames are sent only to its members. */
 import type { Effect } from '../../../lib/events.js';
-import { entryOf } from '../../../lib/lists.js';
 import type { Config, GroupState } from '../../../lib/membership/configuration.js';
 import { domainTag } from '../../../lib/membership/membership.js';
 import { groupSectionsOf } from '../../harness/packets.js';
@@ -37,13 +36,15 @@ export function watchAudiences(world: World): void {
   const views = new Map<string, ReadonlySet<string>>();
   const senders = new Map<string, Sender>();
   world.onEffect.add((process, effect) => {
-    const sender = entryOf(senders, process.id, () => ({ knownSince: new Map(), hasHadDetour: false }));
+    const sender = senders.getOrInsertComputed(process.id, () => ({ knownSince: new Map(), hasHadDetour: false }));
     if (effect.kind === 'log') sender.hasHadDetour ||= effect.message.startsWith('unicast datagrams are lost');
     if (effect.kind === 'domain') {
       const { config } = effect;
-      for (const { id } of config.nodes) entryOf(sender.knownSince, id, () => world.now);
+      for (const { id } of config.nodes) sender.knownSince.getOrInsertComputed(id, () => world.now);
       for (const group of config.groups.values())
-        entryOf(views, `${domainTag(config.id)} ${group.id} ${group.view}`, () => addressesOf(config, group));
+        views.getOrInsertComputed(`${domainTag(config.id)} ${group.id} ${group.view}`, () =>
+          addressesOf(config, group),
+        );
     }
     if (effect.kind === 'votes' || !('bytes' in effect)) return;
     for (const { lineage, group, view } of groupSectionsOf(effect.bytes)) {

@@ -2,7 +2,6 @@
 import { type Ref, spawnStateless } from 'nact';
 import { environment, type ReplicatedContext } from '../../../actors/index.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
-import { entryOf } from '../../../lib/lists.js';
 import { createRandom, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
 import type { Excused } from '../excusing/tally.js';
 import { emptyScore, type Means, type Note, obey, type Order, type Score } from './metronome.js';
@@ -74,7 +73,7 @@ export class Conductor {
     return {
       id,
       verb: pick(random, verbs),
-      to: entryOf(this.#listeners, receiver, listen),
+      to: this.#listeners.getOrInsertComputed(receiver, listen),
       delay: pick(random, [0, 5, 400]),
       every: pick(random, [300, 700, 1100]),
       lasts: pick(random, lifetimes),
@@ -87,7 +86,7 @@ export class Conductor {
     const id = next.notes.at(-1)!;
     const { source, ...route } = this.#orders.get(order.id)!;
     const fresh = (): Fate => ({ ...route, madeAt: means.time, isStruck: false, isHurried: false, arrivals: [] });
-    const fate = entryOf(this.#fatesOf(source), id, fresh);
+    const fate = this.#fatesOf(source).getOrInsertComputed(id, fresh);
     const run = `${id} ${sender} ${means.time}`;
     if (!this.#runs.has(run)) this.#flights.push({ fate, sender, at: this.hall.domain.now });
     this.#runs.add(run);
@@ -183,7 +182,7 @@ export class Conductor {
   }
 
   #fatesOf(source: string): Map<string, Fate> {
-    return entryOf(this.#fates, source, () => new Map<string, Fate>());
+    return this.#fates.getOrInsertComputed(source, () => new Map<string, Fate>());
   }
 
   #clock(): number {

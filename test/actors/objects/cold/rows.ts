@@ -5,7 +5,6 @@ import type { ObjectProps } from '../../../../actors/objects/index.js';
 import { type Rows, type RowStore, rowStore, type Table } from '../../../../actors/objects/replica/rows/rows.js';
 import { emptyStored, type StoredShared } from '../../../../actors/objects/replica/stored/data.js';
 import { StoredRows } from '../../../../actors/objects/replica/stored/stored-rows.js';
-import { entryOf } from '../../../../lib/lists.js';
 import { createRandom, pick } from '../../../../transport/simulation/random.js';
 import { ColdTablet, type Manners } from './tablet.js';
 
@@ -69,7 +68,7 @@ export function coldProps(delays: readonly number[] = [0, 0, 0, 1, 3], manners: 
     };
     return {
       empty: (): Cold => ({ ...emptyStored(300), unused: new Set(optional) }),
-      rowsOf: (shared) => entryOf(opened, shared, () => open(shared as Cold)),
+      rowsOf: (shared) => opened.getOrInsertComputed(shared, () => open(shared as Cold)),
     };
   };
   return { [rowStore]: storeFor } as ObjectProps;

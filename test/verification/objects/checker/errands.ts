@@ -1,5 +1,4 @@
 /** A method that repeats a call itself: the errand takes effect once, and what its tries are told is true. */
-import { entryOf } from '../../../../lib/lists.js';
 import { type Entry, type Evidence, type Told, wordsOf } from '../told.js';
 
 /** A run of a root. Its tries and their ends are in the order of their numbers; the last try may have no end. */
@@ -20,7 +19,8 @@ const misuses = ['cycle', 'unknown', 'too-large'];
 
 function coursesIn({ told, errands }: Evidence): Map<string, Course> {
   const [courses, runs, roots] = [new Map<string, Course>(), new Map<string, RootRun>(), new Set(errands.roots)];
-  const courseOf = ({ id }: Pick<Entry, 'id'>): Course => entryOf(courses, id, () => ({ runs: [], marks: [] }));
+  const courseOf = ({ id }: Pick<Entry, 'id'>): Course =>
+    courses.getOrInsertComputed(id, () => ({ runs: [], marks: [] }));
   for (const word of wordsOf(told, 'errand')) {
     const run: RootRun = { ...word, tries: [], ends: [], hasCommitted: roots.has(word.run) };
     runs.set(word.run, run);

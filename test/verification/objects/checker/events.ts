@@ -1,5 +1,4 @@
 /** Each commit emits its mark. So a subscriber's events are a stretch of the key's history, apart from stated gaps. */
-import { entryOf } from '../../../../lib/lists.js';
 import type { Told } from '../told.js';
 import type { Facts } from './facts.js';
 
@@ -7,7 +6,7 @@ import type { Facts } from './facts.js';
 export function* faultsInEvents(facts: Facts): Iterable<string> {
   const { told } = facts.evidence;
   const heard = new Map<string, Told[]>();
-  for (const word of told) if ('watcher' in word) entryOf(heard, word.watcher, () => []).push(word);
+  for (const word of told) if ('watcher' in word) heard.getOrInsertComputed(word.watcher, () => []).push(word);
   for (const [at, word] of told.entries())
     if (word.event === 'subscribe') yield* faultsOf(facts, word, heard.get(word.watcher)!, firstOwed(facts, word, at));
 }

@@ -1,5 +1,4 @@
 /** Calls with an idempotency key (rule B7): a payment takes effect once, keeps its answer, and refuses other arguments. */
-import { entryOf } from '../../../../lib/lists.js';
 import { type Booking, type Evidence, type Told, wordsOf } from '../told.js';
 
 /** A try, with its end unless that never came. */
@@ -18,7 +17,7 @@ const misuses = ['cycle', 'unknown', 'too-large'];
 
 function coursesIn({ told, bookings = [] }: Evidence): Map<string, Course> {
   const courses = new Map<string, Course>();
-  const courseOf = (id: string): Course => entryOf(courses, id, () => ({ tries: [], bookings: [] }));
+  const courseOf = (id: string): Course => courses.getOrInsertComputed(id, () => ({ tries: [], bookings: [] }));
   const results = new Map(wordsOf(told, 'paid').map((word) => [word.ticket, word]));
   for (const word of wordsOf(told, 'pay')) courseOf(word.id).tries.push({ ...word, result: results.get(word.ticket) });
   for (const booking of bookings) courseOf(booking.id).bookings.push(booking);
