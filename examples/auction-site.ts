@@ -55,7 +55,7 @@ function supervise(): void {
 
 /** Runs one server: a node of the domain, its gateway, and the page. */
 async function serve(name: string): Promise<void> {
-  const system = start(groups({ domain: DOMAIN, compatibility: '0.6', detector: { timeout: 5000 } }));
+  const system = start(groups({ domain: DOMAIN, detector: { timeout: 5000 } }));
   const { auctions, wallets } = auctionHouse(system, async ({ to, text }) => console.log('mail', { to, text }));
 
   const api = gateway(system, {

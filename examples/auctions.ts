@@ -82,7 +82,7 @@ export function auctionHouse(system: Ref<never>, sendMail: SendMail, step = 1) {
 
 // a test imports this file, and starts its own nodes
 if (realpathSync(process.argv[1] ?? '.') === realpathSync(new URL(import.meta.url))) {
-  const system = start(groups({ domain: process.env['DOMAIN'] ?? 'auctions', compatibility: '0.6' }));
+  const system = start(groups({ domain: process.env['DOMAIN'] ?? 'auctions' }));
   process.once('SIGTERM', () => void leaveDomain(system).then(() => process.exit()));
   const vase = auctionHouse(system, async ({ to, text }) => console.log(`mail to ${to}: ${text}`)).auctions.of('vase');
   watch(vase).subscribe(({ isOpen, bids }) => {

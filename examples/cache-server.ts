@@ -33,7 +33,6 @@ const isLocal = SEEDS === undefined && DNS === undefined;
 const system = start(
   groups({
     domain: DOMAIN,
-    compatibility: '0.6',
     name: NAME,
     voters: VOTERS === undefined ? undefined : Number(VOTERS),
     directory: DIRECTORY,

@@ -14,7 +14,7 @@ import { type KeyedContext, spawnSharded } from 'nact-groups/sharding';
 type ToCart = { type: 'add'; item: string } | { type: 'show' | 'pay' | 'expire' };
 
 const [name = 'anonymous'] = process.argv.slice(2);
-const system = start(groups({ domain: process.env['DOMAIN'] ?? 'carts', compatibility: '0.6', name }));
+const system = start(groups({ domain: process.env['DOMAIN'] ?? 'carts', name }));
 process.once('SIGTERM', () => void leaveDomain(system).then(() => process.exit()));
 
 function cart(before: string[], msg: ToCart, ctx: KeyedContext<ToCart, string>): string[] {

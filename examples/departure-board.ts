@@ -35,9 +35,7 @@ await new Promise<void>((resolve) => server.listen(Number(port), '127.0.0.1', re
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
 
 // each node publishes the address of its page, so every page knows the others
-const system = start(
-  groups({ domain: process.env['DOMAIN'] ?? 'departures', compatibility: '0.6', name, metadata: { url } }),
-);
+const system = start(groups({ domain: process.env['DOMAIN'] ?? 'departures', name, metadata: { url } }));
 
 const board = spawnReplicated(
   system,

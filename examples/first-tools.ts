@@ -3,7 +3,7 @@ import { start } from 'nact';
 import { groups } from 'nact-groups';
 import { sharedMap, whileLeader } from 'nact-groups/toolkit';
 
-const system = start(groups({ domain: 'hello', compatibility: '0.6' })); // finds the other processes
+const system = start(groups({ domain: 'hello' })); // finds the other processes
 
 const counts = sharedMap<number>(system, 'counts');
 await counts.increment('starts'); // in every process, in one order

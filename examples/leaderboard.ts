@@ -17,7 +17,7 @@ type Score = { readonly player: string; readonly points: number };
 
 const [name = 'anonymous', scores = '3'] = process.argv.slice(2);
 const domain = process.env['DOMAIN'] ?? 'arcade';
-const system = start(groups({ domain, compatibility: '0.6', name }));
+const system = start(groups({ domain, name }));
 
 const leaderOf = (board: Board) => [...board].reduce((a, b) => (b[1] > a[1] ? b : a), ['nobody', -Infinity])[0];
 

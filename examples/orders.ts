@@ -17,7 +17,7 @@ type Charge = { id: string; card: string; replyTo: Ref<Ended> };
 type Shelf = { left: number; held: Set<string> };
 
 const [name = 'anonymous'] = process.argv.slice(2);
-const system = start(groups({ domain: process.env['DOMAIN'] ?? 'orders', compatibility: '0.6', name }));
+const system = start(groups({ domain: process.env['DOMAIN'] ?? 'orders', name }));
 process.once('SIGTERM', () => void leaveDomain(system));
 
 function order(open: number, msg: Order, ctx: ReplicatedContext<Order>): number {

@@ -18,7 +18,6 @@ const [role = 'serve', person = `${role}-${process.pid}`, number] = process.argv
 const system = start(
   groups({
     domain: process.env['DOMAIN'] ?? 'town',
-    compatibility: '0.6',
     name: role === 'ask' ? `${role}-${process.pid}` : person,
   }),
 );

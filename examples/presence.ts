@@ -17,7 +17,7 @@ type Line = { readonly text: string };
 
 const [name = 'anonymous'] = process.argv.slice(2);
 const domain = process.env['DOMAIN'] ?? 'lounge';
-const system = start(groups({ domain, compatibility: '0.6', name }));
+const system = start(groups({ domain, name }));
 
 const room = spawnMember(
   system,

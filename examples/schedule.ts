@@ -10,7 +10,7 @@ import { groups, leaveDomain } from 'nact-groups';
 import { leader, sharedMap, whileLeader } from 'nact-groups/toolkit';
 
 const [name] = process.argv.slice(2);
-const system = start(groups({ domain: process.env['DOMAIN'] ?? 'schedule', compatibility: '0.6', name }));
+const system = start(groups({ domain: process.env['DOMAIN'] ?? 'schedule', name }));
 const counts = sharedMap<number>(system, 'counts');
 
 whileLeader(system, 'reports', ({ signal }) => {

@@ -19,7 +19,7 @@ type Search = { readonly done: ReadonlySet<number>; readonly found: readonly num
 type Result = { readonly piece: number; readonly found: readonly number[] };
 
 const [name = 'anonymous', pieces = '200'] = process.argv.slice(2);
-const system = start(groups({ domain: process.env['DOMAIN'] ?? 'search', compatibility: '0.6', name }));
+const system = start(groups({ domain: process.env['DOMAIN'] ?? 'search', name }));
 
 const end = new AbortController();
 process.once('SIGTERM', () => end.abort());

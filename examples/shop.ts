@@ -19,7 +19,7 @@ import { jobs, lock, rateLimit, sharedMap, topic } from 'nact-groups/toolkit';
 type Item = { id: string; name: string };
 type Order = { user: string; ids: string[] };
 const { DOMAIN = 'web-shop', PORT = '3000' } = process.env;
-const system = start(groups({ domain: DOMAIN, compatibility: '0.6' }));
+const system = start(groups({ domain: DOMAIN }));
 const carts = sharedMap<Item[]>(system, 'carts', { ttl: 30 * 60_000 });
 const limit = rateLimit(system, 'changes', { limit: 30, window: 60_000 });
 const news = topic<{ id: string; text: string }>(system, 'news');

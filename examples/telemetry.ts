@@ -31,7 +31,7 @@ const reader = new PeriodicExportingMetricReader({ exporter: new ConsoleMetricEx
 const meterProvider = new MeterProvider({ readers: [reader] });
 const tracer = tracerProvider.getTracer('shop');
 
-const system = start(groups({ domain: process.env['DOMAIN'] ?? 'shop', compatibility: '0.6', name }));
+const system = start(groups({ domain: process.env['DOMAIN'] ?? 'shop', name }));
 instrument(system, { tracerProvider, meterProvider });
 
 const stock = spawnReplicated(

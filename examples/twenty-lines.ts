@@ -6,7 +6,7 @@
 import { start, dispatch } from 'nact';
 import { groups, leaveDomain, spawnReplicated, read, views } from 'nact-groups';
 
-const system = start(groups({ domain: 'shop', compatibility: '0.6' }));
+const system = start(groups({ domain: 'shop' }));
 process.once('SIGTERM', () => void leaveDomain(system)); // says goodbye; do the same for SIGINT, which Ctrl-C sends
 
 type Stock = Record<string, number>;

@@ -24,7 +24,6 @@ const isWorker = role === 'member';
 const system = start(
   groups({
     domain: process.env['DOMAIN'] ?? 'workers',
-    compatibility: '0.6',
     name: isWorker ? given : 'main',
     // a thread can die while its process lives, so let the majority decide who is gone
     quorum: 'majority',

@@ -50,7 +50,7 @@ export interface InspectorOptions {
  * @example
  * ```ts
  * const look: Inspector = inspector();
- * start(groups({ domain: 'shop', compatibility: '0.6' }), look);
+ * start(groups({ domain: 'shop' }), look);
  * console.log(`open ${await look.url}`);
  * process.once('SIGUSR2', () => look.close());
  * ```
@@ -90,7 +90,7 @@ const known = [
  * @example
  * ```ts
  * const look = inspector({ port: 8080 });
- * const system = start(groups({ domain: 'shop', compatibility: '0.6' }), look);
+ * const system = start(groups({ domain: 'shop' }), look);
  * console.log(await look.url);
  * ```
  */

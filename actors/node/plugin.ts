@@ -40,10 +40,10 @@ const actorName = 'nact-groups';
  *
  * @example
  * ```ts
- * const system = start(groups({ domain: 'shop', compatibility: '0.6' }));
+ * const system = start(groups({ domain: 'shop' }));
  * const transport = tcp({ listen: '0.0.0.0:7000', seeds: ['10.0.0.1:7000', '10.0.0.2:7000', '10.0.0.3:7000'] });
  * const machines = { transport, key: { file: '/etc/shop/keys' }, voters: 3, directory: '/var/lib/shop' };
- * const elsewhere = start({ name: 'eu' }, groups({ domain: 'shop', compatibility: '0.6', ...machines }));
+ * const elsewhere = start({ name: 'eu' }, groups({ domain: 'shop', ...machines }));
  * ```
  */
 export function groups(options: GroupsOptions): Plugin {

@@ -60,7 +60,7 @@ const known = [
  *
  * @example
  * ```ts
- * const system = start(groups({ domain: 'shop', compatibility: '0.6' }));
+ * const system = start(groups({ domain: 'shop' }));
  * instrument(system);
  * ```
  */

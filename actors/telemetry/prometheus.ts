@@ -22,7 +22,7 @@ import { Readings, type Reading } from './readings.js';
  *
  * @example
  * ```ts
- * const system = start(groups({ domain: 'shop', compatibility: '0.6' }));
+ * const system = start(groups({ domain: 'shop' }));
  * registerMetrics(system);
  * ```
  */

@@ -17,7 +17,7 @@ const { DOMAIN = 'market', DIRECTORY = 'market-data' } = process.env;
 
 /** The parent of all objects. The three processes share the directory. */
 export const system = start(
-  groups({ domain: DOMAIN, compatibility: '0.6', directory: path.resolve(DIRECTORY), detector: { timeout: 5000 } }),
+  groups({ domain: DOMAIN, directory: path.resolve(DIRECTORY), detector: { timeout: 5000 } }),
 );
 
 provide(system, payments, standInPayments);

@@ -10,7 +10,7 @@ const table: Record<Compatibility, CompatibleDefaults> = {
 };
 
 /** The defaults of a release. Throws {@link InvalidOption}. */
-export function defaultsOf(release: unknown = '0.5'): CompatibleDefaults {
+export function defaultsOf(release: unknown = '0.6'): CompatibleDefaults {
   if (typeof release === 'string' && Object.hasOwn(table, release)) return table[release as Compatibility];
   const known = Object.keys(table).map((each) => `'${each}'`);
   throw new InvalidOption(`compatibility must be the text ${known.join(' or ')}, not ${inspect(release)}`);

@@ -201,13 +201,12 @@ const post = defineObject({
 
 test('ten transactions find or create one label, in a domain and in testObject', async (t) => {
   const domain = await domainOf(t, {
-    groups: { compatibility: '0.6' },
     spawn(system) {
       spawnObjects(system, label, 'labels');
       return spawnObjects(system, post, 'posts');
     },
   });
-  const alone = testObject(post, { compatibility: '0.6' });
+  const alone = testObject(post);
   for (const of of [(key: string) => domain.node('b').actors.of(key), (key: string) => alone.other(post, key).ref]) {
     const [first = '', ...others] = await domain.until(Promise.all(upTo(10).map((n) => of(`p${n}`).mark('news'))));
     t.deepEqual(new Set(others), new Set([first]));
