@@ -4,7 +4,7 @@
  *
  * Invariant: no plan depends on sightings.
  */
-import { nameOf, type NodeId } from '../../../lib/ids.js';
+import { nameOf } from '../../../lib/ids.js';
 import type { IdleLogs } from '../../host/shard-route.js';
 import { isLost, type PlacementState, type Sighting, type Slot } from './state.js';
 
@@ -25,7 +25,7 @@ export function takeSighting(state: PlacementState, idle: IdleLogs): void {
 
 /** A host searches its directory itself, so what was seen under its name counts no more. */
 export function forgetSightings(state: PlacementState, host: string): void {
-  state.sightings &&= state.sightings.filter(({ node }) => nameOf(node as NodeId) !== nameOf(host as NodeId));
+  state.sightings &&= state.sightings.filter(({ node }) => nameOf(node) !== nameOf(host));
 }
 
 /** Gives new sightings their time, and drops those that are outdated or whose time is up. */
@@ -63,6 +63,6 @@ export function sightingsOf({ sightings = [], slots, terms }: PlacementState, sl
 export function whyClosed(state: PlacementState | undefined, first: number): string | undefined {
   const causes = new Map<string, string>();
   for (const { node, why } of state ? sightingsOf(state, state.slots[first]) : [])
-    causes.getOrInsertComputed(nameOf(node as NodeId), () => why);
+    causes.getOrInsertComputed(nameOf(node), () => why);
   return causes.size > 0 ? [...causes.values()].slice(0, causesMax).join('. Also, ') : undefined;
 }
