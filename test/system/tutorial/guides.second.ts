@@ -2,7 +2,7 @@
  * Follows each guide as a reader does. It saves the blocks that begin with a file's name, such as `// stock.ts`, and types
  * the commands of each `console` block. Each guide has a project, a terminal and a network of its own.
  */
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { openStage, root, stageOf } from '../../harness/stage.js';
@@ -13,27 +13,16 @@ import { patternOf } from './page.js';
 import { openTerminal, type Terminal } from './terminal.js';
 
 /** What the guides' programs import, beside this package. */
-const packages = [
-  'nact',
-  'rxjs',
-  'zod',
-  'tsx',
-  'esbuild',
-  'express',
-  'express-session',
-  'express-rate-limit',
-  'prom-client',
-];
+const packages = ['nact', 'rxjs', 'zod', 'esbuild', 'express', 'express-session', 'express-rate-limit', 'prom-client'];
 
 const shelf = openStage('packed');
 const packed = pack(shelf.folder);
 test.after.always(() => shelf.clear(false));
 
-/** Makes a project of ES modules in which `npx tsx` works. */
+/** Makes a project of ES modules. */
 function makeProject(folder: string): string {
   const project = path.join(folder, 'project');
   install(project, packed, packages);
-  symlinkSync(path.join(root, 'node_modules/.bin/tsx'), path.join(project, 'node_modules/.bin/tsx'));
   writeFileSync(path.join(project, 'package.json'), '{ "type": "module" }');
   return project;
 }
