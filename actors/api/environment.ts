@@ -14,7 +14,6 @@ import { stopListenersOf } from '../host/nact/stop-listeners.js';
 import { onLeave } from '../node/finishing.js';
 import { isLegacy } from '../member/views.js';
 import { extendEarlyRefs } from '../messages/references.js';
-import type { CompatibleDefaults } from '../types/options.js';
 import type { Codec } from '../types/props.js';
 import type { View } from '../types/views.js';
 import { nextRound } from '../host/runtime/run-loop.js';
@@ -120,8 +119,6 @@ export interface Environment {
  * ```
  */
 export interface FullEnvironment extends Environment {
-  /** The defaults that the node's option `compatibility` changes. */
-  readonly defaults: CompatibleDefaults;
   /** The node's option `script`. A tool holds no state there, and takes no work. */
   readonly isScript: boolean;
   /**
@@ -172,7 +169,6 @@ function create(host: Host, ref: Ref<never>): FullEnvironment {
     codec,
     messageBytesMax: host.options.messageBytesMax,
     reload: host.options.reload,
-    defaults: host.options.defaults,
     isScript: host.options.isScript,
     now: () => host.runtime.wall(),
     elapsed: () => host.runtime.now(),

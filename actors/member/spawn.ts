@@ -114,7 +114,6 @@ const propNames = Object.keys({
   afterStop: 1,
   shutdownAfter: 1,
   queueLengthMax: 1,
-  mailboxLimit: 1,
   whileWedged: 1,
   codec: 1,
   accept: 1,
@@ -281,8 +280,8 @@ function checkDurable({ options }: Host, kind: GroupSettings['kind'], group: str
 }
 
 /** How many multicasts of the member may wait to be sent. */
-function queueLengthMaxOf({ options }: Host, { queueLengthMax, mailboxLimit }: AnyProps): number {
-  const limit = queueLengthMax ?? mailboxLimit ?? options.queueLengthMax;
+function queueLengthMaxOf({ options }: Host, { queueLengthMax }: AnyProps): number {
+  const limit = queueLengthMax ?? options.queueLengthMax;
   if (Number(limit) >= 0) return Math.min(limit, options.queueLengthMax);
   throw new InvalidOption(`queueLengthMax must be a number of multicasts, not ${inspect(limit)}`);
 }

@@ -13,7 +13,7 @@ import { indexOf } from './indexes/handle.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
 import { censusClients, offerCensus } from './migrate.js';
 import type { RowOf, RowRange } from './model/collection-types.js';
-import { type Code, limitsIn, ObjectType, propsWith } from './model/definition.js';
+import { type Code, limitsIn, ObjectType } from './model/definition.js';
 import { forUser, titleOfMethod } from './model/describing.js';
 import { directoryOf } from './model/directory.js';
 import type { Listener, Listening } from './model/event-types.js';
@@ -69,7 +69,7 @@ export function spawnObjects<
     (env.reload && known.get(storedAs)) ||
     new ObjectLayer(env, new ObjectType(env, storedAs, name), registry, storeFor(env, props));
   const earlier = { ...layer.type };
-  layer.type.load(definition, propsWith(env.defaults, props));
+  layer.type.load(definition, props);
   const f = layer.receive.bind(layer);
   const versionOf = ({
     version = 0,

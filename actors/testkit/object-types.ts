@@ -23,7 +23,7 @@ type KeysGivenBy<Definition> = Definition extends ((...args: never) => infer Key
  */
 export interface TestObjectOptions<State, Collections = unknown, Unique = unknown> extends Pick<
   ObjectProps,
-  'timeLimit' | 'stateBytesMax' | 'passUser' | 'uniqueAt'
+  'timeLimit' | 'stateBytesMax'
 > {
   /** It may leave out what the schema or `defaults` fills. */
   readonly initialState?: State;

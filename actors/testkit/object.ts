@@ -1,14 +1,13 @@
 /** `testObject`: one object without a domain. Its methods run and commit by the code that real objects use. */
 import { checkMillis, checkOptions } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
-import { defaultsOf } from '../host/options/compatibility.js';
 import { readItself } from '../messages/references.js';
 import { plainUser } from '../objects/client/plain-user.js';
 import { ProgressReader } from '../objects/client/progress-reader.js';
 import { unlessThrown } from '../objects/indexes/unique-values.js';
 import { errorIn, isError, unwrap } from '../objects/model/answer.js';
 import { callFor } from '../common/calling.js';
-import { type Code, ObjectType, propsWith } from '../objects/model/definition.js';
+import { type Code, ObjectType } from '../objects/model/definition.js';
 import { methodOf } from '../objects/model/describing.js';
 import { CallFailed } from '../objects/model/errors.js';
 import { existence } from '../objects/model/exists.js';
@@ -29,7 +28,6 @@ import type { Outcome } from '../objects/run/outcome.js';
 import { Run, type Runner, type Scope, scopes } from '../objects/run/run.js';
 import { scopeOfCalls, userFor } from '../objects/run/stub.js';
 import type { Transcript } from '../objects/run/transcript.js';
-import type { Compatibility } from '../types/options.js';
 import { Misused } from './errors.js';
 import { beginningOf } from './object-beginning.js';
 import { DirectCalls } from './object-calls.js';
@@ -40,16 +38,7 @@ import { type Turn, Turns } from './object-turns.js';
 import type { ObjectUnderTest, TestObjectOptions } from './object-types.js';
 import { TestRef, World } from './object-world.js';
 
-const optionNames = [
-  'initialState',
-  'timeLimit',
-  'stateBytesMax',
-  'initialRows',
-  'taken',
-  'stored',
-  'passUser',
-  'uniqueAt',
-];
+const optionNames = ['initialState', 'timeLimit', 'stateBytesMax', 'initialRows', 'taken', 'stored'];
 
 /** So many timers at one instant count as an endless loop. */
 const firingsMax = 20_000;
@@ -85,13 +74,10 @@ export function testObject<
   definition: ObjectDefinition<State, Methods, Event, Collections, Indexes, Unique, Defaults>,
   options: NoInfer<TestObjectOptions<State | Unfilled<State, Defaults>, Collections, Unique>> & {
     readonly key?: string;
-    /** As in `groups()`. It holds for all objects of this test. */
-    readonly compatibility?: Compatibility | undefined;
   } = {},
 ): ObjectUnderTest<State, Methods, Event, Collections, Indexes & Unique> {
-  checkOptions('testObject', options, ['key', 'compatibility', ...optionNames]);
-  const defaults = defaultsOf(options.compatibility);
-  const world = new World((own, peers, key, given) => makeObject(own, peers, key, propsWith(defaults, given)));
+  checkOptions('testObject', options, ['key', ...optionNames]);
+  const world = new World(makeObject);
   return world.peerAt(definition, options.key ?? 'test', options).shown as never;
 }
 
@@ -148,7 +134,7 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
   };
   const party: Party = {
     turns,
-    defersClaims: type.limits.uniqueAt === 'commit',
+    defersClaims: true,
     refusalOf: (intents) => peers.refusalOf(key, intents),
     commit(effects) {
       stored = commit(codec, stored, effects, ctx as never);

@@ -159,11 +159,6 @@ export interface GroupsOptions {
   /** The name of the domain to join. Nodes with the same domain name and the same transport find each other. */
   readonly domain: string;
   /**
-   * The release whose defaults this program expects. Give a new program `'0.6'`, the newest. An upgrade of the library never
-   * changes it. Default `'0.5'`.
-   */
-  readonly compatibility?: Compatibility | undefined;
-  /**
    * Makes this process a script: it holds no state, has no weight, runs no method or job, and never leads. So it can
    * import the module of a server. It leaves that module's `name`, `directory`, `weights`, trace file and ports to the
    * server. Default false. See docs/scripts.md.
@@ -281,38 +276,4 @@ export interface GroupsOptions {
    * with {@link DiskFailed}.
    */
   readonly directory?: string | undefined;
-}
-
-/**
- * A release that has changed some defaults: see {@link GroupsOptions.compatibility}.
- *
- * @example
- * ```ts
- * const compatibility: Compatibility = '0.6';
- * ```
- */
-export type Compatibility = '0.5' | '0.6';
-
-/**
- * The props of `spawnObjects` whose defaults depend on {@link GroupsOptions.compatibility}.
- *
- * @example
- * ```ts
- * const { retries = 'lenient' }: CompatibleDefaults = environment(system).defaults;
- * ```
- */
-export interface CompatibleDefaults {
-  /**
-   * What a retry after a throw may do. A `'strict'` one must repeat each inner call that took effect before it has a new
-   * effect. A `'lenient'` one may leave some out, and warns. From its first step on, a call is strict. Default `'lenient'`,
-   * and from `compatibility: '0.6'` on `'strict'`.
-   */
-  readonly retries?: 'lenient' | 'strict' | undefined;
-  /** Gives the inner calls of these methods their `ctx.user`. Default false, and from `compatibility: '0.6'` on true. */
-  readonly passUser?: boolean | undefined;
-  /**
-   * When the transactions of these objects' atomic methods fail for a taken unique value: as soon as the method that sets it
-   * returns, or at their commit. Default `'return'`, and from `compatibility: '0.6'` on `'commit'`.
-   */
-  readonly uniqueAt?: 'return' | 'commit' | undefined;
 }

@@ -125,12 +125,6 @@ export interface CommonProps<State, Msg> {
    */
   readonly queueLengthMax?: number | undefined;
   /**
-   * The older name of `queueLengthMax`. It limits outgoing multicasts, not the mailbox.
-   *
-   * @deprecated Use `queueLengthMax`.
-   */
-  readonly mailboxLimit?: number | undefined;
-  /**
    * What happens to multicasts, asks and linearizable reads while this member is `wedged`, that is, cut off from most
    * of its domain.
    *

@@ -314,31 +314,29 @@ test.serial('a message that cannot be sent throws at the sender, and disturbs no
   t.is(await read(ref, (state) => state), 1);
 });
 
-for (const limit of ['queueLengthMax', 'mailboxLimit'] as const) {
-  test.serial(
-    `at ${limit} multicast throws and dispatch logs an error; both work again once there is room`,
-    async (t) => {
-      const { logger, lines } = rememberingLogger();
-      const ref = spawnReplicated(system(t, memoryHub(), 'a', { logger }), append, 'g', {
-        initialState: [],
-        [limit]: 10,
-      });
-      const told: string[] = [];
-      events(ref).subscribe((event) => {
-        if (event.kind === 'status') told.push(event.why);
-      });
-      const receipts = Array.from({ length: 10 }, (_, i) => multicast(ref, i));
-      const error = t.throws(() => multicast(ref, 10), { instanceOf: GroupFull });
-      t.is(error.queued, 10);
-      dispatch(ref, 11);
-      t.true(lines.some((line) => line.includes('dropped')));
-      t.true(told.some((why) => why.includes('dropped')));
-      await receipts[9]?.accepted;
-      await multicast(ref, 12).stable;
-      t.deepEqual(await read(ref, (state) => state), [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 12]);
-    },
-  );
-}
+test.serial(
+  'at queueLengthMax multicast throws and dispatch logs an error; both work again once there is room',
+  async (t) => {
+    const { logger, lines } = rememberingLogger();
+    const ref = spawnReplicated(system(t, memoryHub(), 'a', { logger }), append, 'g', {
+      initialState: [],
+      queueLengthMax: 10,
+    });
+    const told: string[] = [];
+    events(ref).subscribe((event) => {
+      if (event.kind === 'status') told.push(event.why);
+    });
+    const receipts = Array.from({ length: 10 }, (_, i) => multicast(ref, i));
+    const error = t.throws(() => multicast(ref, 10), { instanceOf: GroupFull });
+    t.is(error.queued, 10);
+    dispatch(ref, 11);
+    t.true(lines.some((line) => line.includes('dropped')));
+    t.true(told.some((why) => why.includes('dropped')));
+    await receipts[9]?.accepted;
+    await multicast(ref, 12).stable;
+    t.deepEqual(await read(ref, (state) => state), [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 12]);
+  },
+);
 
 test.serial('the bytes of waiting messages are limited too', (t) => {
   const ref = spawnReplicated(system(t, memoryHub(), 'a', { limits: { queueBytesMax: 10_000 } }), append as never, 'g');

@@ -13,7 +13,6 @@ import { optionMillisMax, optionsFault } from '../../../transport/options.js';
 import { udpMulticast } from '../../../transport/udp/udp-multicast.js';
 import { synchronous } from '../../common/unawaited.js';
 import { claimsOption, withMarks } from './claims.js';
-import { defaultsOf } from './compatibility.js';
 import { cacheBytesDefault } from '../../store/tablets/tablets.js';
 import { InvalidOption } from '../../types/errors.js';
 import { keySource } from './keys.js';
@@ -38,7 +37,6 @@ function defaultName(): string {
 
 const known = [
   'domain',
-  'compatibility',
   'script',
   'name',
   'transport',
@@ -96,7 +94,6 @@ export function resolveOptions(options: GroupsOptions) {
   const marks = { voters, hasFolder, holdsSwitch: switchWhen === 'told', isScript };
   const resolved = {
     domain: nameOption('domain', options.domain),
-    defaults: defaultsOf(options.compatibility),
     isScript,
     name,
     transport:

@@ -81,12 +81,7 @@ export class Journal {
 
   /** True if a retry after a throw has to continue the earlier run (rule I8). */
   get retriesStrictly(): boolean {
-    const { origin } = this;
-    return (
-      this.isStrict ||
-      (origin.kind === 'inner' && origin.isStrict === true) ||
-      this.coordinator.type.limits.retries === 'strict'
-    );
+    return true;
   }
 
   /** The titles of the entries that have had effects, or may have. */

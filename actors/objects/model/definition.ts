@@ -1,6 +1,6 @@
 /** Checks the code and the limits of a type of objects, and converts their states to bytes and back. */
-import { type CompatibleDefaults, type Environment, InvalidOption, NotEncodable } from '../../api/index.js';
-import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../../common/checks.js';
+import { type Environment, InvalidOption, NotEncodable } from '../../api/index.js';
+import { checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../../common/checks.js';
 import { labelled } from '../../common/label.js';
 import { checkFormerly, MethodNames } from '../../common/method-names.js';
 import { pack, type Packed } from '../../common/packing.js';
@@ -93,25 +93,13 @@ export function limitsIn(props: ObjectProps) {
   const { timeLimit = 10_000, timeout = timeLimit + 20_000 } = props;
   const { stateBytesMax = 2 * 1024 * 1024, callsMax = 10_000, inboxMax = 10_000, attempts = 16 } = props;
   const { rememberFor = 300_000, rememberBytesMax = 256 * 1024 * 1024 } = props;
-  const { retries = 'lenient', concurrency = 64, journalBytesMax = 64 * 1024 * 1024 } = props;
+  const { concurrency = 64, journalBytesMax = 64 * 1024 * 1024 } = props;
   const counts = { stateBytesMax, callsMax, inboxMax, attempts, rememberBytesMax, concurrency, journalBytesMax };
-  const { passUser = false, uniqueAt = 'return' } = props;
-  checkChoice('retries', retries, ['lenient', 'strict']);
-  checkChoice('passUser', passUser);
-  checkChoice('uniqueAt', uniqueAt, ['return', 'commit']);
   checkMillis('rememberFor', rememberFor);
   checkMillis('timeLimit', timeLimit);
   checkMillis('timeout', timeout);
   for (const [name, count] of Object.entries(counts)) checkCount(name, count);
-  return { timeLimit, timeout, rememberFor, retries, passUser, uniqueAt, ...counts };
-}
-
-/** These props, with the defaults for those that are left out or undefined. */
-export function propsWith<Props extends CompatibleDefaults>(defaults: CompatibleDefaults, props: Props): Props {
-  return {
-    ...defaults,
-    ...Object.fromEntries(Object.entries(props).filter(([, value]) => value !== undefined)),
-  } as Props;
+  return { timeLimit, timeout, rememberFor, ...counts };
 }
 
 /** The objects of one name, as this process knows them. */

@@ -1,6 +1,6 @@
 /** Objects as their users see them. */
 import type { Ref } from 'nact';
-import type { CompatibleDefaults, GroupRef, SendTarget, TimerOptions } from '../../api/index.js';
+import type { GroupRef, SendTarget, TimerOptions } from '../../api/index.js';
 import type { Sharded, ShardedProps, SpawnedSharded } from '../../sharding/index.js';
 import type { Collection, RowOf } from './collection-types.js';
 import type { IndexKey, ObjectIndex } from './index-types.js';
@@ -165,7 +165,7 @@ export interface ObjectContext<State, Event = never, Collections = unknown> {
   readonly exists: boolean;
   /** Names this call, send or timer. It is the same if the method runs again, so it suits as an idempotency key. */
   readonly id: string;
-  /** Who calls, by a gateway or `callAs`. With `passUser`, an inner call has the user of its caller. Sends and timers have none. */
+  /** Who calls, by a gateway or `callAs`. An inner call has the user of its caller. Sends and timers have none. */
   readonly user: User | undefined;
   /** Aborts when this run can no longer commit: at its time limit, or when another process takes over. */
   readonly signal: AbortSignal;
@@ -328,22 +328,19 @@ export interface SpawnedObjects<State, Methods, Event = unknown, Collections = u
  * const props: ObjectProps = { durable: true, shards: 12, timeLimit: 60_000 };
  * ```
  */
-export interface ObjectProps
-  extends
-    CompatibleDefaults,
-    Omit<
-      ShardedProps<never>,
-      | 'initialState'
-      | 'initialStateFunc'
-      | 'restore'
-      | 'digests'
-      | 'packed'
-      | 'immutable'
-      | 'version'
-      | 'previous'
-      | 'compare'
-      | 'layer'
-    > {
+export interface ObjectProps extends Omit<
+  ShardedProps<never>,
+  | 'initialState'
+  | 'initialStateFunc'
+  | 'restore'
+  | 'digests'
+  | 'packed'
+  | 'immutable'
+  | 'version'
+  | 'previous'
+  | 'compare'
+  | 'layer'
+> {
   /** The first name of a renamed type. Its data, refs and metrics keep that, and so does the command line. */
   readonly storedAs?: string | undefined;
   /** The time for one run of a method, in milliseconds. Default 10,000. */

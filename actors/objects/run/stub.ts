@@ -153,10 +153,10 @@ function originFor(caller: Caller, { name, env, limits }: ObjectType, key: strin
   );
 }
 
-/** The user of a call that a method makes: the one that `callAs` names, or else with `passUser` the method's own. */
+/** The user of a call that a method makes: the one that `callAs` names, or else the method's own. */
 export function userFor(caller: Caller | undefined, run: Run | undefined): User | undefined {
   if (caller && 'user' in caller) return caller.user;
-  return run?.runner.type.limits.passUser ? run.origin.user : undefined;
+  return run?.origin.user;
 }
 
 function callFromRun(made: Call, run: Run): Promise<unknown> {

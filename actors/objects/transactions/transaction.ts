@@ -82,7 +82,7 @@ export class Transaction implements Root {
       patience: this.#patience,
       isSerial: this.#isSerial,
       heedsInboxes: this.#mayWait(),
-      ...(context.coordinator.type.limits.uniqueAt === 'commit' && { defersClaims: true }),
+      defersClaims: true,
     };
     this.#current = new RootAttempt(context, activation, this.#lock, options, this.#deadline);
     context.addAttempt(attempt.id, this.#current);

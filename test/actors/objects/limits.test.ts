@@ -177,7 +177,6 @@ test('bad definitions, props, keys and refs are refused at once', async (t) => {
     'callsMax',
     'inboxMax',
     'attempts',
-    'retries',
     'concurrency',
     'journalBytesMax',
     'shards',

@@ -44,7 +44,7 @@ async function sent(t: ExecutionContext, job: number, props: ObjectProps = {}) {
 test('after ctx.afresh a retry makes all calls anew, also in the middle of a chain', async (t) => {
   const inner = transfer(refund, 'afresh');
   for (const job of [transfer(refund, 'afresh'), script((_, { lists }) => lists.of('middle').act(inner))])
-    t.is(await (await sent(t, job, { retries: 'strict' })).books(), 'withdraw refund withdraw deposit');
+    t.is(await (await sent(t, job)).books(), 'withdraw refund withdraw deposit');
 });
 
 test('so does the next use of an idempotency key, however late', async (t) => {
@@ -72,7 +72,7 @@ test('ctx.afresh does not forget a call that has taken effect behind its back', 
 });
 
 for (const [how, props] of [
-  ['rethrow', { retries: 'strict' }],
+  ['rethrow', {}],
   ['step', {}],
 ] as const) {
   test(`a strict retry that gets its old error fails at once, until an operator says afresh: ${how}`, async (t) => {

@@ -53,7 +53,7 @@ export function spawnShop(system: Ref<never>, site: Site) {
   return {
     ...targets,
     orders: spawnObjects(system, order, 'orders', propsOf('orders')),
-    strictOrders: spawnObjects(system, order, 'strictOrders', { ...propsOf('orders'), retries: 'strict' }),
+    strictOrders: spawnObjects(system, order, 'strictOrders', propsOf('orders')),
   };
 }
 

@@ -44,7 +44,7 @@ export class Workload implements Home, Player {
     this.objects = spawnObjects(system, definitionOf(this, release), 'x', props);
     this.types = {
       x: this.objects,
-      y: spawnObjects(system, definitionOf(this, release), 'y', { ...props, shards: 2, uniqueAt: 'commit' }),
+      y: spawnObjects(system, definitionOf(this, release), 'y', { ...props, shards: 2 }),
     };
   }
 

@@ -205,7 +205,7 @@ function counters(name: string, formerly: Record<string, string> = {}, relayFail
         },
       },
     });
-    const all = program(code, { replica: node === 'a', retries: 'strict' })(system);
+    const all = program(code, { replica: node === 'a' })(system);
     const call = (key: string, method = name, args: unknown[] = [], idempotencyKey?: string): Promise<unknown> =>
       (callAs(all.of(key), { idempotencyKey }) as unknown as Calls)[method]!(...args);
     return { call, countOf: (key: string) => read(all.of(key), Number) };
@@ -307,7 +307,7 @@ function routed(upgradeBroken?: (old: number) => unknown) {
       },
     },
   });
-  return program(code, { retries: 'strict' });
+  return program(code);
 }
 
 const faults: Record<string, () => void> = { throws: refuse, 'gives nothing': () => undefined };

@@ -79,14 +79,14 @@ const deferred: Record<string, [root: string, after: string, Script]> = {
 
 for (const [what, [root, after, f]] of Object.entries(deferred))
   test(`judged at its commit, a transaction ${what}`, async (t) => {
-    const { of, atomic, verdicts, listed, expectRest } = await started(t, { uniqueAt: 'commit' }, { nodes: 1 });
+    const { of, atomic, verdicts, listed, expectRest } = await started(t, {}, { nodes: 1 });
     await verdicts(of('ann').set('x'), of('bob').set('y'));
     t.is(`${await verdicts(atomic(root, f))} ${await listed()}`, after);
     await expectRest();
   });
 
 test('a value that stays taken is found after its claimant has got another coordinator', async (t) => {
-  const { domain, set, atomic, verdicts, listed, split, findAt } = await started(t, { uniqueAt: 'commit' }, { nodes });
+  const { domain, set, atomic, verdicts, listed, split, findAt } = await started(t, {}, { nodes });
   await split();
   const [root, claimant] = [await findAt('a'), await findAt('c')];
   await set('ann', 'x');
@@ -127,7 +127,7 @@ const gets: Record<string, [root: string, seen: string, Script]> = {
 
 for (const [what, [root, seen, change]] of Object.entries(gets))
   test(`get in a transaction sees ${what}, also from an inner call`, async (t) => {
-    const { domain, of, atomic, verdicts, expectRest } = await started(t, { uniqueAt: 'commit' }, { nodes: 1 });
+    const { domain, of, atomic, verdicts, expectRest } = await started(t, {}, { nodes: 1 });
     await verdicts(of('ann').set('x'), of('bob').set('y'));
     const found = atomic(root, async (ctx, here) => {
       await change(ctx, here);
@@ -136,17 +136,6 @@ for (const [what, [root, seen, change]] of Object.entries(gets))
     t.deepEqual(await domain.until(found), [seen, seen]);
     await expectRest();
   });
-
-test("with uniqueAt 'return', get sees a value only once its method has returned", async (t) => {
-  const { domain, set, atomic } = await started(t, {}, { nodes: 1 });
-  await set('ann', 'x');
-  const found = atomic('ann', async (ctx, here) => {
-    ctx.state.email = 'z';
-    await here.of('bob').set('y');
-    return owners(ctx, here);
-  });
-  t.is(await domain.until(found), 'ann,bob,');
-});
 
 test('get keeps others from taking an absent value, and from dropping a present one', async (t) => {
   const { domain, of, set, atomic } = await started(t);
