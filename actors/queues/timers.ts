@@ -1,12 +1,12 @@
 /**
  * The pending timers of a replicated actor: a binary heap by deadline, then by creation, with an index by name.
  */
-import { addToHeap, removeFromHeap } from '../../lib/heap.js';
+import { heapByTime, place } from '../../lib/heap.js';
 
 /** One timer. Only `place` ever changes, so a snapshot may keep it while the heap goes on. */
 export class PendingTimer {
   /** Its index in the heap. */
-  place = 0;
+  [place] = -1;
   /** The period of a timer that repeats. Other timers lack the field, which saves eight bytes each. */
   declare readonly every?: number | undefined;
 
@@ -37,16 +37,16 @@ export class Timers {
   weight = 0;
   /** A sum over deadlines, numbers and periods, for digests. Without a period it is that of release 0.3.0. */
   checksum = 0;
-  readonly #heap: PendingTimer[] = [];
+  readonly #heap = heapByTime<PendingTimer>();
   readonly #named = new Map<string, PendingTimer>();
 
   get size(): number {
-    return this.#heap.length;
+    return this.#heap.size;
   }
 
   /** The timer that fires next. */
   get first(): PendingTimer | undefined {
-    return this.#heap[0];
+    return this.#heap.first;
   }
 
   named(name: string): PendingTimer | undefined {
@@ -55,33 +55,26 @@ export class Timers {
 
   /** All timers as they are now, in an order in which they are quickly added again. */
   all(): readonly PendingTimer[] {
-    return this.#heap.slice();
+    return this.#heap.items.slice();
   }
 
   /** Adds a timer. No other one may have its name. */
   add(timer: PendingTimer): void {
     if (timer.name !== undefined) this.#named.set(timer.name, timer);
     this.#count(timer, 1);
-    addToHeap(this.#heap, timer);
+    this.#heap.add(timer);
   }
 
   /** Removes a pending timer. */
   remove(timer: PendingTimer): void {
     if (timer.name !== undefined) this.#named.delete(timer.name);
     this.#count(timer, -1);
-    removeFromHeap(this.#heap, timer);
+    this.#heap.remove(timer);
   }
 
   /** The number of timers that are due at this time, but at most `most`. */
   countDue(time: number, most: number): number {
-    let count = 0;
-    const places = [0];
-    for (let place = places.pop(); place !== undefined && count < most; place = places.pop()) {
-      if (place >= this.#heap.length || (this.#heap[place] as PendingTimer).at > time) continue;
-      count += 1;
-      places.push(2 * place + 1, 2 * place + 2);
-    }
-    return count;
+    return this.#heap.countWhile(({ at }) => at <= time, most);
   }
 
   #count({ at, number, name, message, every }: PendingTimer, sign: 1 | -1): void {

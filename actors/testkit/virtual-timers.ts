@@ -4,7 +4,7 @@
  * The agenda goes by the protocol's clock, which stands still in a skip. So packets, disks and the cores' ticks keep
  * their places. Every other timer counts the skipped time, and moves forward on the agenda.
  */
-import { type EventQueue, schedule } from '../../transport/simulation/event-queue.js';
+import { type EventQueue, schedule, takeAll } from '../../transport/simulation/event-queue.js';
 import type { TimerKind } from '../host/runtime/runtime.js';
 
 /** A timer of a simulated node. */
@@ -34,7 +34,7 @@ export class VirtualTimers {
   /** The place of the first timer that must not be late; Infinity if there is none. */
   get nextDeadline(): number {
     let first = Infinity;
-    for (const { at, run } of this.agenda.heap) {
+    for (const { at, run } of this.agenda.heap.items) {
       const timer = at < first ? this.#moving.get(run) : undefined;
       if (timer && timer.kind !== 'background' && !timer.isVoid()) first = at;
     }
@@ -44,8 +44,7 @@ export class VirtualTimers {
   /** Skips whole milliseconds. A background timer that is passed over fires next. */
   skip(millis: number): void {
     this.skipped += millis;
-    const events = this.agenda.heap.splice(0).sort((one, other) => one.at - other.at || one.number - other.number);
-    for (const { at, run } of events) {
+    for (const { at, run } of takeAll(this.agenda)) {
       const timer = this.#moving.get(run);
       if (!timer?.isVoid()) schedule(this.agenda, timer ? (timer.at -= millis) : at, run);
     }

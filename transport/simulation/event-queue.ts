@@ -2,7 +2,7 @@
  * The event queue of a simulation: a binary heap, ordered by time and then by insertion, so that ties are
  * deterministic.
  */
-import { addToHeap, removeFromHeap, type Timed } from '../../lib/heap.js';
+import { type Heap, heapByTime, place, type Timed } from '../../lib/heap.js';
 
 interface ScheduledEvent extends Timed {
   readonly run: () => void;
@@ -10,27 +10,34 @@ interface ScheduledEvent extends Timed {
 
 /** The events that are scheduled. */
 export interface EventQueue {
-  readonly heap: ScheduledEvent[];
+  heap: Heap<ScheduledEvent>;
   inserted: number;
 }
 
 export function createEventQueue(): EventQueue {
-  return { heap: [], inserted: 0 };
+  return { heap: heapByTime(), inserted: 0 };
 }
 
 /** Schedules an event for this time. */
 export function schedule(agenda: EventQueue, at: number, run: () => void): void {
-  addToHeap(agenda.heap, { at, number: agenda.inserted++, place: 0, run });
+  agenda.heap.add({ at, number: agenda.inserted++, [place]: -1, run });
 }
 
 /** When the next event is due; infinity if the queue is empty. */
 export function nextTime(agenda: EventQueue): number {
-  return agenda.heap[0]?.at ?? Infinity;
+  return agenda.heap.first?.at ?? Infinity;
 }
 
 /** Removes the next event from the queue, and returns it. */
 export function takeNext({ heap }: EventQueue): ScheduledEvent | undefined {
-  const first = heap[0];
-  if (first !== undefined) removeFromHeap(heap, first);
+  const { first } = heap;
+  if (first !== undefined) heap.remove(first);
   return first;
+}
+
+/** Removes all events from the queue, and returns them in their order. */
+export function takeAll(agenda: EventQueue): ScheduledEvent[] {
+  const { heap } = agenda;
+  agenda.heap = heapByTime();
+  return heap.firsts(heap.size);
 }

@@ -1,5 +1,5 @@
 /** The records, operations and notices of a job queue's state machine. */
-import { place } from '../base/heap.js';
+import { place } from '../../../lib/heap.js';
 import type { Packed } from '../../common/packing.js';
 import type { Turn } from '../link/machine.js';
 import { checkCount, checkMillis, invalid } from '../../common/checks.js';

@@ -1,6 +1,6 @@
 /** The replicated state of all rate limits: a counter for each key whose window is open. */
 import type { SummaryTable } from '../../api/index.js';
-import { Heap, place } from '../base/heap.js';
+import { Heap, place } from '../../../lib/heap.js';
 import { dueMax, type Full, type Machine, rowsOf, type Saved, skewMillisMax, type Turn } from '../link/machine.js';
 
 /** A take brings its own terms, so replicas agree even if processes were given different options. */

@@ -1,6 +1,6 @@
 /** One entry of a shared map. */
 import type { Codec } from '../../api/index.js';
-import { place } from '../base/heap.js';
+import { place } from '../../../lib/heap.js';
 import { freeze, type Packed, sizeOf, unpack } from '../../common/packing.js';
 
 /** An entry in a message. */

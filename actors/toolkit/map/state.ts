@@ -1,6 +1,6 @@
 /** The replicated state of one shared map. */
 import type { Codec, SummaryTable } from '../../api/index.js';
-import { Heap, place } from '../base/heap.js';
+import { Heap, place } from '../../../lib/heap.js';
 import { type Packed, sizeOf } from '../../common/packing.js';
 import { BoundsClaims } from '../link/bounds.js';
 import { dueMax, type Full, type Machine, nextStamp, rowsOf, type Saved, type Turn } from '../link/machine.js';

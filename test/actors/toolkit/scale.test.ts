@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm';
 import test from 'ava';
 import * as fc from 'fast-check';
 import { domain } from '../../../actors/index.js';
-import { Heap, place } from '../../../actors/toolkit/base/heap.js';
+import { Heap, place } from '../../../lib/heap.js';
 import { lock, rateLimit, sharedMap, topic } from '../../../actors/toolkit/index.js';
 import { secondTier } from '../../harness/tiers.js';
 import { collect, times, trio } from './trio.js';

@@ -2,6 +2,7 @@
  * A world by hand: nothing moves by itself any more. Packets wait until they are brought, clocks stall until time is
  * let pass, and nobody is suspected until it is said so. The explorer's counterexamples are played in such a world.
  */
+import { takeAll } from '../../../transport/simulation/event-queue.js';
 import { type NodeId, incarnationOf } from '../../../lib/ids.js';
 import type { Node } from '../../../lib/node/node.js';
 import type { SimulatedPacket } from '../../../transport/simulation/network.js';
@@ -15,7 +16,7 @@ import { ageRank } from '../../../lib/membership/configuration.js';
 /** Takes the world in hand: what is under way is lost, timers wait. */
 export function takeInHand(world: World): SimulatedPacket[] {
   const waiting: SimulatedPacket[] = [];
-  world.agenda.heap.length = 0;
+  takeAll(world.agenda);
   // whole milliseconds: a clock with an offset then shows the very time that a timer was set for
   world.now = Math.ceil(world.now);
   world.byHand = true;
