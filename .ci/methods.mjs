@@ -139,7 +139,7 @@ export const methods = {
     variants: () => Object.values(longVariants()).flat(),
   },
   bank: {
-    what: 'audits a bank behind gateways after a rolling upgrade from the last release and kills of real processes',
+    what: 'audits a bank behind gateways after an upgrade from the last release and kills of real processes',
     program: `${longAva} ${bankFile}`,
     isAlone: true,
     variants: () => [''],

@@ -115,23 +115,12 @@ export interface Environment {
  *
  * @example
  * ```ts
- * const formatIn = ({ hasSwitched }: FullEnvironment) => (hasSwitched() ? 'new' : 'old');
+ * const takesWork = ({ isScript }: FullEnvironment) => !isScript;
  * ```
  */
 export interface FullEnvironment extends Environment {
   /** The node's option `script`. A tool holds no state there, and takes no work. */
   readonly isScript: boolean;
-  /**
-   * True once the domain has switched to the forms that release 0.4.0 cannot follow. Ask at each use: it is false again
-   * if this node gives up a lineage without writes for another.
-   */
-  readonly hasSwitched: () => boolean;
-  /**
-   * Lets the domain switch as soon as it may. Call it in the turn in which you spawn the members that use the new forms.
-   * If nothing holds the switch back, it comes before their first view. They never get a multicast that was sent after
-   * the switch while `hasSwitched` is false.
-   */
-  readonly needSwitch: () => void;
   /**
    * For the keyed refs that this node decodes from now on, before it has spawned their `actors`. Until it has, `answer`
    * gives the properties that they lack. Then they get their layer's methods. A later call replaces `answer`.
@@ -186,10 +175,6 @@ function create(host: Host, ref: Ref<never>): FullEnvironment {
     standstill: () => stallOf(host),
     hasLease: (group) => (group === undefined ? hasLease(host) : readIndexFor(host, group) !== null),
     isMixed: isLegacy,
-    hasSwitched: () => host.switching.isDone,
-    needSwitch() {
-      host.switching.isNeeded = true;
-    },
     onEarlyRef: (answer) => extendEarlyRefs(host, answer),
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),

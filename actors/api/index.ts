@@ -6,7 +6,7 @@ export type { Domain, LeaveDomainOptions } from './domain.js';
 export { explain, flush, leave, multicast, read } from './members.js';
 export { isWritable, readiness } from './writable.js';
 export type { Readiness } from './writable.js';
-export { switchRelease, switchVersion, versions } from './versions.js';
+export { switchVersion, versions } from './versions.js';
 export type * from '../types/versions.js';
 export { deliveries, events, status, views } from './streams.js';
 export type { DomainKeys } from '../node/domain-keys.js';

@@ -1,7 +1,5 @@
-/** `versions`, `switchVersion` and `switchRelease`: where a deploy stands, and the word to finish it. */
-import type { Ref } from 'nact';
-import { hostOf, memberOf } from '../host/registry.js';
-import { orderSwitch } from '../operating/switching.js';
+/** `versions` and `switchVersion`: where a deploy stands, and the word to finish it. */
+import { memberOf } from '../host/registry.js';
 import { describeVersions, switchNow } from '../operating/versions.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { Versions } from '../types/versions.js';
@@ -29,17 +27,4 @@ export function versions(ref: GroupRef<never>): Versions {
  */
 export async function switchVersion(ref: GroupRef<never>): Promise<number> {
   return switchNow(memberOf(ref));
-}
-
-/**
- * Switches the domain to the forms of release 0.5.0 now, also with the option `switchWhen: 'told'`. From then on release
- * 0.4.0 cannot open its data. The call waits for a quorum.
- *
- * @example
- * ```ts
- * await switchRelease(system); // there is no way back to 0.4.0
- * ```
- */
-export async function switchRelease(system: Ref<never>): Promise<void> {
-  return orderSwitch(hostOf(system));
 }

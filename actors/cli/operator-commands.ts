@@ -7,7 +7,6 @@ import { userOption } from './actor-user.js';
 import { metadataOption, wholeNumber } from './arguments.js';
 import { deleteGroup, listDomains, listGroups, listTools, runAction } from './group-commands.js';
 import { changeFailed, listFailed, repair, showVersions, switchVersions } from './replica-commands.js';
-import { showRelease, switchToRelease } from './release-commands.js';
 import { changeJobs, getJob, listJobs, pauseQueue } from './job-commands.js';
 import { listLocks, releaseLock } from './lock-commands.js';
 import { clearMap, deleteKeys, getKey, listKeys, setKey, valueToSet } from './map-commands.js';
@@ -70,7 +69,6 @@ export function addOperatorCommands(cli: Command): void {
   addJobs(family('jobs', 'list, retry and remove the jobs of a queue, or pause it', queue));
   addFailed(family('failed', 'list, retry and remove failed messages, sends and timers', group));
   addVersions(family('versions', "show the versions of an actor's function, or switch to the newest", group));
-  addRelease(family('release', 'show whether the domain has switched to release 0.5.0, or switch'));
   command('repair', 'make replicas equal again, and set the losing states aside', repair)
     .addArgument(group)
     .option('--keep <NODE>', 'keep the states of this node (default: those of most replicas, or else of the oldest)');
@@ -136,7 +134,7 @@ function addBackups(cli: Command): void {
     .argument('<backup>', 'the directory of the backup')
     .argument('<directory>', "the nodes' directory, new or empty")
     .option('--domain <NAME>', 'make a copy for this other domain, whose timers, sends and jobs are held')
-    .option('--pack', 'put objects and sharded maps into few groups; the default for a backup from after the switch')
+    .option('--pack', 'put objects and sharded maps into few groups; the default')
     .option('--no-pack', 'keep the groups of the backup')
     .option('--json', 'print the result as one JSON object')
     .action(async (from: string, to: string, flags: OperatorFlags) => (await backups()).runRestore(from, to, flags));
@@ -232,11 +230,6 @@ function addFailed(command: Asking): void {
 function addVersions(command: Asking): void {
   command('show', 'show which version runs, which are stored, and which may go', showVersions);
   command('switch', 'switch to the newest version, for good', switchVersions);
-}
-
-function addRelease(command: Asking): void {
-  command('show', 'show whether the domain has switched, or what it waits for', showRelease);
-  command('switch', 'switch now, and refuse release 0.4.0 for good', switchToRelease);
 }
 
 function addLock(command: Asking): void {

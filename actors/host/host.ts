@@ -188,14 +188,6 @@ export interface Host {
   /** The states that have lost against another history, by group: see `Domain.setAside`. */
   readonly setAside: Map<string, unknown>;
   readonly refs: RefCodec;
-  /** The domain's switch: whether the program needs or requires it, how many calls order it now, and whether it is done. */
-  readonly switching: {
-    isNeededAgain: boolean;
-    isNeeded: boolean;
-    isRequired: boolean;
-    orders: number;
-    isDone: boolean;
-  };
   /** For `readiness`: what tools have added with `Environment.onReadiness`, and whether it has found the node ready. */
   readonly readiness: { readonly probes: Set<() => string | undefined>; wasReady: boolean };
   /** Set while an inspector watches this node. */

@@ -102,14 +102,12 @@ export interface Whereabouts {
 export function groupHolding({ routes, incarnation }: Whereabouts, address: string): string | undefined {
   const route = routes.get(address);
   const groups = incarnation.domain?.groups;
-  // before the switch each shard has a group, and a node that is joining may be about to meet such a domain (rule V14)
-  const checksRanges = groups !== undefined && incarnation.domain?.isSwitched === true;
   const listed = route?.group;
-  if (listed === address || (listed !== undefined && checksRanges)) return listed;
+  if (listed === address || (listed !== undefined && groups !== undefined)) return listed;
   if (groups?.has(address)) return address;
   if (!isAddress(address) || shardAt(address) === 0) return address;
   // a node that runs the actors is about to get their table
-  if (!checksRanges || route?.f || !placedShard(groups, address)) return undefined;
+  if (groups === undefined || route?.f || !placedShard(groups, address)) return undefined;
   return groupAtOrBelow(address, (group) => groups.has(group));
 }
 

@@ -15,8 +15,6 @@ export type ShardCounts = Record<ShardStatus, number>;
 export interface ShardedStatus {
   /** False if the node only calls them. */
   readonly isHost: boolean;
-  /** Why this node takes no part until an operator switches the domain; undefined if that is not so (rule V15). */
-  switchRefusal(): string | undefined;
   /** Undefined until the node knows the placement. */
   counts(): ShardCounts | undefined;
   /** Shards, groups and status in one line; undefined until then too. */

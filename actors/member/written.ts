@@ -8,7 +8,6 @@ import { eachOf } from '../../lib/multicasts/deliveries.js';
 import { ifPossible } from '../disk/failures.js';
 import { hasPending } from '../host/replica/system-state.js';
 import { type LocalMember, tell } from '../host/host.js';
-import { ownerAt } from '../host/shards/shard-owners.js';
 import { isInternal } from '../messages/payload.js';
 import { isIndirect } from './composing/receiving.js';
 
@@ -32,16 +31,6 @@ export function tellOfWrites(member: LocalMember): void {
     tell(host, { kind: 'written' });
   }
   membership.hasMessages = false;
-}
-
-/** True for a shard that has a write, or may be about to apply one. The core hears of that only afterwards. */
-export function mayBeWrittenShard(member: LocalMember): boolean {
-  const { host, group, behavior, membership, former } = member;
-  if (ownerAt(host, group) === group) return false;
-  const inCore = host.incarnation.core?.groups.get(group);
-  if (inCore && (inCore.undelivered > 0 || inCore.backlog.bytes > 0)) return true;
-  if (hasState(member)) return !isEmpty(behavior.isEmpty, membership.state);
-  return former?.hadState === true && !isEmpty(behavior.isEmpty, former.previous);
 }
 
 /** A state counts as written if the user's function cannot say. */

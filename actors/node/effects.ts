@@ -102,7 +102,6 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         break;
       case 'domain':
         config = effect.config;
-        host.switching.isDone ||= config.isSwitched === true;
         rekeying?.follow(config);
         transport.setNodes(config.nodes.map(({ address }) => address));
         warnOfSetup(host, config, host.domain.value);

@@ -107,7 +107,6 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       layers: new LayerExchange(),
       sendHolds: new SendHolds(),
       deletions: new Deletions(),
-      switching: { isNeededAgain: false, isNeeded: false, isRequired: false, orders: 0, isDone: false },
       readiness: { probes: new Set(), wasReady: false },
       watcher: undefined,
       meter: undefined,

@@ -38,7 +38,6 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   const old = host.incarnation;
   const { core } = old;
   old.core = undefined;
-  if (core?.membership.switching.isKnown === false) host.switching.isDone = false;
   const groups = [core, core?.partition.component?.core].flatMap((one) => [...(one?.groups.values() ?? [])]);
   // after a bug the core may have sent multicasts without having reported it
   for (const { name, acceptedMessage } of groups) noteAccepted(outboxOf(host, name), acceptedMessage);
@@ -97,7 +96,7 @@ function beginAgain(member: LocalMember, node: NodeId, unsent = nothingUnsent): 
   if (host.members.get(group) !== member) return;
   merging?.outboxes.push(former);
   enqueueRestarted(member, unsent);
-  const hasRows = host.switching.isDone && host.routes.get(group)?.rows !== undefined;
+  const hasRows = host.routes.get(group)?.rows !== undefined;
   // in another lineage the join has to decide first what becomes of the log
   const waits = hasRows && !unsent.forced && !unsent.isDisplaced;
   advance(member, { kind: 'reincarnate', hasToMerge: merging !== undefined, waits });

@@ -1,7 +1,6 @@
 /** Begins a node's incarnation: creates the core with the options from the user and the transport. */
 import { nodeId } from '../../lib/ids.js';
 import { encryptedSectionBytes } from '../../lib/keying/group-keys.js';
-import type { SwitchWish } from '../../lib/membership/options.js';
 import type { Forced } from '../../lib/membership/outputs.js';
 import { bareIdMark } from '../../lib/membership/deaths.js';
 import { withTimes, asReturning } from '../../lib/wire/capabilities.js';
@@ -13,7 +12,6 @@ import type { Transport } from '../../transport/transport.js';
 import { authorizeFor } from '../host/callbacks/authorizing.js';
 import { writeSummaries } from '../host/reports/summaries.js';
 import { reportOf } from '../member/composing/describing.js';
-import { mayBeWrittenShard } from '../member/written.js';
 import type { Host } from '../host/host.js';
 import type { IncarnationState } from '../host/incarnation/incarnation-state.js';
 import { noticesStalls } from '../host/options/options.js';
@@ -78,9 +76,6 @@ export function startCore(host: Host, former?: FormerNode): void {
       former: former && options.isScript ? { ...former, copies: new Map() } : former,
       publicKey: rekeying?.keyPair.publicKey ?? '',
       versions: defaults.versions,
-      switchWish: () => switchWishOf(host),
-      needsSecondSwitch: () => host.switching.isNeededAgain,
-      mayHoldNewForms: () => [...host.members.values()].some(mayBeWrittenShard),
       authorize: authorizeFor(host),
       summaries: (observerIdentity) => writeSummaries(host, observerIdentity, reportOf),
       isTapped: () => host.watcher?.isListening() === true,
@@ -95,12 +90,6 @@ export function startCore(host: Host, former?: FormerNode): void {
     },
     runtime.now(),
   );
-}
-
-function switchWishOf({ switching }: Host): SwitchWish | undefined {
-  if (switching.orders > 0) return 'told';
-  if (switching.isRequired) return 'required';
-  return switching.isNeeded ? 'needed' : undefined;
 }
 
 /**

@@ -3,7 +3,6 @@ import type { Ref } from 'nact';
 import { map, Observable } from 'rxjs';
 import { type Environment, environment, type Previous } from '../api/index.js';
 import { tabletsOf } from '../api/tablets.js';
-import { onlyAfterSwitch } from '../common/after-switch.js';
 import { checkFunction, checkName, checkOptions, invalid } from '../common/checks.js';
 import { type CallTitle, titleOfCall } from '../common/failing.js';
 import { spawnSharded } from '../sharding/index.js';
@@ -87,7 +86,6 @@ export function spawnObjects<
       previous,
       layer,
       packed: true,
-      ...onlyAfterSwitch,
       immutable: true,
       compare: false,
     });

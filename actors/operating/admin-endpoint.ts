@@ -15,7 +15,6 @@ import { RequestFailed } from './requests.js';
 import { type NodeActions, serve } from './serving.js';
 import { listFailed, settleFailed } from './failed-messages.js';
 import { describeVersions, switchNow } from './versions.js';
-import { describeSwitch, orderSwitch } from './switching.js';
 import { repairGroup } from './repairing.js';
 import { releaseHold, showHold } from './holds.js';
 
@@ -92,11 +91,6 @@ function createServer(host: Host): AdminServer {
     'hold.release': {
       changes: () => 'releases the work from the backup',
       run: () => releaseHold(memberIn(host, group)),
-    },
-    'release.show': { run: () => describeSwitch(host) },
-    'release.switch': {
-      changes: () => 'switches the domain to this release',
-      run: () => orderSwitch(host).then(() => null),
     },
     'versions.show': { run: () => describeVersions(memberIn(host, group)) },
     'versions.switch': { changes: () => 'switches to the newest version', run: () => switchNow(memberIn(host, group)) },

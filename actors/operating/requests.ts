@@ -102,19 +102,11 @@ export interface AdminActions extends BrowsingActions {
   /** The durable groups that a node knows of, also those without members. It needs no group. For marks see `storedShard`. */
   'groups.stored': { args: { readonly withMarks: true } | null; answer: readonly string[] };
 
-  /** The domain's switch, as one node sees it. They need no group. */
-  'release.show': { args: null; answer: { hasSwitched: boolean; isNeeded: boolean; waiting: readonly string[] } };
-  'release.switch': { args: null; answer: null };
-
   /** The steps of a backup: see `backup/cutting.ts`. Use `sendTo`. A hold answers with its configuration's number. */
   'backup.hold': { args: { id: string; prepares?: true }; answer: number };
   'backup.pin': {
-    /** The command of release 0.4.0 lacks `knowsSwitch`, and that of 0.5.0 the other. Their backups would hide that switch. */
-    args: { id: string; least: number; knowsSwitch?: true; knowsSecondSwitch?: true };
+    args: { id: string; least: number };
     answer: {
-      isSwitched: boolean;
-      /** Release 0.5.0 lacks it. */
-      isSwitchedAgain?: boolean;
       stored: string[];
       marks: string[];
       /** For `splitAt` see `Children`. `needs` is a group that has to be among them. */
@@ -311,7 +303,6 @@ export const reads: ReadonlySet<string> = new Set<Action>([
   'jobs.get',
   'failed.list',
   'versions.show',
-  'release.show',
   'hold.show',
   'browse.type',
   'browse.index',

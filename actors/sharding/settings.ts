@@ -2,7 +2,6 @@
 import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { messageOf } from '../../transport/errors.js';
-import { isOnlyAfterSwitch } from '../common/after-switch.js';
 import { guardedLabel } from '../common/label.js';
 import { encodeValue } from '../codec/values.js';
 import { claimsFrom } from '../host/options/claims.js';
@@ -28,8 +27,6 @@ export interface Settings
   readonly isHost: boolean;
   readonly isImmutable: boolean;
   readonly isPacked: boolean;
-  /** True for objects and sharded maps: see node/switching.ts. */
-  readonly isOnlyAfterSwitch: boolean;
   readonly digests: number;
   /** Never throws. It is `String` itself if the keys have no label. */
   readonly label: (key: string) => string;
@@ -93,7 +90,6 @@ export function settingsOf(
     isDurable: checkedFlag('durable', props.durable ?? false),
     isImmutable: checkedFlag('immutable', props.immutable ?? false),
     isPacked: checkedFlag('packed', props.packed ?? false),
-    isOnlyAfterSwitch: isOnlyAfterSwitch(props),
     waitsForHolders: checkedFlag('waitForHolders', props.waitForHolders ?? true),
     digests: wholeNumber('digests', props.digests ?? 0, 0, Number.MAX_SAFE_INTEGER),
     moves: wholeNumber('moves', props.moves ?? 4, 1, shardsMax),

@@ -84,7 +84,6 @@ export function spawnSharded<State, Msg, Answer = unknown>(
   for (const group of addressesOf(name, settings.shards)) {
     if (host.members.has(group) && !host.routes.has(group)) throw new InvalidOption(nameClash(group));
   }
-  if (settings.isPacked) host.switching.isRequired = true;
   // the logs tell of durable shards, so their placement need not wait for a node that is cut off
   const waitForHolders = settings.waitsForHolders && !settings.isDurable;
   const apply: typeof applyToPlacement = (state, message, ctx) => {

@@ -53,13 +53,13 @@ export interface Backup {
  */
 export interface RestoreOptions extends Pick<BackupOptions, 'onProgress' | 'signal'> {
   /**
-   * Puts objects and sharded maps that have a group for each shard into few groups. Release 0.4.0 cannot open the
-   * directory then. Give all machines the same value. Default: true if the backup was taken after the switch.
+   * Puts objects and sharded maps that have a group for each shard into few groups. Give all machines the same value.
+   * Default true.
    */
   readonly pack?: boolean | undefined;
   /**
    * Makes a copy for a domain of this other name, as for staging. The timers, sends, unfinished calls, jobs and schedules
-   * of the backup are held there until `nact-groups hold release`. Release 0.4.0 cannot open the copy.
+   * of the backup are held there until `nact-groups hold release`.
    */
   readonly domain?: string | undefined;
 }

@@ -265,12 +265,6 @@ export interface GroupsOptions {
   /** Whether an excluded node comes back as a new incarnation. Default true. */
   readonly rejoin?: boolean | undefined;
   /**
-   * While a node with `'told'` is in the domain, its switch to newer forms waits for {@link switchRelease}. Objects and
-   * sharded maps do not wait: their forms are those of release 0.5.0, so you can still roll back. It also holds back the
-   * switch to release 0.6.0, which many calls with chosen idempotency keys would make. Default `'ready'`.
-   */
-  readonly switchWhen?: 'ready' | 'told' | undefined;
-  /**
    * Where durable groups keep their states: one directory for all nodes of the domain on this machine. The node creates
    * it, and a folder of its own in it. Give it to every node of the domain. If it cannot be used, {@link ready} rejects
    * with {@link DiskFailed}.

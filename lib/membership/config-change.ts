@@ -53,7 +53,7 @@ export function applyConfigChange(config: Config, configChange: ConfigChange): C
   const { id, rules } = config;
   const next = { id, number: configChange.number, rules, version: versionAfter(config.nodes, nodes), nodes, groups };
   const roster = rosterAfter(config, nodes, draft.holders ?? [], draft.inherited);
-  const turns = isSwitched && turnsAfter(config, groups);
+  const turns = turnsAfter(config, groups);
   const switches = { ...(isSwitched && { isSwitched }), ...(isSwitchedAgain && { isSwitchedAgain }) };
   return { ...next, ...(roster && { roster }), ...switches, ...(turns && { turns }) };
 }

@@ -301,14 +301,7 @@ function* groupPendingChanges(m: Control): Iterable<Change> {
   for (const group of pendingChanges.leaves) yield { kind: 'group-leave', group, node };
   for (const [group, view] of pendingChanges.barriers) yield { kind: 'group-barrier', group, node, view };
   if (complete && !isAheadOfLineage(m))
-    for (const [group, settings] of pendingChanges.joins)
-      yield { kind: 'group-join', group, node, settings: readableIn(config, settings) };
-}
-
-/** Until the switch, votes keep a format that has no such settings. */
-function readableIn(config: Config | null, settings: GroupSettings): GroupSettings {
-  const { kind, order, codec, hasCoordinator } = settings;
-  return hasCoordinator && !config?.isSwitched ? { kind, order, codec } : settings;
+    for (const [group, settings] of pendingChanges.joins) yield { kind: 'group-join', group, node, settings };
 }
 
 /** As many of the changes as one configuration change takes. The others follow when these are done. */

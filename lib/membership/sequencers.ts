@@ -26,27 +26,20 @@ function chosenIn({ groups, nodes, turns }: Config, group: GroupState, isSpread:
   const holders = placed ? nodes.filter(({ id }) => membershipIn(group, id)) : [];
   if (!placed || holders.length < 2) return 0;
   const { name, shards } = placed;
-  // a node that holds the switch back could name no coordinator
-  const shard = isSpread || holders.some(({ capabilities }) => capabilities.holdsSwitch) ? placed.shard : 0;
+  const shard = isSpread ? placed.shard : 0;
   const first = turns?.get(name);
   const turn =
     first === undefined ? turnByDigits(shard, holders.length) : first + turnByHalving(shard, shards, holders.length);
   return group.members.findIndex(({ node }) => node === holders[turn % holders.length]?.id);
 }
 
-/**
- * The turns of a switched configuration with these groups. New actors get the lowest free one. Actors whose shards have
- * views from before the switch get none.
- */
+/** The turns of the next configuration, which has these groups. New actors get the lowest free one. */
 export function turnsAfter(before: Config, groups: Config['groups']): Config['turns'] {
   const turns = new Map([...(before.turns ?? [])].filter(([name]) => groups.has(name)));
   const taken = new Set(turns.values());
-  const older = before.isSwitched
-    ? before.groups
-    : new Set(Array.from(before.groups.keys(), (group) => placedShard(before.groups, group)?.name));
   let free = 0;
   for (const { name, settings } of groups.values()) {
-    if (older.has(name) || !isSharded(settings)) continue;
+    if (before.groups.has(name) || !isSharded(settings)) continue;
     while (taken.has(free)) free += 1;
     taken.add(free);
     turns.set(name, free);

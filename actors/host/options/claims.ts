@@ -9,14 +9,7 @@ import { inspect } from 'node:util';
 import { metadataBytesMax } from '../../../lib/limits.js';
 import { ifPossible } from '../../disk/failures.js';
 import { InvalidOption } from '../../types/errors.js';
-import {
-  type Capabilities,
-  folderMark,
-  holdMark,
-  laterMark,
-  scriptMark,
-  traitsMark,
-} from '../../../lib/wire/capabilities.js';
+import { type Capabilities, folderMark, laterMark, scriptMark, traitsMark } from '../../../lib/wire/capabilities.js';
 
 /** The claims of a node. */
 export interface Claims {
@@ -59,11 +52,11 @@ function isGroups(value: unknown): value is readonly string[] {
  */
 export function withMarks(
   claims: string,
-  marks: Pick<Capabilities, 'voters' | 'hasFolder' | 'holdsSwitch'> & { readonly isScript: boolean },
+  marks: Pick<Capabilities, 'voters' | 'hasFolder'> & { readonly isScript: boolean },
 ): string {
-  const { voters, hasFolder, holdsSwitch, isScript } = marks;
+  const { voters, hasFolder, isScript } = marks;
   const json = claims || '{}';
-  const traits = (holdsSwitch ? holdMark : '') + traitsMark({ voters, isReturning: false });
+  const traits = traitsMark({ voters, isReturning: false });
   return (
     json.slice(0, -1) + (isScript ? scriptMark : '') + json.slice(-1) + traits + (hasFolder ? folderMark : laterMark)
   );

@@ -57,7 +57,6 @@ const known = [
   'limits',
   'detector',
   'rejoin',
-  'switchWhen',
   'directory',
 ] as const satisfies readonly (keyof GroupsOptions)[];
 
@@ -88,10 +87,9 @@ export function resolveOptions(options: GroupsOptions) {
   const name = nameOption('name', options.name ?? defaultName());
   const voters = options.voters === undefined ? 0 : count('voters', options.voters, 1, votersMax);
   const quorum = optional('quorum', options.quorum, isQuorum, "'majority' or 'verified-deaths'");
-  const switchWhen = optional('switchWhen', options.switchWhen ?? 'ready', isSwitchWhen, "'ready' or 'told'");
   const isScript = checkedFlag('script', options.script ?? false);
   const hasFolder = options.directory !== undefined && !isScript;
-  const marks = { voters, hasFolder, holdsSwitch: switchWhen === 'told', isScript };
+  const marks = { voters, hasFolder, isScript };
   const resolved = {
     domain: nameOption('domain', options.domain),
     isScript,
@@ -136,7 +134,6 @@ export function resolveOptions(options: GroupsOptions) {
     discovery: time('discovery', detector.discovery ?? defaults.discovery, 0),
     // longer than a living process can be silent, unless the user has set the time
     discoveryMax: detector.discovery ?? Math.min(1.5 * timeout, optionMillisMax),
-    switchWhen,
     rejoin: checkedFlag('rejoin', options.rejoin ?? true),
   };
   if (resolved.timeout < 2 * resolved.heartbeat) {
@@ -256,8 +253,4 @@ export function count(option: string, value: unknown, least: number, most = Numb
 /** Checks a time in milliseconds of at most an hour. */
 function time(option: string, value: unknown, least: number): number {
   return count(`detector.${option} (milliseconds, at most an hour)`, value, least, optionMillisMax);
-}
-
-function isSwitchWhen(value: unknown): boolean {
-  return value === 'ready' || value === 'told';
 }

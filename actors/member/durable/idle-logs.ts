@@ -61,8 +61,7 @@ export function watchIdleLogs(host: Host, millis = soonMillis): void {
 }
 
 function hosts({ members }: Host, name: string): boolean {
-  const sharded = members.get(name)?.sharded;
-  return sharded?.isHost === true && sharded.switchRefusal() === undefined;
+  return members.get(name)?.sharded?.isHost === true;
 }
 
 /** Tells at once why this node is refused as a host of these actors, since its process may end now. */
@@ -109,8 +108,6 @@ function causeAt(host: Host, name: string, misfit: string | undefined): string {
   const program = `the program at ${nameOf(host.incarnation.id)}`;
   if (misfit !== undefined) return `${program} does not fit what is stored: ${misfit}`;
   const sharded = host.members.get(name)?.sharded;
-  const unswitched = sharded?.switchRefusal();
-  if (unswitched !== undefined) return `${program} has the data, but ${unswitched}`;
   if (sharded) return `${program} has the data, but says replica: false; start it without that`;
   return `${program} has the data, but does not spawn it: start one that does; renamed objects need storedAs: '${name}'`;
 }

@@ -1,5 +1,4 @@
 /** Asks the coordinators of all shards for their census. */
-import { hasFormerNodes } from '../../api/tablets.js';
 import { type CensusReport, type CensusWish, distinctVersions } from '../../common/census.js';
 import type { FullEnvironment } from '../../api/index.js';
 import type { ObjectType } from '../model/definition.js';
@@ -29,8 +28,6 @@ export function censusOfShard(
       reject(
         new CallFailed('unavailable', `the stored versions of '${type.name}' are unknown: ${why}`, false, options),
       );
-    const tooOld = 'all nodes must run release 0.6.0 first';
-    if (hasFormerNodes(env.system)) return fail(tooOld);
     const cancelAlarm = env.after(type.limits.timeout, () => {
       withdraw();
       fail(`shard ${shard} has not answered; see explain`);
@@ -40,7 +37,7 @@ export function censusOfShard(
       onReply(reply) {
         cancelAlarm();
         if (reply.kind === 'census') resolve(reply);
-        else fail(tooOld);
+        else fail(`shard ${shard} has answered with '${reply.kind}'`);
       },
       onStale: () => undefined,
       onEnd(cause) {

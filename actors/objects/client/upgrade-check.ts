@@ -3,7 +3,7 @@
  * and not ready either while another process can read those (rule SC6).
  */
 import { backoff } from '../../../lib/backoff.js';
-import { hasFormerNodes } from '../../api/tablets.js';
+import { isInDomain } from '../../api/tablets.js';
 import { distinctVersions, type LayerChecks } from '../../common/census.js';
 import { sleep } from '../../common/sleep.js';
 import { mayLackUpgrade, ownUpgrade, upgradesMissed } from '../model/readability.js';
@@ -36,10 +36,9 @@ export class UpgradeCheck {
     for (const shard of doubts.keys()) void this.#watch(shard, doubts, () => isRunning() && this.#doubts === doubts);
   }
 
-  /** Beside release 0.5.0 no census can be taken, and the process is as ready as one of that release. */
   shortages(): ReturnType<LayerChecks['shortages']> {
     const doubts = [...this.#doubts.values()];
-    if (doubts.length === 0 || hasFormerNodes(this.client.env.system)) return { awaited: [], others: [] };
+    if (doubts.length === 0) return { awaited: [], others: [] };
     const lines = [this.#describe()];
     const isAwaited = doubts.some(
       (doubt) => doubt === undefined || doubt?.missed.some((name) => doubt.upgrades.includes(name)),
@@ -78,7 +77,7 @@ export class UpgradeCheck {
       const last = doubts.get(shard);
       const hasNews = census !== undefined && (census.shardsDone > 0 || !last?.shardsDone);
       // a node that is not in its domain yet has asked nobody
-      if (hasNews || !hasFormerNodes(env.system))
+      if (hasNews || isInDomain(env.system))
         doubts.set(shard, hasNews ? { ...census, missed: missed ?? [ownUpgrade] } : (last ?? null));
       if (hasNews && census.shardsDone > 0 && counts > 0 && !isLogged) {
         isLogged = true;

@@ -4,7 +4,6 @@
  * Invariant: afterwards no call of an earlier run can take effect unnoticed. Each has an outcome, is fenced, or is still
  * `open` and so counts as an effect.
  */
-import { hasFormerNodes } from '../../api/tablets.js';
 import type { ShardClient } from '../client/shard-client.js';
 import type { Reply } from '../client/wire.js';
 import { CallFailed, listed } from '../model/errors.js';
@@ -102,8 +101,6 @@ function fence(journal: Journal, entry: Entry, client: ShardClient): Promise<Rep
 
 /** The fence of a call that is still open may yet arrive. It bars the earlier runs, and must not bar the next. */
 function passOwnFence(journal: Journal, entry: Entry): void {
-  // release 0.5.0 knows no `since`, and would run a call again that has thrown
-  if (hasFormerNodes(journal.coordinator.env.system)) return;
   const ticket = journal.tickets.above(entry.ticket);
   journal.update(entry, { ticket, passing: { since: sinceOf(entry) ?? entry.ticket, ticket } });
 }

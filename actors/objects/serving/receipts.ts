@@ -3,7 +3,6 @@
  * which answers each repetition from any process. A receipt stays until its client has closed the call, or else for its
  * whole time. So where there is no room, calls are refused.
  */
-import { hasSwitchedAgain } from '../../api/tablets.js';
 import type { Packed } from '../../common/packing.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { StagedRows } from '../coordinator/staged-rows.js';
@@ -120,7 +119,7 @@ export class Receipts {
     // for an error the replicas look at the call's journal, which needs a load
     const kind = isNew && !isError(answer) && coordinator.rows.expiry ? 'new-receipt' : 'receipt';
     const kept = { user: hasCommitted ? owner : uncommittedPrefix + owner, id, receipt };
-    const isPaged = kind === 'new-receipt' && (!serial || isKeyChosen) && this.#mayPage(receipt);
+    const isPaged = kind === 'new-receipt' && (!serial || isKeyChosen) && bytesOf(receipt) <= pagedBytesMax;
     const all: Effect[] = [...effects, isPaged ? { kind, ...kept, isPaged } : { kind, ...kept }];
     if (serial) all.push({ kind: 'serial', user: owner, serial, kept: { id: isKeyChosen ? null : id, ticks: until } });
     stage(all);
@@ -132,12 +131,6 @@ export class Receipts {
       this.#drafted.delete(id);
       if (!coordinator.isOver) this.#draft(-bytesOf(receipt));
     });
-  }
-
-  /** For a receipt that stays for its whole time. The second switch ends the way back, so only a busy shard asks for it. */
-  #mayPage(receipt: Receipt): boolean {
-    const { env, rows } = this.coordinator;
-    return bytesOf(receipt) <= pagedBytesMax && hasSwitchedAgain(env.system, rows.expiry?.isEmpty === false);
   }
 
   #draft(bytes: number): void {

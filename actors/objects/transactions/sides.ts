@@ -7,7 +7,6 @@
  */
 import { backoff } from '../../../lib/backoff.js';
 import { type Environment, versions } from '../../api/index.js';
-import { hasFormerNodes } from '../../api/tablets.js';
 import { sleep } from '../../common/sleep.js';
 import { type CensusClient, censusOfShard } from '../client/census.js';
 import type { Code, ObjectType } from '../model/definition.js';
@@ -69,7 +68,7 @@ export function sideOf(env: Environment, type: ObjectType, code: Code): Side | u
   const name = switchOf(type);
   if (code === type.versions[0]) return { name, isBefore: false };
   const all = witnessed.get(env);
-  const stored = all?.get(name)?.stored ?? (hasFormerNodes(env.system) ? [] : undefined);
+  const stored = all?.get(name)?.stored;
   return { name, isBefore: true, partners: stored && [name, ...stored, ...(all?.keys() ?? [])] };
 }
 

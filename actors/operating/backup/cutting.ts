@@ -33,9 +33,6 @@ export class Cut {
   /** When its checkpoints have last made progress. */
   progressedAt = -Infinity;
   readonly time = Date.now();
-  /** True if a pinned log may have forms from after the switch. */
-  isSwitched = false;
-  isSwitchedAgain = false;
   /** The entries by which the ledgers tell shards from other groups. */
   marks: readonly string[] = [];
   children: Children = new Map();
@@ -58,9 +55,7 @@ export class Cut {
     // groups may have begun during the checkpoints
     wanted(known, without, (await this.operator.domain(this.wait)).groups);
     const least = Math.max(...(await this.#askAll('backup.hold', { id })));
-    const pinned = await this.#askAll('backup.pin', { id, least, knowsSwitch: true, knowsSecondSwitch: true });
-    this.isSwitched = pinned.some(({ isSwitched }) => isSwitched);
-    this.isSwitchedAgain = pinned.some(({ isSwitchedAgain }) => isSwitchedAgain);
+    const pinned = await this.#askAll('backup.pin', { id, least });
     this.marks = [...new Set(pinned.flatMap(({ marks }) => marks))];
     const released = await this.#askAll('backup.release', { id });
     if (released.some(({ hasLapsed, nodes }) => hasLapsed || nodes.some((node) => !nodeOf(config, node))))

@@ -45,12 +45,6 @@ export const switchedManifest = 2;
 /** The same for the second switch, and release 0.5.0. */
 export const switchedAgainManifest = 3;
 
-/** The oldest format of a manifest for logs from after these switches. */
-export function manifestFormatOf(cut: { readonly isSwitched: boolean; readonly isSwitchedAgain: boolean }): number {
-  if (cut.isSwitchedAgain) return switchedAgainManifest;
-  return cut.isSwitched ? switchedManifest : 1;
-}
-
 const remedy = 'use another backup, or another copy of this one';
 
 function checksumOf(manifest: object): string {

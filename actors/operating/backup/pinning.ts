@@ -130,17 +130,11 @@ function pinWithVolumes({ disk }: Host, { writer, cursor }: OpenLog): Pinned | s
 function pin(
   host: Host,
   { pins, preparation, release }: Part,
-  { least, knowsSwitch, knowsSecondSwitch }: AdminActions['backup.pin']['args'],
+  { least }: AdminActions['backup.pin']['args'],
 ): AdminActions['backup.pin']['answer'] {
   const { domain: config, id } = host.incarnation;
   if (!release) throw new RequestFailed('refused', `${id} pins nothing before backup.hold`);
   if (!config || config.number < least) throw new RequestFailed('failed', `${id} is behind the other nodes`);
-  const isSwitched = host.switching.isDone;
-  if (isSwitched && !knowsSwitch)
-    throw new RequestFailed('refused', 'the domain has switched to release 0.5.0; take the backup with that release');
-  const isSwitchedAgain = host.incarnation.core?.membership.switching.isKnownAgain === true;
-  if (isSwitchedAgain && !knowsSecondSwitch)
-    throw new RequestFailed('refused', 'the domain has switched to release 0.6.0; take the backup with that release');
   const unfit: { group: string; why: string }[] = [];
   for (const [group, journal] of host.disk?.journals ?? []) {
     const { current, isOver, incarnation } = journal;
@@ -169,5 +163,5 @@ function pin(
       ...(needs && { needs }),
     };
   });
-  return { isSwitched, isSwitchedAgain, stored: storedGroups(host), marks: shardMarks(host), logs, unfit };
+  return { stored: storedGroups(host), marks: shardMarks(host), logs, unfit };
 }

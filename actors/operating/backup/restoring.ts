@@ -76,17 +76,13 @@ export async function restoreBackup(from: string, directory: string, options: Re
 }
 
 async function layoutOf(from: string, manifest: Manifest, options: RestoreOptions): Promise<Layout> {
-  const { pack = manifest.format >= switchedManifest } = options;
+  const { pack = true } = options;
   const types = typesIn(manifest);
   if (pack && types.some(({ logs }) => logs.length > 1))
     return (await import('../../packing/packer.js')).packedLayout(from, manifest, options);
-  const why =
-    options.pack === false
-      ? 'packing is turned off'
-      : 'the backup is from before the switch; --pack packs objects and maps, but release 0.4.0 cannot open them then';
   return {
     logs: manifest.logs.map((entry) => copyOf(from, manifest, entry)),
-    sharded: types.map((type) => unpacked(type, type.logs.length > 1 ? why : nothingToPack)),
+    sharded: types.map((type) => unpacked(type, type.logs.length > 1 ? 'packing is turned off' : nothingToPack)),
   };
 }
 

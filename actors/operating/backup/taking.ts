@@ -10,7 +10,7 @@ import type { Operator } from '../operator.js';
 import { RequestFailed } from '../requests.js';
 import { PinCopy, type Place } from './copying.js';
 import { bytesOf, Cut, type Pin } from './cutting.js';
-import { checkBackup, type Entry, manifestFormatOf, summaryOf, writeManifest } from './manifest.js';
+import { checkBackup, type Entry, switchedAgainManifest, summaryOf, writeManifest } from './manifest.js';
 import { fillEmpty, Meter } from './writing.js';
 
 /** How often the copying may begin, and the milliseconds before the next cut. */
@@ -42,9 +42,14 @@ export function takeBackup(
       const cut = new Cut(operator(), wait);
       try {
         const logs = await attempt(cut).finally(async () => (pause = Math.max(pause, await cut.close())));
-        const format = manifestFormatOf(cut);
-        const marks = cut.isSwitched && { marks: cut.marks };
-        const manifest = { format, domain, time: cut.time, pause: Math.ceil(pause), logs, ...marks };
+        const manifest = {
+          format: switchedAgainManifest,
+          domain,
+          time: cut.time,
+          pause: Math.ceil(pause),
+          logs,
+          marks: cut.marks,
+        };
         const [misfit] = await checkBackup(to, manifest, options);
         if (misfit !== undefined) throw new RequestFailed('failed', `the sends do not fit: ${misfit}; try again`);
         writeManifest(to, manifest);

@@ -28,7 +28,7 @@ export function donorsOf(sharding: Sharding, shard: LocalShard, chosen?: NodeId)
   const state = currentPlacement(sharding);
   const slot = state?.slots[shard.number];
   if (!state) return undefined;
-  if (!slot || slot.isGathering || !host.switching.isDone) return [];
+  if (!slot || slot.isGathering) return [];
   if (slot.holders.length > 0 && !isPlaced(sharding, shard)) return undefined;
   if (chosen !== undefined && isPresent(host, chosen)) return [chosen];
   return (slot.holders as NodeId[]).filter((node) => node !== host.incarnation.id && isPresent(host, node));

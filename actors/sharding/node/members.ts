@@ -13,7 +13,6 @@ import { isDeleted } from '../../operating/deleting.js';
 import { GroupRefused } from '../../types/errors.js';
 import { isAssigned, type Slot } from '../placement/state.js';
 import { historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
-import { awaitsSwitch } from './switching.js';
 
 /** The pause after a member has ended by a fault, in milliseconds. */
 const retryMillis = 1000;
@@ -42,7 +41,7 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
 
 /** True if the member is out of a group that others hold, and has to fetch rows before it joins again. */
 export function isReturning({ rows, member }: LocalShard, { holders }: Slot): boolean {
-  return rows !== undefined && member?.phase.kind === 'waiting' && member.host.switching.isDone && holders.length > 0;
+  return rows !== undefined && member?.phase.kind === 'waiting' && holders.length > 0;
 }
 
 /**
@@ -94,7 +93,6 @@ function isPrefetching(sharding: Sharding, shard: LocalShard): boolean {
 
 function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   const { host, settings, f, props } = sharding;
-  if (awaitsSwitch(sharding)) return;
   const pause = shard.pausedUntil - host.runtime.now();
   if (pause > 0) return sharding.wake(pause);
   // a member of earlier actors of this name may still be there

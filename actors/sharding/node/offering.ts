@@ -6,9 +6,9 @@ import type { Agreement } from '../layer.js';
 import type { PlacementMessage, PlacementState, ShardHost } from '../placement/state.js';
 import { knownPlacement, type Sharding } from './sharding.js';
 
-/** The layer's offer, if the placement lacks it. Hosts tell it only after the switch. */
+/** The layer's offer, if the placement lacks it. */
 export function unreportedOffer({ host, settings }: Sharding, { hosts }: PlacementState): ShardHost['offer'] {
-  const offer = host.switching.isDone ? settings.layer?.offer?.() : undefined;
+  const offer = settings.layer?.offer?.();
   return isDeepStrictEqual(offer, hosts.get(host.incarnation.id)?.offer) ? undefined : offer;
 }
 

@@ -5,7 +5,6 @@
  * Invariant: the node acts only on a placement that contains all its reports. Otherwise it could leave a shard of which
  * it is about to count as a holder.
  */
-import { type SwitchWait, switchWaitOf } from '../../common/after-switch.js';
 import { tell } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { eventsOf } from '../../host/replica/observables.js';
@@ -15,7 +14,6 @@ import { nameClash } from '../../host/shard-route.js';
 import { beginLeave } from '../../member/lifecycle.js';
 import { multicast } from '../../api/members.js';
 import { storedGroups } from '../../operating/deleting.js';
-import { orderSwitch } from '../../operating/switching.js';
 import { GroupRefused, NotAMember } from '../../types/errors.js';
 import { isLost, type PlacementState, type Report } from '../placement/state.js';
 import { slotFor } from './hurrying.js';
@@ -25,7 +23,6 @@ import { reportOf } from './reporting.js';
 import { currentPlacement, historyOf, isOnDisk, type LocalShard, type Sharding } from './sharding.js';
 import { lackOf } from '../../host/callbacks/versioning.js';
 import { Splits } from './splits.js';
-import { awaitsSwitch, standsBy, switchRefusal, whyNeeded } from './switching.js';
 import { otherKind } from '../shard/kinds.js';
 import { tellRefusal } from '../../member/durable/idle-logs.js';
 import { sightingsOf } from '../placement/closing.js';
@@ -36,29 +33,20 @@ const graceMillis = 2000;
 const restartGraceMillis = 20_000;
 /** The pause after a report has failed, in milliseconds. */
 const retryMillis = 100;
-/** A node that awaits the switch looks this often, in milliseconds. */
-const switchPollMillis = 50;
 
 /** The rounds of one node. */
 export class Reconciler {
   readonly #logs: ShardLogs;
   readonly #splits: Splits;
-  readonly #switch: SwitchWait;
-  readonly #refuses = (): boolean => switchRefusal(this.sharding) !== undefined;
   #isDue = false;
   #isReporting = false;
-  #awaitsSwitch = false;
-  #isSwitchHeld = false;
   #hosts = 0;
   #alarm: { readonly at: number; readonly timer: Timer } | undefined;
 
   constructor(private readonly sharding: Sharding) {
     this.#logs = new ShardLogs(sharding);
     this.#splits = new Splits(sharding);
-    const { placement, host, settings } = sharding;
-    this.#switch = switchWaitOf(host.system.reference);
-    if (settings.isOnlyAfterSwitch) this.#switch.probes.add(this.#refuses);
-    this.#awaitsSwitch = awaitsSwitch(sharding);
+    const { placement } = sharding;
     const { stream, group } = placement;
     eventsOf<Partial<Report> | undefined>(stream).subscribe({
       next: (event) => {
@@ -95,7 +83,6 @@ export class Reconciler {
     this.#isDue = false;
     const state = currentPlacement(sharding);
     if (sharding.end) return;
-    this.#watchSwitch();
     if (state && sharding.host.phase === 'running') {
       const why = disagreement(sharding, state);
       if (why !== undefined) return this.#refuse(why);
@@ -111,41 +98,13 @@ export class Reconciler {
     sharding.rounds.next();
   }
 
-  /** Once the switch turns out to be held back, tells the operator and the tools, and fails the calls that wait. */
-  #watchSwitch(): void {
-    const { sharding } = this;
-    const hasAwaited = this.#awaitsSwitch;
-    this.#awaitsSwitch = awaitsSwitch(sharding);
-    if (this.#awaitsSwitch) this.wake(switchPollMillis);
-    if (this.#awaitsSwitch || hasAwaited) this.#switch.notify();
-    const refusal = switchRefusal(sharding);
-    if (refusal && !this.#isSwitchHeld) {
-      sharding.placement.log.error(refusal.message);
-      for (const { group } of sharding.shards) tell(sharding.host, { kind: 'abandon', group, why: refusal.message });
-    }
-    this.#isSwitchHeld = refusal !== undefined;
-  }
-
   #act(state: PlacementState): void {
     const { sharding } = this;
     if (state.terms) for (const shard of sharding.heads) follow(sharding, shard, slotFor(sharding, state, shard));
     if (state.terms) for (const shard of sharding.heads) this.#splits.advance(state, shard);
-    if (awaitsSwitch(sharding)) {
-      if (!standsBy(sharding, state)) return;
-      this.#switchIfNeeded(state);
-    }
     this.#logs.review(state);
     const report = this.#logs.found && reportOf(sharding, state, this.#logs.found);
     if (report) void this.#send({ ...report, ...(state.clearings && { clearings: state.clearings }) });
-  }
-
-  #switchIfNeeded(state: PlacementState): void {
-    const { host, placement } = this.sharding;
-    const why = host.switching.orders === 0 ? whyNeeded(this.sharding, state) : undefined;
-    if (why === undefined) return;
-    placement.log.warn(`this node switches the domain in spite of switchWhen: 'told', since ${why}`);
-    // it fails only if this node leaves first
-    orderSwitch(host).catch(() => undefined);
   }
 
   async #send(report: Report): Promise<void> {
@@ -198,8 +157,6 @@ export class Reconciler {
       shard.isRefusing = error instanceof GroupRefused;
       if (shard.member) beginLeave(shard.member);
     }
-    this.#switch.probes.delete(this.#refuses);
-    this.#switch.notify();
     sharding.rounds.complete();
   }
 }

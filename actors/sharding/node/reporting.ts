@@ -11,7 +11,6 @@ import { awaitsGiveUp, isReturning } from './members.js';
 import { unreportedOffer } from './offering.js';
 import { smallAmong } from './hurrying.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
-import { leavesToFormerHosts } from './switching.js';
 import type { ShardState } from '../shard/state.js';
 import { hasBulk } from './growth.js';
 
@@ -34,12 +33,12 @@ export function reportOf(sharding: Sharding, state: PlacementState, found: reado
   if (!known && isLeaving && sharding.heads.every(({ member }) => !member)) return undefined;
   const offer = unreportedOffer(sharding, state);
   const base = { kind: 'report', node, isLeaving, shards: [], ...(offer && { offer }) } as const;
-  if (!known) return { ...base, hello: helloOf(sharding, state), logs };
+  if (!known) return { ...base, hello: helloOf(sharding), logs };
   if (offer) return base;
   const shards = sharding.heads.flatMap((shard) => {
     const slot = state.slots[shard.number] as Slot;
     if (slot.phase === 'inside' || slot.clearer !== undefined) return [];
-    const news = newsOf(sharding, state, shard, slot);
+    const news = newsOf(sharding, shard, slot);
     if (slot.phase === 'given-up' && news && news !== 'stuck') traceGivenUp(host, shard.group, news);
     return news === undefined ? [] : [[shard.number, news] as const];
   });
@@ -77,14 +76,14 @@ function isPulseDue(sharding: Sharding, { hosts }: PlacementState): boolean {
   return pulse !== undefined && pulse.steps !== host.transferSteps;
 }
 
-function helloOf({ host, settings, shards: all }: Sharding, state: PlacementState): NonNullable<Report['hello']> {
+function helloOf({ host, settings, shards: all }: Sharding): NonNullable<Report['hello']> {
   const { shards, isDurable, replicas, waitsForHolders, moves, rebalanceAfter, zone, machine } = settings;
   const stored = new Set(storedGroups(host));
   const begun = all.flatMap(({ group, number }) => (stored.has(group) ? [number] : []));
   const exists = ({ group, member }: LocalShard): boolean =>
     member !== undefined || stored.has(group) || host.incarnation.domain?.groups.has(group) === true;
   // a program that does not say `packed` may still meet such groups on disk
-  const hasTable = host.switching.isDone && (settings.isPacked || (begun.length > 0 && begun.length < shards));
+  const hasTable = settings.isPacked || (begun.length > 0 && begun.length < shards);
   const table = { name: settings.name, firsts: all.filter(exists).map(({ number }) => number) };
   const terms = {
     shards,
@@ -95,16 +94,15 @@ function helloOf({ host, settings, shards: all }: Sharding, state: PlacementStat
     rebalanceAfter,
     hasLayer: settings.layer !== undefined,
   };
-  const dropsTable = state.name !== undefined && !host.switching.isDone;
-  return { terms, zone, machine, begun, ...(hasTable && { table }), ...(dropsTable && { dropsTable }) };
+  return { terms, zone, machine, begun, ...(hasTable && { table }) };
 }
 
 /** The replica status of this node in a shard, if the placement has another. */
-function newsOf(sharding: Sharding, state: PlacementState, shard: LocalShard, slot: Slot): ReplicaStatus | undefined {
+function newsOf(sharding: Sharding, shard: LocalShard, slot: Slot): ReplicaStatus | undefined {
   const node = sharding.host.incarnation.id;
   const history = historyOf(shard);
   const isHolder = slot.holders.includes(node);
-  // a group from before the switch is nobody's child
+  // a group without a width holds one shard, and is nobody's child
   const isStray = slot.isGathering && history?.width === undefined;
   if (history && !isStray && continues(history, slot.recorded, sharding.settings.isDurable)) {
     const isOldest = shard.member?.membership.view?.rank === 0;
@@ -113,11 +111,7 @@ function newsOf(sharding: Sharding, state: PlacementState, shard: LocalShard, sl
       : undefined;
   }
   if (awaitsGiveUp(sharding, shard, slot)) return undefined;
-  const isStuck =
-    history !== undefined ||
-    isWaiting(sharding, shard) ||
-    isAvoiding(sharding, shard, slot) ||
-    leavesToFormerHosts(sharding, state, shard.number);
+  const isStuck = history !== undefined || isWaiting(sharding, shard) || isAvoiding(sharding, shard, slot);
   if (!isHolder && isStuck === slot.stuck.includes(node)) return undefined;
   return isStuck ? 'stuck' : null;
 }

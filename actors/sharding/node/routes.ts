@@ -19,7 +19,6 @@ import { mayLag, statesIn, storeOf } from '../shard/store.js';
 import { backlogOf } from './layer-backlog.js';
 import { historyOf, isOnDisk, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { whyLate } from './slow-keys.js';
-import { switchRefusal } from './switching.js';
 import { lackOf, upgraded } from '../../host/callbacks/versioning.js';
 import { filter, firstValueFrom, map, merge, Observable } from 'rxjs';
 import { decodeValue } from '../../codec/values.js';
@@ -85,7 +84,7 @@ function isOpen(sharding: Sharding, head: LocalShard): boolean {
   const slot = slots?.[head.number];
   if (!slot || !isInEpoch(historyOf(head), slot.recorded) || slot.isGathering || slot.overreaches) return false;
   if (name === undefined || slot.recorded?.width !== undefined) return true;
-  // an empty group from before the switch may be a stray, which only the first group can tell
+  // an empty group without a width may be a stray, which only the first group can tell
   const { isWritten } = must(head.member, 'the member of a shard').membership.state as ShardState;
   return isWritten || slots?.[0]?.recorded !== undefined || sharding.shards[0]?.isRefusing === true;
 }
@@ -138,14 +137,12 @@ export class Route implements ShardRoute {
 
   refusal(): Error | undefined {
     const { head } = this.shard;
-    return switchRefusal(this.sharding) ?? (head.isRefusing ? this.failure(false) : head.clash);
+    return head.isRefusing ? this.failure(false) : head.clash;
   }
 
   failure(maybeDone: boolean): Error | undefined {
     const { end, settings } = this.sharding;
     if (end instanceof GroupRefused) return end;
-    const unswitched = maybeDone ? undefined : switchRefusal(this.sharding);
-    if (unswitched) return unswitched;
     const slot = knownPlacement(this.sharding)?.slots[this.shard.head.number];
     const why = end ? undefined : whyClosed(knownPlacement(this.sharding), this.shard.head.number);
     // a refusal would say that the call has had no effect

@@ -75,7 +75,7 @@ function stepOf(
   const end = first + widthOf(history);
   if (!history.isParting) return end > nextOf(slots, first) ? [null, 'split', nextOf(slots, first)] : undefined;
   const child = slots[end];
-  // a group from before the switch is nobody's child
+  // a group without a width holds one shard, and is nobody's child
   if (!child?.recorded || child.isGathering || (child.recorded.width === undefined && parting?.isWritten))
     return undefined;
   const needed = Math.max(1, Math.min(holders.length, staying.length));

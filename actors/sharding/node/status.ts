@@ -8,7 +8,6 @@ import { backlogOf } from './layer-backlog.js';
 import { currentPlacement, historyOf, knownPlacement, labelOf, lacksCode, partOf } from './sharding.js';
 import type { LocalShard, Sharding } from './sharding.js';
 import { slowCallOf, spelled } from './slow-keys.js';
-import { switchRefusal } from './switching.js';
 import { lastCopiesOf } from './waiting.js';
 import { firstOf, groupsIn, nextOf, parentOf, slotsByShard } from '../placement/table.js';
 import { listed, namedMax, shardsFrom, shardsThat } from '../placement/ranges.js';
@@ -26,7 +25,6 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
   };
   return {
     isHost: sharding.settings.isHost,
-    switchRefusal: () => switchRefusal(sharding)?.message,
     counts() {
       const state = known();
       return state && countsOf(state);
@@ -43,8 +41,6 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
     waiting() {
       const state = known();
       if (sharding.end) return [];
-      const refusal = switchRefusal(sharding);
-      if (refusal) return [refusal.message];
       if (state)
         return [
           ...troublesOf(sharding, state),
@@ -83,8 +79,6 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
 /** A lost shard keeps no process from being ready: its disk may belong to one that starts only after that. */
 function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']> {
   const { name, isHost } = sharding.settings;
-  const refusal = switchRefusal(sharding);
-  if (refusal) return { awaited: [refusal.message], others: [] };
   const state = currentPlacement(sharding);
   if (!state || (isHost && !state.hosts.has(sharding.host.incarnation.id)))
     return { awaited: [`'${name}': the placement does not know this node yet`], others: [] };

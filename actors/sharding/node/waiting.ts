@@ -10,7 +10,6 @@ import { InvalidOption } from '../../types/errors.js';
 import { placementOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isLost, type PlacementMessage, type PlacementState } from '../placement/state.js';
 import { checkedShard, currentPlacement, knownPlacement, type LocalShard, type Sharding, until } from './sharding.js';
-import { switchRefusal } from './switching.js';
 import { whyClosed } from '../placement/closing.js';
 import { groupsIn } from '../placement/table.js';
 import { isVacant } from '../placement/vacancies.js';
@@ -21,10 +20,9 @@ const pollMillis = 10;
 const successorMillisMax = 3000;
 const newMillis = 1000;
 
-/** Resolves when every shard has begun or is lost. Rejects if another group has the name of one, or the switch is held back. */
+/** Resolves when every shard has begun or is lost. Rejects if another group has the name of one. */
 export async function untilReady(sharding: Sharding): Promise<void> {
-  const obstacle = (): Error | undefined =>
-    switchRefusal(sharding) ?? sharding.shards.find(({ clash }) => clash)?.clash;
+  const obstacle = (): Error | undefined => sharding.shards.find(({ clash }) => clash)?.clash;
   await until(sharding, () => hasBegun(currentPlacement(sharding)) || obstacle() !== undefined);
   const error = obstacle();
   if (error) throw error;

@@ -166,12 +166,7 @@ function noteStuck(state: PlacementState, slot: Slot, node: string, isStuck: boo
 }
 
 function admit(state: PlacementState, node: string, hello: NonNullable<Report['hello']>): void {
-  const { terms, zone, machine, begun, table, dropsTable } = hello;
-  if (dropsTable && state.name !== undefined) {
-    delete state.name;
-    delete state.isBulky;
-    state.terms = undefined;
-  }
+  const { terms, zone, machine, begun, table } = hello;
   if (state.terms === undefined) state.slots = Array.from({ length: terms.shards }, emptySlot);
   if (state.terms === undefined && table) {
     state.name = table.name;

@@ -10,7 +10,7 @@ import { carve, firstOf, nextOf, parentOf } from './table.js';
 
 /**
  * Takes the groups within this one's range out of the table. The ledger has their names from a lineage that had no writes,
- * and has given way before it switched.
+ * gave each shard a group, and has given way.
  */
 export function absorbStrays(slots: Slot[], first: number): void {
   const end = first + widthOf(slots[first]?.recorded ?? {});

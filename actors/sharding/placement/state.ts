@@ -26,7 +26,7 @@ export interface ShardHost {
   readonly isCache?: boolean;
   /** The shards of which it finds a log in its directory. */
   logs: readonly number[];
-  /** See `ShardLayer.offer`. Hosts tell it after the domain's switch. */
+  /** See `ShardLayer.offer`. */
   offer?: ReadonlyMap<string, string>;
 }
 
@@ -106,8 +106,6 @@ export interface Report {
     begun: readonly number[];
     /** If groups may hold several shards: the first shard of each that the host knows of. */
     table?: { name: string; firsts: readonly number[] };
-    /** Set if the host has forgotten the switch with its lineage (rule V14), and has brought a table along. */
-    dropsTable?: true;
   };
   readonly isLeaving: boolean;
   readonly offer?: ReadonlyMap<string, string>;

@@ -7,7 +7,6 @@ import { outside } from '../../host/nact/nact-internals.js';
 import { isFenced } from '../../host/shard-route.js';
 import { flush, readMember } from '../../api/members.js';
 import { knownPlacement, type LocalShard, type Sharding } from '../node/sharding.js';
-import { awaitsSwitch } from '../node/switching.js';
 import { partAt, type ShardState } from '../shard/state.js';
 
 export type ServiceName = 'watch' | 'term';
@@ -20,13 +19,12 @@ export function serverOf(sharding: Sharding, { head }: LocalShard, service: Serv
   const { group, number } = head;
   const { incarnation } = sharding.host;
   const state = incarnation.domain?.groups.get(group);
-  if (!incarnation.domain || !state || awaitsSwitch(sharding)) return undefined;
+  if (!incarnation.domain || !state) return undefined;
   const holders = knownPlacement(sharding)?.slots[number]?.holders ?? [];
   const able = state.members.filter(({ node }) => holders.includes(node));
   const own = service === 'watch' ? able.find(({ node }) => node === incarnation.id) : undefined;
   // each change of the coordinator repeats the open calls, so a move is to cause only one
-  const eligible =
-    incarnation.domain.isSwitched && able.length < state.members.length ? { ...state, members: able } : state;
+  const eligible = able.length < state.members.length ? { ...state, members: able } : state;
   const chosen = eligible.members[coordinatorOf(incarnation.domain, eligible)];
   return own ?? able.find((each) => each === chosen) ?? able[0];
 }

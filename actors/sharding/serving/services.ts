@@ -4,7 +4,6 @@ import type { NodeId } from '../../../lib/ids.js';
 import { decodeValue } from '../../codec/values.js';
 import { NotAMember } from '../../types/errors.js';
 import type { FullPort } from '../layer.js';
-import { isToConvert } from '../shard/converting.js';
 import { partAt, type ShardState } from '../shard/state.js';
 import { agreementReader } from '../node/offering.js';
 import { lacksCode, type LocalShard, partOf, shardFor, type Sharding } from '../node/sharding.js';
@@ -20,9 +19,6 @@ import { Tenure } from './tenure.js';
 /** A shard's services begin at most this often, so that two nodes that disagree do not race. In milliseconds. */
 const pauseMillis = 50;
 
-/** A tenure from before the switch gets so long to find a moment without runs, and looks so often. In milliseconds. */
-const lull = { patience: 30_000, poll: 200 };
-
 /** The services of one group, by the places of their shards in it. */
 interface Running {
   readonly first: number;
@@ -31,8 +27,6 @@ interface Running {
   tenure?: Tenure;
   terms?: Terms;
   begunAt: number;
-  /** Since when a tenure has kept its shards from their conversion. */
-  outdatedAt?: number;
 }
 
 /** Sharded actors get this with their layer, or with their first watcher. */
@@ -174,7 +168,7 @@ export class Services implements FullPort {
       begunAt: -Infinity,
     }));
     const isChosen = !!settings.layer && serverOf(sharding, shard, 'term')?.node === host.incarnation.id;
-    const lacksTerm = !running.tenure?.check(isChosen && !sharding.end && !this.#endsToConvert(running)) && isChosen;
+    const lacksTerm = !running.tenure?.check(isChosen && !sharding.end) && isChosen;
     running.terms?.check();
     const ended = [...running.watched].filter(([, each]) => !each.check(!sharding.end));
     if (!member || sharding.end || !canServe(member)) return running.watched.clear();
@@ -185,18 +179,6 @@ export class Services implements FullPort {
     for (const [offset] of ended) running.watched.delete(offset);
     if (lacksCode(sharding, shard)) sharding.wake(pauseMillis);
     else if (lacksTerm) void this.#coordinate(running, (running.tenure = new Tenure(sharding, member)));
-  }
-
-  /** True if the tenure should make way for one whose claim converts the shards. */
-  #endsToConvert(running: Running): boolean {
-    const { host, settings } = this.sharding;
-    const { tenure, terms } = running;
-    if (!tenure?.check() || !tenure.isBeforeSwitch || !isToConvert(tenure.member, settings)) return false;
-    running.outdatedAt ??= host.runtime.now();
-    const isBusy = terms?.shards.some((shard) => settings.layer?.monitor?.unrest(shard, false) !== undefined);
-    if (!isBusy || host.runtime.now() >= running.outdatedAt + lull.patience) return true;
-    this.sharding.wake(lull.poll);
-    return false;
   }
 
   async #coordinate(running: Running, tenure: Tenure): Promise<void> {

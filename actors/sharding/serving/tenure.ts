@@ -24,8 +24,6 @@ const holdMillis = 250;
 
 /** A tenure of this node. */
 export class Tenure extends Service {
-  /** Otherwise its claim has converted all shards that need it. */
-  readonly isBeforeSwitch = !this.member.host.switching.isDone;
   /** True if it has begun during the hold of a restored copy. */
   isHeld = false;
   /** 0 until the claim is confirmed. */

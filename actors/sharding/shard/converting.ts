@@ -12,8 +12,8 @@ import { storeOf } from './store.js';
 const stepsMax = 256;
 
 /** True if the next claim of this member should convert. The member must have a state. */
-export function isToConvert({ host, isDurable, membership }: LocalMember, settings: Settings): boolean {
-  if (!isDurable || !host.switching.isDone || !settings.layer?.convert) return false;
+export function isToConvert({ isDurable, membership }: LocalMember, settings: Settings): boolean {
+  if (!isDurable || !settings.layer?.convert) return false;
   return partsOf(membership.state as ShardState).some((part) => !storeOf(settings, part));
 }
 

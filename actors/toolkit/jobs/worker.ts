@@ -1,6 +1,5 @@
 /** Runs a user's function for the jobs that the group gives to this process, and follows them through an exclusion. */
 import { type Environment, NotAMember } from '../../api/index.js';
-import { type SwitchWait, switchWaitOf } from '../../common/after-switch.js';
 import { nextNumber } from '../base/one-per.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
 import { Attempt, type AttemptOutcome, interrupted, type JobWork } from './attempt.js';
@@ -19,7 +18,6 @@ const abortTexts = { cancelled: 'was cancelled', removed: 'was removed', taken: 
 /** One function of a queue in this process, with its attempts. */
 export class Worker implements ToolListener {
   readonly #number: number;
-  readonly #switch: SwitchWait;
   /** The attempts that wait for their turn, and those that hold a concurrency slot. */
   readonly #queued = new Set<Attempt>();
   readonly #running = new Set<Attempt>();
@@ -56,9 +54,7 @@ export class Worker implements ToolListener {
       this.abort(new NotAMember(link.group, 'the system leaves its domain'));
       return this.#isSettled ? undefined : idle;
     });
-    this.#switch = switchWaitOf(link.env.system);
-    const unlisten = this.#switch.listen(() => (this.#switch.isWaiting ? this.#handBack() : this.#offer()));
-    this.unwatch = () => (unprobe(), unleave(), unlisten());
+    this.unwatch = () => (unprobe(), unleave());
     // a module that opens its own queue would start one process after the other
     if (typeof f !== 'function' && !isJob) this.loaded = this.#load(f);
     else this.#places = concurrency;
@@ -66,10 +62,6 @@ export class Worker implements ToolListener {
 
   get isIdle(): boolean {
     return this.#running.size + this.#queued.size === 0;
-  }
-
-  get #takesJobs(): boolean {
-    return !this.#isRetired && !this.#switch.isWaiting;
   }
 
   /** Idle, and not about to come back with results after a stall. */
@@ -99,7 +91,7 @@ export class Worker implements ToolListener {
     if (notice[0] === 'paused') return this.#handBack();
     if (notice[0] !== 'run') return;
     const attempt = new Attempt(this.link, notice);
-    if (!this.#takesJobs || this.#places === 0) return this.#report(attempt, interrupted);
+    if (this.#isRetired || this.#places === 0) return this.#report(attempt, interrupted);
     this.#queued.add(attempt);
     this.#startSoon();
   }
@@ -196,7 +188,7 @@ export class Worker implements ToolListener {
 
   /** Offers the group this worker's concurrency slots, less those that strays occupy. */
   #offer(): void {
-    const places = this.#takesJobs ? Math.max(0, this.#places - this.#strays.size) : 0;
+    const places = !this.#isRetired ? Math.max(0, this.#places - this.#strays.size) : 0;
     if (this.#session === undefined || places === this.#offered) return;
     this.#offered = places;
     this.link.tell(['work', this.#number, places]);
@@ -218,8 +210,7 @@ export class Worker implements ToolListener {
       this.#running.delete(attempt);
       this.#strays.delete(attempt);
       if (attempt.unfit) this.#refuse(attempt.unfit);
-      // the wait may have begun during the attempt, and made it fail
-      this.#report(attempt, ending[0] !== 'done' && this.#switch.isWaiting ? interrupted : ending);
+      this.#report(attempt, ending);
       this.#changed();
     });
     this.#startSoon();

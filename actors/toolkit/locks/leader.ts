@@ -2,7 +2,6 @@
 import type { Ref } from 'nact';
 import { distinctUntilChanged, type Observable, type Subscriber } from 'rxjs';
 import { domain } from '../../api/index.js';
-import { switchWaitOf } from '../../common/after-switch.js';
 import { checkFunction, checkOptions } from '../../common/checks.js';
 import { Handle } from '../link/handle.js';
 import type { ToolLink } from '../link/link.js';
@@ -90,16 +89,11 @@ class LeaderCandidate extends Handle<LockState> implements Candidacy {
   #use: Use | undefined;
   #term: Promise<void> | undefined;
   #hasResigned = false;
-  readonly #switch = switchWaitOf(this.env.system);
-  /** True while it does not stand, since its node waits for the switch. */
-  #isSuspended = false;
 
   constructor(parent: Ref<never>, name: string, f: (lead: Lead) => unknown, options: LeaderOptions) {
     super(leaderKind, parent, name, options);
     this.#f = f;
-    const unlisten = this.#switch.listen(() => this.#followSwitch());
     this.during((why) => {
-      unlisten();
       this.#hasResigned = true;
       this.#use?.lose(why);
     });
@@ -114,22 +108,14 @@ class LeaderCandidate extends Handle<LockState> implements Candidacy {
     await this.#term;
   }
 
-  #followSwitch(): void {
-    if (this.#isSuspended) this.#stand();
-    else if (this.isLeader && this.#switch.isWaiting)
-      this.#use?.lose(new Error(`${this.title} gives up the lead until the domain has switched`));
-  }
-
   #stand(): void {
     if (this.#hasResigned || this.link.over || this.env.isLeaving()) return;
-    this.#isSuspended = this.#switch.isWaiting;
-    if (this.#isSuspended) return;
     const settler = { resolve: (use: Use) => void (this.#term = this.#lead(use)), reject: ignore };
     claimsOf(this.link).claim(this, { permits: 1, isTry: false, mayKeep: false, mode: 'queue', settler }, none);
   }
 
   async #lead(use: Use): Promise<void> {
-    if (this.env.isLeaving() || this.#switch.isWaiting) {
+    if (this.env.isLeaving()) {
       await claimsOf(this.link).release(use);
       return this.#stand();
     }

@@ -67,7 +67,7 @@ export function followInLedger(ledger: Ledger, before: Config, config: Config): 
     groupRecords.set(name, bounded({ ...groupRecord, former }, groupRecords.size));
   }
   for (const [name, { settings }] of config.groups) {
-    if (config.isSwitched && isDurable(settings) && !before.groups.has(name)) reviewShardMark(ledger, config, name);
+    if (isDurable(settings) && !before.groups.has(name)) reviewShardMark(ledger, config, name);
     if (isDurable(settings) && !groupRecords.has(name) && groupRecords.size < groupsMax)
       groupRecords.set(name, emptyGroupRecord);
     const marked = markedBy(name);

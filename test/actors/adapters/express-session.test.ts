@@ -1,14 +1,12 @@
-/** The store for express-session behind real servers, also beside the store of the previous release. */
+/** The store for express-session behind real servers. */
 import { promisify } from 'node:util';
 import test from 'ava';
 import type { SessionData } from 'express-session';
-import { start } from 'nact';
 import { SessionStore } from '../../../actors/adapters/express-session.js';
 import * as present from '../../../actors/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
-import { patient, rememberingLogger, system } from '../../harness/systems.js';
-import { lastRelease, load, needing } from '../../system/processes/release.js';
-import { expressSite, logIn, nobody, seenBy, testSessions, usersOf } from './sites.js';
+import { system } from '../../harness/systems.js';
+import { expressSite, testSessions } from './sites.js';
 
 testSessions('Express', (t, node, options) => expressSite(t, new SessionStore(node, options)));
 
@@ -72,28 +70,4 @@ test.serial('a touch moves the end of the stored cookie, and of nothing that has
   await Promise.all([touch('ann', { visits: 2, cookie }), touch('gone', { cookie })]);
   t.is(JSON.stringify([await get('ann'), await get('gone')]), JSON.stringify([{ visits: 1, cookie }, null]));
   await t.notThrowsAsync(touch('ann', { cookie: cookieFor(NaN) }), 'express-session reports an invalid date itself');
-});
-
-needing(test.serial, lastRelease)('a store of the previous release shares the sessions', async (t) => {
-  const older = await load<typeof present>(lastRelease, 'index.js');
-  const adapter = await load<{ SessionStore: typeof SessionStore }>(lastRelease, 'adapters/express-session.js');
-  const hub = present.memoryHub();
-  const { logger } = rememberingLogger();
-  const node = start(older.groups({ domain: 'd', name: 'old', logger, transport: older.memory(hub), ...patient }));
-  t.teardown(() => older.leaveDomain(node));
-  const old = await expressSite(t, new adapter.SessionStore(node));
-  const [ann, bob] = [await logIn(old), await logIn(old, 'bob')];
-  const current = await expressSite(t, new SessionStore(system(t, hub, 'new')));
-
-  await current.request(bob, ({ data }) => (data.page = 'new'));
-  await current.request(ann, async ({ data }) => {
-    await old.request(ann, (visit) => visit.call('destroy'));
-    data.page = 'slow';
-  });
-  for (const site of [old, current]) {
-    t.deepEqual([await seenBy(site, ann), await seenBy(site, bob)], [nobody, ['bob', 'new']]);
-    t.deepEqual(await usersOf(t, site), ['bob']);
-  }
-  await current.request(bob, (visit) => visit.call('destroy'));
-  t.deepEqual([await seenBy(old, bob), await usersOf(t, old)], [nobody, []]);
 });

@@ -1,10 +1,8 @@
-/** Socket.IO servers in real processes: a rolling upgrade from the last release, a deploy, and a kill. */
-import path from 'node:path';
+/** Socket.IO servers in real processes: deploys, and a kill. */
 import test, { type ExecutionContext } from 'ava';
 import { type Remote, startRemote } from '../../harness/remote.js';
 import { stageOf } from '../../harness/stage.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
-import { compiled, lastRelease, needing } from '../../system/processes/release.js';
 import type { App, Assignment } from './socket-io-app.js';
 import { msgpack, Roamer } from './socket-io-stage.js';
 
@@ -42,16 +40,13 @@ async function actAsOne(t: ExecutionContext, servers: readonly Process[]): Promi
   for (const { roamer } of servers) t.deepEqual(roamer.news.splice(0), names);
 }
 
-const upgrade = needing(test.serial, lastRelease);
-
 for (const isMsgpack of [false, true]) {
-  upgrade(`servers act as one during an upgrade${isMsgpack ? ', with msgpack' : ''}`, async (t) => {
-    const module = path.join(compiled(lastRelease), 'actors/adapters/socket-io/index.js');
+  test.serial(`servers act as one during a deploy${isMsgpack ? ', with msgpack' : ''}`, async (t) => {
     const domain = freshDomain();
-    const startOf = (name: string, module: string) => start(t, { domain, name, module, isMsgpack });
-    const a = await startOf('a', module);
+    const startOf = (name: string) => start(t, { domain, name, module: today, isMsgpack });
+    const a = await startOf('a');
     await a.call('sockets', null);
-    const [b, c] = await Promise.all([startOf('b', today), startOf('c', today)]);
+    const [b, c] = await Promise.all([startOf('b'), startOf('c')]);
     await actAsOne(t, [a, b, c]);
 
     b.roamer.deafen();

@@ -4,10 +4,8 @@ import { join } from 'node:path';
 import test from 'ava';
 import { restore } from '../../../actors/index.js';
 import { runCli } from '../../harness/commands.js';
-import { freePort } from '../../harness/ports.js';
 import { stageOf } from '../../harness/stage.js';
-import { eventually, freshDomain } from '../../harness/waiting.js';
-import { cliOf, needing } from '../../system/processes/release.js';
+import { eventually } from '../../harness/waiting.js';
 import { openBank } from './bank.js';
 
 const size = { shards: 6, accounts: 24 };
@@ -66,14 +64,4 @@ test('a bank under load and kills is restored on more machines, and on fewer', a
   await restore(second, fewer.directoryOf('z'));
   fewer.start();
   t.true((await fewer.balanced('z')).paid >= confirmed);
-});
-
-needing(test.serial, '0.3.0')('a backup names a node that is too old for it', async (t) => {
-  const [stage, address] = [stageOf(t), `127.0.0.1:${await freePort()}`];
-  const flags = ['--domain', freshDomain(), '--transport', 'tcp', '--seeds', address];
-  const own = ['--group', 'stock', '--name', 'old', '--listen', address, '--directory', join(stage.folder, 'data')];
-  stage.start('old', process.execPath, [cliOf('0.3.0'), 'member', ...flags, ...own], { stdin: true });
-  const { code, stderr } = await runCli('backup', join(stage.folder, 'copy'), ...flags, '--wait', '60');
-  t.is(code, 1);
-  t.regex(stderr, /old#\d+ cannot take part in a backup; upgrade it/);
 });

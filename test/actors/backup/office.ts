@@ -23,7 +23,7 @@ export const thisLibrary = { backup, defineObject, sharedMap, spawnObjects, spaw
 
 /** These fall into all four shards. */
 export const keys = [...'abcdefghij'];
-/** With these options, a domain of the last release gives each shard a group. */
+/** With these options, a domain of release 0.5.0 gives each shard a group. */
 export const unswitched = { directory: 'data', switchWhen: 'told' } as const;
 /** The props of all that has shards. */
 export const props = { shards: 4, durable: true } as const;
@@ -147,7 +147,7 @@ export async function startRestored<Actors>(
   now = 60_000,
   incarnations = 100,
 ): Promise<TestDomain<Actors>> {
-  const domain = await testDomain({ nodes: [], spawn, groups: { ...unswitched, voters: directories.length } });
+  const domain = await testDomain({ nodes: [], spawn, groups: { directory: 'data', voters: directories.length } });
   t.teardown(() => domain.stop());
   await domain.advance(now);
   // no node may have the id of one that wrote the logs

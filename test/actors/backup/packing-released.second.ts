@@ -35,10 +35,10 @@ needing(test.serial, '0.4.0')('a backup of release 0.4.0 is packed on request, a
   const votesFormatIn = (directory: string) => readFileSync(join(directory, 'restored/1.votes')).readUInt16LE(14);
 
   const plain = newFolder(t);
-  t.regex((await runCli('restore', folder, plain)).stdout, /'tills' keeps its 4 groups: .* before the switch; --pack/);
+  t.regex((await runCli('restore', folder, plain, '--no-pack')).stdout, /'tills' keeps its 4 groups/);
   t.is(votesFormatIn(plain), 1);
   const first = newFolder(t);
-  t.regex((await runCli('restore', folder, first, '--pack')).stdout, /'tills' is packed: 4 shards in 1 group\./);
+  t.regex((await runCli('restore', folder, first)).stdout, /'tills' is packed: 4 shards in 1 group\./);
   t.is(votesFormatIn(first), 6);
   const { directory } = await restoreAnew(t, folder, pack);
   const records = await recordsIn(t, directory);

@@ -13,7 +13,7 @@ import { shardOf } from '../../../actors/sharding/keys.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
 import { runCli } from '../../harness/commands.js';
 import { secondTier } from '../../harness/tiers.js';
-import { lastRelease, needing } from '../../system/processes/release.js';
+import { needing } from '../../system/processes/release.js';
 import { lastLibrary, upgraded } from '../deploying/last-release.js';
 import { placementOf } from '../sharding/kit.js';
 import {
@@ -32,8 +32,8 @@ import {
 } from './office.js';
 import { backupUnderLoad, hour, outcomesOf, pack, recordsIn } from './packing.js';
 
-const withRelease = needing(test.serial, lastRelease);
-const inSecondTier = needing(secondTier.serial, lastRelease);
+const withRelease = needing(test.serial, '0.5.0');
+const inSecondTier = needing(secondTier.serial, '0.5.0');
 const present = { ...thisLibrary, spawnSharded };
 
 async function snapshotAll(domain: TestDomain<unknown>): Promise<void> {

@@ -11,7 +11,7 @@ import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { secondTier, sweep } from '../../harness/tiers.js';
 import { placementOf } from '../sharding/kit.js';
-import { lastRelease, needing } from '../../system/processes/release.js';
+import { needing } from '../../system/processes/release.js';
 import { upgraded } from '../deploying/last-release.js';
 import {
   expectPayments,
@@ -70,7 +70,7 @@ secondTier.serial('a backup under load may begin at any moment of a split', asyn
   t.deepEqual([...steps].sort(), ['done', 'frozen', 'in both', 'whole']);
 });
 
-needing(test.serial, lastRelease)('a type is packed while the target of its sends is in a split', async (t) => {
+needing(test.serial, '0.5.0')('a type is packed while the target of its sends is in a split', async (t) => {
   for (const millis of sweep([20, 23, 26], [26])) {
     const domain = await upgraded({ spawn: officeIn });
     await openVaults(domain);
@@ -100,7 +100,7 @@ test.serial('a node pins no blank log of a child', async (t) => {
   t.regex(files.join(), /tills%2b2of4\.\d+\.log/);
   const actions = backupActions(founder()!)('');
   await actions['backup.hold']?.run({ id: 'cut' });
-  const pinned = await actions['backup.pin']?.run({ id: 'cut', least: 0, knowsSwitch: true });
+  const pinned = await actions['backup.pin']?.run({ id: 'cut', least: 0 });
   const { stored, logs } = pinned as AdminActions['backup.pin']['answer'];
   t.true(stored.includes(child));
   t.deepEqual(logs.map(({ group }) => group).sort(), ['book', 'tills+0of4', 'vaults+0of4']);

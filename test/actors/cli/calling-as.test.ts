@@ -9,7 +9,6 @@ import { runCli } from '../../harness/commands.js';
 import { patient, rememberingLogger } from '../../harness/systems.js';
 import { secondTier } from '../../harness/tiers.js';
 import { freshDomain } from '../../harness/waiting.js';
-import { lastRelease, load, needing } from '../../system/processes/release.js';
 import { lists } from '../sharding/kit.js';
 
 type Library = typeof present & typeof objects;
@@ -60,13 +59,6 @@ secondTier.serial('a user may have more fields, and a wrong one calls nothing', 
   t.is(await desks.of('a').calls(), 2);
   await lists(system, { shards: 1 }).ready();
   t.regex(await said('ask lists a 1 --user ann'), /^1 .*'lists' are no objects.*leave --user out/);
-});
-
-needing(secondTier.serial, lastRelease)('a node of the last release never calls without the user', async (t) => {
-  const { said, desks } = await office(t, await load<Library>(lastRelease, 'index.js', 'objects/index.js'));
-  t.regex(await said('ask desks a ["who"] --user ann'), /^1 error: nothing was called: .*release 0\.6\.0/);
-  t.is(await desks.of('a').calls(), 0);
-  t.is(await said('ask desks a ["who"]'), '0 "nobody"\n');
 });
 
 test('text for a terminal spells each direction mark out, and JSON keeps its value', (t) => {

@@ -1,6 +1,5 @@
-/** The real code of the last release in virtual time: before this tree on the same disks, or beside it in one domain. */
+/** The real code of an earlier release in virtual time, and then this tree on the same disks. */
 import { dirname } from 'node:path';
-import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { withFile } from '../../../actors/disk/file-system.js';
 import type * as Core from '../../../actors/index.js';
@@ -8,9 +7,11 @@ import type * as Objects from '../../../actors/objects/index.js';
 import type * as Sharding from '../../../actors/sharding/index.js';
 import type { SimulatedDisk } from '../../../actors/testkit/disk.js';
 import { type TestDomain, testDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
-import type { ActorActivity } from '../../../actors/testkit/simulation.js';
 import type * as Toolkit from '../../../actors/toolkit/index.js';
-import { lastRelease, load } from '../../system/processes/release.js';
+import { load } from '../../system/processes/release.js';
+
+/** The last release that can store objects without journals and stores, with a group for each shard. */
+export const oldRelease = '0.5.0';
 
 /** The exports of a release. */
 export type Library = typeof Core &
@@ -18,21 +19,21 @@ export type Library = typeof Core &
   typeof Sharding &
   typeof Toolkit & { readonly testDomain: typeof testDomain };
 
-/** The options of a program that runs on both releases. It gets a `library` only on the last release. */
+/** The options of a program that runs on both releases. It gets a `library` only on the old release. */
 export interface Program<Actors> extends Omit<TestDomainOptions<Actors>, 'spawn'> {
   readonly spawn: (system: Ref<never>, name: string, library?: Library) => Actors;
 }
 
-/** A domain of the last release that has stopped. */
+/** A domain of the old release that has stopped. */
 export interface Stopped {
   readonly domain: TestDomain<unknown>;
   readonly names: readonly string[];
 }
 
-/** Loads the last release. */
+/** Loads the old release. */
 export function lastLibrary(): Promise<Library> {
   const entries = ['.', 'objects', 'sharding', 'toolkit', 'testkit'];
-  return load(lastRelease, ...entries.map((entry) => `${entry}/index.js`));
+  return load(oldRelease, ...entries.map((entry) => `${entry}/index.js`));
 }
 
 async function startLast<Actors>({ spawn, ...options }: Program<Actors>): Promise<TestDomain<Actors>> {
@@ -41,14 +42,15 @@ async function startLast<Actors>({ spawn, ...options }: Program<Actors>): Promis
 }
 
 /**
- * Lets a domain of the last release do the `work`, and kills its nodes. It never switches. So each shard has a group,
+ * Lets a domain of the old release do the `work`, and kills its nodes. It never switches. So each shard has a group,
  * objects have no store, and their calls no journal.
  */
 export async function ranUnswitched<Actors>(
   program: Program<Actors>,
   work?: (domain: TestDomain<Actors>, library: Library) => Promise<unknown>,
 ): Promise<Stopped> {
-  const domain = await startLast({ ...program, groups: { directory: 'data', ...program.groups, switchWhen: 'told' } });
+  const groups = { directory: 'data', ...program.groups, switchWhen: 'told' };
+  const domain = await startLast({ ...program, groups });
   await domain.expectConverged();
   await work?.(domain, await lastLibrary());
   const names = domain.nodes.map(({ name }) => name);
@@ -93,33 +95,4 @@ export function copyDisk(from: SimulatedDisk, to: SimulatedDisk): void {
     });
     files.syncDirectoryNow(dirname(path));
   }
-}
-
-/**
- * The test kits of both releases, without nodes. All that either starts lives in the simulation of `domain`, so only that
- * one can wait. Each kit has disks of its own. `lastGroups` are further options for the nodes of `last`.
- */
-export async function mixedDomain<Actors>(
-  t: ExecutionContext,
-  program: Program<Actors>,
-  lastGroups: Program<Actors>['groups'] = {},
-) {
-  const domain = await testDomain({ ...program, nodes: [] });
-  const last = await startLast({ ...program, nodes: [], groups: { ...program.groups, ...lastGroups } });
-  const { simulation } = domain;
-  const activities = [domain, last].map((kit) => Reflect.get(kit.simulation, 'activity') as () => ActorActivity);
-  const activity = () => activities.map((each) => each()).find((each) => each !== 'none') ?? 'none';
-  Object.assign(simulation, { activity, skip: () => false });
-  last.simulation.processOf = (name) => simulation.processOf(name);
-  t.teardown(() => [domain, last].forEach((kit) => kit.nodes.forEach(({ name }) => kit.crash(name))));
-  const library = await lastLibrary();
-  return {
-    domain,
-    last,
-    library,
-    /** Starts a node of the last release for each letter, one after another. */
-    joinLast: async (names: string): Promise<void> => {
-      for (const name of names) await domain.until(library.ready(last.start(name).system));
-    },
-  };
 }

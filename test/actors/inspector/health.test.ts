@@ -1,29 +1,19 @@
 /** The health of types: no page or terminal calls a type ok that has failing sends, unreadable objects or lost shards. */
 import test, { type ExecutionContext } from 'ava';
-import { start } from 'nact';
 import { z } from 'zod';
 import { plain } from '../../../actors/cli/terminal.js';
 import { watchScreen } from '../../../actors/cli/watch-screen.js';
 import { hostOf } from '../../../actors/host/registry.js';
-import { type groups, type GroupsOptions, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
+import { type GroupsOptions, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
 import { Monitor } from '../../../actors/inspector/monitor.js';
-import { objectRequests } from '../../../actors/inspector/objects.js';
 import { lookFromOutside } from '../../../actors/inspector/outside.js';
 import { snapshotOf } from '../../../actors/inspector/snapshot.js';
 import { type Vantage, vantageOf } from '../../../actors/inspector/vantage.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { operatorWithin } from '../../../actors/operating/admin-endpoint.js';
-import { patient, rememberingLogger, system } from '../../harness/systems.js';
+import { rememberingLogger, system } from '../../harness/systems.js';
 import { secondTier } from '../../harness/tiers.js';
-import { eventually, freshDomain } from '../../harness/waiting.js';
-import { lastRelease, load, needing } from '../../system/processes/release.js';
-
-interface Library {
-  readonly groups: typeof groups;
-  readonly leaveDomain: typeof leaveDomain;
-  readonly defineObject: typeof defineObject;
-  readonly spawnObjects: typeof spawnObjects;
-}
+import { eventually } from '../../harness/waiting.js';
 
 /** Node a holds all orders, and node b only calls them. */
 async function twoNodes(t: ExecutionContext, more: Partial<GroupsOptions> = {}) {
@@ -113,37 +103,4 @@ secondTier.serial('a node tells nothing of a type that authorize keeps from the 
   };
   t.deepEqual(await typesFor(b), ['orders']);
   t.deepEqual(await typesFor(system(t, hub, 'c')), []);
-});
-
-needing(secondTier.serial, lastRelease)('a node of the last release has health and columns too', async (t) => {
-  t.timeout(120_000);
-  const older = await load<Library>(lastRelease, 'index.js', 'objects/index.js');
-  const [domain, { logger, lines }] = [freshDomain(), rememberingLogger()];
-  const node = start({ name: domain }, older.groups({ domain, logger, ...patient }));
-  t.teardown(() => older.leaveDomain(node));
-  const order = older.defineObject({
-    state: () => ({ cents: 0 }),
-    methods: {
-      place(ctx): void {
-        ctx.state.cents = 5;
-        ctx.send(this).mail();
-      },
-      mail(): void {
-        throw new Error('no address');
-      },
-    },
-  });
-  const orders = older.spawnObjects(node, order, 'orders', { shards: 2, replicas: 1, attempts: 1 });
-  const { vantage, operator, close } = lookFromOutside({ domain });
-  t.teardown(close);
-  const { says } = watching(t, vantage);
-  await says(/^ok$/);
-  t.deepEqual(
-    lines.filter((line) => /^(warn|error)/.test(line) && line.includes('operator')),
-    [],
-  );
-  await orders.of('ann').place();
-  await says(/^1 message has failed$/);
-  const { objects } = await objectRequests['objects.list']({ operator, name: 'orders' }, {});
-  t.deepEqual(objects[0]?.state.fields, [['cents', '5']]);
 });

@@ -6,13 +6,13 @@ import { callAs } from '../../../actors/objects/index.js';
 import type { Shared } from '../../../actors/objects/replica/records/shard.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
-import { lastRelease, needing } from '../../system/processes/release.js';
+import { needing } from '../../system/processes/release.js';
 import { type Library, type Program, upgraded } from '../deploying/last-release.js';
 import { askingAt } from '../operating/asking.js';
 import { thawedShard } from './cold/thaw.js';
 import { fail, type Lists, never, outcomes, script, spawnLists, upTo } from './scripted.js';
 
-const withRelease = needing(test.serial, lastRelease);
+const withRelease = needing(test.serial, '0.5.0');
 const group = 'lists+0of1';
 const program: Program<Lists> = {
   nodes: 1,

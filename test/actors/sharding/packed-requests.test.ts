@@ -236,14 +236,13 @@ test('Z17: calls that wait go on in the next incarnation of their node', async (
   t.deepEqual(await readAll(domain, [last], lists), [upTo(5)]);
 });
 
-test('Z17: before the switch neither a table nor a guess leads to another group', async (t) => {
+test('Z17: outside a domain neither a table nor a guess leads to another group', async (t) => {
   const { domain } = await started(t);
   for (const name of 'cd') {
     const { routes, incarnation } = hostOf(domain.node(name).system);
-    const { isSwitched: _, ...before } = incarnation.domain!;
-    const configs = [incarnation.domain, before, undefined];
+    const configs = [incarnation.domain, undefined];
     const groups = configs.map((each) => groupHolding({ routes, incarnation: { domain: each } }, 'lists+3of4'));
-    t.deepEqual(groups, ['lists+0of4', undefined, undefined]);
+    t.deepEqual(groups, ['lists+0of4', undefined]);
   }
 });
 

@@ -1,4 +1,4 @@
-/** After the switch, the actors of different names and the groups that splits make take turns (rule Z9). */
+/** The actors of different names and the groups that splits make take turns (rule Z9). */
 import test from 'ava';
 import type { Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
@@ -7,8 +7,7 @@ import { testDomain } from '../../../actors/testkit/index.js';
 import type { Config, GroupState } from '../../../lib/membership/configuration.js';
 import { coordinatorOf } from '../../../lib/membership/sequencers.js';
 import { shardedMark } from '../../../lib/wire/capabilities.js';
-import { askingAt } from '../operating/asking.js';
-import { keysUpTo, lists, orderedBy, started } from './kit.js';
+import { keysUpTo, orderedBy } from './kit.js';
 
 function coordinatorsAt(system: Ref<never>): [string, number][] {
   const config = hostOf(system).incarnation.domain as Config;
@@ -28,16 +27,6 @@ test('six names give each holder two groups to order, and a node that joins agre
   await domain.expectConverged();
   t.deepEqual(domain.nodes.map(orderedBy), [2, 2, 2]);
   t.deepEqual(coordinatorsAt(domain.node('a').system), coordinatorsAt(domain.node('b').system));
-});
-
-test('the switch moves no coordinator of older shards', async (t) => {
-  const domain = await started(t, { spawn: (system) => lists(system) });
-  const { system } = domain.node('a');
-  const before = coordinatorsAt(system);
-  t.falsy(hostOf(system).incarnation.domain?.isSwitched);
-  await askingAt(domain, 'a')(null, 'release.switch', null);
-  t.true(hostOf(system).incarnation.domain?.isSwitched);
-  t.deepEqual(coordinatorsAt(system), before);
 });
 
 test("each round of halving is even, and no child is at its parent's node", (t) => {

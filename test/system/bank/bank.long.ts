@@ -6,7 +6,7 @@ import { batter, upgrade } from './course.js';
 import { branchingKinds, simpleKinds } from './orders.js';
 
 needing(test.serial, lastRelease)(
-  'the books are right after kills at each stage of an upgrade, and many more',
+  'the books are right after an upgrade of killed servers, and many more kills',
   async (t) => {
     const bank = await Bank.open(t, { isThorough: true });
     await upgrade(bank);

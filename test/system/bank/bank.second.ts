@@ -4,7 +4,7 @@ import { lastRelease, needing, thisTree } from '../processes/release.js';
 import { Bank } from './bank.js';
 import { batter, upgrade } from './course.js';
 
-needing(test.serial, lastRelease)('the books are right after a rolling upgrade, and kills', async (t) => {
+needing(test.serial, lastRelease)('the books are right after an upgrade, and kills', async (t) => {
   const bank = await Bank.open(t, { isThorough: false });
   await upgrade(bank);
   await batter(bank, thisTree);

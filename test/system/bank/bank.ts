@@ -13,8 +13,6 @@ import { Services } from './services.js';
 /** The end of a process, and its restart. */
 export interface Fault {
   readonly signal: 'SIGKILL' | 'SIGTERM';
-  /** It strikes that one of these machines which has most methods half done. Default: of all machines. */
-  readonly among?: readonly string[];
   readonly strikesAll?: boolean;
   /** The clients die too, so nobody repeats their calls. */
   readonly killsClients?: boolean;
@@ -60,7 +58,7 @@ export class Bank {
     if (this.isThorough) await clients.progress();
     services.hold(machines);
     await eventually(() => this.#halfDoneAt(machines) >= lanes, 'methods that wait for a service');
-    const busiest = (fault.among ?? machines).toSorted((a, b) => this.#halfDoneAt([b]) - this.#halfDoneAt([a]));
+    const busiest = machines.toSorted((a, b) => this.#halfDoneAt([b]) - this.#halfDoneAt([a]));
     const victims = fault.strikesAll ? busiest : busiest.slice(0, 1);
     const story = `${fault.signal} of ${victims.join(', ')} with ${this.#halfDoneAt(victims)} orders half done`;
     if (fault.killsClients) clients.kill();

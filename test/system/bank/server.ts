@@ -9,6 +9,7 @@ import { z } from 'zod';
 import type * as Gateway from '../../../actors/gateway/index.js';
 import type * as Core from '../../../actors/index.js';
 import type * as Objects from '../../../actors/objects/index.js';
+import { commits } from '../processes/release.js';
 import { spawnBank } from './methods.js';
 import type { Order } from './orders.js';
 import type { Question, Service } from './services.js';
@@ -32,7 +33,7 @@ const { expose, gateway } = (await load('gateway/index.js')) as typeof Gateway;
 /** Shorter than the default, since held methods use all of it. */
 const grace = 1500;
 /** Release 0.4.0 lacks them. */
-const hasStrictRetries = Object.hasOwn(core, 'switchRelease');
+const hasStrictRetries = !release.includes(commits['0.4.0']);
 
 async function ask(service: Service, order: Order, idempotencyKey = ''): Promise<void> {
   const question: Question = { machine: options.name, service, order, idempotencyKey };

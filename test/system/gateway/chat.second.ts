@@ -37,16 +37,19 @@ inBrowser('tabs and an EventSource go on through a kill, a frozen server and a d
 });
 
 const missing = whyMissing(lastRelease);
-if (missing) console.log(`tabs are not tried in an upgrade: ${missing}`);
+if (missing) console.log(`the released client is not tried: ${missing}`);
 
-(missing ? test.serial.skip : inBrowser)('old and new pages go on through an upgrade', async (t) => {
-  const chat = await Chat.start(t, { released: compiled(lastRelease) });
-  await chat.join(5);
-  await chat.addGuest('source');
-  const old = await chat.addGuest('?user=old&released');
-  await chat.talk();
-  await chat.deploy();
-  t.true((await chat.thatDo('ride')).length >= 3);
-  t.is(await old.evaluate('say()'), 21);
-  await chat.check();
-});
+(missing ? test.serial.skip : inBrowser)(
+  'pages with the released client and with this one go on through a deploy',
+  async (t) => {
+    const chat = await Chat.start(t, { released: compiled(lastRelease) });
+    await chat.join(5);
+    await chat.addGuest('source');
+    const old = await chat.addGuest('?user=old&released');
+    await chat.talk();
+    await chat.deploy();
+    t.true((await chat.thatDo('ride')).length >= 3);
+    t.is(await old.evaluate('say()'), 21);
+    await chat.check();
+  },
+);

@@ -12,7 +12,6 @@ export interface Version {
   readonly release: string;
   readonly voters?: number;
   readonly disk: Disk;
-  readonly switchWhen?: 'told';
 }
 
 /** What the machines keep on disk. With `votes` they have a `directory`, and their groups are in memory. */
@@ -44,7 +43,7 @@ export class Deployment {
   }
 
   /** Starts a process, and does not wait for it. */
-  launch(name: string, { release, voters, disk, switchWhen }: Version): EventProcess {
+  launch(name: string, { release, voters, disk }: Version): EventProcess {
     const label = `${name}${this.#all.length}`;
     const options: Setup['options'] = {
       domain: this.#domain,
@@ -54,7 +53,6 @@ export class Deployment {
       // on one machine the default is another
       quorum: 'majority',
       ...(voters ? { voters } : { minimumNodes: 2 }),
-      ...(switchWhen && { switchWhen }),
       ...(disk !== 'nothing' && { directory: this.directoryOf(name) }),
     };
     const { seeds } = this;

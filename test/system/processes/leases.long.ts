@@ -1,4 +1,4 @@
-/** Reads under a lease in real processes: after SIGSTOP, after a sleep, and beside nodes of earlier releases. */
+/** Reads under a lease in real processes: after SIGSTOP, and after a sleep. */
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
@@ -6,7 +6,6 @@ import { runCli } from '../../harness/commands.js';
 import { type Stage, stageOf } from '../../harness/stage.js';
 import { eventually, freshDomain, patience, within } from '../../harness/waiting.js';
 import type { Order, Readings } from './lease-node.js';
-import { compiled, lastRelease, needing } from './release.js';
 
 const program = fileURLToPath(new URL('lease-node.js', import.meta.url));
 
@@ -62,14 +61,3 @@ for (const isSleep of [false, true]) {
     t.is(code, 0, stdout);
   });
 }
-
-needing(test.serial, lastRelease)('nodes of the last release and of this one give each other leases', async (t) => {
-  const { stage, domain, nodes } = await startAll(t, 'ab');
-  const all = [...nodes, await startNode(stage, domain, 'o', compiled(lastRelease))];
-  for (const { ask } of all) await ask({ kind: 'view', members: 3 });
-  for (let value = 1; value <= 30; value++) {
-    for (const node of all) await node.untilLease();
-    await all[value % 3]!.ask({ kind: 'write', value });
-    for (const { ask } of all) t.is(await ask<number>({ kind: 'register' }), value);
-  }
-});

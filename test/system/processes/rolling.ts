@@ -1,15 +1,12 @@
-/** Tests of deploys from the last release to this tree, in real processes that write all the time. */
-import type { ExecutionContext, SerialFn } from 'ava';
+/** Tests of deploys, in real processes that write all the time. */
+import type { ExecutionContext } from 'ava';
 import { runCli } from '../../harness/commands.js';
 import { stageOf } from '../../harness/stage.js';
+import type { Declare } from '../../harness/tiers.js';
 import { Deployment, machines, type Version } from './deployment.js';
-import { compiled, lastRelease, needing, thisTree } from './release.js';
 
-/** What happens to a deployment whose machines all run `last`. `check` compares the replicas with what was confirmed. */
-type Course = (
-  deployment: Deployment,
-  given: { last: Version; next: Version; check: () => Promise<void> },
-) => Promise<void>;
+/** What happens to a deployment. `check` compares the replicas with what was confirmed. */
+type Course = (deployment: Deployment, check: () => Promise<void>) => Promise<void>;
 
 /** The replicas are equal and have every confirmed write once, each timer and send took effect once, and no fence repeats. */
 async function expectAllWrites(t: ExecutionContext, deployment: Deployment): Promise<void> {
@@ -36,14 +33,13 @@ async function expectAllWrites(t: ExecutionContext, deployment: Deployment): Pro
 }
 
 /** Declares a test. After the course it checks the replicas, and the traces of all processes. */
-export function testDeploy(test: SerialFn, title: string, options: Omit<Version, 'release'>, course: Course): void {
-  needing(test, lastRelease)(title, async (t) => {
+export function testDeploy(test: Declare, title: string, version: Version, course: Course): void {
+  test(title, async (t) => {
     const stage = stageOf(t);
     const deployment = await Deployment.open(stage);
-    const last = { ...options, release: compiled(lastRelease) };
     const check = () => expectAllWrites(t, deployment);
-    await deployment.start(last, ...machines);
-    await course(deployment, { last, next: { ...last, release: thisTree }, check });
+    await deployment.start(version, ...machines);
+    await course(deployment, check);
     await check();
     await deployment.end('kill', ...machines);
     const { code, stdout } = await runCli('check', ...stage.traces());

@@ -3,17 +3,11 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { start } from 'nact';
-import * as core from '../../../actors/index.js';
-import * as objects from '../../../actors/objects/index.js';
-import * as toolkit from '../../../actors/toolkit/index.js';
 import { type Event, type EventProcess, startEventProcess } from '../../harness/event-process.js';
 import { freePort } from '../../harness/ports.js';
 import { stageOf } from '../../harness/stage.js';
-import { rememberingLogger } from '../../harness/systems.js';
-import { secondTier, sweep } from '../../harness/tiers.js';
+import { sweep } from '../../harness/tiers.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
-import { lastRelease, load, needing } from './release.js';
 
 const program = fileURLToPath(new URL('script-node.js', import.meta.url));
 
@@ -61,34 +55,3 @@ for (const transport of sweep(['tcp', 'the default transport'], [])) {
     t.like(await add(run('third', 'server')), { count: 7 });
   });
 }
-
-needing(secondTier.serial, lastRelease)(`a script calls a server of release ${lastRelease}`, async (t) => {
-  type Library = typeof core & typeof objects & typeof toolkit;
-  const old = await load<Library>(lastRelease, 'index.js', 'objects/index.js', 'toolkit/index.js');
-  const { logger, lines } = rememberingLogger();
-  const options = { domain: freshDomain(), directory: join(stageOf(t).folder, 'data'), metadata: { a: 'b' }, logger };
-  const open = (library: Library, more: object) => {
-    const system = start(library.groups({ ...options, ...more }));
-    const counter = library.defineObject({ state: () => 0, methods: { add: (ctx) => ++ctx.state } });
-    const counters = library.spawnObjects(system, counter, 'counters', { durable: true });
-    return { system, counters, map: library.sharedMap<number>(system, 'map', { durable: true }) };
-  };
-  const script = open({ ...core, ...objects, ...toolkit }, { script: true });
-  const server = open(old, {});
-  t.teardown(() => old.leaveDomain(server.system));
-  t.teardown(() => core.leaveDomain(script.system));
-  t.is(await script.counters.of('k').add(), 1);
-  await script.map.set('k', 2);
-  await objects.rightsChanged(script.system, 'ann');
-  t.is((await server.map.fetch('k'))?.value, 2);
-  old
-    .domain(server.system)
-    .views.subscribe(({ nodes }) => t.deepEqual(nodes[1]?.metadata, { a: 'b' }))
-    .unsubscribe();
-  // a busy machine can make the server's disk slow, and the server rightly says so
-  const ofSlowDisk = /^warn the disk of \S+ is slow: /;
-  t.deepEqual(
-    lines.filter((line) => /^(warn|error)/.test(line) && !ofSlowDisk.test(line)),
-    [],
-  );
-});

@@ -1,5 +1,5 @@
 /**
- * A process of `seats.long.ts`. It loads the release that its argument names, and appends to a list without a pause.
+ * A process of `seats.long.ts`. It appends to a list without a pause.
  * It tells each confirmed write, and the roster of each configuration. A line on its standard input makes it show the list.
  */
 import path from 'node:path';
@@ -10,9 +10,10 @@ import { start } from 'nact';
 import type * as Registry from '../../../actors/host/registry.js';
 import type * as Core from '../../../actors/index.js';
 import type { Setup } from './upgrading-node.js';
+import { thisTree } from './release.js';
 
-const { release, label, options, durable, listen, seeds } = JSON.parse(process.argv[2] ?? '') as Setup;
-const load = (file: string): Promise<unknown> => import(pathToFileURL(path.join(release, 'actors', file)).href);
+const { label, options, durable, listen, seeds } = JSON.parse(process.argv[2] ?? '') as Omit<Setup, 'release'>;
+const load = (file: string): Promise<unknown> => import(pathToFileURL(path.join(thisTree, 'actors', file)).href);
 const core = (await load('index.js')) as typeof Core;
 const { hostOf } = (await load('host/registry.js')) as typeof Registry;
 const tell = (event: string, fields: object): void => console.log(JSON.stringify({ event, ...fields }));

@@ -1,74 +1,45 @@
-/** Q9 and Q10 beside real processes of the last release: voters return under new names and addresses while one is silent. */
-import test, { type ExecutionContext } from 'ava';
-import { compiled, lastRelease, needing, thisTree } from './release.js';
+/** Q9 and Q10 in real processes: voters return under new names and addresses while one is silent. */
+import test from 'ava';
 import { Voters } from './seats.js';
 
-type Course = (t: ExecutionContext, voters: Voters, old: string) => Promise<void>;
-
-function testSeats(title: string, durable: boolean, course: Course): void {
-  needing(test.serial, lastRelease)(title, async (t) => {
+for (const durable of [true, false]) {
+  test.serial(`a list ${durable ? 'on disk' : 'in memory'} lasts while each voter returns`, async (t) => {
     const voters = new Voters(t, 3, durable);
-    await course(t, voters, compiled(lastRelease));
+    await voters.start('abc');
+    for (const [silent, returning] of [
+      ['a', 'c'],
+      ['b', 'a'],
+      ['c', 'b'],
+    ] as const) {
+      await voters.exclude(silent);
+      await voters.restart(returning);
+      t.is(voters.vacantAt(returning), silent);
+      await voters.wake(silent);
+    }
     await voters.finish();
   });
 }
 
-for (const durable of [true, false]) {
-  const where = durable ? 'on disk' : 'in memory';
-  testSeats(`a list ${where} lasts before, during and after an upgrade`, durable, async (t, voters, old) => {
-    await voters.start(old, 'abc');
-    const steps = [
-      { silent: 'a', returning: 'c', release: old },
-      { silent: 'a', returning: 'c', release: thisTree },
-      { silent: 'b', returning: 'a', release: old },
-      { silent: 'c', returning: 'a', release: thisTree },
-      { silent: 'a', returning: 'b', release: thisTree },
-    ];
-    for (const { silent, returning, release } of steps) {
-      await voters.exclude(silent);
-      await voters.restart(release, returning);
-      t.is(voters.vacantAt(returning), silent);
-      await voters.wake(silent);
-    }
-    await voters.exclude('a');
-    await voters.restart(thisTree, 'c');
-    t.is(voters.vacantAt('c'), 'a');
-    await voters.end('SIGKILL', 'c');
-    await voters.wake('a');
-  });
-}
-
-testSeats(
-  'a silent voter of the last release votes for the seat that was kept for it',
-  true,
-  async (t, voters, old) => {
-    await voters.start(thisTree, 'bc');
-    await voters.start(old, 'a');
-    await voters.exclude('a');
-    await voters.restart(thisTree, 'c');
-    t.is(voters.vacantAt('c'), 'a');
-    await voters.end('SIGKILL', 'c');
-    await voters.wake('a');
-    t.true(voters.knowsOfSeat('a'));
-    await voters.start(thisTree, 'c');
-  },
-);
-
-testSeats('the last release goes on from directories in which a seat was named', true, async (t, voters, old) => {
-  await voters.start(thisTree, 'abc');
+test.serial('a silent voter votes for the seat that was kept for it', async (t) => {
+  const voters = new Voters(t, 3, true);
+  await voters.start('abc');
   await voters.exclude('a');
-  await voters.restart(thisTree, 'bc');
+  await voters.restart('c');
   t.is(voters.vacantAt('c'), 'a');
-  await voters.restart(old, 'bc');
-  t.true(voters.knowsOfSeat('c'));
+  await voters.end('SIGKILL', 'c');
   await voters.wake('a');
+  t.true(voters.knowsOfSeat('a'));
+  await voters.start('c');
+  await voters.finish();
 });
 
-testSeats('two voters change their release just as the third falls silent', true, async (_, voters, old) => {
-  await voters.start(old, 'abc');
-  for (const release of [thisTree, thisTree, old]) {
+test.serial('two voters restart just as the third falls silent', async (t) => {
+  const voters = new Voters(t, 3, true);
+  await voters.start('abc');
+  for (let round = 0; round < 3; round++) {
     voters.silence('a');
-    await voters.restart(release, 'bc');
+    await voters.restart('bc');
     await voters.wake('a');
   }
+  await voters.finish();
 });

@@ -34,9 +34,9 @@ export class Voters {
   }
 
   /** Starts a process on each of these machines, and waits until all that run have every confirmed write. */
-  async start(release: string, machines: string): Promise<void> {
+  async start(machines: string): Promise<void> {
     for (const machine of machines) this.#addresses.set(machine, await this.#newAddress());
-    for (const machine of machines) this.#launch(release, machine);
+    for (const machine of machines) this.#launch(machine);
     await this.#expectWrites();
   }
 
@@ -48,9 +48,9 @@ export class Voters {
   }
 
   /** Kills processes, and starts their successors. */
-  async restart(release: string, machines: string): Promise<void> {
+  async restart(machines: string): Promise<void> {
     await this.end('SIGKILL', machines);
-    await this.start(release, machines);
+    await this.start(machines);
   }
 
   /** Freezes a process. */
@@ -112,11 +112,10 @@ export class Voters {
     return address;
   }
 
-  #launch(release: string, machine: string): void {
+  #launch(machine: string): void {
     const name = `${machine}${this.#all.length}`;
     const { folder } = this.#stage;
-    const setup: Setup = {
-      release,
+    const setup: Omit<Setup, 'release'> = {
       label: name,
       options: {
         domain: this.#domain,

@@ -3,24 +3,21 @@ import { randomInt } from 'node:crypto';
 import { createRandom, shuffled } from '../../../transport/simulation/random.js';
 import type { Setup } from '../../verification/durable/processes/fleet.js';
 import { allBlows, playSeries, type Blow } from '../../verification/durable/processes/rounds.js';
-import { apart, keyed, shared, withOlderNode } from '../../verification/durable/processes/setups.js';
-import { lastRelease, whyMissing } from '../processes/release.js';
+import { apart, keyed, shared } from '../../verification/durable/processes/setups.js';
 import { openStage } from '../../harness/stage.js';
 import type { Report, Trial } from './trial.js';
 
 /** The rounds of a long series. Each series has directories and traces of its own. */
 const longCourse: readonly Blow[] = [...allBlows, ...allBlows, ...allBlows, 'kill all', 'kill during recovery'];
 
-/** 80 rounds in each of four setups, which run side by side. */
+/** 80 rounds in each of three setups, which run side by side. */
 export const restarts: Trial = {
   name: 'restarts',
   shows: 'what was durable is there exactly once after kill -9 or SIGTERM of one, some or all processes',
   async run(stage, report, length) {
-    const why = whyMissing(lastRelease);
-    if (why) report.measure('not tried with the last release', why);
     const courses = length === 'long' ? Array.from({ length: 4 }, () => longCourse) : [allBlows];
     await Promise.all(
-      [shared, apart, keyed, ...(why ? [] : [withOlderNode()])].map(async (setup) => {
+      [shared, apart, keyed].map(async (setup) => {
         for (const course of courses) await series(report, setup, course);
       }),
     );

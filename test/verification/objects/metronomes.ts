@@ -8,7 +8,6 @@ import {
   type SpawnedObjects,
   spawnObjects,
 } from '../../../actors/objects/index.js';
-import { needSecondSwitch } from '../../actors/objects/stored/paged.js';
 import type { Conductor } from '../ticking/conductor.js';
 import { emptyScore, type Order, type Score } from '../ticking/metronome.js';
 
@@ -34,6 +33,5 @@ export function spawnMetronomes(system: Ref<never>, conductor: Conductor, props:
       return ctx.state.notes.length - 1;
     },
   };
-  needSecondSwitch(system);
   return spawnObjects(system, { state: emptyScore, methods }, 'metronomes', props);
 }

@@ -3,7 +3,6 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Ref } from 'nact';
 import { read } from '../../../actors/index.js';
 import { callAs, spawnObjects } from '../../../actors/objects/index.js';
-import { needSecondSwitch } from '../../actors/objects/stored/paged.js';
 import type { Player } from '../objects/arena.js';
 import type { Surroundings } from '../objects/surroundings.js';
 import type { Failure } from '../objects/told.js';
@@ -40,7 +39,6 @@ export class Workload implements Home, Player {
     const { keys, release, props } = program;
     this.#keys = Array.from({ length: keys }, (_, i) => `${i % 2 === 0 ? 'x' : 'y'}${i}`);
     this.#scripts = new Scripts(this.#keys, around.random);
-    needSecondSwitch(system);
     this.objects = spawnObjects(system, definitionOf(this, release), 'x', props);
     this.types = {
       x: this.objects,

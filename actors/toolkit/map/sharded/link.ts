@@ -16,7 +16,6 @@ import {
   type Replies,
   type View,
 } from '../../../api/index.js';
-import { onlyAfterSwitch } from '../../../common/after-switch.js';
 import type { Placement, SpawnedSharded, ShardedProps } from '../../../sharding/index.js';
 import { invalid } from '../../../common/checks.js';
 import { nextNumber, onePer } from '../../base/one-per.js';
@@ -164,7 +163,7 @@ export class ShardedLink extends ToolLink<MapState> {
     const { spawnSharded, watch } = await env.inRealTime(import('../../../sharding/index.js'));
     await leavingOf(env.system).get(group);
     if (this.over) return;
-    const packed = { packed: true, compare: false, ...onlyAfterSwitch };
+    const packed = { packed: true, compare: false };
     this.member = spawnSharded(env.system, applyToEntry, group, { ...props, ...packed });
     this.watch = (key) => (checkLength(key), watch(this.entries.of(key)));
     this.follow(this.member);

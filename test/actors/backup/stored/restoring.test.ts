@@ -15,7 +15,7 @@ import { run, runCli } from '../../../harness/commands.js';
 import { cli } from '../../../harness/stage.js';
 import { secondTier } from '../../../harness/tiers.js';
 import { eventually } from '../../../harness/waiting.js';
-import { lastRelease, needing } from '../../../system/processes/release.js';
+import { needing } from '../../../system/processes/release.js';
 import { upgraded } from '../../deploying/last-release.js';
 import { lastBackup, newFolder, restoreAnew } from '../office.js';
 import { outcomesOf, recordsIn } from '../packing.js';
@@ -62,7 +62,7 @@ secondTier.serial('restored machines keep their own volumes, and a backup of the
     t.true(printed.includes(JSON.stringify({ event: 'object', key, version: 0, state: restored[i] })), key);
 });
 
-needing(secondTier.serial, lastRelease)(
+needing(secondTier.serial, '0.5.0')(
   'an old type of 64 groups is packed with its volumes and its last messages',
   async (t) => {
     const old = await upgraded({

@@ -2,7 +2,7 @@
  * Writes a directory that all later releases must open: `node dist/test/actors/disk/kept/main.js format-4`. The archive holds
  * the files of three killed nodes, and their state. Add an archive for each new format, and never replace one.
  * A name such as `shards-2` writes durable shards instead, `versions-4` actors with versions, `shared-5` shared logs, `objects-3` objects,
- * `switched-6` a switched domain, `journals-4` journals, `ranges-5` groups of many shards, `stored-7` stores,
+ * `journals-4` journals, `ranges-5` groups of many shards, `stored-7` stores,
  * `atomic-7` transactions and indexes, `copies-7` holds and imports, `receipts-8` paged receipts,
  * `forms-3` every stored form of objects, and `periodic-3` repeating timers and what came with them.
  */
@@ -22,7 +22,6 @@ import { writeReceipts } from './receipts.js';
 import { writeShards } from './shards.js';
 import { writeShared } from './shared.js';
 import { writeStored } from './stored.js';
-import { writeSwitched } from './switched.js';
 import { useTools } from './tools.js';
 import { writeVoters } from './voters.js';
 import { writeVersions } from './versions.js';
@@ -36,7 +35,6 @@ const write = {
   shards: writeShards,
   versions: writeVersions,
   shared: writeShared,
-  switched: writeSwitched,
   objects: writeObjects,
   forms: writeForms,
   journals: writeJournals,

@@ -1,7 +1,7 @@
 /** A backup has all of a transaction or none (rule Y9). */
 import test from 'ava';
 import { explain } from '../../../../actors/index.js';
-import { lastRelease, needing } from '../../../system/processes/release.js';
+import { needing } from '../../../system/processes/release.js';
 import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
 import { phrases } from '../../../harness/phrases.js';
 import { secondTier } from '../../../harness/tiers.js';
@@ -11,7 +11,7 @@ import { spawnServices } from './services.js';
 
 const holds = { durable: true, replicas: 1 };
 
-needing(test.serial, lastRelease)('the participants pin late, and have no effect without its decision', async (t) => {
+needing(test.serial, '0.5.0')('the participants pin late, and have no effect without its decision', async (t) => {
   const { domain, confirmed } = await underLoad();
   delayPins(t, domain, 'b');
   await expectWhole(t, await lastBackup(t, domain), confirmed);

@@ -2,7 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { explain, read } from '../../../../actors/index.js';
 import { runCli } from '../../../harness/commands.js';
-import { lastRelease, needing } from '../../../system/processes/release.js';
+import { needing } from '../../../system/processes/release.js';
 import { keys, lastBackup } from '../../backup/office.js';
 import { apart, giveUpRoot } from './apart.js';
 import { delayPins, expectWhole, underLoad } from './backups.js';
@@ -15,26 +15,23 @@ async function linesOn(t: ExecutionContext, folder: string, type: string): Promi
   return stdout.split('\n').flatMap((line) => (line.startsWith('{') ? (JSON.parse(line) as Line) : []));
 }
 
-needing(test.serial, lastRelease)(
-  'the roots pin late, and disk shows the intents that a restore completes',
-  async (t) => {
-    const { domain, confirmed } = await underLoad();
-    delayPins(t, domain, 'a');
-    const folder = await lastBackup(t, domain);
-    const [, sold] = await expectWhole(t, folder, confirmed);
-    const decided = (await linesOn(t, folder, 'buyers')).flatMap(({ tips = [] }) => tips.map(({ tip }) => tip));
-    const lines = (await linesOn(t, folder, 'shops')).filter(
-      ({ event, id }) => event === 'object' || decided.includes(id),
-    );
-    t.true(lines.some(({ event }) => event === 'intent'));
-    t.deepEqual(
-      keys.map((key) => lines.findLast((line) => line.key === key)?.state),
-      sold,
-    );
-  },
-);
+needing(test.serial, '0.5.0')('the roots pin late, and disk shows the intents that a restore completes', async (t) => {
+  const { domain, confirmed } = await underLoad();
+  delayPins(t, domain, 'a');
+  const folder = await lastBackup(t, domain);
+  const [, sold] = await expectWhole(t, folder, confirmed);
+  const decided = (await linesOn(t, folder, 'buyers')).flatMap(({ tips = [] }) => tips.map(({ tip }) => tip));
+  const lines = (await linesOn(t, folder, 'shops')).filter(
+    ({ event, id }) => event === 'object' || decided.includes(id),
+  );
+  t.true(lines.some(({ event }) => event === 'intent'));
+  t.deepEqual(
+    keys.map((key) => lines.findLast((line) => line.key === key)?.state),
+    sold,
+  );
+});
 
-needing(test.serial, lastRelease)('a node that starts during the hold voids the pins', async (t) => {
+needing(test.serial, '0.5.0')('a node that starts during the hold voids the pins', async (t) => {
   const { domain, confirmed } = await underLoad();
   const cuts = delayPins(t, domain, 'b', () => domain.start('c'));
   await expectWhole(t, await lastBackup(t, domain), confirmed);

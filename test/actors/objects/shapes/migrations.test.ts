@@ -2,10 +2,8 @@
 import test from 'ava';
 import { z } from 'zod';
 import { readiness, versions } from '../../../../actors/index.js';
-import { migrate, type MigrationProgress, removeObject, spawnObjects } from '../../../../actors/objects/index.js';
-import { secondTier, sweep } from '../../../harness/tiers.js';
-import { lastRelease, needing } from '../../../system/processes/release.js';
-import { mixedDomain } from '../../deploying/last-release.js';
+import { migrate, type MigrationProgress, removeObject } from '../../../../actors/objects/index.js';
+import { sweep } from '../../../harness/tiers.js';
 import { askingAt } from '../../operating/asking.js';
 import { domainOf, upTo } from '../scripted.js';
 import { cleaned, first, program, renamed, upgrading, withIssues } from './issues.js';
@@ -116,33 +114,6 @@ test('a process without upgrade is safe if calls have upgraded all states, or if
   const fresh = await domainOf(t, { nodes: 1, groups: { directory: 'data' }, spawn: program(cleaned, { shards: 64 }) });
   await fresh.until(() => readiness(fresh.node('a').system).isSafe, 1000);
 });
-
-needing(secondTier.serial, lastRelease)(
-  'the last release runs beside a census, and on what that has stored',
-  async (t) => {
-    const count = { version: 1, state: () => 0, methods: { add: (ctx: { state: number }) => ++ctx.state } };
-    const { domain, last, library, joinLast } = await mixedDomain(t, {
-      groups: { directory: 'data' },
-      spawn: (system, _, former) =>
-        (former?.spawnObjects ?? spawnObjects)(system, count, 'counts', { shards: 1, durable: true }),
-    });
-    const ours = await domain.join('a');
-    await domain.until(ours.actors.of('k').add());
-    await domain.until(migrate(ours.actors));
-    await joinLast('bc');
-    await domain.until(() => library.readiness(last.node('c').system).isSafe && readiness(ours.system).isSafe);
-    await t.throwsAsync(domain.until(migrate(ours.actors)), { message: /all nodes must run release 0\.6\.0 first/ });
-    await domain.leave('a');
-    t.deepEqual(
-      await domain.until(Promise.all(['k', 'new'].map((key) => last.node('b').actors.of(key).add()))),
-      [2, 1],
-    );
-    t.deepEqual(
-      [...domain.log, ...last.log].filter((line) => / error /.test(line)),
-      [],
-    );
-  },
-);
 
 test('an upgrade that leaves an old field behind gets one warning', async (t) => {
   const { domain, restart } = await withIssues(t, keysOf(3));

@@ -5,7 +5,7 @@ import { callAs } from '../../../../actors/objects/index.js';
 import { isStored } from '../../../../actors/objects/replica/stored/data.js';
 import { partsOf, type ShardState } from '../../../../actors/sharding/shard/state.js';
 import type { TestDomain } from '../../../../actors/testkit/index.js';
-import { lastRelease, needing } from '../../../system/processes/release.js';
+import { needing } from '../../../system/processes/release.js';
 import { type Program, ranUnswitched, resume } from '../../deploying/last-release.js';
 import { type Lists, nodes, script, spawnLists, started, upTo } from '../scripted.js';
 
@@ -25,7 +25,7 @@ test('a new durable type is stored from its first term on, and one in memory nev
   t.deepEqual(formsIn((await started(t)).domain), ['memory']);
 });
 
-needing(test.serial, lastRelease)(
+needing(test.serial, '0.5.0')(
   'states, timers and receipts go through the conversion, under calls and in a replay',
   async (t) => {
     const props = { durable: true, shards: 2 };

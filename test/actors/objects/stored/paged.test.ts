@@ -22,7 +22,6 @@ import { StoredRows } from '../../../../actors/objects/replica/stored/stored-row
 import { Tablets } from '../../../../actors/store/tablets/tablets.js';
 import { chance, createRandom, pick } from '../../../../transport/simulation/random.js';
 import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
-import { askingAt } from '../../operating/asking.js';
 import { ColdTablet } from '../cold/tablet.js';
 import { domainOf } from '../scripted.js';
 import { callCount, pagesAt, resultsUpTo, spawnTickets } from './paged.js';
@@ -161,21 +160,4 @@ test('a backup has the pages, without the results of a removed object', async (t
   const { draw } = restored.node('a').actors;
   t.deepEqual(await restored.until(Promise.all([draw(784), draw(785)])), resultsUpTo(786).slice(784));
   await t.throwsAsync(restored.until(draw(777)), { code: 'conflict' });
-});
-
-test('after the second switch, a node pins no log for a backup of release 0.5.0', async (t) => {
-  const ask = askingAt(await busy(t), 'a');
-  const least = await ask(null, 'backup.hold', { id: 'old' });
-  await t.throwsAsync(ask(null, 'backup.pin', { id: 'old', least, knowsSwitch: true }), {
-    message: /with that release/,
-  });
-});
-
-test("switchWhen: 'told' holds the pages back, and a few keys do not ask for them", async (t) => {
-  const held = await busy(t, { switchWhen: 'told' });
-  t.is(pagesAt(held.node('a').system), 0);
-  const quiet = await domainOf(t, { groups: { directory: 'data' }, spawn: (system) => spawnTickets(system) });
-  await quiet.until(quiet.node('a').actors.drawAll(0, 100));
-  await quiet.advance(5000);
-  t.false([...held.log, ...quiet.log].some((line) => line.includes('switched to release 0.6.0')));
 });

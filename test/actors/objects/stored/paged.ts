@@ -36,11 +36,6 @@ export function resultsUpTo(count: number): unknown[] {
   });
 }
 
-/** Lets a node ask for the second switch, as a busy shard would. */
-export function needSecondSwitch(system: Ref<never>): void {
-  hostOf(system).switching.isNeededAgain = true;
-}
-
 /** The number of full pages of receipts in the replicas of a node. */
 export function pagesAt(system: Ref<never>): number {
   const count = (part: unknown): number => {

@@ -223,7 +223,6 @@ const newer: ShardLayer<number> = {
   attach: (own: FullPort) => own.wake(0),
   coordinate: (own: FullTerm<number, unknown, unknown>) => own.epoch,
 };
-environment(system).needSwitch();
 expose(counters, { watch: (n, user, key, exists): boolean => exists });
 emitted(page.actor, () => 1); // error: ~events
 `;

@@ -5,11 +5,11 @@ import { checkpointNow } from '../../../../actors/member/durable/snapshots.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { secondTier } from '../../../harness/tiers.js';
 import { placementOf } from '../../sharding/kit.js';
-import { lastRelease, needing } from '../../../system/processes/release.js';
+import { needing } from '../../../system/processes/release.js';
 import { all, cacheBytesMax, editedUnswitched, keys, type Kit, rested, restMillis, resumed, started } from './kit.js';
 import { noteKeys } from './notes.js';
 
-const withRelease = needing(test.serial, lastRelease);
+const withRelease = needing(test.serial, '0.5.0');
 
 const group = 'notes+0of2';
 const journalOf = (kit: Kit) => kit.host().disk!.journals.get(group)!;

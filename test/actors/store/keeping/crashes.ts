@@ -1,6 +1,6 @@
 /** A node dies before each change of its disk in turn: in checkpoints, in the migration and in a takeover. */
 import test, { type ExecutionContext } from 'ava';
-import { lastRelease, needing } from '../../../system/processes/release.js';
+import { needing } from '../../../system/processes/release.js';
 import { all, editedUnswitched, keys, type Kit, restMillis, resumed, started } from './kit.js';
 
 type Fault = 'a kill' | 'a power cut';
@@ -59,7 +59,7 @@ export function testCrashes(fault: Fault, stride: number): void {
     }),
   );
 
-  needing(test.serial, lastRelease)(`${fault} at any step of the migration loses nothing`, async (t) => {
+  needing(test.serial, '0.5.0')(`${fault} at any step of the migration loses nothing`, async (t) => {
     const stopped = await editedUnswitched(keys, { shards: 1 });
     await atEachStep(t, stride, async (step) => {
       const kit = await resumed(t, stopped, { shards: 1 }, step + 1);

@@ -9,7 +9,7 @@ import { freshDomain } from '../../../harness/waiting.js';
 import { thisTree } from '../../../system/processes/release.js';
 
 /** The steps of a migration, which node.ts defines. */
-export const moments = ['switched', 'converted', 'creating', 'flushed', 'named'];
+export const moments = ['converted', 'creating', 'flushed', 'named'];
 
 const program = fileURLToPath(new URL('node.js', import.meta.url));
 

@@ -8,6 +8,7 @@ import { hostOf } from '../../../../actors/host/registry.js';
 import type * as Core from '../../../../actors/index.js';
 import type * as Objects from '../../../../actors/objects/index.js';
 import { servedTablets } from '../../../../actors/store/keeping/stored-state.js';
+import { thisTree } from '../../../system/processes/release.js';
 
 const [library = '', domain = '', directory = '', name = '', nodes] = process.argv.slice(2);
 const load = (file: string): Promise<unknown> => import(pathToFileURL(join(library, 'actors', file)).href);
@@ -27,8 +28,9 @@ const account = defineObject({
     sum: ({ key, state }): number => (state.text === textOf(key) ? state.sum : -1),
   },
 });
-/** Release 0.5.0 then keeps the forms of 0.4.0, which lacks these options. This tree switches as it opens them. */
-const newer = 'switchRelease' in core && ({ switchWhen: 'told', limits: { cacheBytesMax: 512 * 1024 } } as const);
+/** Release 0.5.0 keeps the forms of 0.4.0 with `switchWhen`. Release 0.4.0 has neither option. */
+const limits = { cacheBytesMax: 512 * 1024 };
+const newer = 'switchRelease' in core ? { switchWhen: 'told', limits } : library === thisTree && { limits };
 const system = start(core.groups({ domain, directory, name, voters: Number(nodes), ...newer }));
 const accounts = spawnObjects(system, account, 'accounts', { durable: true, shards: 3 });
 const all = Array.from({ length: 900 }, (_, n) => accounts.of(`${n}`));
@@ -37,7 +39,6 @@ const tell = (event: string, value?: unknown): void => console.log(JSON.stringif
 const tablets = () => [...hostOf(system).members.values()].flatMap(({ membership }) => servedTablets(membership.state));
 const logs = () => [...(hostOf(system).disk?.journals.values() ?? [])];
 const moments: Record<string, () => boolean> = {
-  switched: () => hostOf(system).switching.isDone,
   converted: () => tablets().length > 0,
   creating: () => readdirSync(join(directory, name)).some((file) => file.includes('.rows')),
   flushed: () => tablets().some(({ base }) => base),

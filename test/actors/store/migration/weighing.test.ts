@@ -5,7 +5,7 @@ import { hostOf } from '../../../../actors/host/registry.js';
 import { weighChanges } from '../../../../actors/member/durable/checkpoints.js';
 import { tabletsIn } from '../../../../actors/store/keeping/stored-state.js';
 import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
-import { lastRelease, needing } from '../../../system/processes/release.js';
+import { needing } from '../../../system/processes/release.js';
 import { lastBackup, restoreAnew, startRestored, unswitched } from '../../backup/office.js';
 import { lastLibrary } from '../../deploying/last-release.js';
 import { cacheBytesMax, keys, restMillis } from '../keeping/kit.js';
@@ -18,7 +18,7 @@ function spawn(system: Ref<never>) {
   return spawnNotes(system, { shards });
 }
 
-needing(test.serial, lastRelease)(
+needing(test.serial, '0.5.0')(
   'a packed group that is weighed in the middle of its conversion slows no call',
   async (t) => {
     const library = await lastLibrary();

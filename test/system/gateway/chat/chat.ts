@@ -12,7 +12,7 @@ import { type Notes, wordsInPoem } from './page.js';
 /** Whether a tab has a stream of its own. */
 export type Role = 'carry' | 'ride';
 
-/** The detector's timeout in milliseconds, and the folder of a release with which the servers begin. */
+/** The detector's timeout in milliseconds, and the folder of a release whose client the servers offer too. */
 interface Setup {
   readonly timeout?: number;
   readonly released?: string;
@@ -43,14 +43,14 @@ export class Chat {
     const chat = new Chat(t, new Servers(stage, new URL('main.js', import.meta.url)), setup);
     t.teardown(() => (t.passed ? undefined : chat.#report()));
     chat.ports.push(await freePort(), await freePort(), await freePort());
-    await Promise.all(chat.ports.map((port) => chat.startServer(port, setup.released)));
+    await Promise.all(chat.ports.map((port) => chat.startServer(port)));
     chat.#nginx = await startNginx(stage, chat.ports);
     return chat;
   }
 
-  startServer(port: number, library = thisTree): Promise<void> {
+  startServer(port: number): Promise<void> {
     const { timeout = 20_000, released = '' } = this.setup;
-    return this.servers.start(port, timeout, library, released);
+    return this.servers.start(port, timeout, thisTree, released);
   }
 
   /** Opens so many tabs, each with another user. */
@@ -99,7 +99,7 @@ export class Chat {
     return inAll(this.tabs.keys(), 'present()', [...this.tabs.values(), ...more].sort().join());
   }
 
-  /** Restarts one server after the other, with this tree's library. */
+  /** Restarts one server after the other. */
   async deploy(): Promise<void> {
     for (const port of this.ports) {
       this.t.is(await this.servers.stop(port, 'SIGTERM'), 0);

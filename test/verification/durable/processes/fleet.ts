@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { chance, type SimulationRandom } from '../../../../transport/simulation/random.js';
 import { startEventProcess, type Event, type EventProcess } from '../../../harness/event-process.js';
-import { startMember, type MemberProcess } from '../../../harness/member-process.js';
 import { freePort } from '../../../harness/ports.js';
 import type { Stage } from '../../../harness/stage.js';
 import { freshDomain, patience, within } from '../../../harness/waiting.js';
@@ -19,8 +18,6 @@ export interface Setup {
   readonly isApart: boolean;
   /** With a key and `rekey`. */
   readonly hasKey?: boolean;
-  /** The command line of the previous release, of which one node is in the domain. */
-  readonly older?: string;
 }
 
 /** The place of one process, which its successors take. */
@@ -58,8 +55,6 @@ export function command(node: EventProcess, word: 'load' | 'pause' | 'audit'): P
 export class Fleet {
   readonly seats: readonly Seat[];
   readonly all: EventProcess[] = [];
-  /** The running node of the previous release. */
-  older: MemberProcess | undefined;
   readonly #program: string;
   readonly #domain = freshDomain();
   readonly #key = randomBytes(32).toString('hex');
@@ -114,14 +109,6 @@ export class Fleet {
     return { listen: `127.0.0.1:${seat.port}`, file };
   }
 
-  /** Starts the node of the previous release, if the setup has one and it does not run. */
-  startOlder(): void {
-    const { stage, setup } = this;
-    if (setup.older === undefined) return;
-    const flags = ['--trace', path.join(stage.folder, 'older.jsonl')];
-    this.older ??= startMember(stage, 'older', this.#domain, flags, { program: setup.older });
-  }
-
   /** Ends these processes at once. Throws if one ends in another way than the signal asks for. */
   async end(nodes: readonly EventProcess[], signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     // none of them may see another die, even if this process loses the processor between two kills
@@ -132,7 +119,6 @@ export class Fleet {
       if (code !== (signal === 'SIGKILL' ? signal : 0))
         throw new Error(`${node.name} ended with ${code}:\n${node.log.slice(-12).join('\n')}`);
       for (const seat of this.seats) if (seat.process === node) seat.process = undefined;
-      if (node === this.older) this.older = undefined;
     }
   }
 }

@@ -2,7 +2,6 @@
  * Rounds of restarts under load. In each round some or all processes end, others take their seats, and the audits
  * follow. Nobody ever calls `forceOn`.
  */
-import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chance, createRandom, integer, pick, shuffled } from '../../../../transport/simulation/random.js';
 import type { EventProcess } from '../../../harness/event-process.js';
@@ -14,7 +13,7 @@ import { command, Fleet, type Setup } from './fleet.js';
 /** The ways in which processes end. Each resolves with the number of seats, any of them, that must bring the group back. */
 const blows = {
   async 'kill all'(fleet) {
-    await fleet.end(everybody(fleet), 'SIGKILL');
+    await fleet.end(fleet.living, 'SIGKILL');
     return 2;
   },
   async 'kill one'(fleet) {
@@ -26,7 +25,7 @@ const blows = {
     return 2;
   },
   async 'kill one after another'(fleet) {
-    for (const node of shuffled(fleet.random, everybody(fleet))) {
+    for (const node of shuffled(fleet.random, fleet.living)) {
       await fleet.end([node], 'SIGKILL');
       // the next kill meets the change of view, or survivors that have gone on
       await sleep(integer(fleet.random, 0, pick(fleet.random, [20, 300])));
@@ -35,7 +34,7 @@ const blows = {
   },
   async 'kill during recovery'(fleet) {
     const { random } = fleet;
-    await fleet.end(everybody(fleet), 'SIGKILL');
+    await fleet.end(fleet.living, 'SIGKILL');
     for (const seat of shuffled(random, fleet.vacant)) await fleet.start(seat);
     const moment = pick(random, ['ready', 'transferring', 'transferring', 'begun']);
     await Promise.race(fleet.living.map((node) => node.event(({ event }) => event === moment, moment)));
@@ -44,7 +43,7 @@ const blows = {
     return 3;
   },
   async 'terminate all'(fleet) {
-    await fleet.end(shuffled(fleet.random, everybody(fleet)), 'SIGTERM');
+    await fleet.end(shuffled(fleet.random, fleet.living), 'SIGTERM');
     return 3;
   },
 } satisfies Record<string, (fleet: Fleet) => Promise<number>>;
@@ -61,11 +60,6 @@ export interface Series {
   readonly confirmed: number;
   /** The greatest size of all directories together after a round. */
   readonly bytesMax: number;
-}
-
-/** All members, and half of the time the node of the previous release. */
-function everybody({ living, older, random }: Fleet): EventProcess[] {
-  return older && chance(random, 0.5) ? [...living, older] : living;
 }
 
 /** Resolves when all living processes are in one view, and each has had more messages confirmed. */
@@ -90,17 +84,11 @@ function lastOf({ events }: EventProcess, kind: string): number {
 async function refill(fleet: Fleet, enough: number): Promise<void> {
   const { random } = fleet;
   for (const seat of shuffled(random, fleet.vacant)) {
-    if (chance(random, 0.3)) fleet.startOlder();
     if (fleet.living.length >= enough && chance(random, 0.5)) await working(fleet);
     const node = await fleet.start(seat);
     if (chance(random, 0.3)) await node.event(({ event }) => event === 'waiting' || event === 'begun', 'start');
   }
-  fleet.startOlder();
   await working(fleet);
-  if (!fleet.older) return;
-  for (const node of fleet.living)
-    await node.event(({ nodes }) => nodes === 4, 'domain with the older node', lastOf(node, 'domain'));
-  assert.ok((await fleet.older.run('ask all there'))['ok'], 'the node of the previous release does not work');
 }
 
 /** Plays one round for each blow on the same directories. The seed decides all but the timing. Throws at a fault. */
@@ -125,7 +113,7 @@ export async function playSeries(stage: Stage, setup: Setup, seed: number, cours
       throw new Error(`${setup.name}, seed ${seed}, round ${round + 1} (${blow}): ${String(cause)}`, { cause });
     }
   }
-  await fleet.end([...fleet.living, ...(fleet.older ? [fleet.older] : [])], 'SIGKILL');
+  await fleet.end(fleet.living, 'SIGKILL');
   await auditRecords(fleet);
   return { processes: fleet.all.length, confirmed: confirmations(fleet).length, bytesMax };
 }

@@ -1,5 +1,4 @@
 /** The setups in which the rounds of restarts are played. */
-import { cliOf, lastRelease } from '../../../system/processes/release.js';
 import type { Setup } from './fleet.js';
 
 /** All defaults. */
@@ -8,8 +7,3 @@ export const shared: Setup = { name: 'one directory', isApart: false };
 export const apart: Setup = { name: 'a directory each, TCP', isApart: true };
 /** The same, encrypted. */
 export const keyed: Setup = { name: 'a directory each, TCP, rekey', isApart: true, hasKey: true };
-
-/** Compiles the last release. */
-export function withOlderNode(): Setup {
-  return { name: `one directory, a node of release ${lastRelease}`, isApart: false, older: cliOf(lastRelease) };
-}
