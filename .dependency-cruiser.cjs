@@ -30,7 +30,7 @@ const upwards = (folder, layers) =>
 const within = (folder, layer) => (layer === '.' ? `^${folder}/[^/]+$` : `^${folder}/${layer}/`);
 
 /** Arithmetic and containers that know nothing of nodes. What is built on the public API alone may use them too. */
-const plainHelpers = '^lib/(backoff|sorted-list)\\.ts$';
+const plainHelpers = '^lib/(backoff|heap|sorted-list)\\.ts$';
 
 module.exports = {
   forbidden: [
