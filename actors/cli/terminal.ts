@@ -2,8 +2,8 @@
  * Text for a terminal: colours, columns and wrapping. There are no colours if NO_COLOR is set (https://no-color.org).
  */
 import { styleText } from 'node:util';
+import stringWidth from 'string-width';
 import { spellMarks } from '../../lib/direction-marks.js';
-import { shortened } from '../../lib/ids.js';
 
 /** Colours by their meaning. */
 const styles = { good: 'green', warn: 'yellow', bad: 'red', soft: 'gray', strong: 'bold' } as const;
@@ -17,14 +17,9 @@ export type Paint = (tone: Tone, text: string) => string;
 /** Returns texts unchanged. */
 export const plain: Paint = (_tone, text) => text;
 
-/** True if the stream shows colours. */
-export function hasColours(stream: { readonly isTTY?: boolean }, env: NodeJS.ProcessEnv): boolean {
-  return stream.isTTY === true && (env['NO_COLOR'] ?? '') === '' && env['TERM'] !== 'dumb';
-}
-
-/** A painter for this stream. */
-export function paintFor(stream: { readonly isTTY?: boolean }, env: NodeJS.ProcessEnv = process.env): Paint {
-  return hasColours(stream, env) ? (tone, text) => styleText(styles[tone], text, { validateStream: false }) : plain;
+/** A painter for this stream. It colours only if the stream shows colours. */
+export function paintFor(stream: NodeJS.WritableStream): Paint {
+  return (tone, text) => styleText(styles[tone], text, { stream });
 }
 
 /**
@@ -47,12 +42,13 @@ type CellKind = 'fixed' | 'figure' | 'text' | 'name';
 
 /** No column shrinks below this width. */
 const cellMin = 8;
+const segmenter = new Intl.Segmenter();
 
 /** The lines of a table, its head first. `width` is the greatest width of a line. */
 export function tableLines<Row>(rows: readonly Row[], columns: readonly Column<Row>[], width = Infinity): string[] {
   const all = columns.map(([head, kind, cellOf]) => {
     const cells = [head, ...rows.map(cellOf)].map((cell) => printable(String(cell)));
-    return { kind, cells, size: cells.reduce((most, cell) => Math.max(most, [...cell].length), 0) };
+    return { kind, cells, size: cells.reduce((most, cell) => Math.max(most, stringWidth(cell)), 0) };
   });
   const elastic = all.filter(({ kind }) => kind === 'text' || kind === 'name');
   for (let over = all.reduce((sum, { size }) => sum + size + 2, -2) - width; over > 0; over--) {
@@ -62,22 +58,43 @@ export function tableLines<Row>(rows: readonly Row[], columns: readonly Column<R
   return Array.from({ length: rows.length + 1 }, (_, line) => {
     const texts = all.map(({ kind, cells, size }) => {
       const text = (kind === 'name' ? cutName : cutTo)(cells[line] ?? '', size);
-      const pad = ' '.repeat(size - [...text].length);
+      const pad = ' '.repeat(size - stringWidth(text));
       return kind === 'figure' ? pad + text : text + pad;
     });
     return texts.join('  ').trimEnd();
   });
 }
 
-/** Cuts a text to a width; an ellipsis marks the cut. */
+/** Cuts a text to so many columns of a terminal; an ellipsis marks the cut. */
 export function cutTo(text: string, width: number): string {
-  const chars = [...text];
-  return chars.length > width ? `${chars.slice(0, width - 1).join('')}…` : text;
+  return stringWidth(text) > width ? `${fitting(graphemesOf(text), width - 1).join('')}…` : text;
 }
 
 /** Cuts a name in the middle, and a list of names at the end. */
 function cutName(name: string, width: number): string {
-  return name.includes(' ') ? cutTo(name, width) : shortened(name, width);
+  if (name.includes(' ') || stringWidth(name) <= width) return cutTo(name, width);
+  const all = [...graphemesOf(name)];
+  const tailWidth = width >> 1;
+  const head = fitting(all, width - 1 - tailWidth);
+  const tail = fitting(all.toReversed(), tailWidth).toReversed();
+  return [...head, '…', ...tail].join('');
+}
+
+/** What a reader takes for the characters of a text. */
+function graphemesOf(text: string): Iterable<string> {
+  return Iterator.from(segmenter.segment(text)).map(({ segment }) => segment);
+}
+
+/** The first characters, as many as fit into so many columns. */
+function fitting(graphemes: Iterable<string>, width: number): string[] {
+  const taken: string[] = [];
+  let room = width;
+  for (const grapheme of graphemes) {
+    room -= stringWidth(grapheme);
+    if (room < 0) break;
+    taken.push(grapheme);
+  }
+  return taken;
 }
 
 /** Breaks a text into lines, between words if possible. */

@@ -1,15 +1,8 @@
 /** The output of `nact-groups watch` for given snapshots. */
+import { execFileSync } from 'node:child_process';
 import test from 'ava';
 import type { GroupSeen, NodeSeen, Rates, DomainSnapshot } from '../../../actors/inspector/format.js';
-import {
-  type Column,
-  tableLines,
-  hasColours,
-  paintFor,
-  plain,
-  printable,
-  wrapped,
-} from '../../../actors/cli/terminal.js';
+import { type Column, cutTo, tableLines, plain, printable, wrapped } from '../../../actors/cli/terminal.js';
 import { changesBetween } from '../../../actors/cli/watch-changes.js';
 import {
   helpLine,
@@ -201,14 +194,28 @@ test('changes: first everything, then only news, with all views between two snap
 });
 
 test('there are colours only on a terminal, and not with NO_COLOR', (t) => {
-  const terminal = { isTTY: true };
-  t.true(hasColours(terminal, {}));
-  t.false(hasColours({}, {}));
-  t.false(hasColours(terminal, { NO_COLOR: '1' }));
-  t.true(hasColours(terminal, { NO_COLOR: '' }));
-  t.false(hasColours(terminal, { TERM: 'dumb' }));
-  t.is(paintFor({}, {})('bad', 'x'), 'x');
-  t.is(paintFor(terminal, {})('bad', 'x'), '\u001b[31mx\u001b[39m');
+  const module = new URL('../../../actors/cli/terminal.js', import.meta.url).href;
+  const painted = (isTTY: boolean, env: NodeJS.ProcessEnv): string => {
+    const program = `
+      import { WriteStream } from 'node:tty';
+      import { paintFor } from '${module}';
+      Object.assign(process.stdout, { isTTY: ${isTTY}, getColorDepth: WriteStream.prototype.getColorDepth });
+      process.stdout.write(paintFor(process.stdout)('bad', 'x'));`;
+    return execFileSync(process.execPath, ['--input-type=module', '-e', program], { env, encoding: 'utf8' });
+  };
+  t.is(painted(true, { TERM: 'xterm' }), '\u001b[31mx\u001b[39m');
+  t.is(painted(false, { TERM: 'xterm' }), 'x');
+  t.is(painted(true, { TERM: 'xterm', NO_COLOR: '1' }), 'x');
+});
+
+test('a wide character takes two columns, and a cut keeps each character whole', (t) => {
+  const columns: Column<string>[] = [
+    ['key', 'name', (key) => key],
+    ['n', 'figure', () => 1],
+  ];
+  t.deepEqual(tableLines(['東京', 'e\u0301'], columns), ['key   n', '東京  1', 'e\u0301     1']);
+  t.deepEqual(tableLines(['東京都千代田区'], columns, 12).at(-1), '東京…田区  1');
+  t.is(cutTo('👩‍👩‍👧👩‍👩‍👧👩‍👩‍👧', 4), '👩‍👩‍👧…');
 });
 
 test('columns are as wide as their contents, or as the space allows', (t) => {
