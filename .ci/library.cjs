@@ -14,7 +14,7 @@ const { readFileSync } = process.getBuiltinModule?.('node:fs') ?? require('node:
 
 /** Jest runs the library in a realm of its own. There `instanceof` fails for what Node.js makes, such as its errors. */
 const classes = {
-  Error: types.isNativeError,
+  Error: Error.isError,
   Promise: types.isPromise,
   Map: types.isMap,
   Set: types.isSet,

@@ -2,7 +2,6 @@
  * Errors of opening a transport, and helpers that put any error into words. An open transport never throws for a
  * network failure: it counts the failure and calls its `error` handler.
  */
-import { types } from 'node:util';
 
 /**
  * A transport could not be opened as asked. The message names the value at fault and what to do about it.
@@ -32,8 +31,7 @@ export function checkSize(what: 'datagram' | 'stream message', { length }: Uint8
 
 /** The system's short name of a failure (`EADDRINUSE`), or the error's own name. */
 export function codeOf(error: unknown): string {
-  // under Jest the errors of Node.js belong to another realm
-  if (!(error instanceof Error || types.isNativeError(error))) return 'unknown';
+  if (!Error.isError(error)) return 'unknown';
   return 'code' in error && typeof error.code === 'string' ? error.code : error.name;
 }
 

@@ -1,5 +1,5 @@
 /** What a user's function threw, as plain data of bounded size that every process can read. */
-import { inspect, types } from 'node:util';
+import { inspect } from 'node:util';
 
 /** What objects add to an error. */
 export interface Extras {
@@ -53,7 +53,7 @@ export function thrownOf(
   room.errors -= 1;
   if (outer.includes(error)) return '[Circular]';
   try {
-    const isError = error instanceof Error || error instanceof DOMException || types.isNativeError(error);
+    const isError = error instanceof Error || Error.isError(error);
     if (!isError) return short(typeof error === 'string' ? error : inspect(error));
     const { name, message, stack = '', cause, code, errors } = error as Error & Record<string, unknown>;
     const fields = Object.entries<unknown>({

@@ -1,5 +1,4 @@
 /** Runs the `upgrade` of a state or a row, and tells the errors of stored values that this code cannot read. */
-import { types } from 'node:util';
 import type { Packed } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
 import { unawaited } from '../../common/unawaited.js';
@@ -26,7 +25,7 @@ export function unreadable(why: string, options?: ErrorOptions): CallFailed {
 export function asThrown(error: unknown): unknown {
   if (!isUnreadable(error) || !('cause' in error)) return error;
   const { cause } = error;
-  const thrown = cause instanceof Error || types.isNativeError(cause) ? cause : new Error(summaryOf(cause));
+  const thrown = Error.isError(cause) ? cause : new Error(summaryOf(cause));
   failuresByCause.set(thrown, error);
   upgradeErrors.set(thrown, true);
   return thrown;
