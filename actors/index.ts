@@ -3,7 +3,6 @@
  *
  * @module nact-groups
  */
-import './common/node-version.js';
 
 export * from './api/index.js';
 export { backup, restore } from './api/backups.js';

@@ -5,7 +5,6 @@
  *
  * Commands that run a node load its code themselves: loading takes longer than all the work of the other commands.
  */
-import '../common/node-version.js';
 import { createRequire } from 'node:module';
 import { Argument, Command, CommanderError, Option } from 'commander';
 import { spellMarks } from '../../lib/direction-marks.js';

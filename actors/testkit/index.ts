@@ -4,7 +4,6 @@
  *
  * @module nact-groups/testkit
  */
-import '../common/node-version.js';
 
 export type { DeployOptions } from './deploy.js';
 export { expectDeterministic } from './determinism.js';
