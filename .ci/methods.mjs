@@ -102,7 +102,7 @@ export const methods = {
   history: simulator(
     'verification/history',
     'simulates deployments under faults, and judges only what callers were told',
-    ['', '--setup minimum', '--leases', '--leases --setup minimum'],
+    ['', '--setup dynamic', '--leases', '--leases --setup dynamic'],
   ),
   durable: simulator('verification/durable', 'simulates whole nodes that lose processes, power and disks'),
   programs: simulator('actors/testkit/programs', 'runs random programs over the public API'),

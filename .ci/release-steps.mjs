@@ -25,7 +25,6 @@ const worlds = [
   '--deployment --whole-boot --faults 2 --hasty 1',
   '--deployment --folders --faults 2',
   '--deployment --folders --rejects --faults 2',
-  '--deployment --minimum-nodes 2 --faults 2',
   '--deployment --machines 2 --faults 3 --crashes 3 --hasty 1',
   '--deployment --machines 5 --whole-boot --faults 1',
   '--deployment --mutants',

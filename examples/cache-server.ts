@@ -23,7 +23,7 @@ import { start } from 'nact';
 import { explain, groups, leaveDomain, multicast, read, readiness, spawnReplicated, status, tcp } from 'nact-groups';
 import type { GroupStatus } from 'nact-groups';
 
-const { DOMAIN = 'cache', NAME, PORT = '8080', VOTERS, DIRECTORY, MINIMUM_NODES = '1' } = process.env;
+const { DOMAIN = 'cache', NAME, PORT = '8080', VOTERS, DIRECTORY } = process.env;
 const { SEEDS, DNS, ADVERTISE } = process.env;
 // listen in the family of the advertised address: a machine with only IPv4 may be unable to listen on [::]
 const isOnIPv6 = ADVERTISE !== undefined && (isIPv6(ADVERTISE) || ADVERTISE.startsWith('['));
@@ -36,7 +36,6 @@ const system = start(
     name: NAME,
     voters: VOTERS === undefined ? undefined : Number(VOTERS),
     directory: DIRECTORY,
-    minimumNodes: Number(MINIMUM_NODES),
     transport: isLocal ? undefined : tcp({ listen: LISTEN, advertise: ADVERTISE, seeds: SEEDS?.split(','), dns: DNS }),
   }),
 );

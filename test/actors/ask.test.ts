@@ -151,11 +151,11 @@ test.serial(
 
 test.serial('an ask times out even if the node cannot join its group or domain', async (t) => {
   const hub = memoryHub();
-  const alone = system(t, hub, 'a', { minimumNodes: 2 });
+  const alone = system(t, hub, 'a', { voters: 2 });
   const ref = spawnReplicated(alone, sum, 'g', { initialState: 0 });
   const error = await t.throwsAsync(ask(ref, 1, { replies: 'one', timeout: 50 }), { instanceOf: AskTimedOut });
   t.deepEqual(error?.missing, []);
-  await viewOf(spawnReplicated(system(t, hub, 'b'), sum, 'g', { initialState: 0 }), 2);
+  await viewOf(spawnReplicated(system(t, hub, 'b', { voters: 2 }), sum, 'g', { initialState: 0 }), 2);
   t.is(await read(ref, (state) => state), 1, 'it took effect later');
   const never = system(t, memoryHub(), 'c', { transport: () => new Promise(() => undefined) });
   const waits = spawnReplicated(never, sum, 'g', { initialState: 0 });

@@ -184,7 +184,7 @@ test("a joiner's read finds what the joiner dispatched in an earlier incarnation
   const restore = (log: Log): Log => log;
   const all = await testDomain({
     nodes: ['y'],
-    groups: { minimumNodes: 2 },
+    groups: { voters: 2 },
     spawn: (system, name) =>
       name === 'y' ? undefined : spawnReplicated(system, append, 'g', { initialState: [], restore }),
   });

@@ -540,7 +540,7 @@ test.serial('ready rejects if the transport cannot be opened, and so does everyt
 
 test.serial('the domain shows its nodes, groups and counters, and explain shows what a member waits for', async (t) => {
   const hub = memoryHub();
-  const node = system(t, hub, 'a', { minimumNodes: 2 });
+  const node = system(t, hub, 'a', { voters: 2 });
   const ref = spawnReplicated(node, append, 'g', { initialState: [] });
   dispatch(ref, 1);
   await ready(node);
@@ -548,7 +548,7 @@ test.serial('the domain shows its nodes, groups and counters, and explain shows 
   t.is(before.status, 'joining');
   t.is(before.queued, 1);
   t.true(before.waiting.length > 0);
-  await ready(system(t, hub, 'b'));
+  await ready(system(t, hub, 'b', { voters: 2 }));
   await viewOf(ref, 1);
   const state = await first(domain(node).views, (view) => view.nodes.length === 2);
   t.deepEqual(

@@ -35,11 +35,7 @@ for (const [what, options, words] of [
   ['a heartbeat beyond it', { detector: { heartbeat: 1e12 } }, /detector\.heartbeat .*1 to 3600000, not 1000000000000/],
   ['a discovery beyond it', { detector: { discovery: 1e12 } }, /detector\.discovery .*0 to 3600000/],
   ['rejoin in words', { rejoin: 'no' }, /rejoin must be true or false, not 'no'/],
-  [
-    'more nodes than a domain has',
-    { minimumNodes: 5000 },
-    /minimumNodes must be a whole number from 1 to 1024, not 5000/,
-  ],
+  ['more nodes than a domain has', { voters: 5000 }, /voters must be a whole number from 1 to 255, not 5000/],
 ] as const) {
   test(`an invalid option is refused with the remedy: ${what}`, (t) => {
     const given = options === undefined || options === null ? options : { domain: 'd', ...options };

@@ -119,26 +119,22 @@ test.serial('the cache keeps every acknowledged write when one of three processe
   last.child.kill('SIGTERM');
 });
 
-for (const size of [{ VOTERS: '3' }, { MINIMUM_NODES: '2' }])
-  test.serial(
-    `with ${Object.keys(size).join()}, a cache takes no writes before it has joined, and ends if it is refused`,
-    async (t) => {
-      const { start } = await cache(t, size);
-      const first = start(0);
-      await shows(first, /listening on \d+\n/);
-      const put = await fetch(`${urlOf(first)}early`, { method: 'PUT', body: 'nobody will expect it later' });
-      t.deepEqual([put.status, await put.text()], [503, 'joining\n']);
-      const second = start(1);
-      for (const server of [first, second])
-        await eventually(async () => (await fetch(`${urlOf(server)}healthz`)).ok, 'ready');
-      t.is((await fetch(`${urlOf(first)}early`)).status, 404);
-      // the same port of the domain once more
-      const third = start(1);
-      await once(third.child, 'exit');
-      t.is(third.child.exitCode, 1);
-      await shows(third, /out of the cache: .*EADDRINUSE/);
-    },
-  );
+test.serial('a cache takes no writes before it has joined, and ends if it is refused', async (t) => {
+  const { start } = await cache(t, { VOTERS: '2' });
+  const first = start(0);
+  await shows(first, /listening on \d+\n/);
+  const put = await fetch(`${urlOf(first)}early`, { method: 'PUT', body: 'nobody will expect it later' });
+  t.deepEqual([put.status, await put.text()], [503, 'joining\n']);
+  const second = start(1);
+  for (const server of [first, second])
+    await eventually(async () => (await fetch(`${urlOf(server)}healthz`)).ok, 'ready');
+  t.is((await fetch(`${urlOf(first)}early`)).status, 404);
+  // the same port of the domain once more
+  const third = start(1);
+  await once(third.child, 'exit');
+  t.is(third.child.exitCode, 1);
+  await shows(third, /out of the cache: .*EADDRINUSE/);
+});
 
 /** The events of a departure board, as they come. */
 async function* eventsOf(url: string, signal: AbortSignal): AsyncGenerator<{ kind: string; data: unknown }> {

@@ -33,7 +33,7 @@ test('a node is writable only while it is in a domain with a quorum', async (t) 
 });
 
 test('a node that waits for more nodes is not writable', async (t) => {
-  const domain = await testDomain({ nodes: [], spawn: () => undefined, groups: { minimumNodes: 2 } });
+  const domain = await testDomain({ nodes: [], spawn: () => undefined, groups: { voters: 2 } });
   t.teardown(() => domain.stop());
   const { system } = domain.start('a');
   await domain.advance(5000);

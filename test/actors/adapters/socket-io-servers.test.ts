@@ -41,7 +41,7 @@ test('ready works before the first server, and rejects if the node ends first', 
   io.on('who', (ack: (name: string) => void) => ack('b'));
   t.deepEqual(await other.io.serverSideEmitWithAck('who'), ['b']);
 
-  const lonely = system(t, memoryHub(), 'c', { minimumNodes: 2 });
+  const lonely = system(t, memoryHub(), 'c', { voters: 2 });
   const never = createAdapter(lonely);
   const site = await listen(t, { adapter: never });
   const failures = [t.throwsAsync(never.ready(), { instanceOf: NotAMember }), t.throwsAsync(clientOf(t, site))];

@@ -30,7 +30,7 @@ export const accountIn = (system: Ref<never>) =>
   spawnSharded(system, add, 'accounts', { ...props, shards: 1, replicas: 1 }).of('k');
 
 /** How many nodes a domain needs. */
-export type Quorum = { readonly voters?: number; readonly minimumNodes?: number };
+export type Quorum = { readonly voters?: number };
 
 let backups = 0;
 

@@ -30,12 +30,6 @@ secondTier.serial('restored nodes do not wait for one that went before they were
   t.deepEqual(await sumsAt(['r2', 'r3', 'r4']), [sums.backup]);
 });
 
-secondTier.serial('a restored node below minimumNodes gives way too', async (t) => {
-  const { start, sumsAt } = await afterPowerCut(t, ['r', 'i1', 'i2'], { minimumNodes: 2 });
-  await start(['r', 'i1', 'i2']);
-  t.deepEqual(await sumsAt(['r', 'i1', 'i2']), [sums.confirmed]);
-});
-
 secondTier.serial('a restored node wins over empty ones that have begun without it, and have no writes', async (t) => {
   const { domain, start, sumsAt, log } = await afterPowerCut(t, ['r', 'e1', 'e2']);
   await start(['r', 'e1', 'e2'], 0);

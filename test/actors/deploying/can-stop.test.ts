@@ -139,13 +139,7 @@ test('canStop: without voters, a silent node counts against the rest until it is
   await domain.until(() => at(domain, 'b').canStop);
 });
 
-test('canStop: the rest must weigh more than minimumWeight', async (t) => {
-  const domain = await opened(t, { groups: { weights: { a: 3 }, minimumWeight: 2 }, spawn: nothing });
-  t.is(stoppable(domain), 'bc');
-  t.regex(why(domain, 'a'), /would weigh 2, not more than minimumWeight: 2/);
-});
-
-test('canStop: the last node with a weight stays, also without minimumWeight', async (t) => {
+test('canStop: the last node with a weight stays', async (t) => {
   const domain = await opened(t, { nodes: 2, groups: { weights: { b: 0 } }, spawn: nothing });
   t.is(stoppable(domain), 'b');
 });

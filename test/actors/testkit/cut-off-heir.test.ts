@@ -5,7 +5,7 @@ import { play } from './programs/play.js';
 
 test('the last copy ends with its node if the only one that stays is cut off, and the log says so', async (t) => {
   const { problems, excused, log } = await play({
-    ...{ seed: 1, begin: 3, quorum: 'majority', minimumNodes: 1, voters: 3 },
+    ...{ seed: 1, begin: 3, quorum: 'majority', voters: 3 },
     steps: [
       { when: 'let in', who: 'oldest', do: 'say', how: 'dispatch' },
       { when: 'in view', who: 'second', do: 'cut', way: 'both' },

@@ -13,7 +13,7 @@ const courses: readonly [why: string, leavesAfter: number, rest: Step[]][] = [
 for (const [why, leavesAfter, rest] of courses) {
   test(`a node that is cut off leaves its group and then its domain, and drops its dispatch with '${why}'`, async (t) => {
     const { problems, excused, log } = await play({
-      ...{ seed: 1, begin: 3, quorum: 'majority', minimumNodes: 1, voters: 4 },
+      ...{ seed: 1, begin: 3, quorum: 'majority', voters: 4 },
       steps: [
         { when: 'let in', who: 'oldest', do: 'cut', way: 'out' },
         { when: 'let in', who: 'oldest', do: 'say', how: 'dispatch' },
@@ -30,7 +30,7 @@ for (const [why, leavesAfter, rest] of courses) {
 
 test('a node that a stall has excluded leaves before it starts anew, and warns of the dispatch that it drops', async (t) => {
   const { problems, excused, log } = await play({
-    ...{ seed: 1, begin: 3, quorum: 'verified-deaths', minimumNodes: 1 },
+    ...{ seed: 1, begin: 3, quorum: 'verified-deaths' },
     steps: [
       { when: 'let in', do: 'start again' },
       { when: 'in', who: 'oldest', do: 'stall', millis: 1854, says: false },
@@ -45,7 +45,7 @@ test('a node that a stall has excluded leaves before it starts anew, and warns o
 
 test('a member that a stall has excluded leaves its group, and warns of the dispatch that it drops', async (t) => {
   const { problems, excused, log } = await play({
-    ...{ seed: 208182, begin: 3, quorum: 'verified-deaths', minimumNodes: 1 },
+    ...{ seed: 208182, begin: 3, quorum: 'verified-deaths' },
     steps: [
       { when: 'in', do: 'start again' },
       { when: 100, who: 'oldest', do: 'stall', millis: 1382, says: true },

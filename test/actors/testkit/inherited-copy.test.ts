@@ -4,7 +4,7 @@ import { play } from './programs/play.js';
 
 test('H3: a refounded domain resumes from the latest copy, although both holders were excluded from it in turn', async (t) => {
   const { problems, excused, log } = await play({
-    ...{ seed: 188180, begin: 4, quorum: 'majority', minimumNodes: 1, voters: 4 },
+    ...{ seed: 188180, begin: 4, quorum: 'majority', voters: 4 },
     steps: [
       { when: 0, who: 'youngest', do: 'cut', way: 'both' },
       { when: 5444, who: 'newcomers', do: 'cut', way: 'both' },

@@ -11,7 +11,6 @@ test('a leaver tells the newcomer that stays which process held the state', asyn
     seed: 1,
     begin: 2,
     quorum: 'majority',
-    minimumNodes: 1,
     steps: [
       { when: 0, do: 'start again' },
       { when: 9, who: 'oldest', do: 'leave' },
@@ -27,7 +26,6 @@ test('a process that was excluded before a write is no keeper of it when one hol
     seed: 1,
     begin: 2,
     quorum: 'majority',
-    minimumNodes: 1,
     voters: 3,
     steps: [
       { when: 'in view', do: 'start', count: 1 },
@@ -50,7 +48,6 @@ test('a newcomer that stalls until the last member has excluded it and left wait
     seed: 1,
     begin: 1,
     quorum: 'majority',
-    minimumNodes: 1,
     steps: [
       { when: 0, who: 'newcomers', do: 'leave' },
       { when: 'in view', do: 'start again' },
@@ -68,7 +65,6 @@ test('a leaver whose multicast waits for the first majority of the voters ends s
     seed: 1,
     begin: 1,
     quorum: 'majority',
-    minimumNodes: 1,
     voters: 2,
     steps: [
       { when: 0, do: 'start again' },
@@ -93,7 +89,6 @@ test('a leaver that stays for a joiner which came during its leave says so', asy
     seed: 1,
     begin: 2,
     quorum: 'majority',
-    minimumNodes: 1,
     voters: 3,
     steps: [
       { when: 0, who: 'newcomers', do: 'leave' },
@@ -130,7 +125,7 @@ test('a leaver that gives a joiner the state beside a replica that stays calls t
 
 test('a leaver without a quorum that gives way to another domain ends soon after it has joined that', async (t) => {
   const { problems, excused, log } = await play({
-    ...{ seed: 1, begin: 2, quorum: 'majority', minimumNodes: 1, voters: 3 },
+    ...{ seed: 1, begin: 2, quorum: 'majority', voters: 3 },
     steps: [
       { when: 'receiving', who: 'newcomers', do: 'crash' },
       { when: 'let in', who: 'youngest', do: 'cut', way: 'out' },

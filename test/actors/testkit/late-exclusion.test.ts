@@ -11,7 +11,6 @@ test('D13: a node that wakes from a stall keeps its dispatch, although the node 
     seed: 1,
     begin: 1,
     quorum: 'verified-deaths',
-    minimumNodes: 1,
     steps: [
       { when: 0, do: 'start again' },
       { when: 'in view', who: 'newcomers', do: 'stall', millis: 1000, says: true },

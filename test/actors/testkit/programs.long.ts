@@ -27,7 +27,7 @@ test(`${seeds / 4} fresh programs with voters and partitions: the same`, async (
 });
 
 function program(begin: number, steps: readonly Step[], others: Partial<Program> = {}): Program {
-  return { seed: 1, begin, quorum: 'majority', minimumNodes: 1, steps, ...others };
+  return { seed: 1, begin, quorum: 'majority', steps, ...others };
 }
 
 const stall: Step = { when: 'receiving', who: 'newcomers', do: 'stall', millis: 500, says: false };

@@ -7,7 +7,6 @@ test('expectConverged waits for a view change that changes no member', async (t)
     seed: 280495,
     begin: 0,
     quorum: 'majority',
-    minimumNodes: 1,
     steps: [
       { when: 0, do: 'start again' },
       { when: 847, do: 'start', count: 4 },

@@ -9,7 +9,6 @@ const programWith = (lastWrite: Program['steps']): Program => ({
   seed: 599_018,
   begin: 3,
   quorum: 'majority',
-  minimumNodes: 1,
   voters: 3,
   steps: [
     { when: 0, who: 'second', do: 'say', how: 'dispatch' },

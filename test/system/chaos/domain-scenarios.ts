@@ -1,4 +1,4 @@
-/** What happens to whole domains: all but one die, all start at once, two meet, and those who weigh too little are left. */
+/** What happens to whole domains: all but one die, all start at once, two meet, and those who lack voters are left. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { split } from './hosts.js';
 import { startGated } from './gated.js';
@@ -90,10 +90,10 @@ const meeting: Scenario = {
 
 const weights: Scenario = {
   name: 'weights',
-  did: 'of five hosts three weigh 1 and two nothing, the minimum is 1.5: two servers and one other go on without the rest; a majority with one server does not',
+  did: 'of five hosts three are voters and two weigh nothing: two servers and one other go on without the rest; a majority with one server does not',
   members: 5,
   onHosts: true,
-  flags: (name) => ['--weight', name < 'd' ? '1' : '0', '--minimum-weight', '1.5'],
+  flags: (name) => ['--weight', name < 'd' ? '1' : '0', '--voters', '3'],
   timesMin: 2,
   silenceMax: 6000,
   async play(stand, round) {

@@ -1,9 +1,8 @@
 /**
- * `npm run verify -- chaos [--only NAME]... [--minutes M] [--short] [--times N] [--seed S] [--no-voters] [--json]`: what goes wrong with real processes on
+ * `npm run verify -- chaos [--only NAME]... [--minutes M] [--short] [--times N] [--seed S] [--json]`: what goes wrong with real processes on
  * real networks, and what comes of it, as a table, or as one JSON object.
  *
- * The scenarios `history-*` treat the library as a black box: see `black-box/run.ts`. `--seed` gives their first seed, and
- * `--no-voters` sets their machines up with `minimumNodes` alone, which does not keep the promise that they check.
+ * The scenarios `history-*` treat the library as a black box: see `black-box/run.ts`. `--seed` gives their first seed.
  *
  * Exit status: 0 if nothing was violated, 1 if something was, 2 for a command line that makes no sense.
  */
@@ -25,7 +24,7 @@ import { scenarios } from './scenarios.js';
 const minutesDefault = 60;
 const played = 0.85;
 
-const usage = `npm run verify -- chaos [--only NAME]... [--minutes M] [--short] [--times N] [--seed S] [--no-voters] [--json]
+const usage = `npm run verify -- chaos [--only NAME]... [--minutes M] [--short] [--times N] [--seed S] [--json]
 ${[...scenarios, ...courses].map(({ name, did }) => `  ${name.padEnd(24)}${did}`).join('\n')}`;
 
 function tableOf(rows: readonly Row[]): string {
@@ -95,7 +94,6 @@ async function main(): Promise<number> {
     minutes: { type: 'string', default: String(minutesDefault) },
     times: { type: 'string', default: 'Infinity' },
     seed: { type: 'string', default: String(Date.now() % 1_000_000) },
-    'no-voters': { type: 'boolean' },
     json: { type: 'boolean' },
     help: { type: 'boolean' },
   });
@@ -132,13 +130,7 @@ async function main(): Promise<number> {
       continue;
     }
     if (!('members' in scenario)) {
-      const tally = await playSeeds(
-        scenario,
-        { seed, hasVoters: !options['no-voters'] },
-        lengthOf(scenario),
-        excused,
-        tell,
-      );
+      const tally = await playSeeds(scenario, { seed }, lengthOf(scenario), excused, tell);
       tallies.push(tally);
       if (tally.violations.length > 0) failed += 1;
       continue;

@@ -11,11 +11,9 @@ import { spawnSharded } from '../../../actors/sharding/index.js';
 import { jobs, lock, sharedMap } from '../../../actors/toolkit/index.js';
 
 const [name = '', domain = '', directory = '', listen, ...seeds] = process.argv.slice(2);
-const transport = listen === undefined ? {} : { transport: tcp({ listen, seeds }) };
+const transport = listen === undefined ? {} : { transport: tcp({ listen, seeds }), voters: seeds.length };
 // on a busy machine nobody may be excluded for being slow
-const system = start(
-  groups({ domain, name, directory, minimumNodes: 2, detector: { timeout: 20_000, discovery: 100 }, ...transport }),
-);
+const system = start(groups({ domain, name, directory, detector: { timeout: 20_000, discovery: 100 }, ...transport }));
 
 const map = sharedMap<unknown>(system, 'map', { durable: true });
 const door = lock(system, 'door');

@@ -74,7 +74,7 @@ test.serial('a command ends with status 1 and names a value that the node refuse
   const cases: [string[], RegExp][] = [
     [[...member, ''], /needs a name/],
     [[...member, 'Liste/日本語'], /Liste\/日本語/],
-    [[...member, 'g', '--minimum-weight', 'heavy'], /'heavy' is not a weight/],
+    [[...member, 'g', '--weight', 'heavy'], /--weight.*whole number/],
     [[...member, 'g', '--heartbeat', '300', '--timeout', '500'], /timeout \(500 ms\) must be .* \(300 ms\)/],
     [
       [...member, 'g', '--trace', '/nowhere/a.jsonl'],
@@ -273,7 +273,7 @@ test.serial('with --voters 3, two members go on, and one does not', async (t) =>
 test.serial('a member leaves quietly when told to end, even if it is not in yet, cut off or slow', async (t) => {
   const stage = stageOf(t);
   t.timeout(90_000);
-  const early = startMember(stage, 'early', freshDomain(), ['--minimum-nodes', '2']);
+  const early = startMember(stage, 'early', freshDomain(), ['--voters', '2']);
   // until it can take signals
   await early.run('slow 0');
   early.child.kill('SIGTERM');

@@ -26,6 +26,8 @@ function isAmnesic({ from, to, awake, carries }: Stretch, conditions: Conditions
     lately.every((stretch) => stretch.carries(one, other) && stretch.carries(other, one));
   const hearsOne = (machine: string): boolean => knowing.some((other) => awake.has(other) && isLinked(machine, other));
   const blank = new Map([...awake].filter(([machine]) => !knowing.includes(machine) && !hearsOne(machine)));
+  if (!hasVoters)
+    return to > from && blank.size > 0 && (knowing.length > 0 || !conditions.couldTalk([...blank.keys()], from, to));
   return to > from && knowing.length > 0 && conditions.majorities({ from, to, awake: blank, carries }).length > 0;
 }
 

@@ -18,8 +18,8 @@ for (const cuts of ['ab ba', 'ac ca', 'bc cb', 'ab', 'ba', 'ac', 'ca']) {
 }
 
 /** `c` has crashed, so the domain needs `a` and `b`. The `light` nodes weigh nothing, and are older than `b`. */
-async function needingBoth(options: Parameters<typeof Site.open>[1], light: string): Promise<Site> {
-  const site = await Site.open('ac', options, {}, 1);
+async function needingBoth(light: string): Promise<Site> {
+  const site = await Site.open('ac', { voters: 3 }, {}, 1);
   site.start(light, { weights: 0 });
   for (const name of light) await site.write(name, `first at ${name}`);
   site.start('b');
@@ -70,7 +70,6 @@ test('E7: links that are broken for a moment weigh less than those that stay bro
   t.is(site.domain.node('a').actors.nodes, 'acde');
 });
 
-const needs = { 'the quorum': { voters: 3 }, minimumWeight: { minimumWeight: 1 } };
 const faults = [
   { light: 'n', cuts: 'bn nb' },
   { light: 'n', cuts: 'bn' },
@@ -80,20 +79,18 @@ const faults = [
   { light: 'nmkjl', cuts: 'bn bm bk bj bl' },
 ];
 
-for (const [why, options] of Object.entries(needs)) {
-  for (const { light, cuts } of faults) {
-    test(`E7: a node that ${why} needs stays, and the other ends of its broken links go: ${cuts}`, async (t) => {
-      const site = await needingBoth(options, light);
-      cut(site, cuts);
-      await site.domain.advance(4000);
-      await site.write('b', 'after');
-      t.is(site.domain.node('a').actors.nodes, 'ab');
-    });
-  }
+for (const { light, cuts } of faults) {
+  test(`E7: a node that the quorum needs stays, and the other ends of its broken links go: ${cuts}`, async (t) => {
+    const site = await needingBoth(light);
+    cut(site, cuts);
+    await site.domain.advance(4000);
+    await site.write('b', 'after');
+    t.is(site.domain.node('a').actors.nodes, 'ab');
+  });
 }
 
 test('E7: nobody goes if a needed voter is cut off, and its links come back one by one', async (t) => {
-  const site = await needingBoth({ voters: 3 }, 'nm');
+  const site = await needingBoth('nm');
   await site.domain.advance(1500);
   const lines = site.domain.log.length;
   cut(site, 'ab ba bn nb bm mb');
@@ -117,7 +114,7 @@ test('E7: nobody goes while a link between two needed voters is broken', async (
 });
 
 test('E7: nobody goes if no quorum hears a needed proposer for a while', async (t) => {
-  const site = await Site.open('a', { minimumWeight: 1, weights: 2 }, {}, 1);
+  const site = await Site.open('a', { voters: 1 }, {}, 1);
   site.start('nm', { weights: 0 });
   for (const name of 'nm') await site.write(name, `first at ${name}`);
   await site.domain.advance(1500);

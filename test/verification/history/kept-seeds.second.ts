@@ -48,7 +48,7 @@ test.serial('a loser that stops for its logs counts as stopping for as long as i
 });
 
 test.serial('J11: nodes that have given way to the domain of an excluded node still wait after its end', async (t) => {
-  const { problems, world } = await play(1_934_083_330, { setup: 'minimum' });
+  const { problems, world } = await play(1_934_083_330, { setup: 'dynamic' });
   t.deepEqual(problems, []);
   const last = world.domain.log.findLast((line) => line.includes(' a warn the restart waits')) ?? '';
   t.regex(last, /forceOn\(.*missing: b-411#1, a-741#3/);
@@ -63,7 +63,7 @@ test.serial('a seed with leases whose loser stops for its logs shows no violatio
 });
 
 test.serial('J11: one claim of an excluded node does not add up with late packets from long before', async (t) => {
-  const { problems, world } = await play(1_774_924_327, { setup: 'minimum', leases: true });
+  const { problems, world } = await play(1_774_924_327, { setup: 'dynamic', leases: true });
   t.deepEqual(problems, []);
   const losers = world.domain.log.filter((line) => line.includes('both have confirmed writes'));
   t.deepEqual(losers.map((line) => /(\w) error/.exec(line)?.[1]).toSorted(), ['b', 'e']);

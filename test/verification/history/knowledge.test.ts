@@ -334,7 +334,7 @@ test('J11: bursts of late packets from dead voters do not add up against a runni
 });
 
 test('an excluded node that suspects all others takes in their reports', async (t) => {
-  const site = await Site.written('abcde', { minimumNodes: 3 });
+  const site = await Site.written('abcde', {});
   rejectInCuts(site.domain, true);
   site.split('abde', 'c');
   await site.domain.advance(500);

@@ -9,7 +9,7 @@ import { play } from './run.js';
 import { firstOfEach, timelineOf } from './timeline.js';
 
 const usage = `npm run verify -- history [options]
-  --setup voters|minimum  states the number of voters (the default), or only sets minimumNodes
+  --setup voters|dynamic  states the number of voters (the default), or lets the majority follow the nodes
   --seeds N               how many seeds, default 200 (1 with --seed)
   --seed S                the first seed, default 1
   --machines N            from 2 to 9; by default the seed chooses, as for the next seven
@@ -58,7 +58,7 @@ function isChosen(name: 'disks' | 'durable' | 'non-voter'): boolean | undefined 
 function readChoices(): Choices {
   const { setup, machines, restarts, firewall, names, leases } = values;
   return {
-    setup: oneOf('setup', setup, ['voters', 'minimum']),
+    setup: oneOf('setup', setup, ['voters', 'dynamic']),
     machines: machines === undefined ? undefined : Number(oneOf('machines', machines, [...'23456789'])),
     disks: isChosen('disks'),
     durable: isChosen('durable'),

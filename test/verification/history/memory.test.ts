@@ -1,6 +1,5 @@
 /** What becomes of a state in memory when the others have gone on without it. */
 import test, { type ExecutionContext } from 'ava';
-import { filter, firstValueFrom } from 'rxjs';
 import { domain, type GroupsOptions, multicast, read, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { lock, sharedMap } from '../../../actors/toolkit/index.js';
@@ -74,7 +73,7 @@ test.serial('a node that comes back to its own history sets nothing aside', asyn
   t.is(setAsideAt('a').size, 0);
 });
 
-for (const groups of [{ voters: 3 }, { minimumNodes: 2 }]) {
+for (const groups of [{ voters: 3 }, {}]) {
   test.serial(`an idle restarted majority takes the state of the third, with ${JSON.stringify(groups)}`, async (t) => {
     const { shop, restartOthers, expectKept } = await three(t, groups);
     await restartOthers(5000);
@@ -82,13 +81,6 @@ for (const groups of [{ voters: 3 }, { minimumNodes: 2 }]) {
     await expectKept();
   });
 }
-
-test.serial('restarted nodes that still listen at their minimum take the state of the third', async (t) => {
-  const { shop, restartOthers, expectKept } = await three(t, { minimumNodes: 2 });
-  await restartOthers(5000);
-  await shop.until(firstValueFrom(domain(shop.node('b').system).views.pipe(filter(({ nodes }) => nodes.length === 2))));
-  await expectKept();
-});
 
 test.serial('restarted directories wait for the holder of a state in memory, and grant locks meanwhile', async (t) => {
   const { shop, restartOthers, expectKept } = await three(t, { voters: 3, directory: 'data' });

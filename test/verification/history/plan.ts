@@ -10,8 +10,8 @@ export const firewallKinds = ['drops', 'rejects', 'resets'] as const;
 
 /** What the command line can fix. The seed chooses what is left out. */
 export interface Choices {
-  /** `voters` states the number of machines. `minimum` only asks for a majority of them with `minimumNodes`. */
-  readonly setup: 'voters' | 'minimum';
+  /** `voters` states the number of machines. With `dynamic`, the majority follows the nodes that are in the domain. */
+  readonly setup: 'voters' | 'dynamic';
   readonly machines?: number | undefined;
   readonly disks?: boolean | undefined;
   readonly fixedNames?: boolean | undefined;
@@ -99,7 +99,7 @@ export function describe(plan: Plan): string {
   const { machines, nonVoters = [], hasVoters, hasDisks, hasFixedNames, few, network, idleMax } = plan;
   const durable = plan.groups.flatMap(({ name, isDurable }) => (isDurable ? name : []));
   return [
-    `${machines.length} machines with ${hasVoters ? 'voters' : 'minimumNodes'}`,
+    `${machines.length} machines ${hasVoters ? 'with' : 'without'} voters`,
     ...nonVoters.map((machine) => `${machine} without a vote`),
     hasDisks ? `disks (durable: ${durable.join(' ') || 'none'})` : 'no disks',
     plan.restarts === 'address' ? 'fixed addresses' : `a new ${plan.restarts} for each process`,

@@ -219,7 +219,7 @@ test('Q6: two restarted processes that hear the third a little late go on from i
 });
 
 test('J13: two excluded nodes that meet begin no second history', async (t) => {
-  const site = await Site.written('abcde', { minimumNodes: 2 });
+  const site = await Site.written('abcde', {});
   const incarnations = () => ['d', 'e'].map((machine) => site.domain.node(machine).id);
   const before = incarnations();
   site.split('abc', 'd', 'e');

@@ -79,7 +79,7 @@ function expectOneHistory(t: ExecutionContext, played: Played): void {
   t.true(only(played.world.facts, 'wrote').length > 0);
 }
 
-for (const setup of sweep(['voters', 'minimum'] as const)) {
+for (const setup of sweep(['voters', 'dynamic'] as const)) {
   for (const [title, course] of Object.entries(courses)) {
     test.serial(`one history with ${setup}: ${title}`, async (t) => {
       expectOneHistory(t, await play(2, { ...plain, setup, fixedNames: true }, course));
@@ -97,7 +97,7 @@ for (const [seed, disks] of [
 }
 
 test.serial('reads under a lease stay right through a rejection and a sleep', async (t) => {
-  const played = await play(2, { ...plain, setup: 'minimum', leases: true }, async (world) => {
+  const played = await play(2, { ...plain, setup: 'dynamic', leases: true }, async (world) => {
     for (const machine of world.plan.machines) world.start(machine);
     await world.dwell();
     for (const name of ['reject', 'sleep']) {
@@ -139,7 +139,7 @@ test.serial('a voter leaves a domain that still listens for the third', async (t
 });
 
 test.serial('a seed of the simulation of one history gives the same facts each time', async (t) => {
-  const choices: Choices = { setup: 'minimum', machines: 2, disks: true, faults: ['restart-one'] };
+  const choices: Choices = { setup: 'dynamic', machines: 2, disks: true, faults: ['restart-one'] };
   const [one, other] = [await play(3, choices), await play(3, choices)];
   t.deepEqual(one.world.facts, other.world.facts);
   t.true(only(one.world.facts, 'ended').length > 0);

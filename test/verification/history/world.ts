@@ -77,7 +77,7 @@ export class World {
   /** A world in which nothing runs yet. */
   static async open(seed: number, plan: Plan, random: SimulationRandom): Promise<World> {
     const world = new World(plan, random);
-    const size = plan.hasVoters ? { voters: plan.machines.length } : { minimumNodes: world.majority };
+    const size = plan.hasVoters && { voters: plan.machines.length };
     const groups = Object.assign(world.#options, size, plan.hasDisks && { directory: 'data' });
     world.domain = await testDomain<void>({ seed, nodes: [], network: plan.network, groups, spawn: () => undefined });
     world.domain.simulation.preemption = 1 / 16;

@@ -239,8 +239,8 @@ test('X10: a state is merged if its member has applied its own multicast after o
   t.deepEqual(await healed(domain), ['a1 c1', 1]);
 });
 
-test('a component goes on below minimumNodes when all its first nodes have been replaced', async (t) => {
-  const sites = await office(0, {}, { nodes: [], groups: { minimumNodes: 2 } });
+test('a component goes on without most voters when all its first nodes have been replaced', async (t) => {
+  const sites = await office(0, {}, { nodes: [], groups: { voters: 3 } });
   for (const name of 'abc') sites.start(name);
   await formed(sites, 'abc');
   await partition(sites, 'ab', 'c');

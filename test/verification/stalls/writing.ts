@@ -10,26 +10,20 @@ export const timeout = 1000;
 export type Written = readonly unknown[];
 export type Shop = TestDomain<GroupRef<unknown, Written>>;
 
-interface Setting extends Pick<GroupsOptions, 'limits' | 'minimumNodes'> {
+interface Setting extends Pick<GroupsOptions, 'limits'> {
   readonly nodes?: number;
   readonly machine?: () => string;
   readonly snapshotEvery?: number;
 }
 
 /** Nodes with a durable list. */
-export function openShop({
-  nodes = 3,
-  machine,
-  snapshotEvery,
-  limits,
-  minimumNodes = (nodes >> 1) + 1,
-}: Setting = {}): Promise<Shop> {
+export function openShop({ nodes = 3, machine, snapshotEvery, limits }: Setting = {}): Promise<Shop> {
   const props = { initialState: [] as Written, durable: true, snapshotEvery } as const;
   return testDomain({
     nodes,
     machine,
     seed: 1,
-    groups: { directory: '/data', minimumNodes, limits },
+    groups: { directory: '/data', limits },
     spawn: (system) => spawnReplicated(system, (list: Written, n: unknown) => [...list, n], 'list', props),
   });
 }

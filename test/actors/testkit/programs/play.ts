@@ -47,7 +47,11 @@ export async function play(program: Program): Promise<{
   const stage = await openStage(program);
   const { domain } = stage;
   startNew(stage, program.begin);
-  await reach(stage, () => domain.missing() === undefined, program.begin < fewestOf(program) ? 0 : beginWithin);
+  await reach(
+    stage,
+    () => domain.missing() === undefined,
+    program.begin < (program.voters === undefined ? 1 : Math.floor(program.voters / 2) + 1) ? 0 : beginWithin,
+  );
   // all machines may be taken now, and then no later start would leave the other parts to these processes
   if (program.voters !== undefined) stage.newcomers = stage.newcomers.slice(-1);
   let mayBeTwo = false;
@@ -74,14 +78,9 @@ function mayBeginAnew({ program, incarnations, cuts }: Stage): boolean {
     return false;
   const blank = incarnations.filter((incarnation) => incarnation.phase === 'up' && !isInView(incarnation));
   return (
-    blank.length >= fewestOf(program) &&
+    blank.length >= Math.floor(program.voters / 2) + 1 &&
     incarnations.some((incarnation) => isThere(incarnation) && isInView(incarnation))
   );
-}
-
-/** The number of processes that a domain needs to begin. */
-function fewestOf({ voters, minimumNodes }: Program): number {
-  return voters === undefined ? minimumNodes : Math.floor(voters / 2) + 1;
 }
 
 async function conclude(stage: Stage, excused: Excused[]): Promise<Problem[]> {
@@ -92,7 +91,7 @@ async function conclude(stage: Stage, excused: Excused[]): Promise<Problem[]> {
     const who = [...leaving.keys()].map(({ label }) => label).join(', ');
     return [{ property: 'LEAVE', detail: `${who} cannot leave` }];
   }
-  const lacking = (program.voters ?? program.minimumNodes) - domain.nodes.length;
+  const lacking = (program.voters ?? 1) - domain.nodes.length;
   if (domain.nodes.length > 0 && lacking > 0) startNew(stage, lacking);
   try {
     await converge(stage, excused);

@@ -46,7 +46,6 @@ export interface Program {
   /** Number of processes at the beginning. */
   readonly begin: number;
   readonly quorum: 'majority' | 'verified-deaths';
-  readonly minimumNodes: number;
   /** The stated number of machines. Each runs one process at a time, and any number of them may end at once. */
   readonly voters?: number;
   readonly steps: readonly Step[];
@@ -89,7 +88,6 @@ export const programs: fc.Arbitrary<Program> = fc.record({
   seed: fc.integer({ min: 1, max: 1_000_000 }),
   begin: fc.integer({ min: 0, max: 3 }),
   quorum: fc.constantFrom('verified-deaths' as const, 'majority' as const),
-  minimumNodes: fc.constantFrom(1, 1, 1, 2),
   steps: fc.array(step, { minLength: 1, maxLength: 14, size: 'max' }),
 });
 
@@ -113,7 +111,6 @@ export const deployments: fc.Arbitrary<Program> = fc.constantFrom(3, 3, 5, 2, 4)
     seed: fc.integer({ min: 1, max: 1_000_000 }),
     begin: fc.constantFrom(voters, voters, voters - 1, 0),
     quorum: fc.constant('majority' as const),
-    minimumNodes: fc.constant(1),
     voters: fc.constant(voters),
     steps: fc.array(fc.oneof(step, step, harmStep), { minLength: 1, maxLength: 20, size: 'max' }),
   }),

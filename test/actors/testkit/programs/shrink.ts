@@ -57,7 +57,6 @@ function* smaller(program: Program): Generator<Program> {
     }
   }
   if (begin > 0) yield { ...program, begin: begin - 1 };
-  if (program.minimumNodes > 1) yield { ...program, minimumNodes: 1 };
   if (program.seed !== 1) yield { ...program, seed: 1 };
   for (const [at, step] of steps.entries()) {
     for (const simpler of simplerSteps(step)) {

@@ -36,8 +36,8 @@ const clockGrain = 0.001;
 
 /** An empty domain. */
 export async function openStage(program: Program): Promise<Stage> {
-  const { seed, quorum, minimumNodes, voters } = program;
-  const groups = voters === undefined ? { quorum, minimumNodes } : { voters };
+  const { seed, quorum, voters } = program;
+  const groups = voters === undefined ? { quorum } : { voters };
   const domain = await testDomain({ seed, nodes: [], groups, spawn: spawnLog });
   domain.simulation.preemption = 1 / 16;
   const incarnations: Incarnation[] = [];

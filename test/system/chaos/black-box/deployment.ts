@@ -111,12 +111,12 @@ export class Deployment {
   }
 
   #settings(machine: string, process: string): Settings {
-    const { machines, hasVoters, hasDisks, hasFixedNames, transport, groups } = this.layout;
+    const { machines, hasDisks, hasFixedNames, transport, groups } = this.layout;
     const addressOf = (each: string): string => `${this.#host(each).address}:${tcpPort}`;
     const options = {
       domain: this.#domain,
       key: { file: this.#keyFile },
-      ...(hasVoters ? { voters: machines.length } : { minimumNodes: this.majority }),
+      voters: machines.length,
       ...(hasFixedNames && { name: machine }),
       ...(hasDisks && { directory: path.join(this.stage.folder, `disk-${machine}`) }),
     };

@@ -39,11 +39,8 @@ interface Problem {
   readonly detail: string;
 }
 
-/**
- * Plays a course, and puts its facts into the stage's folder. Without `hasVoters` the nodes get only `minimumNodes`, and
- * are held to the same promise.
- */
-export async function playCourse(stage: Stage, course: Course, seed: number, hasVoters = true): Promise<Verdict> {
+/** Plays a course, and puts its facts into the stage's folder. */
+export async function playCourse(stage: Stage, course: Course, seed: number): Promise<Verdict> {
   const random = createRandom(seed);
   const hasDisks = seed % 2 === 1;
   const layout: Layout = {
@@ -51,7 +48,7 @@ export async function playCourse(stage: Stage, course: Course, seed: number, has
     groups: [{ name: group, isDurable: hasDisks && chance(random, 0.5) }],
     transport: course.transport ?? ([1, 2, 4, 7].includes(seed % (2 * layouts)) ? 'UDP' : 'TCP'),
     hasFixedNames: chance(random, 0.5),
-    ...{ hasVoters, hasDisks, notice, bound },
+    ...{ hasVoters: true, hasDisks, notice, bound },
   };
   const d = new Deployment(stage, layout, random);
   const problems: Problem[] = [];
@@ -61,7 +58,7 @@ export async function playCourse(stage: Stage, course: Course, seed: number, has
     problems.push(...(await repair(d)));
   }
   const { facts, counts } = await d.finish();
-  const judgement = judge(facts, { ...layout, hasVoters: true });
+  const judgement = judge(facts, layout);
   const excused = [...judgement.excused];
   problems.push(...judgement.violations);
   for (const { process, count, at, rivals } of miscountsIn(counts, new Conditions(facts, layout))) {
@@ -115,8 +112,8 @@ function firstOfEach(problems: readonly Problem[]): string[] {
   });
 }
 
-function inWords({ machines, hasVoters, hasDisks, hasFixedNames, groups, transport }: Layout): string {
-  const size = `${machines.length} machines with ${hasVoters ? 'voters' : 'minimumNodes'}`;
+function inWords({ machines, hasDisks, hasFixedNames, groups, transport }: Layout): string {
+  const size = `${machines.length} machines with voters`;
   const disks = groups.some(({ isDurable }) => isDurable) ? 'durable groups' : 'directories';
   return [size, transport, hasDisks ? disks : 'no disks', hasFixedNames ? 'fixed names' : 'default names'].join(', ');
 }

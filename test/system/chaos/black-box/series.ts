@@ -19,13 +19,12 @@ export interface Tally {
 /** What the command line chooses. */
 export interface Choices {
   readonly seed: number;
-  readonly hasVoters: boolean;
 }
 
 /** Plays each layout at least once, and goes on while there is time. The files of a run that fails stay. */
 export async function playSeeds(
   course: Course,
-  { seed: first, hasVoters }: Choices,
+  { seed: first }: Choices,
   { millis, timesMax }: Length,
   excuses: ExcuseTally,
   tell: (line: string) => void,
@@ -36,7 +35,7 @@ export async function playSeeds(
   while (tally.runs < timesMax && (tally.runs < layouts || monotonic() < end)) {
     const seed = first + tally.runs++;
     const stage = openStage(`chaos-${name}`);
-    const { layout, violations, excused, writes, grants } = await playCourse(stage, course, seed, hasVoters).catch(
+    const { layout, violations, excused, writes, grants } = await playCourse(stage, course, seed).catch(
       (error: unknown) => ({
         layout: 'not played to its end',
         violations: [String(error)],
@@ -51,7 +50,7 @@ export async function playSeeds(
     excuses.add(`${name}, seed ${seed}`, excused);
     if (!isWell) {
       tell(`    facts and logs: ${stage.folder}`);
-      tell(`    npm run verify -- chaos --only ${name} --seed ${seed} --times 1${hasVoters ? '' : ' --no-voters'}`);
+      tell(`    npm run verify -- chaos --only ${name} --seed ${seed} --times 1`);
     }
     stage.clear(!isWell);
     tally.writes += writes;

@@ -18,7 +18,6 @@ export interface Settings {
     readonly name?: string;
     readonly directory?: string;
     readonly voters?: number;
-    readonly minimumNodes?: number;
   };
 }
 

@@ -32,7 +32,7 @@ const boot = 'start a +0; start b +0; start c';
 
 test('a partition that moves after the boot makes no second history', (t) => {
   const course = `cut a|bc +0; ${boot}; cut b|ac`;
-  for (const words of ['--minimum-nodes 2', '--machines 3']) t.is(play(course, words).violation, null, words);
+  t.is(play(course).violation, null);
 });
 
 for (const [title, course] of sweep([

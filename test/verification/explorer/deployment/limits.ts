@@ -33,7 +33,7 @@ export function excuseFor(past: Past, fork: Fork): string | null {
 function isLikeFirstBoot({ world, cutAt }: Past, { earlier, holders }: Fork): boolean {
   const { machines, options, now } = world;
   const fresh = machines.filter(({ process }) => process?.program.had.has(earlier[0]!) === false);
-  const needed = options.voters > 0 ? majorityOf(options.voters) : options.minimumNodes;
+  const needed = majorityOf(options.voters);
   const wasHidden = (holder: number): boolean => fresh.some(({ index }) => cutAt[holder]![index]! >= now - noticing);
   return fresh.length >= needed && holders.every(({ index }) => wasHidden(index));
 }

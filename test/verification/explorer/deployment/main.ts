@@ -12,7 +12,6 @@ import { type Setup, watching } from './world.js';
 
 const usage = `npm run verify -- explore --deployment [options]
   --machines N         2 to 5, all of them voters, default 3
-  --minimum-nodes N    the nodes have this option instead of voters
   --folders            each node keeps its votes in a folder
   --rejects            cuts reset and refuse connections
   --faults N           in a course, after the cold boot, default 2

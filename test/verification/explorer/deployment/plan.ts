@@ -5,7 +5,6 @@ import { type Setup, names } from './world.js';
 
 export const planOptions = {
   machines: { type: 'string', default: '3' },
-  'minimum-nodes': { type: 'string' },
   rejects: { type: 'boolean', default: false },
   folders: { type: 'boolean', default: false },
   faults: { type: 'string', default: '2' },
@@ -29,13 +28,11 @@ export function readPlan(values: Values): Plan {
     return value;
   };
   const machines = count('machines', 2, names.length);
-  const isStated = values['minimum-nodes'] === undefined;
   if (values['all-cuts'] === true && machines > 3) throw new Error('--all-cuts is for up to three machines');
   return {
     setup: {
       machines,
-      voters: isStated ? machines : 0,
-      minimumNodes: isStated ? 1 : count('minimum-nodes', 1, machines),
+      voters: machines,
       rejects: values.rejects === true,
       hasFolders: values['folders'] === true,
     },

@@ -7,8 +7,6 @@
  * - ONE-QUORUM: in a calm world, no two nodes act as quorums that have no machine in common.
  * - MINORITY: in a calm world, no node acts as a quorum or confirms a write while it reaches less than a majority.
  * - RESUMES: a majority that runs and can talk gets a quorum again, and confirms writes.
- *
- * MINORITY and RESUMES are promised only with a stated number of voters.
  */
 import { majorityOf } from '../../../../lib/membership/quorum.js';
 import type { Violation } from '../judge.js';
@@ -72,7 +70,6 @@ export function findTwoQuorums({ machines }: World): Violation | null {
 /** MINORITY, in a world that has been calm since before the write with this number. */
 export function findMinority(world: World, since: number): Violation | null {
   const { machines, options } = world;
-  if (options.voters === 0) return null;
   for (const { index, process } of machines) {
     if (process === null || (!actsAsQuorum(process) && process.program.confirmed < since)) continue;
     const reached = machines.filter((other) => other.process !== null && canTalk(world, index, other.index));
@@ -85,7 +82,6 @@ export function findMinority(world: World, since: number): Violation | null {
 /** The majorities of the voters that run, and in which all can talk. */
 export function majorities(world: World): Machine[][] {
   const { machines, options } = world;
-  if (options.voters === 0) return [];
   return subsets(machines.filter(({ process }) => process !== null)).filter(
     (some) =>
       some.length >= majorityOf(options.voters) &&

@@ -14,9 +14,7 @@ import { type Program, type Writes, beginIncarnation, createProgram, group, sett
 /** How all machines are set up. Everything else has its default. */
 export interface Setup {
   readonly machines: number;
-  /** 0: the number is not stated. */
   readonly voters: number;
-  readonly minimumNodes: number;
   /** True if each node keeps its votes in a folder. */
   readonly hasFolders: boolean;
   /** True if a cut resets and refuses connections, as a firewall that rejects does. */
@@ -192,7 +190,7 @@ function tell(world: World, to: number, event: NodeEvent, after = latency): void
 }
 
 function createIncarnation(world: World, machine: Machine, former: FormerNode | undefined): Node {
-  const { voters, minimumNodes, hasFolders } = world.options;
+  const { voters, hasFolders } = world.options;
   const incarnation = (machine.incarnation = world.incarnations.push(machine.index) - 1);
   const claims = `{}${traitsMark({ voters, isReturning: false })}${hasFolders ? folderMark : laterMark}`;
   const name = names[machine.index]!;
@@ -203,7 +201,6 @@ function createIncarnation(world: World, machine: Machine, former: FormerNode | 
     address: name,
     incarnation,
     seed: incarnation,
-    minimumNodes,
     metadata: withTimes(former ? asReturning(claims) : claims, defaults),
     former,
     // copies of a world share frames: none may become another
