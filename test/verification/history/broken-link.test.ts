@@ -114,12 +114,12 @@ test('E7: nobody goes while a link between two needed voters is broken', async (
 });
 
 test('E7: nobody goes if no quorum hears a needed proposer for a while', async (t) => {
-  const site = await Site.open('a', { voters: 1 }, {}, 1);
+  const site = await Site.open('ab', { voters: 2 }, {}, 1);
   site.start('nm', { weights: 0 });
   for (const name of 'nm') await site.write(name, `first at ${name}`);
   await site.domain.advance(1500);
   const lines = site.domain.log.length;
-  cut(site, 'an am');
+  cut(site, 'ab an am');
   await site.domain.advance(4000);
   site.split();
   await site.domain.advance(4000);
