@@ -5,6 +5,7 @@
  */
 import type { Ref } from 'nact';
 import { environment, type GroupsOptions } from '../index.js';
+import { formerCounts } from '../legacy/limiter-names.js';
 import {
   type Allowance,
   rateLimit,
@@ -35,6 +36,9 @@ export interface RateLimitStoreOptions extends Omit<RateLimitOptions, 'limit' | 
 
 /** Where a store counts. */
 type Counts = { readonly own: RateLimit; readonly former: ReturnType<typeof formerCounts> | undefined };
+
+/** Clocks may differ by this much, in milliseconds. */
+const skewMillis = 1000;
 
 const remedy = "give each store a name, as in { name: 'logins' }";
 /** How many stores each system has had, and those without a name. */
@@ -174,43 +178,4 @@ function termsOf(options: { readonly windowMs: number }): string {
 /** Callers of some methods expect no failure, so a rejection would end their process. It becomes a warning. */
 async function unawaited(change: Promise<unknown>): Promise<void> {
   await change.catch((error: unknown) => process.emitWarning(`a rate limit was not lowered: ${String(error)}`));
-}
-
-/** The name that release 0.2.0 gave to its first limiter. */
-const formerName = 'express-rate-limit-1';
-const numbered = /^express-rate-limit-\d+$/;
-/** The names of the limits are read this often at most, in milliseconds. */
-const pollMillis = 100;
-/** Clocks may differ by this much, in milliseconds. */
-const skewMillis = 1000;
-
-/**
- * Carries over the counts that release 0.2.0 has stored for a limiter without a name. That release numbered such limiters in
- * order of creation, so a number does not identify one. An open window carries over only if this program has no other
- * limiter, the old program uses no other number, and the window's length fits. Nothing opens a window under the former
- * name, so that name dies out.
- */
-function formerCounts(system: Ref<never>, options: RateLimitOptions & { readonly window: number }) {
-  const limit = rateLimit(system, formerName, options);
-  const { now } = environment(system);
-  let polledAt = -Infinity;
-  let wereSeen = false;
-
-  const exist = (): boolean => {
-    if (Math.abs(now() - polledAt) < pollMillis) return wereSeen;
-    const names = limit.explain().summary?.[0]?.rows.map(([name]) => String(name)) ?? [];
-    polledAt = now();
-    return (wereSeen = names.filter((name) => numbered.test(name)).join() === formerName);
-  };
-  const fits = ({ used, resetAt }: Allowance) => used > 0 && resetAt <= now() + options.window + skewMillis;
-
-  /** Repeats a call under the former name, if the key has a window there. Without a key: if any has. */
-  return async <T>(key: string | undefined, call: (limit: RateLimit) => Promise<T>): Promise<T | undefined> => {
-    try {
-      return exist() && (key === undefined || fits(await limit.get(key))) ? await call(limit) : undefined;
-    } catch {
-      // the store was closed or cut off just after its own call, whose result holds
-      return undefined;
-    }
-  };
 }

@@ -46,7 +46,7 @@ export function exportedMeaningOf(
     ...(String(Number(digits)) === digits || /^-?\d(?:\.\d+)?E[+-]\d+$/.test(digits) ? [Number(digits)] : []),
     ...(/^-?[1-9]\d*$|^0$/.test(digits) ? [BigInt(digits)] : []),
   ];
-  // an untouched file has quotes around all text, and release 0.5.0 has them around these numbers too
+  // an untouched file has quotes around all text, and may have them around these numbers too
   const isText = isUntouched && isQuoted && !/^-?(?:\d{16,}|Infinity|NaN)$/.test(own);
   const orText = (values: unknown[]): Meaning => ({
     readings: isUntouched && values.length > 0 ? values : [...values, own],

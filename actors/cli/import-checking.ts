@@ -97,12 +97,7 @@ export class FileCheck {
     for await (const batch of inBatches(rows, rowsMax, bytesMax)) {
       const answer = await context.ask(type, 'objects.check', { parts: [], rows: batch.map(({ row }) => row) });
       this.#note(answer, batch);
-      const { states } = answer;
-      if (!states)
-        throw new Error(
-          `a node of '${type}' runs release 0.5.0, which takes no plain rows: deploy a newer one, or write lines such as {"key":"ann","version":0,"state":{}}`,
-        );
-      yield batch.flatMap(({ line, row }, at) => maker.takeState(line, row.key, states[at]));
+      yield batch.flatMap(({ line, row }, at) => maker.takeState(line, row.key, answer.states[at]));
     }
   }
 
@@ -135,7 +130,7 @@ export class FileCheck {
     this.#warnings.set(kind, { ...first, count: first.count + 1 });
   }
 
-  #note({ fault, warnings = [] }: ImportCheck, places: readonly Place[]): void {
+  #note({ fault, warnings }: ImportCheck, places: readonly Place[]): void {
     const placed = ({ at, why, column }: ImportRemark): LineFault =>
       faultAt(this.file, places[at] as Place, why, column);
     if (fault) throw placed(fault);

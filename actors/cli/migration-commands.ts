@@ -58,9 +58,7 @@ async function progressOf(context: CommandContext, type: string): Promise<Census
 
 async function migrate(context: CommandContext, type: string): Promise<void> {
   let report = await context.ask(type, 'objects.migrate', null).catch((error: unknown) => {
-    throw isNotOffered(error)
-      ? new Error(`'${type}' are no objects, or their nodes run a release before 0.6.0`)
-      : error;
+    throw isNotOffered(error) ? new Error(`'${type}' are no objects`) : error;
   });
   const progress = openProgress(report.shards, process.stderr, '{bar} {value}/{total} shards {note}');
   try {

@@ -18,9 +18,6 @@ import { LineFault } from './text-lines.js';
 /** What the keys of objects with timers or sends may take in memory. */
 const pendingBytesMax = 8 * 1024 * 1024;
 
-const cannotOverwrite =
-  'a node runs release 0.5.0, which cannot overwrite an object from a table: upgrade all nodes first';
-
 /** The options of the command. */
 export interface ImportFlags extends OperatorFlags, PartFlags, RowFlags {
   readonly paused?: boolean;
@@ -133,7 +130,6 @@ async function write(job: Job, objects: number): Promise<Tally> {
   function note({ line, part }: LinePart, outcome: PartOutcome): void {
     if (outcome === 'drafted' || outcome === 'started' || part.key === ended) return;
     ended = part.key;
-    if (outcome === 'kept' && part.overwritesState) throw new RequestFailed('failed', cannotOverwrite);
     if (typeof outcome === 'object') {
       const { message } = new LineFault(name, line, outcome.why);
       if (outcome.isPassing) throw new RequestFailed('uncertain', message);
@@ -148,7 +144,7 @@ async function write(job: Job, objects: number): Promise<Tally> {
     for await (const block of spool) {
       const batch = (decodeShown(block) as LinePart[]).filter(({ part }) => part.key !== ended);
       const parts = batch.map(({ part }) => part);
-      const overwrites = context.flags.overwrite === true && !parts.some((part) => part.overwritesState);
+      const overwrites = context.flags.overwrite === true;
       const outcomes = outcomesOf(job, { id, overwrites, parts });
       for await (const [at, outcome] of outcomes) note(batch[at] as LinePart, outcome);
     }

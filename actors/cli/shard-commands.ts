@@ -12,7 +12,6 @@ import { decodeShown } from '../operating/values.js';
 import { checkedKey, shardOf } from '../sharding/keys.js';
 import { spellRange } from '../sharding/placement/ranges.js';
 import type { GroupOfShards } from '../types/domain.js';
-import { askAsUser } from './actor-user.js';
 import { confirm } from './confirming.js';
 import { type CommandContext, printTable, toolOfGroup } from './operating.js';
 import { printable } from './terminal.js';
@@ -292,10 +291,7 @@ export async function sendToActor(
   // half of the command's own wait, so that it still hears why no reply has come
   const timeout = verb === 'ask' ? context.flags.wait * 500 : null;
   const { user } = context.flags;
-  const args = { key, message, timeout };
-  const reply = decodeShown(
-    await (user ? askAsUser(context, name, { ...args, user }) : context.ask(name, 'actor.send', args)),
-  );
+  const reply = decodeShown(await context.ask(name, 'actor.send', { key, message, timeout, ...(user && { user }) }));
   if (verb === 'ask') await print(`${jsonOf(context.flags.json ? { key, reply } : reply)}\n`);
   else await context.say(`Sent to '${key}' of '${name}'.`, { event: 'sent', name, key });
 }

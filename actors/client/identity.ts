@@ -14,7 +14,7 @@ export interface Identity {
   readonly hasHiddenCookie: boolean;
 }
 
-/** Undefined if the answer names no user, as those of release 0.4.0 and of proxies do not. */
+/** Undefined if the answer names no user, as that of a proxy does not. */
 export function identityIn(response: Response, credentials: Credentials): Identity | undefined {
   const [tag, ...marks] = response.headers.get('gateway-user')?.split('; ') ?? [];
   if (!tag) return undefined;

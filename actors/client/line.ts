@@ -1,5 +1,5 @@
 /** Reads one stream after the other: over a connection of its own, or in a browser with many tabs as a ride. */
-import { Attempt, beatsMax, patienceMillis } from './attempt.js';
+import { Attempt, beatsMax } from './attempt.js';
 import { type Problem, problemIn } from './errors.js';
 import { hasType, readEvents, type ServerEvent } from './events.js';
 import type { Gateways, Question } from './gateways.js';
@@ -7,12 +7,12 @@ import { isBrowser } from './identity.js';
 import { carrierOf, rideOn } from './rides.js';
 import { Tabs } from './tabs.js';
 
-/** What a gateway says first. Release 0.4.0 says only `server`. */
+/** What a gateway says first. */
 export interface Hello {
   readonly server?: string;
-  readonly beat?: number;
+  readonly beat: number;
   readonly address?: string;
-  readonly self?: string;
+  readonly self: string;
 }
 
 /** Who wants the stream. */
@@ -73,7 +73,7 @@ export class Line {
       }
       if (event.event !== 'hello') return attempt.end();
       hello = JSON.parse(event.data as string) as Hello;
-      const silence = hello.beat ? beatsMax * hello.beat : patienceMillis;
+      const silence = beatsMax * hello.beat;
       this.gateways.allow(attempt, silence);
       if (tabs) tabs.leaseMillis = silence;
       if (hello.address) tabs?.announce(hello.address);
@@ -86,15 +86,14 @@ export class Line {
         attempt.end();
       };
     try {
-      const role = ride ? ride.query : tabs ? '&carry=2' : '';
+      const role = ride ? ride.query : tabs ? '&carry=1' : '';
       const response = await reader.request({ path: `watch?v=2&page=${this.gateways.id}${role}` });
       const isStream = hasType(response, 'text/event-stream');
       if (tabs && ride && response.status === 204) {
         tabs.rider = attempt;
         await readEvents(ride.body, attempt, take, tabs);
       } else if (!isStream) return await problemIn(response);
-      // release 0.4.0 gives no rides
-      else if (!ride) await readEvents(response.body, attempt, take, tabs);
+      else await readEvents(response.body, attempt, take, tabs);
     } catch (error) {
       if (!end) throw error;
     }

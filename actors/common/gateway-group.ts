@@ -1,6 +1,6 @@
 /**
  * The group of all gateways in a domain. Its state is the secret that seals cursors, and its messages are the ids of users
- * whose rights have changed. A member of release 0.5.0 has the secret too, and ignores the messages.
+ * whose rights have changed.
  */
 import { randomBytes } from 'node:crypto';
 import type { Ref } from 'nact';

@@ -61,10 +61,7 @@ export interface ImportPart extends ObjectRecord {
   readonly number: number;
   /** Stores the fields that the schema does not know, as the exporting domain did. */
   readonly keepsUnknown?: boolean;
-  /**
-   * Replaces only the state of an existing object, since a table cannot hold rows or timers. Its batch has no `overwrites`,
-   * so release 0.5.0, which would remove the rows, keeps the object as it is.
-   */
+  /** If its batch `overwrites`, it replaces only the state of an existing object, since a table cannot hold rows or timers. */
   readonly overwritesState?: boolean;
 }
 
@@ -119,8 +116,7 @@ export interface ImportWarning extends ImportRemark {
 export interface ImportCheck {
   readonly fault: ImportRemark | null;
   readonly bytesMax: number;
-  /** Release 0.5.0 gives none. */
-  readonly warnings?: readonly ImportWarning[];
-  /** One for each plain row. Release 0.5.0 ignores such rows, and gives none. */
-  readonly states?: readonly Versioned[];
+  readonly warnings: readonly ImportWarning[];
+  /** One for each plain row. */
+  readonly states: readonly Versioned[];
 }

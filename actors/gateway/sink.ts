@@ -4,8 +4,6 @@
 export interface Sink {
   /** The bytes that its reader has not taken yet. */
   readonly bufferedBytes: number;
-  /** For a ride: its carrier has a lease, so the ride needs none. */
-  readonly isLeased?: boolean;
   /** For a ride: it has ended with a carrier that was renewed, so its client will be back. */
   readonly isRenewed?: boolean;
   /** Takes whole server-sent events, and leaves the bytes intact. If it returns false, `onDrain` follows when all is taken. */

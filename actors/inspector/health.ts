@@ -14,7 +14,7 @@ export function healthOf(
 ): Health {
   const answers = said?.flatMap((each) => each ?? []) ?? [];
   const seen = stuckIn(group.sends ?? []);
-  // nodes of release 0.5.0 do not answer, but report their sends
+  // a node that has not answered yet may have reported its sends
   const total = (kind: keyof StuckMessages): number =>
     Math.max(
       seen[kind],

@@ -19,7 +19,7 @@ type Answer = AdminActions['shards.troubles']['answer'];
 
 /** The latest answers of the nodes, for one vantage point. */
 export class TroublePoll {
-  /** The answer is null if the node has given none, such as one of release 0.5.0. */
+  /** The answer is null if the node has given none. */
   readonly #answers = new Map<NodeId, { readonly answer: Answer | null; readonly at: number }>();
   readonly #asked = new Set<NodeId>();
 

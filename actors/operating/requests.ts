@@ -274,13 +274,16 @@ export interface AdminActions extends BrowsingActions {
   'objects.migrate': { args: null; answer: CensusReport };
   /** Answers whether the object was stored. */
   'actor.remove': { args: { readonly key: string }; answer: boolean };
-  /** With a `timeout` it waits so many milliseconds for a reply, and answers with that. */
+  /** With a `timeout` it waits so many milliseconds for a reply, and answers with that. `user` becomes `ctx.user`. */
   'actor.send': {
-    args: { readonly key: string; readonly message: EncodedValue; readonly timeout: number | null };
+    args: {
+      readonly key: string;
+      readonly message: EncodedValue;
+      readonly timeout: number | null;
+      readonly user?: EncodedValue;
+    };
     answer: EncodedValue;
   };
-  /** The same with a `ctx.user`. Nodes and `authorize` take it as `actor.send`. */
-  'actor.send-as': { args: AdminActions['actor.send']['args'] & { readonly user: EncodedValue }; answer: EncodedValue };
 
   /** Deletes the group with its files, and answers with the names of the nodes whose members have ended. */
   'group.delete': { args: null; answer: readonly string[] };

@@ -71,11 +71,9 @@ function requestIn(value: unknown): AdminRequest {
 }
 
 /**
- * Preparing a backup needs the right to take one. It travels as `backup.end`, as in release 0.5.0. A call as a user needs
- * the right to send. It travels under a name that release 0.5.0 lacks, whose nodes would drop the user.
+ * Preparing a backup needs the right to take one. It travels as `backup.end`, as in release 0.5.0.
  */
 function asMeant(request: AdminRequest): AdminRequest {
-  if (request.action === 'actor.send-as') return { ...request, action: 'actor.send' };
   const { prepares } = (request.args ?? {}) as { prepares?: unknown };
   return request.action === 'backup.end' && prepares ? { ...request, action: 'backup.hold' } : request;
 }

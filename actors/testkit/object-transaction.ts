@@ -16,8 +16,6 @@ import type { Turn, Turns } from './object-turns.js';
 /** An object, as a transaction sees it. */
 export interface Party {
   readonly turns: Turns;
-  /** True if its transactions judge unique values at their commit. */
-  readonly defersClaims: boolean;
   commit(effects: readonly Effect[]): void;
   /** The failure, if these would give it another object's unique value. */
   refusalOf(intents: Intents): Outcome | undefined;
@@ -40,12 +38,11 @@ export async function transact(root: Party, turn: Turn, begin: Begin, first: rea
     const attempt = new Attempt(root, turn);
     const { outcome, intents } = await attempt.run(root, begin, [{ party: root, effects: first }]);
     const hasReturned = !isError(outcome.answer);
-    // unless the root defers claims, another call has taken one of its unique values meanwhile
     const refusal = hasReturned ? intents.map(({ party }) => party.refusalOf(intents)).find(Boolean) : undefined;
     if (hasReturned && !refusal) for (const { party, effects } of intents) party.commit(effects);
     attempt.end();
-    if (refusal && root.defersClaims) return refusal;
-    if (!attempt.nextTurn && !refusal) return outcome;
+    if (refusal) return refusal;
+    if (!attempt.nextTurn) return outcome;
     await attempt.nextTurn;
   }
 }
@@ -58,7 +55,7 @@ class Attempt {
   readonly #locked: Turns[] = [];
 
   constructor(
-    readonly root: Party,
+    private readonly root: Party,
     private readonly turn: Turn,
   ) {}
 
@@ -69,8 +66,7 @@ class Attempt {
       return (branch = new Branch(run, this, before));
     });
     const intents = [...branch.intents, { party, effects: outcome.effects }];
-    const isJudged = outcome.effects.length > 0 && !this.root.defersClaims;
-    return { outcome: (isJudged && party.refusalOf(intents)) || outcome, intents };
+    return { outcome, intents };
   }
 
   /** Takes an object's lock, or else ends. */
@@ -136,11 +132,6 @@ export class Branch implements InnerCalls {
       return effectsOn(party, this.intents);
     };
     return (this.#last = this.#last.then(look, look));
-  }
-
-  /** See `Party.defersClaims`. */
-  get judgesAtCommit(): boolean {
-    return this.attempt.root.defersClaims;
   }
 
   /** True if the transaction has this object's lock. */

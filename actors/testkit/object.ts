@@ -134,7 +134,6 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
   };
   const party: Party = {
     turns,
-    defersClaims: true,
     refusalOf: (intents) => peers.refusalOf(key, intents),
     commit(effects) {
       stored = commit(codec, stored, effects, ctx as never);
@@ -294,6 +293,6 @@ function makeObject(world: World, peers: Peers, key: string, options: TestObject
   const working = (): Packed | undefined =>
     latest?.copy.leavesObject ? unlessThrown(() => latest?.copy.encode()) : undefined;
   const seen: Peer['seen'] = (effects) =>
-    latest?.isOpen && latest.inner instanceof Branch && latest.inner.judgesAtCommit ? working() : storedAfter(effects);
+    latest?.isOpen && latest.inner instanceof Branch ? working() : storedAfter(effects);
   return { key, type, party, shown, stored: storedAfter, seen, letterOf };
 }

@@ -6,7 +6,7 @@ const shown = new Set<string>();
 
 /** Prints a warning of a node, if it is about such a retry. The method may be right, so the test goes on. */
 export function reportDoubtfulRetry(warning: string): void {
-  if (!/has mixed two runs|has undone its work|has run the step|during the step/.test(warning)) return;
+  if (!/has run the step|during the step/.test(warning)) return;
   const withoutKeys = warning.replace(/\.of\('.*?'\)/g, '');
   if (shown.has(withoutKeys) || shown.size >= shownMax) return;
   shown.add(withoutKeys);

@@ -6,8 +6,8 @@ import { costOf } from './ride-sink.js';
 export interface Carrier {
   write(text: string): void;
   readonly isBlocked: boolean;
-  /** Learns that a ride opens or is ended. `isPresent`: it opens with a presence. Returns true if it has a lease for its rides. */
-  hear(isPresent: boolean): boolean;
+  /** Learns that a ride opens or is ended. `isPresent`: it opens with a presence. */
+  hear(isPresent: boolean): void;
 }
 
 /** A carrier that takes rides. */
@@ -85,14 +85,15 @@ export class Carriers {
     this.#rides.delete(peer);
   }
 
-  #open(peer: Peer, sink: number, address: string, id: string, isPresent = false): void {
+  #open(peer: Peer, sink: number, address: string, id: string, isPresent: boolean): void {
     const seats = this.#seats.get(address);
     if (!seats || seats.rides.size >= ridesMax || seats.rides.has(id) || seats.ended.includes(id))
       return peer.send(['closed', sink]);
     const ride = { id, seats, peer, sink, used: 0 };
     seats.rides.set(id, ride);
     this.#rides.set(peer, (this.#rides.get(peer) ?? new Map<number, Ride>()).set(sink, ride));
-    peer.send(['credit', sink, windowBytes, seats.carrier.hear(isPresent)]);
+    seats.carrier.hear(isPresent);
+    peer.send(['credit', sink, windowBytes]);
   }
 
   #end(address: string, id: string): void {

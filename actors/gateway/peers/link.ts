@@ -4,17 +4,17 @@
  */
 import type { Environment } from '../../index.js';
 
-/** Gateways of two releases meet during an upgrade, so each ignores the kinds that it does not know. */
+/** One piece of news. Each listener picks its own kinds. */
 export type Note =
   | readonly [kind: 'entry', topic: string, id: string, version: number, json: string, isHeld: boolean]
   | readonly [kind: 'told-all']
   | readonly [kind: 'ping']
   | readonly [kind: 'echo']
   | readonly [kind: 'tag', tag: string]
-  | readonly [kind: 'open', sink: number, address: string, ride: string, isPresent?: boolean]
+  | readonly [kind: 'open', sink: number, address: string, ride: string, isPresent: boolean]
   | readonly [kind: 'text', sink: number, text: string]
   | readonly [kind: 'done', sink: number]
-  | readonly [kind: 'credit', sink: number, size: number, isLeased?: boolean]
+  | readonly [kind: 'credit', sink: number, size: number]
   | readonly [kind: 'closed', sink: number, isRenewed?: boolean]
   | readonly [kind: 'end', address: string, ride: string];
 

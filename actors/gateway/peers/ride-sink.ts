@@ -11,7 +11,6 @@ export const costOf = (text: string): number => Buffer.byteLength(text) + 64;
 /** A sink whose text goes to `peer`. It calls `forget` when it closes, and leaves `onClose` to that. */
 export class RideSink implements Sink {
   bufferedBytes = 0;
-  isLeased = false;
   isRenewed = false;
   onDrain?: () => void;
   onClose?: () => void;

@@ -121,7 +121,6 @@ export class Rides {
     } else if (note[0] === 'credit') {
       const opened = this.#sinks.get(note[1]);
       if (!opened) return;
-      opened.sink.isLeased ||= note[3] === true;
       opened.answer(opened.sink);
       opened.sink.allow(note[2]);
     } else if (note[0] === 'closed') {

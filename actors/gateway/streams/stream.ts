@@ -31,10 +31,8 @@ export interface Terms {
   readonly share: Share;
   /** The header `Last-Event-ID`: what the client has already. */
   readonly known: string | undefined;
-  /** False for the wire of release 0.4.0, which has no deltas. */
+  /** False for a plain stream, whose request lacks `v=2`. It has no deltas. */
   readonly isV2: boolean;
-  /** True if the client answers the event `ping`. That of release 0.5.0 does not. */
-  readonly answersPings: boolean;
   readonly endAt: number;
   /** The longest silence. A comment ends it, so that proxies and the client know that the stream lives. */
   readonly beatMillis: number;
@@ -119,13 +117,11 @@ export class Stream {
     this.#hasWritten = false;
   }
 
-  /** A request has opened or ended a ride on this stream, so the browser still has a network. True if it has a lease for its rides. */
-  hear(isPresent: boolean): boolean {
-    if (!this.terms.answersPings) return false;
+  /** A request has opened or ended a ride on this stream, so the browser still has a network. */
+  hear(isPresent: boolean): void {
     const now = performance.now();
     if (isPresent) this.lease ??= new Lease(now);
     this.lease?.extend(now);
-    return this.lease !== undefined;
   }
 
   /** Makes the client ask again at once. */

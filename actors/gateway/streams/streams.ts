@@ -16,8 +16,8 @@ import type { Admission } from './rights.js';
 import { Stream } from './stream.js';
 import { Subscriber, subscriptionBytes } from './subscriber.js';
 
-/** The heartbeat of the wire of release 0.4.0, in milliseconds. */
-const releasedBeatMillis = 5000;
+/** The heartbeat of a plain stream, in milliseconds. It is fixed, since the `hello` of such a stream does not tell it. */
+const plainBeatMillis = 5000;
 /** A character of a key takes up to three bytes, and so does a percent-encoded byte of an entry. */
 const pathBytesMax = 3 * (keyLengthMax + valueBytesMax) + 256;
 
@@ -67,12 +67,11 @@ export class Streams {
       throw error;
     }
     const known = exchange.header('last-event-id');
-    const beatMillis = isV2 ? limits.heartbeatMillis : releasedBeatMillis;
-    const carry = via ? [] : valuesIn(exchange.query, 'carry');
-    const answersPings = carry.includes('2');
-    const stream = new Stream(sink, { user, share, known, isV2, answersPings, endAt, beatMillis, problemOf });
-    if (isPresent && !sink.isLeased) stream.lease = new Lease(since);
-    this.#greet(stream, self, carry.length > 0);
+    const beatMillis = isV2 ? limits.heartbeatMillis : plainBeatMillis;
+    const stream = new Stream(sink, { user, share, known, isV2, endAt, beatMillis, problemOf });
+    // a ride ends with its carrier, which has the lease
+    if (isPresent && !via) stream.lease = new Lease(since);
+    this.#greet(stream, self, !via && valuesIn(exchange.query, 'carry').length > 0);
     if (admission.isOutdated(user)) stream.renew();
     const begun = Promise.all(paths.map((path) => this.#subscriber.subscribe(stream, path, self)));
     this.#keep(stream, sink, self, begun);

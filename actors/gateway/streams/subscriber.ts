@@ -46,7 +46,7 @@ export class Subscriber {
    */
   async subscribe(stream: Stream, path: Path, self: string): Promise<void> {
     const { share, user, isV2, known, endAt, problemOf } = stream.terms;
-    // the released wire counts all paths at once
+    // the paths of a plain stream were counted with its request
     let isCounted = !isV2;
     for (let tries = 1; !stream.isOver; tries++) {
       const millis = pauseAfter(tries);
@@ -64,7 +64,7 @@ export class Subscriber {
       } catch (error) {
         const problem = problemOf(error);
         const mayPass = problem.code === 'failed' || problem.code === 'too-many';
-        // a released client knows no delays, so it waits only briefly, and only if it has had values
+        // the reader of a plain stream may ignore `delayed`, so it waits only briefly, and only if it has had values
         const mayWait = isV2 || (known && millis < retryMillis.last && performance.now() + millis < endAt);
         if (!mayPass || !mayWait) return stream.fail(path.path, problem);
         stream.tell('delayed', { watch: path.path, tries, ...problem.toJSON() });

@@ -2,7 +2,7 @@
 import type { Codec } from '../../api/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
 import type { Connection } from '../../sharding/index.js';
-import type { Peek } from '../replica/records/transactions.js';
+import type { DelayQuestion } from '../replica/records/transactions.js';
 import { encode } from './wire.js';
 
 /** A coordinator's answer. */
@@ -20,17 +20,16 @@ export class DelayQuestions {
 
   constructor(private readonly codec: Codec) {}
 
-  /** Gives undefined if the connection closes, or if the coordinator runs release 0.5.0, which takes it for a plain peek. */
+  /** Gives undefined if the connection closes. */
   ask(connection: Connection, key: string, attempt: string): Promise<Delay | undefined> {
     const number = --this.#last;
-    const data = pack(this.codec, { kind: 'peek', id: attempt, isForDelay: true } satisfies Peek);
+    const data = pack(this.codec, { kind: 'delay', id: attempt } satisfies DelayQuestion);
     connection.send(encode({ kind: 'transact', number, key, data }));
     return new Promise((resolve) => this.#open.set(number, resolve));
   }
 
   take(number: number, data: Packed): void {
-    const reply = unpack(this.codec, data) as Delay | boolean;
-    this.#open.get(number)?.(typeof reply === 'object' ? reply : undefined);
+    this.#open.get(number)?.(unpack(this.codec, data) as Delay);
     this.#open.delete(number);
   }
 

@@ -24,11 +24,9 @@ export interface IndexQuery extends Query {
 export interface GroupQuery extends IndexQuery {
   readonly first: number;
   readonly end: number;
-  /** Release 0.5.0 lacks it, and would not show that a reply `isIncomplete`. */
-  readonly takesIncomplete?: true;
 }
 
-/** Asks one shard for its census. Release 0.5.0 takes it for a query of an index that it lacks, and puts it off. */
+/** Asks one shard for its census. */
 export interface CensusQuery extends Pick<GroupQuery, 'first' | 'end'> {
   readonly verb: 'census';
   readonly wish?: CensusWish | undefined;

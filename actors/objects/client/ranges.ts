@@ -1,7 +1,6 @@
 /** Watches a range of an object's collection at one of its holders. */
 import { map, type Observable } from 'rxjs';
 import type { WatchedRows } from '../../common/watched-rows.js';
-import { CallFailed } from '../model/errors.js';
 import { queryOf } from '../replica/rows/queries.js';
 import { definitionOf, RowCodec } from '../replica/rows/row-codec.js';
 import type { PageWithState, View } from '../replica/views.js';
@@ -21,9 +20,7 @@ export function watchRowsAt(
     const rows = page ? new RowCodec(type, key, name).rowsIn(page) : [];
     if (!hasState) return { rows };
     // a shard that nothing has written has no views
-    if (!page || page.state !== undefined) return { rows, state: type.stateIn(page?.state ?? undefined, key) };
-    const why = `a holder of release 0.5.0 gives the rows of ${type.title(key)} without its state: finish the upgrade`;
-    throw new CallFailed('unavailable', why);
+    return { rows, state: type.stateIn(page?.state ?? undefined, key) };
   };
   return port.watch(key, JSON.stringify(view)).pipe(map((page) => decode(page as PageWithState | undefined)));
 }

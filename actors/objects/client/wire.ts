@@ -1,16 +1,16 @@
-/** The messages between a process and a shard's coordinator, and their cells. A release ignores the cells that it lacks. */
+/** The messages between a process and a shard's coordinator, and their cells. */
 import type { Packed } from '../../common/packing.js';
 import type { Cells } from '../../sharding/index.js';
 import type { Answer } from '../model/answer.js';
 import { assertNever } from '../model/assert.js';
-import { type Change, isEffective, type Verdict } from '../replica/records/journals.js';
+import type { Verdict } from '../replica/records/journals.js';
 import { decodeFromFeed, decodeToFeed, type FromFeed, type ToFeed } from './event-wire.js';
 import type { Cursor } from './progress-cursor.js';
 import type { IndexMessage } from './query-wire.js';
 
 /**
  * As `lowest` of an answer in a commit, it tells the caller to wait for the reply, which comes behind the call's progress.
- * Calls are numbered from 1, so the replicas of every release forget no answer for it.
+ * Calls are numbered from 1, so the replicas forget no answer for it.
  */
 export const notToOverhear = 0;
 
@@ -70,7 +70,6 @@ export interface Reply {
   readonly verdict?: Verdict | undefined;
   /** Set if the call has not run, and needs a ticket above this one. */
   readonly fence?: number | undefined;
-  readonly change?: Change | undefined;
   /** True if a retry would fail in the same way. */
   readonly isFinal?: boolean | undefined;
   /** The cursor of the end if the run has streamed. '' for the answer of an earlier run of which nothing else is left. */
@@ -107,20 +106,10 @@ export function encode(message: ToCoordinator | ToClient): Cells {
       return message.timeLeft === undefined ? cells : [...cells, message.timeLeft];
     }
     case 'reply': {
-      const { answer, verdict, fence, change, isFinal = false, progressEnd } = message.reply;
+      const { answer, verdict, fence, isFinal = false, progressEnd } = message.reply;
       const cells = [answer[0], message.number, answer[1]];
       if (!verdict && progressEnd === undefined) return cells;
-      const hasEffects = verdict === 'misnamed' || isEffective({ verdict: verdict ?? 'none' });
-      return [
-        ...cells,
-        Number(hasEffects),
-        verdict,
-        fence,
-        change?.before,
-        change?.after,
-        Number(isFinal),
-        progressEnd,
-      ];
+      return [...cells, verdict, fence, Number(isFinal), progressEnd];
     }
     case 'progress':
       return [message.kind, message.number, message.cursor.run, message.cursor.count, message.value];
@@ -132,8 +121,7 @@ export function encode(message: ToCoordinator | ToClient): Cells {
     case 'release':
       return [message.kind, message.id, message.ticket];
     case 'lift':
-      // release 0.5.0 takes it for the end of a subscription to no key
-      return ['unlisten', undefined, message.number];
+      return [message.kind, message.number];
     case 'rest':
       return [message.kind, message.lowest, message.had];
     case 'roll-call':
@@ -153,7 +141,7 @@ export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
   const kind = cells[0];
   if (kind === 'index') return { kind, number: cells[1] as number, data: cells[2] };
   if (kind === 'release') return { kind, id: cells[1] as string, ticket: cells[2] as number | undefined };
-  if (kind === 'unlisten' && cells[1] === undefined) return { kind: 'lift', number: cells[2] as number };
+  if (kind === 'lift') return { kind, number: cells[1] as number };
   if (kind === 'rest') return { kind, lowest: cells[1] as number, had: cells[2] as number };
   if (kind === 'awaiting') return { kind, below: cells[1] as number, open: cells.slice(2) as number[] };
   if (kind === 'transact')
@@ -188,14 +176,12 @@ export function decodeToClient(cells: Cells): ToClient | FromFeed {
     return { kind, number: cells[1] as number, cursor, value: cells[4] };
   }
   if (kind !== 'result' && kind !== 'error') return decodeFromFeed(cells);
-  const withEffects = kind === 'result' ? 'done' : 'partial';
   const reply: Reply = {
     answer: [kind, cells[2] as Packed],
-    verdict: (cells[4] as Verdict | undefined) ?? (cells[3] ? withEffects : 'none'),
-    fence: cells[5] as number | undefined,
-    change: cells[6] === undefined ? undefined : { before: cells[6] as string, after: cells[7] as string },
-    isFinal: cells[8] === 1,
-    progressEnd: cells[9] as string | undefined,
+    verdict: (cells[3] as Verdict | undefined) ?? 'none',
+    fence: cells[4] as number | undefined,
+    isFinal: cells[5] === 1,
+    progressEnd: cells[6] as string | undefined,
   };
   return { kind: 'reply', number: cells[1] as number, reply };
 }

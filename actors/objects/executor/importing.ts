@@ -47,7 +47,7 @@ export function runImport(coordinator: Coordinator, activation: Activation, run:
 
 function addEffects(run: Run, { id, overwrites, part }: ImportCall, { exists, draft }: ImportTarget): PartOutcome {
   const { copy, runner, key } = run;
-  const isKept = !part || (exists && !overwrites && !part.overwritesState);
+  const isKept = !part || (exists && !overwrites);
   if (draft !== undefined && (part?.number === 0 || (isKept && draft.startsWith(`${id} `))))
     copy.add({ kind: 'end-draft', isAdopted: false });
   if (isKept) return 'kept';
@@ -59,7 +59,7 @@ function addEffects(run: Run, { id, overwrites, part }: ImportCall, { exists, dr
     copy.add({ kind: 'draft-items', ...written });
     return 'drafted';
   }
-  if (exists && overwrites) copy.add({ kind: 'remove' });
+  if (exists && !part.overwritesState) copy.add({ kind: 'remove' });
   if (part.number > 0) copy.add({ kind: 'end-draft', isAdopted: true });
   if (written.writes.length > 0) copy.add({ kind: 'items', ...written });
   for (const effect of contents.effects) copy.add(effect);

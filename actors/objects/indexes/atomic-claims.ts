@@ -1,7 +1,7 @@
 /**
  * Claims the values of a run in a transaction, when its method has returned (rule UQ4). The index shows none of the
  * transaction's changes. So a value's lock keeps the earlier claimants as intents, and each rival is read through the transaction.
- * If the transaction defers claims, a taken value fails only the root, whose last visit makes the object claim again (rule UQ9).
+ * A taken value fails only the root, whose last visit makes the object claim again (rule UQ9).
  */
 import { type Packed, sizeOf } from '../../common/packing.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';

@@ -119,13 +119,6 @@ export class IndexSet {
     return undefined;
   }
 
-  /** Why a listing has the mark of a failure. */
-  whyFailed({ name, stamp }: Index, key: string, data: Packed | undefined): string {
-    const own = this.functions.find(name);
-    if (own?.stamp === stamp) return this.functions.whyFailed(own, key, data);
-    return `the function of another holder has failed for ${this.owner.type.title(key)}`;
-  }
-
   async #ask(
     index: Index,
     key: string,

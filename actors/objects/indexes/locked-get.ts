@@ -53,8 +53,8 @@ export function lockedGet(reach: Reach, index: IndexCode, key: unknown, find: Fi
     const claimants = await calls.claimantsBefore(reach.clientFor(lockKey), lockKey);
     const committed = await find();
     const open = runningAmong(type, run);
-    // an ordinary caller commits later, if at all. Released programs may set a value, and then look for its owner
-    const running = open.filter((each) => calls.judgesAtCommit && calls.canLock(type, each));
+    // an ordinary caller commits later, if at all
+    const running = open.filter((each) => calls.canLock(type, each));
     if (committed && open.includes(committed[0]) && !running.includes(committed[0])) return committed;
     for (const each of new Set([...(committed ? [committed[0]] : []), ...claimants, ...running])) {
       const [state, exists] = await calls

@@ -10,7 +10,6 @@ import type { Connection } from '../../sharding/index.js';
 import type { CensusQuery, GroupQuery, IndexMessage, QueryReply, ShardCensus } from '../client/query-wire.js';
 import { encode } from '../client/wire.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
-import { failedTag } from '../model/listing.js';
 import type { Messenger } from '../transactions/messenger.js';
 import { Builds } from './build.js';
 import { Indexer } from './indexer.js';
@@ -147,12 +146,9 @@ export class QueryServer {
     if (!isWanted() || !holds()) return moving;
     if (obstacles[0]) return { kind: 'unavailable', why: obstacles[0] };
     const result = await this.#read(indexers, query, index.stamp, isWanted);
-    const [entry, key = '', state] = (await markAmong(indexers, index)) ?? [];
+    const mark = await markAmong(indexers, index);
     if (!(await term.confirmed()) || !holds()) return moving;
-    if (entry === undefined || result.kind !== 'found') return result;
-    if (query.takesIncomplete || !entry.startsWith(failedTag)) return { ...result, isIncomplete: true };
-    const why = `lacks an object until that or the function is mended: ${set.whyFailed(index, key, state)}`;
-    return { kind: 'unknown', why };
+    return mark && result.kind === 'found' ? { ...result, isIncomplete: true } : result;
   }
 
   async #lookUp(

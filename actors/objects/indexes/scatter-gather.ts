@@ -97,7 +97,7 @@ export class ScatterGather {
     part.found = undefined;
     part.isStale = false;
     part.cancel = groups.queryClientOf(first).ask({
-      query: { ...query, first, end, limit, takesIncomplete: true },
+      query: { ...query, first, end, limit },
       onReply: (reply) => this.#take(part, reply),
       onStale: () => {
         part.isStale = true;

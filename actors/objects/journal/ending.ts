@@ -1,4 +1,4 @@
-/** What becomes of a journal at the end of a run, and what the caller learns (rules I4, I5, I7 and I8). */
+/** What becomes of a journal at the end of a run, and what the caller learns (rules I4, I5 and I7). */
 import { InvalidOption } from '../../api/index.js';
 import { pack, unpack } from '../../common/packing.js';
 import type { Thrown } from '../../common/thrown.js';
@@ -29,7 +29,6 @@ export function endJournal(calls: JournaledCalls, outcome: Outcome, hasCaller: b
   const { hasOutlived } = journal;
   const close: Effect = { kind: 'journal-close', id: journal.origin.id };
   const entries = [...journal.entries.values()];
-  reportMixedRuns(calls, entries);
   if (!isError(outcome.answer)) {
     assert(calls.gate.debts.size === 0, 'no run commits before it has repeated all effects');
     // the journal goes, so only the memo keeps a later run from ids that have been used
@@ -162,19 +161,4 @@ function keepAsFailed({ journal, run }: JournaledCalls, failure: Failure): Effec
     { kind: 'journal-fail', id, failure },
     { kind: 'journal-orphan', id, why: why + whereFailed(env.codec, title, failure.answer) },
   ];
-}
-
-/** A lenient retry has had an effect of its own, and has left out one of an earlier run. */
-function reportMixedRuns({ journal, run, gate }: JournaledCalls, entries: readonly Entry[]): void {
-  if (gate.leftovers.size === 0) return;
-  const used = entries.filter((entry) => isEffective(entry) && entry.attempt === journal.attempt);
-  if (run.hasFailed && !used.some(({ sentIn }) => sentIn === journal.attempt)) return;
-  const titlesOf = (some: readonly Entry[]): string => listed([...new Set(some.map(({ title }) => title))]);
-  const done = used.length > 0 ? `used ${titlesOf(used)}` : 'returned';
-  journal.coordinator.runtime.notices.warn(
-    `mixed ${run.method}`,
-    `the retry of ${run.title}${forUser(run.origin.user)} has mixed two runs: it has ${done}, but has not repeated ` +
-      `${titlesOf([...gate.leftovers])}, whose effect stays. If the method undoes its work, throw ctx.afresh(error); ` +
-      "retries: 'strict' stops such a retry",
-  );
 }

@@ -42,7 +42,6 @@ export class Journal {
   attempt = 0;
   generation: number;
   resumptions = 0;
-  isStrict = false;
   initial: Packed | undefined;
   /** `Cause.attempt` of the last run, if this one is its retry. */
   endedAttempt: number | undefined;
@@ -79,11 +78,6 @@ export class Journal {
     this.bytes = sizeOf(call);
   }
 
-  /** True if a retry after a throw has to continue the earlier run (rule I8). */
-  get retriesStrictly(): boolean {
-    return true;
-  }
-
   /** The titles of the entries that have had effects, or may have. */
   get tookEffect(): string[] {
     return [...this.entries.values()].filter(isEffective).map(({ title }) => title);
@@ -95,7 +89,6 @@ export class Journal {
     if (this.origin.kind === 'keyed' || this.origin.kind === 'inner') this.origin = { ...this.origin, keyUse };
     this.attempt = head.attempt;
     this.generation = head.generation;
-    this.isStrict = head.isStrict;
     this.initial = head.initial;
     this.hasOutlived = hasOutlived;
     this.isStored = true;
@@ -169,10 +162,10 @@ export class Journal {
     const { coordinator, activation, entries } = this;
     const { id } = this.origin;
     if (!this.#head) {
-      const { attempt, generation, resumptions, isStrict, initial } = this;
+      const { attempt, generation, resumptions, initial } = this;
       const { call, source, beforeJournal } = this.outer;
       const origin = packOrigin(coordinator.env.codec, this.origin);
-      this.#head = { call, origin, source, initial, attempt, generation, resumptions, isStrict };
+      this.#head = { call, origin, source, initial, attempt, generation, resumptions };
       this.isStored = true;
       beforeJournal?.(activation);
       const open = { kind: 'journal-open', id, head: this.#head, dropped: this.#dropped } as const;
@@ -196,7 +189,7 @@ export class Journal {
     return count;
   }
 
-  /** The first generation has the ids of release 0.4.0, so that the memos of a run without a journal answer its calls. */
+  /** The first generation adds nothing to the ids, so that stored memos of a run without a journal answer its calls. */
   #newId({ address, method }: Subject): string {
     const { origin, generation } = this;
     const series = seriesId(generation === 0 ? origin.id : `${origin.id}/${generation}`, address, method);

@@ -55,7 +55,6 @@ export class JournaledCalls implements InnerCalls {
   readonly #open = new OpenCalls();
   /** The entries that no earlier run has had. */
   readonly #fresh = new Set<Entry>();
-  #burstAt: number | undefined;
   #unanswered = 0;
   #isSealed = false;
   #closing: Promise<void> | undefined;
@@ -70,7 +69,7 @@ export class JournaledCalls implements InnerCalls {
     const millis = Math.min(patience.share * type.limits.timeLimit, patience.most);
     const extend = (waited: number): void => run.timeLimit.extend(waited);
     this.#clock = new ReplayClock(env);
-    this.gate = new WriteGate(this.#clock, plan, millis);
+    this.gate = new WriteGate(plan?.debts);
     this.#order = new AnswerOrder(this.#clock, plan?.script ?? [], millis, extend);
     if (journal.isStored) this.#holdLateCalls();
   }
@@ -107,8 +106,6 @@ export class JournaledCalls implements InnerCalls {
   step(step: InnerStep): Promise<unknown> {
     const { journal, run } = this;
     const { name } = step;
-    journal.isStrict = true;
-    this.gate.tighten();
     const entry = this.#enter({ type: 'step', title: `the step '${name}'`, address: '', method: name, digest: '' });
     const objection = step.objectionTo(isEffective(entry) ? entry.footprint : undefined);
     if (objection !== undefined) {
@@ -129,8 +126,8 @@ export class JournaledCalls implements InnerCalls {
   }
 
   /** The error of a run that has gone another way than an earlier one. */
-  conflict(missing: Iterable<Entry> = this.gate.debts): CallFailed {
-    const titles = listed([...missing].map(({ title }) => title));
+  conflict(): CallFailed {
+    const titles = listed([...this.gate.debts].map(({ title }) => title));
     const instead = this.gate.stopped ? `, so ${this.gate.stopped.title} was not made` : '';
     const remedy =
       'put clocks, random numbers and outside answers into ctx.step, and throw ctx.afresh(error) after undoing';
@@ -193,22 +190,11 @@ export class JournaledCalls implements InnerCalls {
     const { entry, isNew } = journal.entryFor(subject, user);
     if (isNew) this.#fresh.add(entry);
     // what continues an earlier run keeps its time; all else happens now
-    const isBinding = journal.retriesStrictly || entry.attempt === journal.attempt;
-    const keepsItsPlace = isNew || gate.debts.has(entry) || (isBinding && entry.answer !== undefined);
+    const keepsItsPlace = isNew || gate.debts.has(entry) || entry.answer !== undefined;
     journal.update(entry, { attempt: journal.attempt, madeAt: keepsItsPlace ? entry.madeAt : journal.tick() });
-    if (isNew || !keepsItsPlace) journal.update(entry, { burstAt: this.#burstOf(entry) });
     gate.made(entry);
     this.#order.made(entry);
     return entry;
-  }
-
-  #burstOf({ madeAt }: Entry): number {
-    if (this.#burstAt !== undefined) return this.#burstAt;
-    this.#burstAt = madeAt;
-    void Promise.resolve().then(() => {
-      this.#burstAt = undefined;
-    });
-    return madeAt;
   }
 
   /**
@@ -224,7 +210,7 @@ export class JournaledCalls implements InnerCalls {
     return new Promise((resolve, reject) => {
       const deliver = ({ answer, error = errorIn(codec, answer, errors) }: Received): void => {
         this.#unanswered -= 1;
-        const isCause = entry.answeredAt !== undefined && this.journal.retriesStrictly;
+        const isCause = entry.answeredAt !== undefined;
         if (error && (isCause || entry.isFinal)) this.lastingErrors.add(error);
         if (this.run.isOpen) this.journal.update(entry, { answeredAt: entry.answeredAt ?? this.journal.tick() });
         if (error) reject(error);
@@ -268,7 +254,7 @@ export class JournaledCalls implements InnerCalls {
     if (this.#mayGoOn) this.#checkRoom();
     if (!this.#mayGoOn) throw run.refusal();
     assert(!mayWrite || run.mode === undefined, 'a probe makes only probes');
-    if (mayWrite) journal.update(entry, { verdict: 'open', sentIn: journal.attempt });
+    if (mayWrite) journal.update(entry, { verdict: 'open' });
     if (activation.stored === undefined) journal.initial = run.copy.before;
     journal.stage();
     this.#holdLateCalls();
@@ -299,21 +285,21 @@ export class JournaledCalls implements InnerCalls {
   #call(entry: Entry, call: InnerCall): Promise<Received> {
     // a read that is not in the journal before this call would see its effect in a later run
     const ahead = [this.#held.of(entry.address), this.#reads.of(entry.address)].filter((each) => each !== undefined);
-    if (ahead.length === 0 && this.#admits(entry)) return this.#send(entry, call, true);
+    if (ahead.length === 0 && this.#mayWrite) return this.#send(entry, call, true);
     const passed = Promise.all(ahead).then(() => this.#awaitGate(entry, call));
     const answered = passed.then((delivery) => delivery ?? this.#send(entry, call, true));
     void this.#held.add(entry.address, passed);
     return answered;
   }
 
-  #admits(entry: Entry): boolean {
-    return this.run.mode === undefined && this.gate.admits(entry);
+  get #mayWrite(): boolean {
+    return this.run.mode === undefined && this.gate.admits;
   }
 
-  /** Resolves with the answer of a call that only reads or is refused, and with undefined when it may write. */
+  /** Resolves with the answer of a call that only reads, and with undefined when it may write. */
   async #awaitGate(entry: Entry, call: InnerCall): Promise<Received | undefined> {
     const { journal, run, gate } = this;
-    if (this.#admits(entry)) return undefined;
+    if (this.#mayWrite) return undefined;
     if (!isEffective(entry)) {
       const { verdict } = entry;
       const delivery = await this.#send(entry, call, false);
@@ -323,9 +309,7 @@ export class JournaledCalls implements InnerCalls {
     }
     if (run.mode) run.hold();
     else if (await gate.pass(entry)) return undefined;
-    if (!run.isOpen) throw run.refusal();
-    const rivals = [...gate.leftovers].filter(({ title }) => title === entry.title);
-    return this.#recordLocal(entry, this.conflict(rivals));
+    throw run.refusal();
   }
 
   /** Sends a call until its target has judged it, and records the outcome. A probe that is held has no answer to record. */
@@ -335,10 +319,10 @@ export class JournaledCalls implements InnerCalls {
     const reply = await this.#transmit(entry, inner, mayWrite);
     if (reply instanceof CallFailed)
       return this.#recordLocal(entry, reply, reply.mayHaveTakenEffect ? entry.verdict : earlier);
-    const { answer, verdict = 'none', change, fence, isFinal } = reply;
+    const { answer, verdict = 'none', fence, isFinal } = reply;
     if (this.#isSealed) return { answer };
     const isTicketSpent = fence !== undefined || verdict === 'held';
-    if (!isTicketSpent) return this.#record(entry, { answer, verdict, change, isFinal });
+    if (!isTicketSpent) return this.#record(entry, { answer, verdict, isFinal });
     journal.update(entry, { verdict, ticket: journal.tickets.above(fence ?? entry.ticket) });
     return mayWrite || fence !== undefined ? this.#send(entry, inner, mayWrite) : { answer };
   }
@@ -388,7 +372,7 @@ export class JournaledCalls implements InnerCalls {
 
   async #commitStep(entry: Entry, { blank }: InnerStep): Promise<void> {
     const { journal, run, gate } = this;
-    if (!gate.admits(entry) && !(await gate.pass(entry))) throw run.refusal();
+    if (!gate.admits && !(await gate.pass(entry))) throw run.refusal();
     if (this.#mayGoOn && !isEffective(entry)) journal.update(entry, { footprint: blank });
     await this.#commit(entry, true);
   }

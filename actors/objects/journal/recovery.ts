@@ -11,13 +11,13 @@ import { causeOf, type InnerOrigin, isOfLetter, packOrigin } from '../model/orig
 import { type Entry, type Failure, isEffective, unseenAmong } from '../replica/records/journals.js';
 import type { Journal } from './journal.js';
 import { within } from './lanes.js';
-import { cancelledAmong, type Plan, planFor, retriedAmong } from './plan.js';
+import { type Plan, planFor } from './plan.js';
 
 /** What a journal adds to the origin of an entry's call. */
 export function originOf(
   journal: Journal,
   entry: Entry,
-): Pick<InnerOrigin, 'id' | 'ticket' | 'since' | 'dependents' | 'keyUse' | 'isStrict'> {
+): Pick<InnerOrigin, 'id' | 'ticket' | 'since' | 'dependents' | 'keyUse'> {
   const { id, ticket, place } = entry;
   const { origin, coordinator, activation, outer } = journal;
   const own = { ref: coordinator.refOf(activation.key), id: origin.id };
@@ -25,7 +25,7 @@ export function originOf(
   const isCovered = (outer.source.kind === 'letter' && isOfLetter(origin)) || place?.kind === undefined;
   const above = origin.kind === 'inner' ? origin.dependents : undefined;
   const dependents = isCovered ? undefined : [...(above ?? []), own];
-  const fields = { id, ticket, dependents, keyUse: causeOf(origin).keyUse, isStrict: journal.retriesStrictly };
+  const fields = { id, ticket, dependents, keyUse: causeOf(origin).keyUse };
   const since = sinceOf(entry);
   return since === undefined ? fields : { ...fields, since };
 }
@@ -38,16 +38,14 @@ function sinceOf({ ticket, passing }: Entry): number | undefined {
 export async function recover(journal: Journal, failure: Failure | undefined, title: string): Promise<Plan> {
   const all = (): Entry[] => [...journal.entries.values()];
   await settle(journal);
-  journal.isStrict ||= all().some(({ type }) => type === 'step');
   const { generation = 0 } = journal.outer;
-  if (generation > journal.generation) renew(journal, all(), generation);
+  if (generation > journal.generation) renew(journal, generation);
   else if (failure?.next === 'afresh') beginAfresh(journal, all(), title);
-  else if (failure?.next === 'retry' && !journal.retriesStrictly) prepareLenientRetry(journal, all(), title);
   if (failure && failure.next !== 'resume') {
     journal.attempt += 1;
     journal.drop(all().filter(({ verdict }) => verdict === 'misnamed'));
   }
-  const plan = planFor(all(), { attempt: journal.attempt, isStrict: journal.retriesStrictly, isTakeover: !failure });
+  const plan = planFor(all(), { attempt: journal.attempt, isTakeover: !failure });
   const causes = new Set(plan.script.flatMap(({ event, entry }) => (event === 'answered' ? entry : [])));
   for (const entry of all()) {
     if (!causes.has(entry)) journal.update(entry, { answeredAt: undefined });
@@ -73,7 +71,7 @@ async function settle(journal: Journal): Promise<void> {
     while (reply instanceof CallFailed && reply.code === 'timeout' && !isLate)
       reply = await fence(journal, entry, client);
     if (reply instanceof CallFailed || isLate) return;
-    journal.update(entry, { verdict: reply.verdict ?? 'none', change: reply.change, isFinal: reply.isFinal });
+    journal.update(entry, { verdict: reply.verdict ?? 'none', isFinal: reply.isFinal });
     if (reply.fence === undefined) journal.update(entry, { answer: entry.answer ?? reply.answer });
     else journal.update(entry, { ticket: journal.tickets.above(reply.fence) });
   });
@@ -105,35 +103,19 @@ function passOwnFence(journal: Journal, entry: Entry): void {
   journal.update(entry, { ticket, passing: { since: sinceOf(entry) ?? entry.ticket, ticket } });
 }
 
-/** Lets the next run make these entries anew, under new ids. */
-function renew(journal: Journal, entries: readonly Entry[], generation = journal.generation + 1): void {
-  journal.drop(entries);
+/** Lets the next run make all calls and steps anew, under new ids. */
+function renew(journal: Journal, generation = journal.generation + 1): void {
+  journal.drop([...journal.entries.values()]);
   journal.generation = generation;
 }
 
 /** Rule I7. */
 function beginAfresh(journal: Journal, entries: readonly Entry[], title: string): void {
   const unseen = unseenAmong(entries, journal.attempt).map((entry) => entry.title);
-  if (unseen.length === 0) return renew(journal, entries);
-  journal.isStrict = true;
+  if (unseen.length === 0) return renew(journal);
   journal.coordinator.runtime.notices.warn(
     'afresh',
-    `${title} has thrown ctx.afresh, but has not had the result of ${listed(unseen)}, which took effect. So its retry is ` +
-      'strict: await each call, as Promise.allSettled does, and undo it',
+    `${title} has thrown ctx.afresh, but has not had the result of ${listed(unseen)}, which took effect. So its retry ` +
+      'does not begin afresh: await each call, as Promise.allSettled does, and undo it',
   );
-}
-
-/** Rule I8. */
-function prepareLenientRetry(journal: Journal, entries: readonly Entry[], title: string): void {
-  const cancelled = cancelledAmong(entries);
-  if (cancelled.length > 0) {
-    renew(journal, cancelled);
-    journal.coordinator.runtime.notices.warn(
-      'undone',
-      `${title} has undone its work before it threw, so its retry makes ${listed(cancelled.map((entry) => entry.title))} ` +
-        'anew. The library sees that only while no other call comes between: throw ctx.afresh(error)',
-    );
-  }
-  const own = [...journal.entries.values()].filter(({ attempt }) => attempt === journal.attempt);
-  for (const entry of retriedAmong(own)) journal.update(entry, { isRetried: true });
 }

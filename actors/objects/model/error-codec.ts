@@ -1,4 +1,4 @@
-/** Lets an error travel with its class and its fields. It only adds to the short form, which every release reads. */
+/** Lets an error travel with its class and its fields. It only adds to the short form. */
 import { type Environment, InvalidOption } from '../../api/index.js';
 import { checkName, invalid } from '../../common/checks.js';
 import { ErrorClasses, type ErrorList, isBuiltIn, prototypesOf } from '../../common/error-classes.js';

@@ -150,16 +150,6 @@ export class IndexFunctions {
     });
   }
 
-  /** Why a listing has such a mark. */
-  whyFailed(index: IndexCode, key: string, data: Packed | undefined): string {
-    try {
-      this.positionsOf(index, key, this.kind.stateIn(data, key, this.code));
-      return `an earlier function has failed for ${this.kind.title(key)}, so raise the index's revision`;
-    } catch (error) {
-      return summaryOf(error);
-    }
-  }
-
   /** A listing for one index. It is empty if that leaves the object out. Throws `InvalidOption`. */
   positionsOf({ name, start, by }: IndexCode, key: string, state: unknown): string {
     try {

@@ -4,7 +4,7 @@
 export const separator = '\0;';
 /** Stands before the name in a position if the function has failed. No key follows. */
 export const failedTag = '!';
-/** The same if the code cannot read the state. Release 0.5.0 ignores this mark, and fails its queries for the other. */
+/** The same if the code cannot read the state. */
 export const unreadableTag = '?';
 /** After a position, it comes behind the entries of all objects there. */
 export const behindObjects = ';';

@@ -93,8 +93,6 @@ export interface InnerOrigin extends Identity, Cause {
    */
   readonly mode?: 'probe' | 'fence' | undefined;
   readonly dependents?: readonly Dependent[] | undefined;
-  /** True if a caller retries strictly. */
-  readonly isStrict?: boolean | undefined;
   /** Only without a ticket: the number of the last call in its series whose retry it may be. */
   readonly follows?: number | undefined;
 }

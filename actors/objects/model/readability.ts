@@ -71,7 +71,7 @@ export function upgradesMissed(
   return missesOwn ? [ownUpgrade, ...dropped] : dropped;
 }
 
-/** Each names the rarer case, since `explain` of release 0.5.0 takes any topic for an index. */
+/** The topics of an offer that concern upgrades. Each names the rarer case, so most offers have none. */
 const topics = {
   lacking: (version: number): string => `${version} upgrade lacking`,
   ofRows: (version: number, name: string): string => `${version} upgrade of ${name}`,

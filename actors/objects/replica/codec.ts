@@ -1,4 +1,4 @@
-/** Effects as commits and logs hold them. Those that release 0.4.0 knows and frequent ones are tuples; others stay records. */
+/** Effects as commits and logs hold them. The basic and the frequent ones are tuples; others stay records. */
 import type { Codec } from '../../api/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
 import type { FullTerm } from '../../sharding/index.js';

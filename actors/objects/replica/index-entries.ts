@@ -32,13 +32,13 @@ export interface Census {
   readonly rowFloor: number;
 }
 
-/** The latest switch of a type, and those that the same release has brought (rule Y11). */
+/** The latest switch of a type, and those that the same deploy has brought (rule Y11). */
 export interface Pairing {
   readonly name: string;
   readonly partners: readonly string[];
 }
 
-/** What a catalog has beside its indexes. Release 0.5.0 keeps these fields or drops them. */
+/** What a catalog has beside its indexes. */
 export interface Notes {
   readonly census?: Census | undefined;
   readonly pairing?: Pairing | undefined;

@@ -13,7 +13,7 @@ export type View = { readonly hasState?: true } & Query;
 
 /** A page with its object's state, of one moment. */
 export interface PageWithState extends Page {
-  /** Null if the object is not stored. A holder of release 0.5.0 leaves it out. */
+  /** Null if the object is not stored. Absent unless the view asks for it. */
   readonly state?: Packed | null;
 }
 

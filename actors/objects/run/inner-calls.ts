@@ -18,7 +18,7 @@ export interface InnerCall {
   /** What it inherits. The id is still that of its caller. */
   readonly origin: InnerOrigin;
   readonly trace: Uint8Array | undefined;
-  /** The id of the user that `callAs` names. An inherited one must not tell calls apart: a deploy may change `passUser`. */
+  /** The id of the user that `callAs` names. An inherited one is the same for all calls of a run, so it tells none apart. */
   readonly namedUser: string | undefined;
 }
 

@@ -137,7 +137,6 @@ export class Run {
   #resumes = 0;
   #isAsync = false;
   #isTimed = false;
-  #hasUsedId = false;
   /** What the method has passed to `ctx.afresh`. */
   #afresh: { readonly error: unknown } | undefined;
   #waits: Waits | undefined;
@@ -245,11 +244,6 @@ export class Run {
     return this.#activity;
   }
 
-  /** True once the method has read `ctx.id`, and so may have acted outside. */
-  get hasUsedId(): boolean {
-    return this.#hasUsedId;
-  }
-
   /** Stands for the rows with which it began. */
   get revision(): string {
     return this.code.collections && this.isOpen ? this.copy.items.revision : '';
@@ -352,7 +346,6 @@ export class Run {
 
   /** Gives the method its `ctx.id`. Throws if the run may only read, and no callback can be the one who asks. */
   useId(): string {
-    this.#hasUsedId = true;
     // a probe that wants its id is about to act outside
     if (this.mode && this.isOpen) {
       this.hold();

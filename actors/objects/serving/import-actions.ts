@@ -27,7 +27,7 @@ export function offerImport(runtime: TypeRuntime): () => void {
       changes: ({ parts, overwrites, starts }: ImportBatch) =>
         starts
           ? `starts the imported timers and sends of up to ${parts.length} objects of '${type.name}'`
-          : `imports up to ${parts.length} objects or parts into '${type.name}'${overwrites || parts[0]?.overwritesState ? ', and overwrites' : ''}`,
+          : `imports up to ${parts.length} objects or parts into '${type.name}'${overwrites ? ', and overwrites' : ''}`,
       run({ parts, id, overwrites, starts = false }: ImportBatch) {
         return writeFirst(runtime, parts, { id, overwrites, starts });
       },

@@ -39,10 +39,10 @@ export function checkImport(type: ObjectType, parts: readonly ImportPart[], rows
         error instanceof RowFault
           ? { why: error.message, column: error.column }
           : { why: summaryOf(error) + ('fields' in item ? '' : remedyOf(type, code, item)) };
-      return { fault: { at, ...fault }, bytesMax };
+      return { fault: { at, ...fault }, bytesMax, warnings: [], states: [] };
     }
   }
-  return { fault: null, bytesMax, warnings, ...(rows && { states }) };
+  return { fault: null, bytesMax, warnings, states };
 }
 
 /** An export also has the stored fields that a schema has dropped. */

@@ -16,14 +16,13 @@ import type { Executor } from '../executor/executor.js';
 import { dataIn, errorAnswer, isError } from '../model/answer.js';
 import { assert, assertNever } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';
-import { digestOf, type InnerOrigin, isOfEarlierUse, partsOf } from '../model/origin.js';
+import { type InnerOrigin, isOfEarlierUse, partsOf } from '../model/origin.js';
 import { packDependents } from '../replica/codec.js';
 import { hadEffects, ruleOn, type Ruling, seriesAfter } from '../replica/records/former-memos.js';
-import { type Change, isEffective, type Verdict } from '../replica/records/journals.js';
+import { isEffective, type Verdict } from '../replica/records/journals.js';
 import { type Effect, type EffectOf, type Memo, ticksFor } from '../replica/records/shard.js';
 import type { Later } from '../replica/rows/rows.js';
 import type { Ending } from '../run/outcome.js';
-import type { Run } from '../run/run.js';
 
 /** One commit removes the memos that are released within so many milliseconds, and at most so many. */
 const dropping = { millis: 100, most: 200 };
@@ -95,10 +94,7 @@ export class Memos {
     switch (ruling) {
       case 'repeat':
         assert(known !== undefined, 'only a call with a memo is a repetition');
-        return end(
-          { answer: known.answer, verdict: verdictIn(known), change: known.change, isFinal: known.isFinal },
-          [],
-        );
+        return end({ answer: known.answer, verdict: verdictIn(known), isFinal: known.isFinal }, []);
       case 'fenced':
         return end({ ...this.#refusal(replaced(title()), verdictIn(known)), fence: known?.ticket }, []);
       case 'overtaken':
@@ -134,7 +130,7 @@ export class Memos {
 
   /** Runs a call that no memo answers. */
   #run(activation: Activation, incoming: Incoming): Promise<void> | void {
-    const end = (ending: Ending, run: Run): void => this.#ended(incoming, ending, run);
+    const end = (ending: Ending): void => this.#ended(incoming, ending);
     return this.executor.run(activation, { ...incoming, source: { kind: 'method' }, end });
   }
 
@@ -178,14 +174,14 @@ export class Memos {
     return isSame && !known.isFence ? 'repeat' : 'fenced';
   }
 
-  #ended(incoming: Incoming, { answer, effects, verdict: own, release, isFinal }: Ending, run: Run): void {
+  #ended(incoming: Incoming, { answer, effects, verdict: own, release, isFinal }: Ending): void {
     const { origin } = incoming;
     const { id, ticket, keep, owner } = origin;
     const known = this.#memoFor(origin);
     // only a journal knows what has become of the effects of earlier runs
     const hasOldEffects = own === 'none' && known?.ticket === undefined && hadEffects(known);
     const verdict = hasOldEffects ? (isError(answer) ? 'partial' : 'done') : own;
-    const reply = { answer, verdict, isFinal, change: ticket === undefined ? undefined : changeOf(run, effects) };
+    const reply = { answer, verdict, isFinal };
     const series = ticket === undefined && isEffective(reply) ? this.#series('effects', origin) : [];
     this.#commit(incoming, reply, [...effects, this.#memo(origin, reply), ...series]);
     // such a memo is never released
@@ -199,7 +195,7 @@ export class Memos {
     for (const effect of effects) if (effect.kind === 'memo') this.#memos.set(effect.id, effect.memo);
   }
 
-  #memo(origin: InnerOrigin, { answer, verdict = 'none', fence, change, isFinal }: Reply): EffectOf<'memo'> {
+  #memo(origin: InnerOrigin, { answer, verdict = 'none', fence, isFinal }: Reply): EffectOf<'memo'> {
     const { id, ticket, keyUse, attempt = 0 } = origin;
     const memo = { ...this.#lifeOf(origin), answer, hasEffects: isEffective({ verdict }) };
     if (ticket === undefined)
@@ -209,7 +205,7 @@ export class Memos {
     return {
       kind: 'memo',
       id,
-      memo: { ...memo, attempt: undefined, ticket, lastTicks, verdict, isFence, isFinal, change, keyUse },
+      memo: { ...memo, attempt: undefined, ticket, lastTicks, verdict, isFence, isFinal, keyUse },
     };
   }
 
@@ -245,13 +241,6 @@ export class Memos {
 function verdictIn(memo: Memo | undefined): Verdict {
   if (!memo || !hadEffects(memo)) return memo?.verdict ?? 'none';
   return isError(memo.answer) ? 'partial' : 'done';
-}
-
-/** Undefined unless a run has changed its state, and has done nothing else than to tell of that. */
-function changeOf({ copy: { before }, hasUsedId }: Run, effects: readonly Effect[]): Change | undefined {
-  const [only, other] = effects.filter(({ kind }) => kind !== 'emit');
-  if (only?.kind !== 'state' || other || hasUsedId || before === undefined) return undefined;
-  return { before: digestOf(before, 12), after: digestOf(only.data, 12) };
 }
 
 function replaced(title: string): CallFailed {

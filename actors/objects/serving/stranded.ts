@@ -10,7 +10,7 @@ import type { Rows } from '../replica/rows/rows.js';
 const samplesMax = 128;
 const samples = new WeakMap<ObjectType, number>();
 
-/** The message for a definition whose `upgrade` can never run. Release 0.4.0 accepts those. */
+/** The message for a definition whose `upgrade` can never run. */
 export function idleUpgradeOf({ name, versions }: ObjectType): string | undefined {
   const { version = 0, upgrade, collections = {} } = versions[0] as Code;
   const ofRows = Object.values(collections as Record<string, CollectionDefinition>).some((each) => each.upgrade);

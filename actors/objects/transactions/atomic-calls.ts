@@ -107,15 +107,10 @@ export class AtomicCalls implements InnerCalls {
     });
   }
 
-  /** True if its root has `uniqueAt: 'commit'`. */
-  get judgesAtCommit(): boolean {
-    return this.branch.options.defersClaims === true;
-  }
-
   /** True if the root judges a value that this run finds taken (rule UQ9). */
   get defersClaims(): boolean {
     const { branch, run } = this;
-    return this.judgesAtCommit && !branch.addDecision && contestOf(run.origin) === undefined;
+    return !branch.addDecision && contestOf(run.origin) === undefined;
   }
 
   /** Leaves this run's values to the root. `contest` stands for the indexes by which it has claimed them. */
@@ -184,7 +179,7 @@ export class AtomicCalls implements InnerCalls {
 
   /** At a root, the contested objects come before its own claims. */
   #afterContests(own: Claims | undefined): Claims | undefined {
-    if (!this.judgesAtCommit || !this.branch.addDecision) return own;
+    if (!this.branch.addDecision) return own;
     const contested = this.#contested;
     return {
       get isDue() {
@@ -210,8 +205,6 @@ export class AtomicCalls implements InnerCalls {
     const origin = { id, keep: 0, user, chain, mode: run.mode, contest };
     const answer = await this.#visit(undefined, place, { call: pack(type.env.codec, [commitName]), origin });
     const error = errorIn(type.env.codec, answer, type.errors);
-    // a coordinator of release 0.5.0 has taken the object over, and will refuse the next attempt's call itself
-    if (error instanceof CallFailed && error.code === 'unknown') this.giveWay({ why: 'unlocked' });
     if (error) throw error;
   }
 

@@ -10,6 +10,7 @@ import { assertNever } from '../model/assert.js';
 import {
   type Attempt,
   inDoubt,
+  type DelayQuestion,
   type Inquiry,
   isSameObject,
   type Message,
@@ -66,11 +67,11 @@ export class TransactionServer {
   /** Answers another coordinator. */
   async take(connection: Connection, { number, key, data }: TransactMessage): Promise<void> {
     const { codec } = this.#coordinator.env;
-    const message = unpack(codec, data) as Message;
+    const message = unpack(codec, data) as Message | DelayQuestion;
     const send = (reply: unknown): void =>
       connection.send(encode({ kind: 'transacted', number, data: pack(codec, reply) }));
     // nothing relies on this answer, and the cause may be that nothing is confirmed
-    if (message.kind === 'peek' && message.isForDelay) return send(await this.#delayAt(key, message.id));
+    if (message.kind === 'delay') return send(await this.#delayAt(key, message.id));
     const reply = await this.#serve(key, message);
     if (!this.#coordinator.isOver) this.context.messenger.safely(() => send(reply()));
   }

@@ -82,7 +82,6 @@ export class Transaction implements Root {
       patience: this.#patience,
       isSerial: this.#isSerial,
       heedsInboxes: this.#mayWait(),
-      defersClaims: true,
     };
     this.#current = new RootAttempt(context, activation, this.#lock, options, this.#deadline);
     context.addAttempt(attempt.id, this.#current);

@@ -19,13 +19,13 @@ export class VisitBranch implements Branch {
   #sides: readonly Side[] = [];
 
   constructor(
-    { attempt, patience, isSerial, heedsInboxes = false, defersClaims, tips }: Visit,
+    { attempt, patience, isSerial, heedsInboxes = false, tips }: Visit,
     readonly deadline: Deadline | undefined,
     readonly messenger: Messenger,
     readonly stored: Packed | undefined,
     readonly storage: ObjectStorage | undefined,
   ) {
-    this.options = { attempt, patience, isSerial, heedsInboxes, ...(defersClaims && { defersClaims }) };
+    this.options = { attempt, patience, isSerial, heedsInboxes };
     this.tips = tips;
   }
 

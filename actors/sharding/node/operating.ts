@@ -72,7 +72,7 @@ function listOf(sharding: Sharding): AdminActions['shards.list']['answer'] {
 type Page = AdminActions['actor.keys']['args'];
 type Asked = AdminActions['actor.rows']['args'];
 type Paged = AdminActions['objects.page']['args'];
-type Sent = AdminActions['actor.send']['args'] & Partial<AdminActions['actor.send-as']['args']>;
+type Sent = AdminActions['actor.send']['args'];
 
 /** As {@link offerShards}, for the actions on keyed actors. Only a holder knows the timers, so reads go to a shard. */
 export function offerActors(sharding: Sharding): () => void {

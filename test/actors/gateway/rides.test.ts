@@ -12,9 +12,9 @@ import { startSite } from './site.js';
 const presentPath = 'rooms:presence:1.%5B%22idle%22%5D/k';
 
 /** Ann's stream at one gateway, and bob's requests at another. */
-async function startCarrier(t: ExecutionContext, version = 2) {
+async function startCarrier(t: ExecutionContext) {
   const { url, servers, clientOf } = await startChat(t, 2, { subscriptionsMax: 1, streamMillis: 3_600_000 });
-  const carrier = new Reading(await begin(`${url}/watch?v=2&carry=${version}`, { body: '["rooms/private"]' }));
+  const carrier = new Reading(await begin(`${url}/watch?v=2&carry=1`, { body: '["rooms/private"]' }));
   await carrier.untilValues(1);
   const { address } = JSON.parse(carrier.events[0]!.data!) as { address: string };
   const via = `${servers[1]!.url}/watch?v=2&via=${address}`;
@@ -63,13 +63,6 @@ secondTier('a ride with a presence stays while its carrier answers pings, and en
   // a stall of the machine only makes this time longer
   const lingered = performance.now() - answeredAt - presentMillis;
   t.true(lingered > 2 * lingerMillis.usual, `${lingered} ms: a rider gets as long to come back as any renewed page`);
-});
-
-secondTier('a ride with a presence is renewed alone if its carrier is of release 0.5.0', async (t) => {
-  const { ride, textOf, countOf } = await startCarrier(t, 1);
-  const present = await ride(presentPath, 'BOB');
-  await eventually(() => textOf(present).includes('renew'), 'the end of the ride');
-  t.deepEqual([countOf('renew'), countOf('ping')], [0, 0]);
 });
 
 test('no stranger, other site or link sends a stream to a carrier', async (t) => {

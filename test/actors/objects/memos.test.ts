@@ -171,7 +171,7 @@ test('the memos of a chain stay on disk when an object in its middle is lost', a
   t.deepEqual(await domain.until(domain.node('z').actors.of('last').list()), ['paid']);
 });
 
-test('a retry after a conflict commits nothing', async (t) => {
+test('a retry that calls with other arguments commits nothing', async (t) => {
   const { domain, lists, list } = await started(t, { attempts: 3 });
   let tries = 0;
   dispatch(
@@ -179,22 +179,7 @@ test('a retry after a conflict commits nothing', async (t) => {
     persistent((own) => own.of('to').add(++tries)),
   );
   await domain.advance(5000);
-  t.deepEqual([await list('to'), tries], [[1], 5]);
-});
-
-test('a try that was still open when its retry was made does not run again', async (t) => {
-  const { domain, lists, list } = await started(t);
-  const tried = new Set<string>();
-  const pay = script(async (ctx, { sleep }) => {
-    if (tried.size === tried.add(ctx.key).size) return ctx.state.push('paid');
-    return sleep(ctx.key === 'slow' ? 50 : 1).then(() => fail());
-  });
-  dispatch(
-    lists.of('k'),
-    persistent((own) => Promise.all(['slow', 'quick'].map((key) => own.of(key).act(pay)))),
-  );
-  await domain.advance(1000);
-  t.deepEqual([await list('slow'), await list('quick')], [['paid'], ['paid']]);
+  t.deepEqual([await list('to'), tries], [[1], 2]);
 });
 
 test('a repeated call that cannot be made now has an unknown outcome', async (t) => {

@@ -8,11 +8,11 @@ import { fail, never, nodes, outcomes, script, started, upTo } from './scripted.
 const [ann, bob] = [{ id: 'ann' }, { id: 'bob' }];
 const once = { user: ann, idempotencyKey: 'one' };
 
-test('a method learns its user, and passes it to no other object', async (t) => {
+test('a method learns its user, and passes it on to other objects', async (t) => {
   const { domain, lists } = await started(t);
   const who = script((ctx) => ctx.user);
   const both = script(async (ctx, here) => [ctx.user, await here.lists.of('other').act(who)]);
-  t.deepEqual(await domain.until(callAs(lists.of('k'), { user: ann }).act(both)), [ann, undefined]);
+  t.deepEqual(await domain.until(callAs(lists.of('k'), { user: ann }).act(both)), [ann, ann]);
   const unit = testObject(defineObject({ state: () => 0, methods: { who: (ctx) => ctx.user?.id } }));
   t.is(await callAs(unit.ref, { user: bob }).who(), 'bob');
 });

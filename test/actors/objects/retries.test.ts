@@ -1,9 +1,8 @@
-/** The retry of a method that has thrown never mixes two runs silently. */
+/** The retry of a method that has thrown never mixes two runs. */
 import { once } from 'node:events';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
-import { explain } from '../../../actors/index.js';
-import { callAs, defineObject, type ObjectProps, spawnObjects } from '../../../actors/objects/index.js';
+import { callAs, defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { askingAt } from '../operating/asking.js';
 import { fail, outcomes, script, started } from './scripted.js';
 
@@ -27,8 +26,8 @@ function transfer(undo: number, how: 'afresh' | 'rethrow' | 'step'): number {
   });
 }
 
-async function sent(t: ExecutionContext, job: number, props: ObjectProps = {}) {
-  const all = await started(t, props);
+async function sent(t: ExecutionContext, job: number) {
+  const all = await started(t);
   dispatch(all.lists.of('k'), ['act', job]);
   await all.domain.advance(1000);
   const ask = askingAt(all.domain, 'z');
@@ -71,33 +70,15 @@ test('ctx.afresh does not forget a call that has taken effect behind its back', 
   t.regex(domain.log.join('\n'), /has not had the result of lists.of\('to'\).add.*allSettled/);
 });
 
-for (const [how, props] of [
-  ['rethrow', {}],
-  ['step', {}],
-] as const) {
-  test(`a strict retry that gets its old error fails at once, until an operator says afresh: ${how}`, async (t) => {
-    const { books, retry } = await sent(t, transfer(refund, how), props);
+for (const how of ['rethrow', 'step'] as const) {
+  test(`a retry that gets its old error fails at once, until an operator says afresh: ${how}`, async (t) => {
+    const { books, retry } = await sent(t, transfer(refund, how));
     await retry('failed.retry');
     t.is(await books(), 'withdraw refund');
     await retry('failed.afresh');
     t.is(await books(), 'withdraw refund withdraw deposit');
   });
 }
-
-test('by default, calls that have cancelled out are made anew', async (t) => {
-  const { books, domain } = await sent(t, transfer(pop, 'rethrow'));
-  t.is(await books(), 'withdraw deposit');
-  t.regex(domain.log.join('\n'), /has undone its work.*throw ctx.afresh/);
-});
-
-test('any other mix of two runs is reported by the log, explain and the test kit', async (t) => {
-  const warnings: string[] = [];
-  process.on('warning', ({ message }) => warnings.push(message));
-  const { books, domain } = await sent(t, transfer(refund, 'rethrow'));
-  t.is(await books(), 'withdraw refund deposit');
-  for (const lines of [domain.log, explain(domain.node('a').actors).waiting, warnings])
-    t.regex(lines.join('\n'), /mixed two runs.*'from'\).add.*'from'\).act.*ctx.afresh.*retries: 'strict'/);
-});
 
 test('a timer that is cancelled, replaced or removed takes its journal along', async (t) => {
   const { domain, act, replica } = await started(t);
@@ -117,7 +98,7 @@ test('a timer that is cancelled, replaced or removed takes its journal along', a
   t.is(replica().shared.journals?.size, 0);
 });
 
-test('calls that have cancelled out stay if a lasting effect rests on them', async (t) => {
+test('a retry gets the recorded answers of calls that have undone each other', async (t) => {
   let runs = 0;
   const take = script((ctx) => (ctx.state.push(0), `worker ${runs}`));
   const job = script(async (_, { lists }) => {

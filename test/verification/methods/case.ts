@@ -20,7 +20,6 @@ export type Manner = (typeof manners)[number];
 export interface Subject {
   readonly program: Program;
   readonly manner: Manner;
-  readonly isStrict: boolean;
 }
 
 /** An answer at a caller. */

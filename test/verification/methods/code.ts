@@ -52,7 +52,7 @@ export type Code = Atom | Method | Compound;
 export interface Program {
   readonly title: string;
   readonly method: Method;
-  /** It undoes its work when it fails. Retries must bring it to succeed: a `plain` one only if they are lenient. */
+  /** It undoes its work when it fails. Retries must bring it to succeed if it throws `ctx.afresh`. */
   readonly saga?: 'plain' | 'afresh';
 }
 

@@ -3,7 +3,7 @@ import type { Case } from './case.js';
 import { type Method, piecesOf } from './code.js';
 import { type Answer, hasAny } from './effects.js';
 import { type Claim, hasRun } from './oracle.js';
-import { beginsWithStep, isSteeredFromInside, onlyStumbles } from './traits.js';
+import { isSteeredFromInside, onlyStumbles } from './traits.js';
 
 /** The first property that the case violates, as `NAME: why`. */
 export function violationOf(it: Case): string | undefined {
@@ -13,10 +13,6 @@ export function violationOf(it: Case): string | undefined {
 function wasRetried({ subject, replies, runs }: Case): boolean {
   if (subject.manner === 'retried') return replies.length > 1;
   return subject.manner === 'sent' && runs.slice(0, -1).some(({ hasThrown }) => hasThrown);
-}
-
-function isLenient({ subject }: Case): boolean {
-  return !subject.isStrict && !beginsWithStep(subject.program.method.body);
 }
 
 function hasFailed({ replies, failure }: Case): boolean {
@@ -29,7 +25,7 @@ function mustRecover(it: Case): boolean {
   if (program.saga === undefined) return onlyStumbles(program.method);
   // a takeover between an outside error and the throw is a true conflict
   if (it.lead !== undefined && !isSteeredFromInside(program.method)) return false;
-  return program.saga === 'afresh' || isLenient(it);
+  return program.saga === 'afresh';
 }
 
 function served({ open, replies }: Case): string | undefined {
@@ -46,7 +42,7 @@ function claimOf(it: Case): Claim {
     return it.failure === undefined ? it.hasLostCaller || !isError : isError;
   };
   const mayBreakOff = ({ name }: Method) => name !== 'order' || hasFailed(it);
-  return { effects: it.effects, accepts, mayBreakOff, ignoresAnswers: false };
+  return { effects: it.effects, accepts, mayBreakOff };
 }
 
 function oneRun(it: Case): string | undefined {
@@ -57,19 +53,8 @@ function oneRun(it: Case): string | undefined {
   const isRetry = wasRetried(it);
   const hasReason = (each: Method) => isRetry || (it.lead !== undefined && !isSteeredFromInside(each));
   if (hasRun(method, { ...claim, mayBreakOff: (each) => claim.mayBreakOff(each) && hasReason(each) })) return undefined;
-  if (isRetry && isLenient(it)) return lenientRun(it, claim);
   if (hasRun(method, claim)) return 'NEEDLESS: a method was broken off, though nothing outside has steered it';
   return 'ONE-RUN: no single run of the code has these effects and this answer';
-}
-
-/** A lenient retry reads anew and repeats failed calls. But it must say so if the writes then lie on no one path. */
-function lenientRun(it: Case, claim: Claim): string | undefined {
-  const { method } = it.subject.program;
-  const accepts = ({ isError }: Answer) => isError === hasFailed(it);
-  if (hasRun(method, { ...claim, accepts, ignoresAnswers: true })) return undefined;
-  if (mustRecover(it)) return 'ONE-RUN: a retry has lost or doubled an effect';
-  if (it.warnings.some((line) => line.includes('has mixed two runs'))) return undefined;
-  return 'SILENT: a lenient retry has mixed two runs without a warning';
 }
 
 function named(it: Case): string | undefined {
@@ -101,9 +86,9 @@ function sameAnswer({ subject, replies, effects }: Case): string | undefined {
 }
 
 function recovers(it: Case): string | undefined {
-  const { program, manner, isStrict } = it.subject;
+  const { program, manner } = it.subject;
   if (mustRecover(it) && hasFailed(it)) return 'RECOVERS: the retries have failed, though each error has passed';
-  const isHopeless = isStrict && program.saga === 'plain' && isSteeredFromInside(program.method);
+  const isHopeless = program.saga === 'plain' && isSteeredFromInside(program.method);
   if (isHopeless && manner === 'sent' && it.lead === undefined && it.runs.length > 2)
     return 'HOPELESS: a send that rethrows a replayed error was tried again';
   return undefined;

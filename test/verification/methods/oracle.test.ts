@@ -1,13 +1,13 @@
 /** The oracle of `npm run verify -- methods` accepts each single run, and no mixture of two. */
 import test from 'ava';
 import type { Entry } from './effects.js';
-import { type Claim, hasRun } from './oracle.js';
+import { hasRun } from './oracle.js';
 import { classics } from './programs.js';
 
 const add = (text = 'tea'): Entry => ({ by: 'order', action: 'add', text });
 const take: Entry = { by: 'order', action: 'take', text: 'tea' };
 
-function explains(title: string, lists: Record<string, Entry[]>, text: string, rest: Partial<Claim> = {}): boolean {
+function explains(title: string, lists: Record<string, Entry[]>, text: string): boolean {
   const { method } = classics.find((each) => each.title === title)!;
   return hasRun(
     { ...method, commits: false },
@@ -15,8 +15,6 @@ function explains(title: string, lists: Record<string, Entry[]>, text: string, r
       effects: { lists, stock: 0, credit: 0 },
       accepts: (answer) => answer.text === text,
       mayBreakOff: () => text === 'conflict',
-      ignoresAnswers: false,
-      ...rest,
     },
   );
 }
@@ -42,12 +40,6 @@ test('a conflict explains the beginning of a run, but not two branches', (t) => 
   t.true(explains('withdraw and deposit', { x: [take] }, 'conflict'));
   t.false(explains('withdraw and deposit', { y: [add()] }, 'conflict'));
   t.false(explains('voucher or card', { x: [add('voucher')], y: [add('card')] }, 'conflict'));
-});
-
-test('a refund and a deposit lie on no one path, whatever the answers', (t) => {
-  const loosely = { ignoresAnswers: true, accepts: () => true };
-  t.true(explains('transfer with a refund', { x: [take, add('refund')] }, '', loosely));
-  t.false(explains('transfer with a refund', { x: [take, add('refund')], y: [add()] }, '', loosely));
 });
 
 test('a saga that succeeds has taken its stock', (t) => {

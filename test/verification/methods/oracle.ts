@@ -13,8 +13,6 @@ export interface Claim {
   readonly accepts: (answer: Answer) => boolean;
   /** The methods that may break off at any point, with the error `conflict`. */
   readonly mayBreakOff: (method: Method) => boolean;
-  /** Only asks for some path through the code with these writes, whatever their order and the answers. */
-  readonly ignoresAnswers: boolean;
 }
 
 type Done = { readonly is: 'done'; readonly answer: Answer };
@@ -108,7 +106,6 @@ class Search {
       case 'sequence':
         return awaiting(code.first, (got) => goOn(got, [code.second]));
       case 'if':
-        if (this.claim.ignoresAnswers) return awaiting(code.first, (got) => goOn(got, [code.odd, code.even]));
         return awaiting(code.first, (got) => goOn(got, [isOdd(got.text) ? code.odd : code.even]));
       case 'retry':
         return awaiting(code.first, (got) => [got.isError ? this.#begin(code.first, by) : done(got)]);
@@ -175,24 +172,18 @@ class Search {
   }
 
   #call({ cell, method, item }: Call, by: string, state: State): Move[] {
-    const { ignoresAnswers } = this.claim;
-    const sum = ignoresAnswers ? 0 : sumOf(state.lists[cell] ?? []);
+    const sum = sumOf(state.lists[cell] ?? []);
     if (method === 'get' || method === 'read') return [answered(result(sum), state)];
     const entry = { by, action: method, text: item };
-    const writes = this.#write(cell, entry, result(method === 'add' ? sum + 1 : sum - 1), state);
-    if (method === 'add' || sum > 0) return writes;
-    return [answered(error('empty'), state), ...(ignoresAnswers ? writes : [])];
+    if (method === 'take' && sum <= 0) return [answered(error('empty'), state)];
+    return this.#write(cell, entry, result(method === 'add' ? sum + 1 : sum - 1), state);
   }
 
   /** There is no such move if the claim lacks the entry. That keeps the search small. */
   #write(name: string, entry: Entry, answer: Answer, state: State): Move[] {
-    const { effects, ignoresAnswers } = this.claim;
-    const claimed = effects.lists[name] ?? [];
     const list = state.lists[name] ?? [];
-    const isLike = ({ by, action, text }: Entry) =>
-      by === entry.by && action === entry.action && (text === entry.text || (ignoresAnswers && action === 'commit'));
-    const next = claimed[list.length];
-    const fits = ignoresAnswers ? list.filter(isLike).length < claimed.filter(isLike).length : next && isLike(next);
+    const next = this.claim.effects.lists[name]?.[list.length];
+    const fits = next?.by === entry.by && next.action === entry.action && next.text === entry.text;
     return fits ? [answered(answer, { ...state, lists: { ...state.lists, [name]: [...list, entry] } })] : [];
   }
 }

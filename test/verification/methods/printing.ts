@@ -48,11 +48,11 @@ function linesOf(code: Code): string[] {
 
 /** The method, what happened to it, and its effects. Times are milliseconds since its call. */
 export function describe(it: Case, faults: Case['story']): string {
-  const { program, manner, isStrict } = it.subject;
+  const { program, manner } = it.subject;
   const { lists, stock, credit } = it.effects;
   const story = [...it.story, ...(it.lead === undefined ? [] : faults)].sort((a, b) => a.time - b.time);
   return [
-    `${program.title}; ${manner}; ${isStrict ? 'strict' : 'lenient'} retries`,
+    `${program.title}; ${manner}`,
     ...linesOf(program.method),
     ...story.map(({ time, text }) => `${(time - it.story[0]!.time).toFixed(1).padStart(9)}  ${text}`),
     `effects: stock ${stock}, credit ${credit}`,

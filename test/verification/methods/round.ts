@@ -97,22 +97,19 @@ function programsOf({ family, seed }: Plan, random: SimulationRandom): readonly 
 }
 
 function subjectsOf(program: Program, plan: Plan): Subject[] {
-  return (plan.manner ? [plan.manner] : manners).flatMap((manner) => {
-    const lenient = { program, manner, isStrict: false };
-    if (manner !== 'retried' && manner !== 'sent') return [lenient];
-    // the witness makes these, so the caller's death means nothing to them
-    return plan.course.killsCaller ? [] : [lenient, { ...lenient, isStrict: true }];
-  });
+  // the witness makes the calls that are retried or sent, so the caller's death means nothing to them
+  const matters = (manner: Manner): boolean => !plan.course.killsCaller || (manner !== 'retried' && manner !== 'sent');
+  return (plan.manner ? [plan.manner] : manners).filter(matters).map((manner) => ({ program, manner }));
 }
 
 /** The points of a rehearsed case at which this course can make a difference. */
 function leadsOf({ story, subject, runs }: Case, { strikes, killsCaller }: Course): number[] {
-  const { manner, program, isStrict } = subject;
+  const { manner, program } = subject;
   const hasDesk = piecesOf(program.method.body).some(({ op }) => op === 'method');
   if (strikes[0]?.level === 'desks' && !hasDesk) return [];
   if (strikes.length === 0 && !killsCaller && manner !== 'repeated') return [];
-  // without a retry these are like a plain call or a lenient send
-  if (runs.length === 1 && (isStrict || manner === 'retried')) return [];
+  // without a retry it is like a plain call
+  if (runs.length === 1 && manner === 'retried') return [];
   const times = story.map(({ time }) => Math.round(time - story[0]!.time));
   // a leaver goes on working for a while, so some cases begin after the fault
   const early = strikes[0]?.how === 'leave' ? wake : 0;

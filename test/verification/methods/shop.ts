@@ -27,7 +27,7 @@ type Context = ObjectContext<Entry[]>;
 /** The objects of a node. */
 export type Shop = ReturnType<typeof spawnShop>;
 
-/** Spawns them. Only `strictOrders` have the option, so desks must inherit it. */
+/** Spawns them. */
 export function spawnShop(system: Ref<never>, site: Site) {
   const { after } = environment(system);
   const process: Process = {
@@ -53,7 +53,6 @@ export function spawnShop(system: Ref<never>, site: Site) {
   return {
     ...targets,
     orders: spawnObjects(system, order, 'orders', propsOf('orders')),
-    strictOrders: spawnObjects(system, order, 'strictOrders', propsOf('orders')),
   };
 }
 

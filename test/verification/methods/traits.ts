@@ -26,9 +26,3 @@ export function onlyStumbles(code: Code): boolean {
   };
   return pieces.every(isStraight) && pieces.filter(canThrow).length <= 3;
 }
-
-/** True if each run of this body makes a step before all else. Its retries are then strict without the option. */
-export function beginsWithStep(code: Code): boolean {
-  if ('first' in code) return beginsWithStep(code.first);
-  return code.op === 'charge' || (code.op === 'toss' && code.isStep) || (code.op === 'move' && code.what === 'credit');
-}

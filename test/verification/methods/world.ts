@@ -71,7 +71,7 @@ export class World {
 
   /** The order of a case, as a node sees it. */
   orderAt(node: string, it: Case): ReturnType<Shop['orders']['of']> {
-    return this.domain.node(node).actors[it.subject.isStrict ? 'strictOrders' : 'orders'].of(it.keyOf('order'));
+    return this.domain.node(node).actors.orders.of(it.keyOf('order'));
   }
 
   isAlive(node: string): boolean {
@@ -125,8 +125,8 @@ export class World {
   async collect(): Promise<void> {
     const { domain, cases } = this;
     await domain.until(Promise.all([...cases.values()].map((it) => this.#readEffects(it))));
-    const { orders, strictOrders } = domain.node('witness').actors;
-    for (const kind of [orders, strictOrders]) await this.#readFailures(explain(kind.of('any')).group);
+    const { orders } = domain.node('witness').actors;
+    await this.#readFailures(explain(orders.of('any')).group);
   }
 
   async #readEffects(it: Case): Promise<void> {

@@ -204,12 +204,12 @@ export const mutants: readonly Mutant[] = [
   },
   {
     rule: 'I8',
-    name: 'a retry mixes two runs silently',
-    why: 'Nobody knows that money has been made.',
-    file: 'actors/objects/journal/ending.ts',
-    find: 'reportMixedRuns(calls, entries);',
-    replace: '',
+    name: 'a retry owes nothing to earlier attempts',
+    why: 'The money is refunded, and then deposited too.',
+    file: 'actors/objects/journal/plan.ts',
+    find: 'entries.filter(isEffective);',
+    replace: 'entries.filter((entry) => isEffective(entry) && entry.attempt === attempt);',
     test: 'test/actors/objects/retries.test.ts',
-    title: 'any other mix of two runs is reported by the log, explain and the test kit',
+    title: 'a retry that gets its old error fails at once, until an operator says afresh: rethrow',
   },
 ];

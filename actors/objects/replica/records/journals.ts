@@ -14,12 +14,6 @@ import { type Answer, dataIn } from '../../model/answer.js';
  */
 export type Verdict = 'none' | 'done' | 'partial' | 'undone' | 'held' | 'misnamed';
 
-/** Digests of a state before and after a call that has done nothing else. */
-export interface Change {
-  readonly before: string;
-  readonly after: string;
-}
-
 /** What the action of a step has had to do with the state. */
 export interface Footprint {
   /** A digest of the state with which its run began, and the revision of the object's rows. */
@@ -59,24 +53,18 @@ export interface Entry extends Subject {
   ticket: number;
   /** Its `since`, for as long as it has this ticket. */
   passing?: { readonly since: number; readonly ticket: number };
-  /** The last attempt whose method has asked for it, and the last that has let it write. */
+  /** The last attempt whose method has asked for it. */
   attempt: number;
-  sentIn?: number;
   /** `open` from the commit that lets it write until its outcome is known. */
   verdict: Verdict | 'open';
   madeAt: number;
-  /** The time of the first of the entries that were made with no wait between them. None of those retries another. */
-  burstAt?: number;
   answer?: Answer | undefined;
   /** Undefined until the method has the answer. */
   answeredAt?: number | undefined;
   /** True if the answer is not the target's, as a timeout is. */
   isLocal?: boolean;
-  /** True if the method may have retried it with success. Its answer then stands for good. */
-  isRetried?: boolean;
   /** True if its target would fail in the same way again. */
   isFinal?: boolean | undefined;
-  change?: Change | undefined;
   footprint?: Footprint;
 }
 
@@ -100,8 +88,6 @@ export interface JournalHead {
   readonly generation: number;
   /** The takeovers since the last failure. */
   readonly resumptions: number;
-  /** True if all retries are strict, whatever the options say. */
-  readonly isStrict: boolean;
   /** See replica/copies.ts. */
   readonly copyMark?: string;
 }

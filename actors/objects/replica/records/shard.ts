@@ -6,7 +6,7 @@ import type { Packed } from '../../../common/packing.js';
 import type { Answer } from '../../model/answer.js';
 import type { KeyUse } from '../../model/origin.js';
 import type { ClaimEffect } from './claims.js';
-import type { Change, JournalEffect, JournalRecord, Straggler, Verdict } from './journals.js';
+import type { JournalEffect, JournalRecord, Straggler, Verdict } from './journals.js';
 import type { Receipt, ReceiptTable, SerialEffect } from './receipts.js';
 import type { Attempt, Decision, Tip } from './transactions.js';
 
@@ -72,7 +72,6 @@ export interface Memo {
   /** True if the call has not run with this ticket. */
   readonly isFence?: boolean;
   readonly isFinal?: boolean | undefined;
-  readonly change?: Change | undefined;
   readonly keyUse?: KeyUse | undefined;
   /** See replica/rows/back-references.ts. */
   readonly lead?: string | undefined;

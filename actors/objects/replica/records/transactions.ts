@@ -53,8 +53,6 @@ export interface AttemptOptions {
   readonly isSerial: boolean;
   /** True if it gives way rather than send to a full inbox. */
   readonly heedsInboxes?: boolean;
-  /** True if the root judges taken values before it decides (rule UQ9). Release 0.5.0 neither heeds this nor passes it on. */
-  readonly defersClaims?: boolean;
 }
 
 /** Locks an object, and then calls it, reads it, or does no more. `tips` are by the addresses of objects. */
@@ -65,7 +63,7 @@ export interface Visit extends AttemptOptions {
   readonly callerTime?: { readonly left: number; readonly millis: number; readonly isUnderWay?: boolean } | undefined;
   /**
    * `read-back` reads an object whose own run waits for this visit. `read-rival` is a claim's read, for which a pin will do.
-   * `claimants` locks a unique value as a claim does, but adds no claimant; release 0.5.0 takes it for `read`.
+   * `claimants` locks a unique value as a claim does, but adds no claimant.
    */
   readonly work:
     | { readonly call: Packed; readonly origin: Omit<VisitOrigin, 'kind'> }
@@ -116,7 +114,7 @@ export interface Side {
   readonly partners?: readonly string[] | undefined;
 }
 
-/** The reply to a visit. For `queuedAgo` see `Delay`. `sides` are those of its call, at any depth; release 0.5.0 tells none. */
+/** The reply to a visit. For `queuedAgo` see `Delay`. `sides` are those of its call, at any depth. */
 export type VisitReply = {
   readonly touched: readonly LockedObject[];
   readonly queuedAgo?: number;
@@ -144,11 +142,12 @@ export interface Inquiry {
 export interface Peek {
   readonly kind: 'peek';
   readonly id: string;
-  /**
-   * Makes it another request: for the `Delay` at a key, and the id may be ''. It has no kind of its own, since a
-   * coordinator of release 0.5.0 would stop at that.
-   */
-  readonly isForDelay?: true;
+}
+
+/** Asks for the `Delay` at a key. `id` is that of the asker's attempt, or ''. */
+export interface DelayQuestion {
+  readonly kind: 'delay';
+  readonly id: string;
 }
 
 /** Comes from a reader that has found an intent, at the key or anywhere in the shard: see transactions/catching-up.ts. */

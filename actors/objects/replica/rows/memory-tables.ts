@@ -3,7 +3,7 @@ import { assert, must } from '../../model/assert.js';
 import type { KeptEvent, Shared } from '../records/shard.js';
 import type { OwnedTable, Table, Tables } from './rows.js';
 
-/** Finds a map. Some are absent until their first row `isComing`, since release 0.4.0 has none of them. None is ever replaced. */
+/** Finds a map. Some are absent until their first row `isComing`, so that a snapshot may lack them. None is ever replaced. */
 type Finder<Id, Value> = (isComing: boolean) => Map<Id, Value> | undefined;
 
 /** Gets the owner or else the id of a row that changes. */

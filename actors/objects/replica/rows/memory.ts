@@ -2,7 +2,7 @@
  * Rows in memory, where nothing waits. They are a view of `Shared`, the plain data that snapshots hold. Indexes and totals
  * are not stored: a replica derives them once, and then keeps them in step.
  *
- * Invariant: the same messages lead to the same `Shared` as in release 0.4.0, down to the order in its maps.
+ * Invariant: the same messages lead to the same `Shared` at every replica and in every replay, down to the order in its maps.
  */
 import type { Clients, ReceiptTable } from '../records/receipts.js';
 import { emptyShared, type Shared } from '../records/shard.js';

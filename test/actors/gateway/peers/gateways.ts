@@ -44,8 +44,8 @@ export class Tab {
     else this.texts.set(ride, (this.texts.get(ride) ?? '') + text);
   }
 
-  hear(): boolean {
-    return false;
+  hear(): void {
+    // it has no lease
   }
 
   unblock(): void {
