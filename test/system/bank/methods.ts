@@ -9,7 +9,7 @@ import type { Service } from './services.js';
 export interface Ground {
   readonly library: typeof Objects;
   readonly system: Ref<never>;
-  readonly hasStrictRetries: boolean;
+  readonly asksForStrictRetries: boolean;
   /** Asks an outside service. Rejects with `Declined` if that refuses. */
   readonly ask: (service: Service, order: Order, idempotencyKey?: string) => Promise<void>;
 }
@@ -143,7 +143,7 @@ function spawnTellers(ground: Ground, accounts: Accounts) {
 }
 
 /** Tellers that use the payment service. */
-function spawnTills({ library, system, ask, hasStrictRetries }: Ground, accounts: Accounts) {
+function spawnTills({ library, system, ask, asksForStrictRetries }: Ground, accounts: Accounts) {
   const till = library.defineObject({
     state: (): string[] => [],
     methods: {
@@ -166,7 +166,7 @@ function spawnTills({ library, system, ask, hasStrictRetries }: Ground, accounts
       },
     },
   });
-  return library.spawnObjects(system, till, 'tills', { ...props, ...(hasStrictRetries && { retries: 'strict' }) });
+  return library.spawnObjects(system, till, 'tills', { ...props, ...(asksForStrictRetries && { retries: 'strict' }) });
 }
 
 function served(list: string[], { id }: Order): string {

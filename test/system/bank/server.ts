@@ -32,8 +32,8 @@ const library = (await load('objects/index.js')) as typeof Objects;
 const { expose, gateway } = (await load('gateway/index.js')) as typeof Gateway;
 /** Shorter than the default, since held methods use all of it. */
 const grace = 1500;
-/** Release 0.4.0 lacks them. */
-const hasStrictRetries = !release.includes(commits['0.4.0']);
+/** These releases retry strictly only if they are asked to. */
+const asksForStrictRetries = [commits['0.5.0'], commits['0.6.0']].some((commit) => release.includes(commit));
 
 async function ask(service: Service, order: Order, idempotencyKey = ''): Promise<void> {
   const question: Question = { machine: options.name, service, order, idempotencyKey };
@@ -43,7 +43,7 @@ async function ask(service: Service, order: Order, idempotencyKey = ''): Promise
 
 const transport = core.tcp({ listen, seeds });
 const system = start(core.groups({ ...options, transport }));
-const { accounts, tellers, tills } = spawnBank({ library, system, ask, hasStrictRetries });
+const { accounts, tellers, tills } = spawnBank({ library, system, ask, asksForStrictRetries });
 const rule = { input: [z.custom<Order>()], errors: ['TooLittle', 'Declined'] } as const;
 const api = gateway(system, {
   authenticate: ({ headers: { customer } }) => (typeof customer === 'string' ? { id: customer } : undefined),

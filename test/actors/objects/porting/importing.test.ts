@@ -6,7 +6,6 @@ import { dispatch } from 'nact';
 import { type ImportFlags, importObjects } from '../../../../actors/cli/object-import.js';
 import { lineOfObject } from '../../../../actors/cli/object-lines.js';
 import type { CommandContext } from '../../../../actors/cli/operating.js';
-import type { ImportBatch } from '../../../../actors/common/object-records.js';
 import { environment, read } from '../../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { RequestFailed } from '../../../../actors/operating/requests.js';
@@ -17,27 +16,20 @@ import { askingAt } from '../../operating/asking.js';
 import { domainOf, never } from '../scripted.js';
 import { hour, person, spawnPeople } from './people.js';
 
-/** Release 0.5.0 ignores one field of a part. */
-function asOldNodeReads(batch: ImportBatch): ImportBatch {
-  return { ...batch, parts: batch.parts.map((part) => ({ ...part, overwritesState: false })) };
-}
-
 /**
  * Gives the report. A second passes after each request, and the connection ends after so many `writes`.
- * With `isOld`, the node reads the parts as release 0.5.0 does.
  */
 async function imported(
   t: ExecutionContext,
   domain: TestDomain<unknown>,
   lines: readonly object[],
-  { writes = Infinity, isOld, ...flags }: Partial<ImportFlags> & { writes?: number; isOld?: boolean } = {},
+  { writes = Infinity, ...flags }: Partial<ImportFlags> & { writes?: number } = {},
 ): Promise<string> {
   const file = join(stageOf(t).folder, 'file');
   writeFileSync(file, lines.map((line) => JSON.stringify(line)).join('\n'));
   const ask: CommandContext['ask'] = async (group, action, args) => {
     if (action === 'objects.import' && writes-- === 0) throw new RequestFailed('silent', 'cut');
-    const sent = action === 'objects.import' && isOld ? (asOldNodeReads(args as ImportBatch) as typeof args) : args;
-    return askingAt(domain, 'a')(group, action, sent).finally(() => domain.advance(1000));
+    return askingAt(domain, 'a')(group, action, args).finally(() => domain.advance(1000));
   };
   const said: unknown[] = [];
   const say = (text: unknown) => Promise.resolve(void said.push(text));
@@ -183,9 +175,6 @@ for (const durable of [true, false]) {
     const ann = people.of('ann');
     await domain.until(Promise.all([ann.set({ mail: 'old', age: 30 }), ann.note(2, 'kept'), ann.plan()]));
     const notes = await domain.until(ann.notes());
-    const refused = imported(t, domain, [{ id: 'ann' }], { keyColumn: 'id', overwrite: true, isOld: true });
-    await t.throwsAsync(refused, { message: /runs release 0\.5\.0.*upgrade all nodes first/ });
-    t.like(await domain.until(ann.get()), { age: 30 });
     t.regex(
       await imported(t, domain, [{ id: 'ann', mail: 'new' }], { keyColumn: 'id', overwrite: true }),
       /Replaced 1/,

@@ -276,7 +276,7 @@ test.serial('an untouched export tells text from other values, whatever the type
     }
   const { bring, stored } = await typeWith(t, { state: () => ({ big: 0n, n: 0 }) });
   await bring(`\ufeff"key","version","big","n"\r\n"a",0,"'100000000000000000000","Infinity"\r\n`, {});
-  t.deepEqual(await stored(), { a: { big: 10n ** 20n, n: Infinity } }, 'as release 0.5.0 writes them');
+  t.deepEqual(await stored(), { a: { big: 10n ** 20n, n: Infinity } }, 'quotes around such numbers');
 });
 
 test.serial('an empty cell of an export gets one warning if it may be null or a missing field', async (t) => {

@@ -144,14 +144,6 @@ const transactions: Record<string, [root: string, after: string, Script]> = {
     'taken ann:x bob:y',
     (ctx, { of }) => of('cat').set((ctx.state.email = 'z')),
   ],
-  'catches the refusal of an inner call': [
-    'root',
-    'ok ann:x bob:y cat:z',
-    (_, { of }) =>
-      of('cat')
-        .set('x')
-        .catch(() => of('cat').set('z')),
-  ],
   'rolls a claim back with its call': [
     'root',
     'ok ann:x bob:y dan:z',
@@ -306,13 +298,13 @@ test.serial('queries and claims have metrics and spans', async (t) => {
   await traced(() => users().index('email').count());
   const figures = (await registry.metrics()).matchAll(/^\w+shards_(queries|claims).*"(\w+)"\} ([1-9]\d*)$/gm);
   t.deepEqual(Array.from(figures, (found) => found.slice(1).join(' ')).sort(), [
-    'claims granted 1',
+    'claims granted 2',
     'claims refused 2',
     'queries answered 1',
   ]);
   const spans = exporter.getFinishedSpans().filter(({ name }) => /claim|email/.test(name));
   t.deepEqual(
     spans.map(({ name, status }) => `${name} ${status.code}`),
-    ['run users.set.claim 0', 'run users.atomic.claim 2', 'run users.set.claim 2', 'call users.email.count 0'],
+    ['run users.set.claim 0', 'run users.atomic.claim 2', 'run users.set.claim 0', 'call users.email.count 0'],
   );
 });

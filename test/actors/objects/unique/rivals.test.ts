@@ -61,8 +61,13 @@ test('claims of two values of one holder pin it in turn', async (t) => {
   const holder = plain('ann', (_, here) => here.sleep(10).then(() => here.of('bob').set('y')));
   const caller = plain('bob', (_, here) => here.sleep(100).then(() => here.of('cy').atomic(claimNick)));
   await domain.advance(20);
-  const first = atomic('eve', (_, here) => verdictOf(here.of('dee').set('x')).then(() => here.sleep(7000)));
-  t.is(await verdicts(holder, caller, first), 'ok taken ok');
+  const first = atomic('eve', (_, here) =>
+    here
+      .of('dee')
+      .set('x')
+      .then(() => here.sleep(7000)),
+  );
+  t.is(await verdicts(holder, caller, first), 'ok taken taken');
 });
 
 for (const crashes of [false, true]) {
@@ -83,15 +88,14 @@ for (const crashes of [false, true]) {
     let attempts = 0;
     const refused = atomic(root, async (_, here) => {
       attempts += 1;
-      const verdict = await verdictOf(here.of('dee').set('x'));
+      await here.of('dee').set('x');
       await here.sleep(6000);
-      return verdict;
     });
     await domain.advance(300);
     if (crashes) domain.crash('c');
     await domain.advance(4000);
     t.is(await kit.listed(), `${holder}:x bob:y`);
-    t.deepEqual([await domain.until(refused), attempts], ['taken', 1]);
+    t.deepEqual([await verdicts(refused), attempts], ['taken', 1]);
     t.is(await verdicts(dropped), 'ok');
     t.deepEqual(await domain.until(of(holder).get()), {});
     await expectRest();
@@ -121,12 +125,12 @@ test('two transactions that pin two holders in opposite orders both end', async 
   const claim = (field: 'email' | 'nick', values: readonly string[]) =>
     atomic(field, async (_, here) => {
       for (const value of values) {
-        await verdictOf(here.of(`new ${field}`).plain(script((ctx) => (ctx.state[field] = value))));
+        await here.of(`new ${field}`).plain(script((ctx) => (ctx.state[field] = value)));
         await here.sleep(100);
       }
     });
-  const claimed = Promise.all([claim('email', ['ann', 'bob']), claim('nick', ['bob', 'ann'])]).then(() => 'claims');
-  t.is(await domain.until(Promise.race([claimed, ...busy])), 'claims');
+  const claimed = Promise.all([claim('email', ['ann', 'bob']), claim('nick', ['bob', 'ann'])].map(verdictOf));
+  t.deepEqual(await domain.until(Promise.race([claimed, ...busy])), ['taken', 'taken']);
   t.is(await verdicts(...busy), 'ok ok');
   await expectRest();
 });
@@ -144,7 +148,16 @@ for (const isPinned of [false, true]) {
     const failed = t.throwsAsync(leaving, { message: /journalBytesMax/ });
     await domain.advance(20);
     if (isPinned)
-      await domain.until(atomic('eve', (_, here) => verdictOf(here.of('dee').set('x')).then(() => here.sleep(500))));
+      await domain.until(
+        verdictOf(
+          atomic('eve', (_, here) =>
+            here
+              .of('dee')
+              .set('x')
+              .then(() => here.sleep(500)),
+          ),
+        ),
+      );
     await domain.until(failed);
     t.is(await listed(), 'ann:x');
   });
