@@ -5,12 +5,14 @@
  * `journals-4` journals, `ranges-5` groups of many shards, `stored-7` stores,
  * `atomic-7` transactions and indexes, `copies-7` holds and imports, `receipts-8` paged receipts,
  * `forms-3` every stored form of objects, and `periodic-3` repeating timers and what came with them.
+ * The names in `app/plans.ts`, and `app-inherited`, let an earlier release write a whole program's data.
  */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openStage, root } from '../../../harness/stage.js';
 import { salesOf, writeShops } from '../shops.js';
+import { writeApp } from './app/writer.js';
 import { writeAtomic } from './atomic.js';
 import { writeComposing } from './composing.js';
 import { writeCopies } from './copies.js';
@@ -45,7 +47,9 @@ const write = {
   receipts: writeReceipts,
   periodic: writePeriodic,
 }[kind];
-const parts = await (write?.(stage.folder).then(() => [kind]) ?? writeGroups());
+const parts = await (kind === 'app'
+  ? writeApp(stage.folder, name)
+  : (write?.(stage.folder).then(() => [kind]) ?? writeGroups()));
 const archive = execFileSync('tar', ['-czf', '-', '--owner=0', '--group=0', ...parts], { cwd: stage.folder });
 stage.clear(false);
 writeFileSync(join(root, 'test/actors/disk/kept', `${name}.tar.gz`), archive, { flag: 'wx' });
