@@ -99,6 +99,21 @@ function datagramTests({ name, network }: Spec): void {
     for (const [i, bytes] of sent.entries()) t.true(same(bytes, pattern(bytes.length, Math.floor(i / 2))));
   });
 
+  test(`${name}: what was received stays as it is while more is read`, async (t) => {
+    const [a, b] = await nodes(t, network(), 2, freshDomain());
+    const lengths = [60_000, 1, 300_000, 100, 60_000, 20_000];
+    // one at a time and each way, so that each fills a read of its own at the end that dialled and at the other
+    for (const [i, length] of lengths.entries()) {
+      a.transport.stream(b.address, pattern(length, i));
+      b.transport.stream(a.address, pattern(length, 100 + i));
+      await Promise.all([a, b].map((node) => node.until(() => node.messages.length > i)));
+    }
+    for (const [i, length] of lengths.entries()) {
+      t.true(same(b.messages[i]?.bytes, pattern(length, i)), `${length} bytes from a`);
+      t.true(same(a.messages[i]?.bytes, pattern(length, 100 + i)), `${length} bytes from b`);
+    }
+  });
+
   test(`${name}: a datagram or a message beyond the limit is a bug of the caller`, async (t) => {
     const [a, b] = await nodes(t, network(), 2, freshDomain());
     const large = new Uint8Array(a.transport.datagramBytesMax + 1);

@@ -1,7 +1,7 @@
 /** Which addresses a TCP mesh connects to, and when. The tests need no socket, as the time is an argument. */
 import test from 'ava';
 import { seedDialsMax } from '../../lib/limits.js';
-import { parseAddress } from '../../transport/addresses.js';
+import { addressFault } from '../../transport/addresses.js';
 import { Targets } from '../../transport/mesh/targets.js';
 
 const self = '10.0.0.1:7000';
@@ -13,19 +13,19 @@ function due(targets: Targets, now: number, ...linked: string[]): string[] {
 }
 
 test('a node connects to seeds, nodes and liveness connections, but never to itself or twice', (t) => {
-  const targets = new Targets(self);
-  targets.setSeeds([self, one].map((each) => parseAddress(each)));
+  const targets = new Targets(self, addressFault);
+  targets.setSeeds([self, one]);
   targets.setNodes([self, two, 'nonsense']);
   targets.tether(['10.0.0.4:7000']);
   t.deepEqual(due(targets, 0).sort(), [one, two, '10.0.0.4:7000']);
   t.deepEqual(due(targets, 0, two, '10.0.0.4:7000'), [one]);
-  targets.at(parseAddress(one)).isDialled = true;
+  targets.at(one).isDialled = true;
   t.deepEqual(due(targets, 0, two, '10.0.0.4:7000'), []);
 });
 
 test('an absent seed is a fault only when that has lasted, and soon only at a node that has met nobody', (t) => {
-  const targets = new Targets(self);
-  const seed = targets.at(parseAddress(one));
+  const targets = new Targets(self, addressFault);
+  const seed = targets.at(one);
   const faultsAt = (...times: number[]): boolean[] => times.map((now) => targets.noteAbsence(seed, now));
   t.deepEqual(faultsAt(1000, 5999, 6000), [false, false, true]);
   targets.noteLink(one);
@@ -35,9 +35,9 @@ test('an absent seed is a fault only when that has lasted, and soon only at a no
 });
 
 test('a node tries a failing target ever later, and soon again after a connection', (t) => {
-  const targets = new Targets(self);
+  const targets = new Targets(self, addressFault);
   targets.setNodes([one]);
-  const target = targets.at(parseAddress(one));
+  const target = targets.at(one);
   let now = 0;
   for (const wait of [100, 200, 400, 800, 1000, 1000]) {
     targets.noteFailure(target, 'refused', now);
@@ -51,18 +51,18 @@ test('a node tries a failing target ever later, and soon again after a connectio
 });
 
 test('a node tries an address again if another, connected node answered there', (t) => {
-  const targets = new Targets(self);
+  const targets = new Targets(self, addressFault);
   const balanced = '10.0.0.9:7000';
-  targets.setSeeds([parseAddress(balanced)]);
-  targets.noteAnswer(targets.at(parseAddress(balanced)), one, 0);
+  targets.setSeeds([balanced]);
+  targets.noteAnswer(targets.at(balanced), one, 0);
   t.deepEqual(due(targets, 99, one), []);
   t.deepEqual(due(targets, 100, one), [balanced]);
 });
 
 test('a node tries a limited number of seeds at once, and all in turn', (t) => {
-  const targets = new Targets(self);
+  const targets = new Targets(self, addressFault);
   const seeds = Array.from({ length: 3 * seedDialsMax }, (_, i) => `10.0.1.${i % 250}:${7000 + Math.floor(i / 250)}`);
-  targets.setSeeds(seeds.map((each) => parseAddress(each)));
+  targets.setSeeds(seeds);
   const tried = new Set<string>();
   for (let turn = 0; turn < 3; turn++) {
     const now = due(targets, turn);
@@ -73,8 +73,8 @@ test('a node tries a limited number of seeds at once, and all in turn', (t) => {
 });
 
 test('a seed counts as free if nobody or only this node listens there, but not if it is silent', (t) => {
-  const targets = new Targets(self);
-  const seed = targets.at(parseAddress(one));
+  const targets = new Targets(self, addressFault);
+  const seed = targets.at(one);
   targets.noteFailure(seed, 'refused', 0);
   t.true(seed.isFree);
   seed.muteSince = 5;
@@ -85,8 +85,8 @@ test('a seed counts as free if nobody or only this node listens there, but not i
 });
 
 test('the targets are settled once no attempt is under way', (t) => {
-  const targets = new Targets(self);
-  const target = targets.at(parseAddress(one));
+  const targets = new Targets(self, addressFault);
+  const target = targets.at(one);
   target.isDialled = true;
   t.false(targets.isSettled);
   target.isDialled = false;

@@ -5,6 +5,7 @@ import { guestsMax, nodesMax, strangersMax } from '../../lib/limits.js';
 import { domainTag } from '../../transport/addresses.js';
 import { Listener, listen } from '../../transport/connections/listener.js';
 import { encodeHandshake, streamsMagic } from '../../transport/connections/handshake.js';
+import { tcpMedium } from '../../transport/connections/medium.js';
 import { createReporter } from '../../transport/reporter.js';
 import { secondTier } from '../harness/tiers.js';
 
@@ -34,6 +35,7 @@ async function house(t: ExecutionContext): Promise<House> {
   const listener = new Listener(
     {
       server,
+      medium: tcpMedium(undefined),
       address: `127.0.0.1:${port}`,
       reporter,
       keyring: undefined,

@@ -1,7 +1,7 @@
 /**
- * One TCP connection: a handshake, then framed messages. It reports each message, and its end exactly once.
+ * One connection: a handshake, then framed messages. It reports each message, and its end exactly once.
  *
- * In a mesh both ends write. An idle end sends a keep-alive each second, and a silent connection is closed. So a
+ * In a mesh both ends write. Over TCP an idle end sends a keep-alive each second, and a silent connection is closed. So a
  * half-open connection (the other machine lost power, a middlebox forgot it) does not stay. Beside UDP multicast only
  * one end writes.
  */
@@ -17,7 +17,7 @@ import { MessageKind, messageKindMax, MessageReader, unitsOf } from './messages.
  * {@link Connection.take}.
  */
 export interface ConnectionEvents {
-  /** Only for one that this node has dialled: TCP has connected. The peer has sent nothing yet. */
+  /** Only for one that this node has dialled: the socket has connected. The peer has sent nothing yet. */
   connected?(): void;
   /** Checks the address in the peer's handshake before more is sent. Returns why it is refused, or null. */
   objection?(address: string): string | null;
@@ -159,10 +159,10 @@ export class Connection {
     this.#patience = afterAwake(answerMillisMax, () => this.fail(`no answer within ${answerMillisMax} ms`, noAnswer));
   }
 
-  /** Cancels the handshake's timeout, and starts to send and to expect keep-alives. */
-  watch(): void {
+  /** Cancels the handshake's timeout. If the connection can be half-open, it starts to send and to expect keep-alives. */
+  watch(canBeHalfOpen: boolean): void {
     clearInterval(this.#patience);
-    this.#timer ??= setInterval(() => this.#tick(), tickMillis).unref();
+    if (canBeHalfOpen) this.#timer ??= setInterval(() => this.#tick(), tickMillis).unref();
   }
 
   /**

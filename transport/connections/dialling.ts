@@ -1,16 +1,13 @@
 /** The outgoing connections of a node: opens their sockets and starts their handshakes. */
-import { connect, isIP, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import type { Found } from '../../lib/membership/found.js';
-import { type HostPort, endpointOf } from '../addresses.js';
 import { codeOf } from '../errors.js';
+import { connectBuffered } from '../read-buffer.js';
 import { within } from '../waiting.js';
 import { Connection, type ConnectionEvents, answerMillisMax } from './connection.js';
 import { ConnectingHandshake } from './encrypted-handshake.js';
 import { encodeHandshake, HandshakeReader, meshMagic } from './handshake.js';
 import type { ConnectionsOptions } from './listener.js';
-
-/** TCP keep-alive probes an idle connection after five seconds, so that one to a dead machine does not stay for ever. */
-export const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 };
 
 /** Dials other nodes. */
 export class Dialler {
@@ -20,10 +17,10 @@ export class Dialler {
   constructor(private readonly own: ConnectionsOptions) {}
 
   /**
-   * Connects to an endpoint and sends a handshake to whoever answers. The connection ends itself unless it is
+   * Connects to an address and sends a handshake to whoever answers. The connection ends itself unless it is
    * watched in time. `address`: what to advertise in place of this node's own.
    */
-  dial(to: HostPort, events: ConnectionEvents, address = this.own.address): Connection {
+  dial(to: string, events: ConnectionEvents, address = this.own.address): Connection {
     const { keyring, tag, magic } = this.own;
     const encrypted = keyring && new ConnectingHandshake({ keyring, tag, address, magic });
     const answer = encrypted ?? (magic === meshMagic ? new HandshakeReader(tag, magic) : undefined);
@@ -43,9 +40,8 @@ export class Dialler {
    * machine from an unreachable one. Never rejects.
    */
   async probe(to: string): Promise<Found> {
-    const endpoint = endpointOf(to);
-    if (endpoint === null) return 'silence';
-    const socket = this.#open(endpoint);
+    if (this.own.medium.addressFault(to) !== null) return 'silence';
+    const socket = this.#open(to);
     const found = new Promise<Found>((end) => {
       socket.once('connect', () => end(isToItself(socket) ? 'nobody' : 'somebody'));
       socket.on('error', (error) => end(codeOf(error) === 'ECONNREFUSED' ? 'nobody' : 'silence'));
@@ -54,10 +50,8 @@ export class Dialler {
     return within(answerMillisMax, found, 'silence').finally(() => socket.destroy());
   }
 
-  #open({ host, port, family }: HostPort): Socket {
-    const { localAddress } = this.own;
-    const from = localAddress !== undefined && isIP(localAddress) === family ? { localAddress } : {};
-    const socket = connect({ host, port, ...from, ...socketOptions });
+  #open(to: string): Socket {
+    const socket = connectBuffered(this.own.medium.connectOptions(to));
     this.sockets.add(socket);
     socket.once('close', () => this.sockets.delete(socket));
     return socket;
@@ -66,5 +60,5 @@ export class Dialler {
 
 /** True if a socket is connected to itself: where nobody listens, the system may choose the very port it connects to for this end. */
 function isToItself({ localAddress, localPort, remoteAddress, remotePort }: Socket): boolean {
-  return localPort === remotePort && localAddress === remoteAddress;
+  return localPort !== undefined && localPort === remotePort && localAddress === remoteAddress;
 }

@@ -70,7 +70,7 @@ export interface RecordChannel {
 export interface Handshake {
   /** What it may mean if the other end hangs up during the handshake. */
   readonly hint?: string;
-  /** Takes in what has arrived. The caller must write the result's `answer`. */
+  /** Takes in what has arrived, and copies what it keeps. The caller must write the result's `answer`. */
   push(chunk: Uint8Array): HandshakeMessage;
 }
 

@@ -6,11 +6,13 @@
 import { once } from 'node:events';
 import type { Server, Socket } from 'node:net';
 import { handshakeMillisMax, guestsMax, strangersMax } from '../../lib/limits.js';
-import { formatAddress, addressFault } from '../addresses.js';
+import { formatAddress } from '../addresses.js';
 import { codeOf } from '../errors.js';
 import { AcceptingHandshake } from './encrypted-handshake.js';
 import { HandshakeBudget } from './handshake-budget.js';
 import { type RecordChannel, encodeHandshake, type HandshakeOptions, HandshakeReader, meshMagic } from './handshake.js';
+import type { Medium } from './medium.js';
+import { adoptBuffered } from '../read-buffer.js';
 import { afterAwake, pollUntil } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
 import type { TransportHandlers } from '../transport.js';
@@ -25,14 +27,13 @@ const closeMillisMax = 5000;
 interface ListenerOptions extends HandshakeOptions {
   /** A listening server. The listener accepts its connections, and closes it. */
   readonly server: Server;
+  readonly medium: Medium;
   readonly reporter: Reporter;
 }
 
 /** What a node needs that both accepts and dials. */
 export interface ConnectionsOptions extends ListenerOptions {
   readonly handlers: TransportHandlers;
-  /** Where outgoing connections come from; undefined: the system chooses. */
-  readonly localAddress: string | undefined;
 }
 
 /** The callbacks of a listener. */
@@ -64,7 +65,7 @@ export class Listener {
     private readonly events: ListenerEvents,
   ) {
     const { server, reporter } = options;
-    server.on('connection', (socket) => this.#accept(socket));
+    server.on('connection', (socket) => this.#accept(adoptBuffered(socket)));
     server.on('error', (error) =>
       reporter.report(`server-${codeOf(error)}`, `accepting connections: ${error.message}`),
     );
@@ -72,9 +73,10 @@ export class Listener {
 
   /** Closes a connection and reports why. */
   hangUp(socket: Socket, kind: string, why: string, farewell?: Uint8Array): void {
-    const remote = formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0);
+    const { remoteAddress, remotePort = 0 } = socket;
+    const from = remoteAddress === undefined ? '' : ` from ${formatAddress(remoteAddress, remotePort)}`;
     const { server, reporter, address } = this.options;
-    if (server.listening) reporter.report(kind, `connection from ${remote} to ${address} closed: ${why}`);
+    if (server.listening) reporter.report(kind, `connection${from} to ${address} closed: ${why}`);
     if (farewell === undefined) socket.destroy();
     else socket.end(farewell, () => socket.destroy());
   }
@@ -115,7 +117,7 @@ export class Listener {
   }
 
   #greet(socket: Socket): void {
-    const { keyring, tag, address, magic } = this.options;
+    const { keyring, tag, address, magic, medium } = this.options;
     /** How a mesh without a key answers. A refused peer that speaks the protocol gets it too, so that it can log the reason. */
     const hello = keyring === undefined && magic === meshMagic ? encodeHandshake(tag, address, magic) : undefined;
     const remoteHost = socket.remoteAddress ?? '';
@@ -132,7 +134,7 @@ export class Listener {
       if (result.kind === 'more') return;
       socket.off('data', read);
       if (result.kind === 'bad') return refuse(result.reason, result.isStranger);
-      const reason = addressFault(result.address) ?? this.events.objection?.(socket, result.address) ?? null;
+      const reason = medium.addressFault(result.address) ?? this.events.objection?.(socket, result.address) ?? null;
       if (reason !== null) return refuse(reason);
       if (this.#guests >= guestsMax)
         return this.hangUp(socket, 'guests-max', `there are ${guestsMax} connections already`);

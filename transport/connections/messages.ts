@@ -8,6 +8,7 @@
  * whenever they fit. A damaged header ends the connection.
  */
 import { streamMessageBytesMax } from '../../lib/limits.js';
+import { isInReadBuffer } from '../read-buffer.js';
 
 /** Bytes before each message. */
 export const messageHeaderBytes = 4;
@@ -32,9 +33,9 @@ const kindShift = 24;
 const lengthMask = 0xff_ffff;
 
 /**
- * Cuts a stream into messages, whose bytes are never written again. A message that fills at least a quarter of
- * the chunk it came in is a part of that chunk, which Node allocates anew for every read. A smaller message is copied,
- * so that a message that is kept holds at most four times its size in memory. A message that spans chunks is copied too.
+ * Cuts a stream into messages, whose bytes are never written again. So a message is copied out of the read buffer.
+ * Any other chunk, such as a decrypted one, is new. A message that fills at least a quarter of it stays a part of it. A
+ * smaller one is copied, so that a message that is kept holds at most four times its size in memory.
  */
 export class MessageReader {
   /** The last four bytes of headers, as a number. */
@@ -51,8 +52,9 @@ export class MessageReader {
     return this.#body !== null || this.#headerFilled > 0;
   }
 
-  /** Takes in a chunk that nobody will write to again. Returns a reason to hang up, or null. */
+  /** Takes in a chunk of the read buffer, or one that nobody will write to again. Returns a reason to hang up, or null. */
   push(chunk: Uint8Array, take: (message: Uint8Array, kind: number) => void): string | null {
+    const sharedFrom = isInReadBuffer(chunk) ? Infinity : chunk.length / 4;
     let at = 0;
     while (at < chunk.length) {
       if (this.#body !== null) {
@@ -74,7 +76,7 @@ export class MessageReader {
       } else {
         // a plain Uint8Array: on a Buffer `slice` would mean something else
         const part = new Uint8Array(chunk.buffer, chunk.byteOffset + at, length);
-        take(length * 4 >= chunk.length ? part : part.slice(), kind);
+        take(length >= sharedFrom ? part : part.slice(), kind);
         at = end;
       }
     }

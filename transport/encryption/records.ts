@@ -14,6 +14,7 @@
 import { recordBytesMax } from '../../lib/limits.js';
 import { blocksOf, decryptPieces, encrypt, tagBytes } from './aes-gcm.js';
 import type { DomainKey, Keyring } from '../keyring.js';
+import { isInReadBuffer } from '../read-buffer.js';
 
 const Kind = { bytes: 0, rekey: 1, renew: 2 } as const;
 
@@ -116,13 +117,17 @@ export class RecordReader extends Direction {
     return this.counter > 0;
   }
 
-  /** Takes in a chunk that nobody will write to again, and hands on what is authentic. Returns a reason to hang up, or null. */
+  /**
+   * Takes in a chunk of the read buffer, or one that nobody will write to again, and hands on what is authentic. Returns a
+   * reason to hang up, or null.
+   */
   push(chunk: Uint8Array, take: (bytes: Uint8Array) => void): string | null {
     for (let at = 0; ;) {
       const piece = chunk.subarray(at, at + this.#missing);
-      if (piece.length > 0) this.#pieces.push(piece);
       at += piece.length;
       this.#missing -= piece.length;
+      const mustCopy = this.#missing > 0 && isInReadBuffer(piece);
+      if (piece.length > 0) this.#pieces.push(mustCopy ? new Uint8Array(piece) : piece);
       if (this.#missing > 0) return null;
       const pieces = this.#pieces.splice(0);
       const reason = this.#head ? this.#open(this.#head, pieces, take) : this.#begin(Buffer.concat(pieces));

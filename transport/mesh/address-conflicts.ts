@@ -6,7 +6,7 @@
  * address arrives at its own listener, it has reached itself. Any other node sees a peer that hangs up.
  */
 import { randomBytes } from 'node:crypto';
-import { canonicalAddress, endpointAt, formatAddress, isLoopback, parseAddress, type HostPort } from '../addresses.js';
+import { canonicalAddress, endpointAt, formatAddress, isLoopback, parseAddress } from '../addresses.js';
 import type { ConnectionEvents } from '../connections/connection.js';
 import type { Mesh } from './mesh.js';
 import type { DialTarget } from './targets.js';
@@ -18,7 +18,7 @@ const seedsAskedMax = 16;
 export async function reportOwnAddress(mesh: Mesh, target: DialTarget, reachedFrom: string | undefined): Promise<void> {
   if (target.isOwnTold || !mesh.targets.seeds.has(target.key)) return;
   target.isOwnTold = true;
-  const answer = await whoAnswers(mesh, target.endpoint);
+  const answer = await whoAnswers(mesh, target.key);
   if (answer === 'nobody') target.isOwnTold = false;
   if (answer !== 'another') return;
   const what = remedy(mesh.self, await betterAddress(mesh, reachedFrom));
@@ -40,7 +40,7 @@ function remedy(self: string, better: string | undefined): string {
 /** Another address of this node: a seed that leads here, or the address from which this node connects. */
 async function betterAddress(mesh: Mesh, reachedFrom: string | undefined): Promise<string | undefined> {
   const asked = mesh.targets.otherSeeds.slice(0, seedsAskedMax);
-  const answers = await Promise.all(asked.map(({ endpoint }) => whoAnswers(mesh, endpoint)));
+  const answers = await Promise.all(asked.map(({ key }) => whoAnswers(mesh, key)));
   const leadsHere = asked[answers.indexOf('this node')]?.key;
   if (leadsHere !== undefined && leadsHere !== mesh.self) return leadsHere;
   const { host, port } = parseAddress(mesh.self);
@@ -48,8 +48,8 @@ async function betterAddress(mesh: Mesh, reachedFrom: string | undefined): Promi
   return from === undefined || from === host || isLoopback(from) ? undefined : formatAddress(from, port);
 }
 
-/** Runs a self-check at an endpoint. Never rejects. */
-function whoAnswers({ selfChecks, dialler }: Mesh, at: HostPort): Promise<'this node' | 'another' | 'nobody'> {
+/** Runs a self-check at an address. Never rejects. */
+function whoAnswers({ selfChecks, dialler }: Mesh, at: string): Promise<'this node' | 'another' | 'nobody'> {
   // 96 random bits in the block for documentation (RFC 3849), where nobody has an address
   const address = canonicalAddress(endpointAt(Buffer.concat([Buffer.from('20010db8', 'hex'), randomBytes(12)]), 1));
   selfChecks.set(address, false);

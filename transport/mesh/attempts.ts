@@ -1,5 +1,4 @@
 /** Dials the targets of a mesh, and records who answers or why the attempt fails. */
-import { addressFault, isLoopback } from '../addresses.js';
 import { brokenProtocol, noAnswer } from '../connections/connection.js';
 import { MessageKind } from '../connections/messages.js';
 import { reportOwnAddress } from './address-conflicts.js';
@@ -17,8 +16,9 @@ export function dialDue(mesh: Mesh): void {
 
 /** Dials a target for which no attempt is under way. */
 export function beginAttempt(mesh: Mesh, target: DialTarget): void {
-  if (mesh.options.localAddress !== undefined && !isLoopback(target.endpoint.host)) return refuse(mesh, target);
-  const connection = mesh.dialler.dial(target.endpoint, {
+  const obstacle = mesh.options.medium.obstacle?.(target.key) ?? null;
+  if (obstacle !== null) return refuse(mesh, target, obstacle);
+  const connection = mesh.dialler.dial(target.key, {
     connected: () => (target.muteSince ??= performance.now()),
     identified: (address) => identified(mesh, attempt, address),
     message: (kind, bytes) => {
@@ -35,19 +35,18 @@ export function beginAttempt(mesh: Mesh, target: DialTarget): void {
   attempt.peer.attempts.add(attempt);
 }
 
-/** A node on loopback cannot dial another machine. The system would refuse too, with an error that helps nobody. */
-function refuse(mesh: Mesh, target: DialTarget): void {
-  const remedy = "have it listen on '0.0.0.0:0' (--listen), or on an address that the others reach";
-  report(mesh, target, `it is no loopback address, and this node listens on the loopback interface only: ${remedy}`);
+/** Gives up a target that this node can never reach. */
+function refuse(mesh: Mesh, target: DialTarget, obstacle: string): void {
+  report(mesh, target, obstacle);
   target.retryAt = Infinity;
   const peer = mesh.peers.get(target.key);
-  if (peer !== undefined) mesh.doom(peer, 'no loopback address');
+  if (peer !== undefined) mesh.doom(peer, obstacle);
 }
 
 /** The other end has given its address in the handshake. */
 function identified(mesh: Mesh, attempt: ConnectAttempt, address: string): void {
   const { target, connection, peer: expected } = attempt;
-  const fault = addressFault(address);
+  const fault = mesh.options.medium.addressFault(address);
   if (fault !== null) return connection.fail(fault);
   mesh.targets.noteAnswer(target, address, performance.now());
   if (address === mesh.self) {
@@ -85,7 +84,7 @@ function failed(mesh: Mesh, attempt: ConnectAttempt, why: string, code: string |
 
 /** Logs a seed's fault, unless it is the same as before. Faults of the domain's nodes are for the failure detector. */
 function report({ targets, options }: Mesh, target: DialTarget, why: string): void {
-  if (!targets.seeds.has(target.key) || target.fault === why) return;
+  if (!options.logsSeeds || !targets.seeds.has(target.key) || target.fault === why) return;
   target.fault = why;
   options.reporter.report(`seed-${target.key}`, `seed ${target.key}: ${why}; it is tried again and again`);
 }

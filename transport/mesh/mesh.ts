@@ -1,5 +1,5 @@
 /**
- * A full mesh: one TCP connection to each peer carries datagrams and stream messages in both directions.
+ * A full mesh: one connection to each peer carries datagrams and stream messages in both directions.
  *
  * A peer is known by the address that it advertises in the handshake. The dialled address may differ: it can be a seed,
  * a DNS record or a forwarded port.
@@ -64,7 +64,13 @@ export interface ConnectAttempt {
   peerHas: boolean;
 }
 
-/** One node's mesh. With a `localAddress` it connects only to this machine. */
+/** What a mesh needs to know. */
+interface MeshOptions extends ConnectionsOptions {
+  /** True if the seeds come from the user, who wants to hear of those that fail. */
+  readonly logsSeeds: boolean;
+}
+
+/** One node's mesh. */
 export class Mesh {
   /** The address that this node advertises. */
   readonly self: string;
@@ -86,12 +92,17 @@ export class Mesh {
   readonly #finishing: Connection[] = [];
   readonly #unwatch: (() => void) | undefined;
 
-  constructor(readonly options: ConnectionsOptions) {
+  constructor(readonly options: MeshOptions) {
     this.self = options.address;
-    this.targets = new Targets(this.self);
+    this.targets = new Targets(this.self, options.medium.addressFault);
     this.dialler = new Dialler(options);
     this.listener = new Listener(options, { identified: (...arrival) => this.#arrive(...arrival) });
     this.#unwatch = options.keyring?.watch(() => this.peers.forEach(({ link }) => link?.rekey()));
+  }
+
+  /** Datagrams that the system has not taken yet. */
+  get datagramsPending(): number {
+    return this.peers.values().reduce((sum, { flow }) => sum + flow.datagrams.count, 0);
   }
 
   /** Writes what is queued and calls no handler any more. Call it once. */
@@ -181,10 +192,10 @@ export class Mesh {
   }
 
   #use(peer: MeshPeer, connection: Connection): void {
-    const { reporter } = this.options;
+    const { reporter, medium } = this.options;
     const former = peer.link;
     peer.link = connection;
-    connection.watch();
+    connection.watch(medium.canBeHalfOpen);
     const stray = strayAddress(this.self, peer.address, connection.socket);
     if (stray !== '') reporter.report('stray', stray);
     if (former !== null) {

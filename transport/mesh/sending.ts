@@ -5,7 +5,6 @@ import {
   streamBacklogBytesMax,
   streamMessageBytesMax,
 } from '../../lib/limits.js';
-import { addressFault, parseAddress } from '../addresses.js';
 import { MessageKind, unitsOf } from '../connections/messages.js';
 import { checkSize } from '../errors.js';
 import { beginAttempt } from './attempts.js';
@@ -28,7 +27,7 @@ export function unicast(mesh: Mesh, to: string, bytes: Uint8Array): void {
   checkSize('datagram', bytes, datagramBytesMax);
   if (mesh.isClosing) return;
   if (to === mesh.self) return loopBack(mesh, 'datagram', bytes);
-  const fault = mesh.peers.has(to) ? null : addressFault(to);
+  const fault = mesh.peers.has(to) ? null : mesh.options.medium.addressFault(to);
   if (fault !== null) return mesh.options.reporter.report('unicast-address', `unicast to '${to}': ${fault}`);
   const peer = mesh.at(to);
   if (reach(mesh, peer, false) && hasRoom(peer, bytes.length)) {
@@ -45,7 +44,7 @@ export function stream(mesh: Mesh, to: string, bytes: Uint8Array): void {
   checkSize('stream message', bytes, streamMessageBytesMax);
   if (mesh.isClosing) return;
   if (to === mesh.self) return loopBack(mesh, 'stream', bytes);
-  const fault = mesh.peers.has(to) ? null : addressFault(to);
+  const fault = mesh.peers.has(to) ? null : mesh.options.medium.addressFault(to);
   const peer = mesh.at(to);
   if (fault !== null) return mesh.doom(peer, fault);
   if (!reach(mesh, peer, true)) return;
@@ -66,7 +65,7 @@ function loopBack(mesh: Mesh, by: 'datagram' | 'stream', bytes: Uint8Array): voi
 function reach(mesh: Mesh, peer: MeshPeer, isUrgent: boolean): boolean {
   if (peer.isDoomed) return false;
   if (isReachable(peer)) return true;
-  const target = mesh.targets.at(parseAddress(peer.address));
+  const target = mesh.targets.at(peer.address);
   if (!isUrgent && performance.now() < target.retryAt) return false;
   if (!target.isDialled) beginAttempt(mesh, target);
   return !peer.isDoomed;

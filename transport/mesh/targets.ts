@@ -7,7 +7,7 @@
  */
 import { Backoff } from '../../lib/backoff.js';
 import { seedDialsMax } from '../../lib/limits.js';
-import { addressFault, canonicalAddress, parseAddress, type HostPort } from '../addresses.js';
+import type { Medium } from '../connections/medium.js';
 
 /** A target that cannot be connected to is tried again after 100 ms, then after twice as long each time, up to a second. */
 const retryMillisMin = 100;
@@ -28,8 +28,6 @@ const aloneMillis = 5000;
 
 /** An address to connect to. */
 export class DialTarget {
-  /** The endpoint's canonical address. */
-  readonly key: string;
   /** Who answered there last, maybe this node itself; until somebody has answered, the node of this address. */
   peer: string;
   /** An attempt is under way. */
@@ -51,8 +49,9 @@ export class DialTarget {
   /** The last attempt found nobody there, or no other node of this domain. */
   isFree = false;
 
-  constructor(readonly endpoint: HostPort) {
-    this.key = this.peer = canonicalAddress(endpoint);
+  /** `key`: the canonical address. */
+  constructor(readonly key: string) {
+    this.peer = key;
   }
 }
 
@@ -66,16 +65,19 @@ export class Targets {
   #hasLinked = false;
 
   /** `self`: this node's own address. */
-  constructor(private readonly self: string) {}
+  constructor(
+    private readonly self: string,
+    private readonly addressFault: Medium['addressFault'],
+  ) {}
 
-  /** The target at an endpoint. */
-  at(endpoint: HostPort): DialTarget {
-    return this.#targets.getOrInsertComputed(canonicalAddress(endpoint), () => new DialTarget(endpoint));
+  /** The target at a canonical address. */
+  at(address: string): DialTarget {
+    return this.#targets.getOrInsertComputed(address, () => new DialTarget(address));
   }
 
   /** Replaces the seeds. */
-  setSeeds(endpoints: readonly HostPort[]): void {
-    this.seeds = new Map(endpoints.map((endpoint) => [canonicalAddress(endpoint), this.at(endpoint)]));
+  setSeeds(addresses: readonly string[]): void {
+    this.seeds = new Map(addresses.map((address) => [address, this.at(address)]));
   }
 
   /** Replaces the nodes of the domain. */
@@ -89,8 +91,8 @@ export class Targets {
   }
 
   #wanted(addresses: readonly string[]): ReadonlySet<string> {
-    const others = addresses.filter((address) => address !== this.self && addressFault(address) === null);
-    return new Set(others.map((address) => this.at(parseAddress(address)).key));
+    const others = addresses.filter((address) => address !== this.self && this.addressFault(address) === null);
+    return new Set(others.map((address) => this.at(address).key));
   }
 
   /** The seeds, except for this node itself. */

@@ -7,28 +7,23 @@
  */
 import { createServer, type AddressInfo } from 'node:net';
 import { datagramBacklogBytesMax, streamMessageBytesMax } from '../../lib/limits.js';
-import { canonicalAddress, isLoopback, type HostPort, domainTag } from '../addresses.js';
-import { socketOptions } from '../connections/dialling.js';
+import { canonicalAddress, isLoopback, type HostPort, domainTag, parseAddress } from '../addresses.js';
 import { meshMagic } from '../connections/handshake.js';
 import { listen } from '../connections/listener.js';
+import { socketOptions, tcpMedium, type Medium } from '../connections/medium.js';
 import { codeOf, failedTo } from '../errors.js';
 import { PeerDiscovery } from '../discovery/discovery.js';
 import { addressMismatches, seedReviewer } from '../discovery/mismatches.js';
 import { doubtOf, placeOf, type NodeAddresses } from '../discovery/node-addresses.js';
-import { dialDue } from '../mesh/attempts.js';
 import { Mesh } from '../mesh/mesh.js';
+import { followSeeds, openMillisMax, runMesh, seedsSettled } from '../mesh/mesh-transport.js';
 import { localProbeOf } from '../mesh/seed-probe.js';
-import { datagramBytesMax, multicast, stream, unicast, flush } from '../mesh/sending.js';
-import { within, pollUntil } from '../waiting.js';
+import { datagramBytesMax } from '../mesh/sending.js';
+import { within } from '../waiting.js';
 import { createReporter } from '../reporter.js';
 import { refuseExposure } from '../encryption/exposure.js';
 import type { Transport, TransportFactory } from '../transport.js';
 import { besideServer, checkTcpOptions, type TcpOptions } from './tcp-options.js';
-
-/** Opening waits so long for the seeds to answer, in milliseconds, so that the first hello finds the nodes that are there. */
-const openMillisMax = 1000;
-/** How often a node polls for peers to connect to. */
-const pollMillis = 100;
 
 /**
  * A mesh of TCP connections.
@@ -92,17 +87,13 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     for (const text of addressMismatches(place)) reporter.report('mismatch', text);
     review = seedReviewer(bound, discovery, reporter);
     review();
-    const localAddress = isLocal ? bound.host : undefined;
-    const tag = domainTag(domain);
-    const mesh = new Mesh({ server, address, tag, magic: meshMagic, keyring, handlers, reporter, localAddress });
-    const timer = setInterval(() => {
-      dialDue(mesh);
-      mesh.tellOfParts();
-    }, pollMillis).unref();
+    const medium = isLocal ? loopbackMedium(bound.host) : tcpMedium(undefined);
+    const identity = { address, tag: domainTag(domain), magic: meshMagic, keyring };
+    const mesh = new Mesh({ ...identity, server, medium, handlers, reporter, logsSeeds: true });
+    const running = runMesh(mesh);
     let doubt = '';
     follow = (endpoints) => {
-      mesh.targets.setSeeds(endpoints);
-      dialDue(mesh);
+      followSeeds(mesh, endpoints.map(canonicalAddress));
       void doubtOf(place, address, endpoints).then((found) => {
         if (found !== '' && doubt === '') reporter.report('advertise', found);
         doubt ||= found;
@@ -110,52 +101,40 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     };
     follow(discovery.endpoints);
     await seek();
-    await pollUntil(openMillisMax, () => mesh.targets.isSettled);
+    await seedsSettled(mesh);
 
     const { seeds, dns, file } = checked;
     const sources = [seeds.length && `${seeds.length} seeds`, dns && `DNS ${dns.name}`, file && `file ${file}`]
       .filter(Boolean)
       .join(', ');
     const isAlone = sources === '';
-    let closed: Promise<void> | undefined;
     return {
-      address,
+      ...running,
       isLocal,
-      isProtected: keyring !== undefined,
       get hasSeeds() {
         return !isAlone && !(discovery.endpoints.length === 1 && mesh.targets.seeds.has(address));
       },
-      datagramBytesMax,
-      receiveBufferBytes: datagramBacklogBytesMax,
       description:
         `${keyring === undefined ? '' : 'encrypted '}TCP mesh, listening on ${canonicalAddress(bound)}, advertised as ${address}, found by ${sources || 'others only'}, ` +
         `datagrams up to ${datagramBytesMax} B, ${datagramBacklogBytesMax} B of them and messages of ${streamMessageBytesMax} B for each peer`,
-      multicast: (bytes) => multicast(mesh, bytes),
-      unicast: (to, bytes) => unicast(mesh, to, bytes),
-      stream: (to, bytes) => stream(mesh, to, bytes),
-      streamBacklog: (to) => mesh.peers.get(to)?.flow.stream.bytes ?? 0,
-      tether(addresses) {
-        mesh.targets.tether(addresses);
-        dialDue(mesh);
-      },
-      setNodes(addresses) {
-        mesh.targets.setNodes(addresses);
-        dialDue(mesh);
-      },
-      probe: (to) => mesh.dialler.probe(to),
-      statistics: () => ({ datagramsDropped: mesh.droppedCount, connectionsRefused: mesh.listener.refused }),
       look: () => (isAlone ? 'nobody' : localProbeOf(mesh, performance.now())),
       get datagramsPending() {
-        return [...mesh.peers.values()].reduce((sum, { flow }) => sum + flow.datagrams.count, 0);
+        return mesh.datagramsPending;
       },
       close() {
         stop();
-        clearInterval(timer);
-        flush(mesh);
-        return (closed ??= mesh.close());
+        return running.close();
       },
     };
   };
+}
+
+/** A node on loopback cannot dial another machine. The system would refuse too, with an error that helps nobody. */
+function loopbackMedium(host: string): Medium {
+  const obstacle =
+    'it is no loopback address, and this node listens on the loopback interface only: ' +
+    "have it listen on '0.0.0.0:0' (--listen), or on an address that the others reach";
+  return { ...tcpMedium(host), obstacle: (address) => (isLoopback(parseAddress(address).host) ? null : obstacle) };
 }
 
 function remedyFor(error: unknown): string {

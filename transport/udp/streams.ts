@@ -19,7 +19,7 @@
 import type { Socket } from 'node:net';
 import { Backoff } from '../../lib/backoff.js';
 import { streamBacklogBytesMax, streamMessageBytesMax } from '../../lib/limits.js';
-import { parseAddress, type HostPort, addressFault, endpointOf } from '../addresses.js';
+import { parseAddress, addressFault } from '../addresses.js';
 import { brokenProtocol, Connection, type ConnectionEvents } from '../connections/connection.js';
 import { Dialler } from '../connections/dialling.js';
 import { type ConnectionsOptions, Listener } from '../connections/listener.js';
@@ -125,13 +125,13 @@ export class TcpStreams {
   #open(to: string): OutgoingStream {
     const out = new OutgoingStream();
     this.#outgoing.set(to, out);
-    const endpoint = endpointOf(to);
-    if (endpoint === null) this.#doom(to, out, addressFault(to) ?? 'bad address');
-    else out.connection = this.#dial(endpoint, to, out);
+    const fault = addressFault(to);
+    if (fault !== null) this.#doom(to, out, fault);
+    else out.connection = this.#dial(to, out);
     return out;
   }
 
-  #dial(endpoint: HostPort, to: string, out: OutgoingStream): Connection {
+  #dial(to: string, out: OutgoingStream): Connection {
     const isEncrypted = this.options.keyring !== undefined;
     const establish = (): void => {
       connection.watchWrites();
@@ -141,7 +141,7 @@ export class TcpStreams {
       if (peer !== undefined) peer.isTold = false;
       this.#flush(out);
     };
-    const connection = this.dialler.dial(endpoint, {
+    const connection = this.dialler.dial(to, {
       ...(isEncrypted ? { identified: establish } : { connected: establish }),
       objection: (address) => (address === to ? null : `${address} answers there`),
       ended: (why, code) => {

@@ -17,6 +17,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { channelsMax } from '../../lib/limits.js';
 import { formatAddress, type HostPort, endpointOf, domainTag, isLoopback } from '../addresses.js';
 import { streamsMagic } from '../connections/handshake.js';
+import { tcpMedium } from '../connections/medium.js';
 import { DatagramsIn } from '../encryption/datagrams-in.js';
 import { checkSize, codeOf } from '../errors.js';
 import { createReporter } from '../reporter.js';
@@ -103,7 +104,7 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
       refused: (host) => (membership.isSuspect ||= host === multicast.host),
     });
     const identity = { address, tag: domainTag(domain), magic: streamsMagic, keyring };
-    const streams = new TcpStreams({ ...identity, server, handlers, reporter, localAddress: own.host });
+    const streams = new TcpStreams({ ...identity, server, handlers, reporter, medium: tcpMedium(own.host) });
     encrypted?.challengeAll();
     unicast.on('message', take);
     unicast.on('error', (error) => reporter.report(`unicast-${codeOf(error)}`, `unicast socket: ${error.message}`));
