@@ -88,17 +88,20 @@ module.exports = {
       'encryption',
       'simulation',
       'connections',
+      'beacons',
       'udp',
       'discovery',
       'mesh',
       'tcp',
+      'local',
       'nats',
     ]),
     {
       name: 'transport-kinds-apart',
-      comment: 'UDP multicast and the simulated network stand alone: what others need too lies in a layer below them',
+      comment:
+        'UDP multicast and the simulated network stand alone: what others need too lies in a layer below them. Only the default transport falls back on multicast',
       severity: 'error',
-      from: { path: '^transport/([^/]+)/' },
+      from: { path: '^transport/([^/]+)/', pathNot: '^transport/local/local' },
       to: { path: '^transport/(udp|simulation)/', pathNot: '^transport/$1/' },
     },
     {

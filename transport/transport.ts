@@ -104,7 +104,7 @@ export interface Transport {
    */
   probe(to: string, isKnown?: boolean): Promise<Found>;
   /**
-   * Tells at once whether any node has left multicasts unread. `somebody`: one has, so it stalls. `nobody`: none has.
+   * Tells at once whether any node leaves its packets unread. `somebody`: one does, so it stalls. `nobody`: none does.
    * `silence`: the transport cannot tell, which is also assumed if it lacks this method.
    * With a node's address and process id, it may answer for that node alone.
    */
@@ -133,6 +133,8 @@ export interface Transport {
  *
  * `isScript`: a server on this machine may have the same options, so the transport must take no fixed port.
  *
+ * `isObserver`: the process looks at the domain from outside, as a command does, and is none of its nodes.
+ *
  * @example
  * ```ts
  * const byStage: TransportFactory = process.env['STAGE'] === 'live' ? tcp({ dns: 'shop.internal:7000' }) : udpMulticast();
@@ -145,4 +147,5 @@ export type TransportFactory = (
   keyring?: Keyring,
   insecure?: boolean,
   isScript?: boolean,
+  isObserver?: boolean,
 ) => Promise<Transport>;

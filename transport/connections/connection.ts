@@ -64,6 +64,7 @@ export class Connection {
   #bytesRead = 0;
   #bytesWritten = 0;
   #silentTicks = 0;
+  #pingedAt = -Infinity;
 
   /**
    * `beginning`: this end of the handshake, or the record channel of a finished one; undefined: neither. `kindMax`: the
@@ -137,6 +138,13 @@ export class Connection {
     const all: Uint8Array[] = [];
     for (const piece of pieces) all.push(...(this.#records?.writer.encrypt(piece) ?? [piece]));
     all.forEach((piece, i) => this.socket.write(piece, i === all.length - 1 ? taken : undefined));
+  }
+
+  /** Asks the other end for a sign of life, unless one is outstanding. Returns since when one is. */
+  ping(now: number): number {
+    if (this.heardAt <= this.#pingedAt) return this.#pingedAt;
+    this.say(MessageKind.ping);
+    return (this.#pingedAt = now);
   }
 
   /** Tells the other end if the domain's key has changed. */

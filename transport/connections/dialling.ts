@@ -9,6 +9,9 @@ import { ConnectingHandshake } from './encrypted-handshake.js';
 import { encodeHandshake, HandshakeReader, meshMagic } from './handshake.js';
 import type { ConnectionsOptions } from './listener.js';
 
+/** What an error of connecting proves. EAGAIN: a Unix socket has too many connections that its process has not accepted. */
+const foundBy: Readonly<Record<string, Found>> = { ECONNREFUSED: 'nobody', EAGAIN: 'somebody' };
+
 /** Dials other nodes. */
 export class Dialler {
   /** The connections that this node has made and that are open. Destroying one ends whatever it was made for. */
@@ -21,9 +24,9 @@ export class Dialler {
    * watched in time. `address`: what to advertise in place of this node's own.
    */
   dial(to: string, events: ConnectionEvents, address = this.own.address): Connection {
-    const { keyring, tag, magic } = this.own;
-    const encrypted = keyring && new ConnectingHandshake({ keyring, tag, address, magic });
-    const answer = encrypted ?? (magic === meshMagic ? new HandshakeReader(tag, magic) : undefined);
+    const { keyring, tag, magic, handshakes } = this.own;
+    const proving = keyring ? new ConnectingHandshake({ keyring, tag, address, magic }) : handshakes?.connecting(to);
+    const answer = proving ?? (magic === meshMagic ? new HandshakeReader(tag, magic) : undefined);
     const socket = this.#open(to);
     const connection = new Connection(socket, answer, events);
     connection.hurry();
@@ -31,7 +34,7 @@ export class Dialler {
       if (isToItself(socket)) connection.fail('nobody listens there (connected to itself)');
       else events.connected?.();
     });
-    socket.write(encrypted?.handshakeMessage ?? encodeHandshake(tag, address, magic));
+    socket.write(proving?.handshakeMessage ?? encodeHandshake(tag, address, magic));
     return connection;
   }
 
@@ -44,7 +47,7 @@ export class Dialler {
     const socket = this.#open(to);
     const found = new Promise<Found>((end) => {
       socket.once('connect', () => end(isToItself(socket) ? 'nobody' : 'somebody'));
-      socket.on('error', (error) => end(codeOf(error) === 'ECONNREFUSED' ? 'nobody' : 'silence'));
+      socket.on('error', (error) => end(foundBy[codeOf(error)] ?? 'silence'));
       socket.once('close', () => end('silence'));
     });
     return within(answerMillisMax, found, 'silence').finally(() => socket.destroy());

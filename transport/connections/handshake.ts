@@ -26,6 +26,15 @@ export interface HandshakeOptions {
   /** The address that this node advertises. */
   readonly address: string;
   readonly magic: Magic;
+  /** How the two ends prove who they are if there is no key; undefined: they do not. */
+  readonly handshakes?: Handshakes | undefined;
+}
+
+/** Creates the two ends of a handshake in which both prove who they are. */
+export interface Handshakes {
+  /** `to`: the address that was dialled. `handshakeMessage`: the first bytes to write. */
+  connecting(to: string): Handshake & { readonly handshakeMessage: Uint8Array };
+  accepting(): Handshake;
 }
 
 const magicBytes = 4;

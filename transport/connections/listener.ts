@@ -87,6 +87,8 @@ export class Listener {
    */
   async close(dialled: Iterable<Socket>, isWritten: () => boolean): Promise<void> {
     const closed = new Promise((resolve) => this.options.server.close(resolve));
+    // another process may take over the address now, and must not be able to relay a handshake to this one
+    for (const socket of this.#strangers.keys()) socket.destroy();
     await pollUntil(closeMillisMax, isWritten);
     for (const socket of [...dialled, ...this.sockets]) socket.destroy();
     await closed;
@@ -117,13 +119,14 @@ export class Listener {
   }
 
   #greet(socket: Socket): void {
-    const { keyring, tag, address, magic, medium } = this.options;
-    /** How a mesh without a key answers. A refused peer that speaks the protocol gets it too, so that it can log the reason. */
-    const hello = keyring === undefined && magic === meshMagic ? encodeHandshake(tag, address, magic) : undefined;
+    const { keyring, tag, address, magic, medium, handshakes } = this.options;
     const remoteHost = socket.remoteAddress ?? '';
-    const handshake = keyring
+    const proving = keyring
       ? new AcceptingHandshake({ keyring, tag, address, magic }, () => this.#budget.take(remoteHost))
-      : new HandshakeReader(tag, magic);
+      : handshakes?.accepting();
+    const handshake = proving ?? new HandshakeReader(tag, magic);
+    /** How a mesh without proofs answers. A refused peer that speaks the protocol gets it too, so that it can log the reason. */
+    const hello = proving === undefined && magic === meshMagic ? encodeHandshake(tag, address, magic) : undefined;
     const refuse = (why: string, isStranger = false): void => {
       this.refused += 1;
       this.hangUp(socket, 'greeting-bad', why, isStranger ? undefined : hello);

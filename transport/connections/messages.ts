@@ -23,10 +23,12 @@ export const MessageKind = {
   reply: 3,
   /** The node that connected chooses this connection as the one that the two nodes use. */
   go: 4,
+  /** Asks for a keep-alive at once. */
+  ping: 5,
 } as const;
 
 /** The largest number in {@link MessageKind}. */
-export const messageKindMax = MessageKind.go;
+export const messageKindMax = MessageKind.ping;
 
 /** Where the kind is in the header, read as one number. */
 const kindShift = 24;

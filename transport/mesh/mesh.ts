@@ -223,6 +223,7 @@ export class Mesh {
     peer.hasSpoken ||= kind === MessageKind.datagram;
     if (kind === MessageKind.datagram) handlers.datagram(bytes, peer.address);
     else if (kind === MessageKind.stream) handlers.stream(bytes, peer.address);
+    else if (kind === MessageKind.ping) connection.say(MessageKind.alive);
     else if (kind !== MessageKind.alive) connection.fail('it broke the protocol: a second handshake');
   }
 

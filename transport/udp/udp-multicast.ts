@@ -29,6 +29,7 @@ import type { Transport, TransportFactory } from '../transport.js';
 import { channelEndpoint, hasChannels } from './channels.js';
 import { DatagramsOut } from './datagrams-out.js';
 import { GroupMembership } from './group-membership.js';
+import { listOnLoopback } from './loopback-listing.js';
 import { multicastPlaceOf, type UdpMulticastOptions } from './multicast-options.js';
 import { lookForUnread } from './stall-probe.js';
 import { TcpStreams } from './streams.js';
@@ -58,12 +59,23 @@ const introductionMillis = 20;
  * ```
  */
 export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactory {
-  return async (domain, handlers, keyring, insecure = false, isScript = false): Promise<Transport> => {
+  return async (
+    domain,
+    handlers,
+    keyring,
+    insecure = false,
+    isScript = false,
+    isObserver = false,
+  ): Promise<Transport> => {
     const place = { ...multicastPlaceOf(options, domain), ...(isScript && { unicastPort: 0 }) };
     const { on, multicast } = place;
     const where = `UDP multicast ${formatAddress(multicast.host, multicast.port)} on ${on.address} (${on.name})`;
     refuseExposure(where, on.loopback, keyring, insecure);
-    const sockets = await openSockets(place);
+    const unlist = place.isByDomainAlone ? await listOnLoopback(domain, keyring, isObserver) : undefined;
+    const sockets = await openSockets(place).catch((error: unknown) => {
+      unlist?.();
+      throw error;
+    });
     const { unicast, server } = sockets;
     const { port } = unicast.address();
     const hasChecksums = keyring === undefined && !on.loopback;
@@ -124,6 +136,7 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
 
     async function close(): Promise<void> {
       isClosing = true;
+      unlist?.();
       reporter.close();
       await Promise.all([out.close(), streams.close()]);
       await Promise.all([membership.close(), closeSocket(unicast)]);

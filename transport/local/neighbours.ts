@@ -1,0 +1,126 @@
+/**
+ * Decides from the machine's beacons which nodes a process connects to, and which users it trusts.
+ *
+ * Without a key a domain belongs to one user, its *owner*, and each user may have a domain of the same name. A node is in
+ * its own user's domain. It also lets root in, who could read its memory anyway. Root's observers use that: if root has no
+ * domain of this name, they visit that of the one user who has.
+ *
+ * With a key, the key decides who belongs to the domain, and users may mix.
+ */
+import { readFileSync } from 'node:fs';
+import { seedDialsMax } from '../../lib/limits.js';
+import { readBeacons, type Sighting } from '../beacons/beacon.js';
+import { Listing, runsElsewhere } from '../beacons/listing.js';
+import { TransportError } from '../errors.js';
+import type { Keyring } from '../keyring.js';
+import type { Reporter } from '../reporter.js';
+import { addressAt, portOf } from './unix-medium.js';
+import { fingerprintOf } from './user-handshake.js';
+
+const root = 0;
+/** A user namespace shows all users whom it does not map under this id. */
+const overflowUid = 65_534;
+/** Other users can list any number of nodes that never answer. They must leave room to dial this user's. */
+const othersMax = seedDialsMax / 2;
+
+/** What a process is. */
+interface Identity {
+  readonly domain: string;
+  readonly keyring: Keyring | undefined;
+  readonly isObserver: boolean;
+}
+
+/** What one process knows of the other nodes of its machine. */
+export class Neighbours {
+  readonly listing: Listing;
+  /** The addresses of the owner's nodes at the last scan. This process may be among them. */
+  own: readonly string[] = [];
+  /** Those of other users' nodes that claim to have a key of this domain. */
+  others: readonly string[] = [];
+  readonly #multicast: Listing;
+  /** Undefined while root's observer has seen no domain of this name. */
+  #owner: number | undefined;
+  #sightings: readonly Sighting[] = [];
+  /** The number of scans in a row that have shown a node of the owner with other keys. */
+  #mismatches = 0;
+
+  /** Throws a {@link TransportError} if this process could not tell its user from others. */
+  constructor(
+    private readonly identity: Identity,
+    private readonly reporter: Reporter,
+  ) {
+    const { domain, keyring, isObserver } = identity;
+    this.listing = new Listing('local', domain, keyring);
+    this.#multicast = new Listing('multicast', domain, keyring);
+    const uid = process.geteuid?.();
+    if (uid === overflowUid && keyring === undefined) checkUserNamespace();
+    this.#owner = uid === root && isObserver && keyring === undefined ? undefined : uid;
+  }
+
+  /** Reads the beacons anew. Throws the system's error if that fails, or a {@link TransportError} if root has to choose. */
+  scan(): void {
+    this.#sightings = readBeacons();
+    this.#owner ??= this.#chooseOwner();
+    const nodes = this.listing.nodesIn(this.#sightings);
+    const others = this.identity.keyring === undefined ? [] : nodes.filter((node) => !this.#isOwn(node));
+    this.own = nodes.filter(this.#isOwn).map(({ port }) => addressAt(port));
+    this.others = others.slice(0, othersMax).map(({ port }) => addressAt(port));
+    this.#reviewKeys();
+  }
+
+  /** Throws a {@link TransportError} if the last scan has shown that the owner runs this domain over multicast. */
+  refuseSecondDomain(): void {
+    if (this.#multicast.nodesIn(this.#sightings).some(this.#isOwn))
+      throw runsElsewhere(this.identity.domain, 'multicast');
+  }
+
+  /** True if the owner or root has a beacon for this address that vouches for this key. */
+  readonly isTrusted = (address: string, publicKey: Uint8Array): boolean => {
+    const fingerprint = fingerprintOf(publicKey);
+    const vouches = ({ uid, port, hosts }: Sighting): boolean =>
+      (uid === this.#owner || uid === root) && port === portOf(address) && fingerprint.every((host) => hosts.has(host));
+    try {
+      return this.#sightings.some(vouches) || readBeacons().some(vouches);
+    } catch {
+      // such as too many open files; the dialler tries again
+      return false;
+    }
+  };
+
+  readonly #isOwn = ({ uid }: Sighting): boolean => uid === this.#owner;
+
+  #chooseOwner(): number | undefined {
+    const { domain } = this.identity;
+    const namesakes = [this.listing, this.#multicast].flatMap((listing) => listing.namesakesIn(this.#sightings));
+    const uids = [...new Set(namesakes.map(({ uid }) => uid))].sort((a, b) => a - b);
+    const [first] = uids;
+    if (first === undefined || first === root) return first;
+    if (uids.length > 1) {
+      throw new TransportError(
+        `the users ${uids.join(' and ')} each run a domain '${domain}': ` +
+          `run this as the user whose domain you mean, such as by sudo -u '#${first}'`,
+      );
+    }
+    this.reporter.report('owner', `domain '${domain}' is that of user ${first}`);
+    return first;
+  }
+
+  /** One scan is not enough to warn: it may have seen only a part of a beacon. */
+  #reviewKeys(): void {
+    const { domain, keyring } = this.identity;
+    const isMismatch = this.listing.namesakesIn(this.#sightings).filter(this.#isOwn).length > this.own.length;
+    this.#mismatches = isMismatch ? this.#mismatches + 1 : 0;
+    if (this.#mismatches !== 2) return;
+    const what = keyring === undefined ? 'a key, and this process has none' : 'another key, or none';
+    this.reporter.report('keys', `a node of domain '${domain}' on this machine has ${what}: give all the same key`);
+  }
+}
+
+function checkUserNamespace(): void {
+  const mapsAllUsers = /^\s*0\s+0\s+4294967295\s*$/.test(readFileSync('/proc/self/uid_map', 'latin1'));
+  if (mapsAllUsers) return;
+  throw new TransportError(
+    `this process runs as user ${overflowUid} in a user namespace, where other users look the same: ` +
+      'run it as another user, or give the domain a key',
+  );
+}
