@@ -4,14 +4,7 @@
  * the configuration. A key derived from two nodes' secret (HKDF with SHA-256, RFC 5869) wraps the group keys that one
  * sends to the other.
  */
-import {
-  createPrivateKey,
-  createPublicKey,
-  diffieHellman,
-  generateKeyPairSync,
-  hkdfSync,
-  type KeyObject,
-} from 'node:crypto';
+import { createPublicKey, diffieHellman, generateKeyPairSync, hkdfSync, type KeyObject } from 'node:crypto';
 import { givenBytes, type Cipher } from '../../lib/keying/cipher.js';
 import { decrypt, encrypt, tagBytes, blocksOf } from './aes-gcm.js';
 import { domainKey, keyBytes, type DomainKey } from '../keyring.js';
@@ -24,25 +17,11 @@ export interface Share {
   secretWith(other: Uint8Array): Buffer | null;
 }
 
-/** Both halves end with their 32 bytes (RFC 8410). */
-const encodings = {
-  publicKeyEncoding: { type: 'spki', format: 'der' },
-  privateKeyEncoding: { type: 'pkcs8', format: 'der' },
-} as const;
-
-/**
- * Generates a share. The keys are encoded at once: if this function exported them afterwards, a garbage collection in
- * between could deadlock on a lock that its own thread holds (Node.js 20.20).
- */
+/** Generates a share. */
 export function drawShare(): Share {
-  // the types know no encodings for this curve
-  const drawn: unknown = generateKeyPairSync('x25519', encodings);
-  const { publicKey, privateKey } = drawn as { readonly publicKey: Buffer; readonly privateKey: Buffer };
-  const bytes = publicKey.subarray(-keyBytes);
-  const d = privateKey.subarray(-keyBytes).toString('base64url');
-  // Node.js reads a JWK ten times as fast as DER
-  const own = createPrivateKey({ format: 'jwk', key: { ...curve, x: bytes.toString('base64url'), d } });
-  return { bytes, secretWith: (other) => agree(own, other) };
+  const { publicKey, privateKey } = generateKeyPairSync('x25519');
+  const bytes = Buffer.from(publicKey.export({ format: 'jwk' }).x as string, 'base64url');
+  return { bytes, secretWith: (other) => agree(privateKey, other) };
 }
 
 const curve = { kty: 'OKP', crv: 'X25519' };
@@ -60,28 +39,16 @@ function agree(privateKey: KeyObject, other: Uint8Array): Buffer | null {
 
 const none = new Uint8Array(0);
 
-/**
- * The highest bit of a public key has no influence on the common secret (RFC 7748, 5), and a fresh key has 0 there. A
- * node sets it because release 0.3.0 renews its keys only if all nodes do so.
- */
-const renewalBit = 0x80;
-
 /** One incarnation's key pair, and the real cryptography behind `lib/keying`. The private key never leaves it. */
 export class KeyPair implements Cipher {
   readonly blocksOf = blocksOf;
   readonly encrypt = encrypt;
   readonly decrypt = decrypt;
-  /** 32 bytes in base64url, see {@link renewalBit}. */
-  readonly publicKey: string;
   readonly #own = drawShare();
+  /** 32 bytes in base64url. */
+  readonly publicKey = this.#own.bytes.toString('base64url');
   /** The shared keys, by the peer's public key; null if that is not valid. */
   readonly #shared = new Map<string, DomainKey | null>();
-
-  constructor() {
-    const told = Buffer.from(this.#own.bytes);
-    told.writeUInt8(told.readUInt8(keyBytes - 1) | renewalBit, keyBytes - 1);
-    this.publicKey = told.toString('base64url');
-  }
 
   give(to: string, context: string, key: Uint8Array): Uint8Array | null {
     const shared = this.#keyFor(to, context);
