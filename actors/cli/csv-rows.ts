@@ -1,20 +1,19 @@
 /** Reads plain rows from CSV. The first record that is not empty names the columns. */
+import type { LineFault } from '../../lib/user-text.js';
 import type { PlainField } from '../common/object-records.js';
 import { checkedKey } from '../sharding/keys.js';
 import { type Cell, exportedMeaningOf, meaningOf } from './csv-cells.js';
-import { type CsvRecord, CsvRecords } from './csv-records.js';
+import { type CsvRecord, recordsOf } from './csv-records.js';
 import { textIn } from './csv.js';
 import { excerpt } from './entry-lines.js';
 import { counted } from './output.js';
 import type { Layout, RowFlags } from './row-layout.js';
-import { type Doubt, faultAt, keyIn, listed, readAt, rounded, type Row, type RowCutter } from './rows.js';
-import type { LineFault } from './text-lines.js';
+import { type Doubt, faultAt, keyIn, listed, readAt, rounded, type Row } from './rows.js';
 
 const isBlank = ({ text }: Cell): boolean => text.trim() === '';
 
 /** For one file. */
-export class CsvRows implements RowCutter {
-  readonly #records: CsvRecords;
+export class CsvRows {
   #heads: readonly string[] | undefined;
 
   constructor(
@@ -22,22 +21,15 @@ export class CsvRows implements RowCutter {
     private readonly flags: RowFlags,
     private readonly layout: Layout,
     private readonly doubt?: Doubt,
-  ) {
-    this.#records = new CsvRecords(file, layout, (at) => this.#heads?.[at] || at + 1);
-  }
+  ) {}
 
-  take(text: string): Iterable<Row> {
-    return this.#rowsIn(this.#records.take(text));
-  }
-
-  end(): Iterable<Row> {
-    return this.#rowsIn(this.#records.end());
-  }
-
-  *#rowsIn(records: Iterable<CsvRecord>): Iterable<Row> {
-    for (const record of records) {
+  /** The rows in these pieces of text. Throws `LineFault`. */
+  async *read(pieces: AsyncIterable<string>): AsyncIterable<Row> {
+    let isSeparatorNext = this.layout.hasSeparatorLine;
+    for await (const record of recordsOf(pieces, this.file, this.layout, (at) => this.#heads?.[at] || at + 1)) {
       if (record.cells.every(isBlank)) continue;
-      if (!this.#heads) this.#heads = this.#headsIn(record);
+      if (isSeparatorNext) isSeparatorNext = false;
+      else if (!this.#heads) this.#heads = this.#headsIn(record);
       else {
         this.#checkCells(record, this.#heads);
         this.#checkTexts(record, this.#heads);

@@ -5,7 +5,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
-import { formatTextFault, readUserText } from '../../lib/user-text.js';
+import { readUserText } from '../../lib/user-text.js';
 import { messageOf } from '../../transport/errors.js';
 import { between, createRandom, integer, pick } from '../../transport/simulation/random.js';
 import { ifPossible } from '../disk/failures.js';
@@ -63,9 +63,7 @@ function parse(place: string, text: string, hint: string): unknown {
 export function readInput(file: string | null): DemoInput {
   if (file === null) return { file, records: makeUpFlights() };
   if (statSync(file).isDirectory()) throw new Error(`'${file}' is a folder: give a file with events`);
-  const read = readUserText(readFileSync(file), TextDecoder);
-  if (!read.ok) throw new Error(formatTextFault(file, read.fault));
-  const { text } = read;
+  const text = readUserText(readFileSync(file), file);
   if (/\.json$/i.test(file)) {
     const value = parse(file, text, 'a file with one value a line must be named .jsonl');
     if (!Array.isArray(value)) throw new Error(`${file}: not a JSON array`);

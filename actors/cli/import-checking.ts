@@ -1,4 +1,5 @@
 /** The first pass of an import: reads a file of either kind, and lets a node check it batch by batch. */
+import { LineFault } from '../../lib/user-text.js';
 import type { ImportCheck, ImportRemark, PlainRow } from '../common/object-records.js';
 import { NoValue } from '../operating/json-reading.js';
 import { encodeShown } from '../operating/values.js';
@@ -8,7 +9,7 @@ import { recordIn } from './object-lines.js';
 import type { CommandContext } from './operating.js';
 import { headBytes, type Layout, layoutOf, type RowFlags } from './row-layout.js';
 import { faultAt, type Place, type Row } from './rows.js';
-import { LineFault, linesOf } from './text-lines.js';
+import { linesOf } from './text-lines.js';
 
 /** A request has at most so many parts. */
 const partsMax = 500;
@@ -102,10 +103,9 @@ export class FileCheck {
   }
 
   async *#rowsIn(bytes: Bytes, layout: Layout, bytesMax: number): AsyncIterable<EncodedRow> {
-    const { RowReader } = await import('./row-reader.js');
-    const reader = new RowReader(this.file, layout, this.context.flags, this.#count.bind(this));
-    for await (const chunk of bytes) for (const row of reader.take(chunk)) yield this.#encode(row, bytesMax);
-    for (const row of reader.take()) yield this.#encode(row, bytesMax);
+    const { rowsOf } = await import('./row-reader.js');
+    const rows = rowsOf(bytes, this.file, layout, this.context.flags, this.#count.bind(this));
+    for await (const row of rows) yield this.#encode(row, bytesMax);
   }
 
   #encode({ line, item, fields, ...row }: Row, bytesMax: number): EncodedRow {

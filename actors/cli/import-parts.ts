@@ -1,4 +1,5 @@
 /** Turns the lines of a file into parts that each fit one commit. It remembers the keys, and holds one line at a time. */
+import { LineFault } from '../../lib/user-text.js';
 import type { ImportPart, ObjectRecord, RowRecord, Versioned } from '../common/object-records.js';
 import { NoValue } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
@@ -7,7 +8,6 @@ import { shardOf } from '../sharding/keys.js';
 import { NotEncodable } from '../types/errors.js';
 import { excerpt } from './entry-lines.js';
 import { recordIn } from './object-lines.js';
-import { LineFault } from './text-lines.js';
 
 /** What a commit counts for a row beside its encoding. */
 const rowBytes = 100;

@@ -1,17 +1,12 @@
 /** Reads plain rows from JSON: objects in an array, or one after another. It holds one row at a time, however it is laid out. */
-import { randomUUID } from 'node:crypto';
+import { breaksIn, LineFault } from '../../lib/user-text.js';
 import type { PlainField } from '../common/object-records.js';
-import { depthMax, jsonIn, NoValue } from '../operating/json-reading.js';
+import { depthMax, NoValue, plainJsonIn } from '../operating/json-reading.js';
 import { excerpt } from './entry-lines.js';
 import { isPlain } from './object-lines.js';
 import type { RowFlags } from './row-layout.js';
-import { faultAt, keyIn, listed, type Place, readAt, type Row, type RowCutter, rowLengthMax } from './rows.js';
-import { LineFault } from './text-lines.js';
-import { breaksIn } from './text-pieces.js';
+import { faultAt, keyIn, listed, type Place, readAt, type Row, rowLengthMax } from './rows.js';
 
-/** The one field of the object that stands for a large integer while a row is parsed. */
-const integerTag = randomUUID();
-const stringsAndNumbers = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const fieldsOfExport = ['key', 'version', 'state', 'collections', 'timers', 'sends', 'unfinished', 'more'];
 
 /** For each place between rows, what may come there, and the place behind it. */
@@ -24,7 +19,7 @@ const grammar = {
 type Between = keyof typeof grammar;
 
 /** For one file. It only finds where rows end, and leaves the rest to `JSON.parse`. */
-export class JsonRows implements RowCutter {
+export class JsonRows {
   #between: Between = 'outside';
   /** The part of the open row that earlier texts had. */
   #held = '';
@@ -40,7 +35,16 @@ export class JsonRows implements RowCutter {
     private readonly flags: RowFlags,
   ) {}
 
-  *take(text: string): Iterable<Row> {
+  /** The rows in these pieces of text. Throws {@link LineFault}. */
+  async *read(pieces: AsyncIterable<string>): AsyncIterable<Row> {
+    for await (const piece of pieces) yield* this.#take(piece);
+    if (this.#depth > 0)
+      throw faultAt(this.file, this.#place, 'the row is cut off, or lacks a closing bracket: complete it');
+    if (this.#between !== 'outside')
+      throw new LineFault(this.file, this.#line, 'the array has no closing ], so the file may be cut off: complete it');
+  }
+
+  *#take(text: string): Iterable<Row> {
     let from = 0;
     for (let at = 0; at < text.length; at++) {
       const char = text[at] as string;
@@ -56,14 +60,6 @@ export class JsonRows implements RowCutter {
     if (this.#depth > 0) this.#held += text.slice(from);
     if (this.#held.length > rowLengthMax)
       throw faultAt(this.file, this.#place, `the row has no end within ${rowLengthMax} characters: close its brackets`);
-  }
-
-  end(): Iterable<Row> {
-    if (this.#depth > 0)
-      throw faultAt(this.file, this.#place, 'the row is cut off, or lacks a closing bracket: complete it');
-    if (this.#between !== 'outside')
-      throw new LineFault(this.file, this.#line, 'the array has no closing ], so the file may be cut off: complete it');
-    return [];
   }
 
   #passBetween(char: string, text: string, at: number): void {
@@ -116,13 +112,10 @@ export class JsonRows implements RowCutter {
     return { ...place, key, origin: 'json', fields };
   }
 
-  /** A name that begins with `$` has no meaning here. An integer beyond 2^53 becomes a bigint. */
+  /** A name that begins with `$` has no meaning here. */
   #parse(text: string): Record<string, unknown> {
     try {
-      if (!/\d{16}/.test(text)) return jsonIn(text) as Record<string, unknown>;
-      // a fault must have its position in the text as it came
-      JSON.parse(text);
-      return withIntegers(jsonIn(text.replace(stringsAndNumbers, tagInteger))) as Record<string, unknown>;
+      return plainJsonIn(text) as Record<string, unknown>;
     } catch (error) {
       const cause = error instanceof NoValue ? error.cause : error;
       if (!(cause instanceof SyntaxError)) throw error;
@@ -132,19 +125,6 @@ export class JsonRows implements RowCutter {
       throw faultAt(this.file, { ...this.#place, line }, `it is not JSON: ${what.replace(/\s+/g, ' ')}${near}`);
     }
   }
-}
-
-function tagInteger(token: string): string {
-  if (/^-?\d+\.\d*[1-9]0*$/.test(token) && Math.abs(Number(token)) > Number.MAX_SAFE_INTEGER)
-    throw new NoValue(`the number ${token.slice(0, 60)} would become ${Number(token)}: write it in quotes`);
-  return /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)) ? `{"${integerTag}":"${token}"}` : token;
-}
-
-function withIntegers(json: unknown): unknown {
-  if (Array.isArray(json)) return json.map(withIntegers);
-  if (!isPlain(json)) return json;
-  if (integerTag in json) return BigInt(json[integerTag] as string);
-  return Object.fromEntries(Object.entries(json).map(([name, item]) => [name, withIntegers(item)]));
 }
 
 /** A large integer may also be a number that JavaScript has written. */

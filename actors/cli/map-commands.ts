@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { NoValue, valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
 import { decodeShown } from '../operating/values.js';
-import { formatTextFault, readUserText } from '../../lib/user-text.js';
+import { readUserText } from '../../lib/user-text.js';
 import { confirm } from './confirming.js';
 import { encodedValue } from './entry-lines.js';
 import { type CommandContext, openGroup } from './operating.js';
@@ -47,9 +47,8 @@ export async function valueToSet(given: string | undefined, isText: boolean): Pr
 }
 
 function textIn(bytes: Buffer, isText: boolean): string {
-  const read = readUserText(bytes, TextDecoder);
-  if (!read.ok) throw new NoValue(formatTextFault('standard input', read.fault));
-  if (!isText) return read.text;
+  const text = readUserText(bytes, 'standard input');
+  if (!isText) return text;
   try {
     // a string keeps the ends of its lines
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes);

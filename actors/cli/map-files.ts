@@ -1,5 +1,6 @@
 /** `nact-groups map export` and `map import`. Neither holds the whole map in memory. */
 import { createReadStream } from 'node:fs';
+import { LineFault } from '../../lib/user-text.js';
 import { NoValue } from '../operating/json-reading.js';
 import { type EntryRow, RequestFailed, type AdminActions } from '../operating/requests.js';
 import { decodeShown, encodeShown } from '../operating/values.js';
@@ -7,7 +8,7 @@ import { entryIn, lineOf } from './entry-lines.js';
 import { type CommandContext, openGroup } from './operating.js';
 import { counted, errorText, print } from './output.js';
 import { Spool } from './spool.js';
-import { LineFault, linesOf } from './text-lines.js';
+import { linesOf } from './text-lines.js';
 import { writeWhole } from './whole-file.js';
 
 /** The most that one request of an import holds, unless a single entry is larger. */

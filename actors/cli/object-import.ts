@@ -1,6 +1,7 @@
 /** `nact-groups import`: lets a node check a whole file of objects, write them, and then start their timers and sends. */
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
+import { LineFault } from '../../lib/user-text.js';
 import type { ImportBatch, PartOutcome } from '../common/object-records.js';
 import { RequestFailed } from '../operating/requests.js';
 import { decodeShown, encodeShown } from '../operating/values.js';
@@ -13,7 +14,6 @@ import type { RowFlags } from './row-layout.js';
 import { shardsOf } from './shard-commands.js';
 import { Spool } from './spool.js';
 import { printable } from './terminal.js';
-import { LineFault } from './text-lines.js';
 
 /** What the keys of objects with timers or sends may take in memory. */
 const pendingBytesMax = 8 * 1024 * 1024;

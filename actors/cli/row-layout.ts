@@ -1,5 +1,5 @@
 /** Tells from the beginning of a file how its rows are written. Its name plays no part, since a pipe has none. */
-import { type Encoding, encodingOf } from './text-lines.js';
+import { encodingOf } from '../../lib/user-text.js';
 
 /** The options of `import` for plain rows. */
 export interface RowFlags {
@@ -11,9 +11,10 @@ export interface RowFlags {
 
 /** How a file is written. `export` is the CSV of that command. */
 export interface Layout {
-  readonly encoding: Encoding;
   readonly format: 'json' | 'array' | 'csv' | 'export';
   readonly separator: string;
+  /** True if a line such as `sep=;` stands before the header. */
+  readonly hasSeparatorLine: boolean;
   /** True for an export that no spreadsheet has saved since. */
   readonly isUntouched: boolean;
   /** True if a space follows each separator. */
@@ -23,15 +24,14 @@ export interface Layout {
 /** {@link layoutOf} needs no more. */
 export const headBytes = 64 * 1024;
 /** A first line by which Excel learns the separator. */
-export const separatorLine = /^"?sep=([^\r\n"])"?[,;\t]*(?=[\r\n])/i;
+const separatorLine = /^"?sep=([^\r\n"])"?[,;\t]*(?=[\r\n])/i;
 const separators = [',', ';', '\t', '|'];
 
 /** Throws `LineFault` for a file that is no text. */
 export function layoutOf(head: Buffer, file: string, { keyColumn }: RowFlags): Layout {
-  const encoding = encodingOf(head, file, ': save the sheet as "CSV UTF-8", or unpack the file');
-  const marked = new TextDecoder(encoding, { ignoreBOM: true }).decode(head);
+  const marked = new TextDecoder(encodingOf(head, file), { ignoreBOM: true }).decode(head);
   const text = marked.trimStart();
-  const plain = { encoding, separator: ',', isUntouched: false, isSpaced: false };
+  const plain = { separator: ',', hasSeparatorLine: false, isUntouched: false, isSpaced: false };
   if (/^(?:\{|$)/.test(text)) return { ...plain, format: 'json' };
   if (/^\[\s*(?:[{[\]"\d]|$)/.test(text)) return { ...plain, format: 'array' };
   const [hint = '', named] = separatorLine.exec(text) ?? [];
@@ -41,7 +41,7 @@ export function layoutOf(head: Buffer, file: string, { keyColumn }: RowFlags): L
   const isUntouched = isAsExported(marked);
   const isExport = keyColumn === undefined ? /^"?key"?[,;\t]"?version"?(?:[,;\t]|$)/.test(header) : isUntouched;
   const isSpaced = heads.length > 1 && heads.slice(1).every((each) => /^ +\S/.test(each));
-  return { encoding, format: isExport ? 'export' : 'csv', separator, isUntouched, isSpaced };
+  return { format: isExport ? 'export' : 'csv', separator, hasSeparatorLine: hint !== '', isUntouched, isSpaced };
 }
 
 /** Other programs quote their heads too. But then they also quote the version, or it is no whole number. */

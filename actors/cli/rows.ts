@@ -1,10 +1,10 @@
 /** What the readers of plain rows share: a row, its key, and the words of a fault. */
+import { LineFault } from '../../lib/user-text.js';
 import type { PlainField, PlainRow } from '../common/object-records.js';
 import { NoValue } from '../operating/json-reading.js';
 import { checkedKey } from '../sharding/keys.js';
 import { InvalidOption } from '../types/errors.js';
 import { excerpt } from './entry-lines.js';
-import { LineFault } from './text-lines.js';
 
 /** A reader holds no more of one row. So a quote or a bracket that is never closed does not fill the memory. */
 export const rowLengthMax = 64 * 1024 * 1024;
@@ -25,14 +25,6 @@ export interface Row extends Place, Omit<PlainRow, 'fields'> {
 
 /** Hears of a cell that may not be what it seems. */
 export type Doubt = (kind: 'rounded' | 'escape', remark: LineFault) => void;
-
-/** Cuts the text of one file into rows. Its methods throw {@link LineFault}. */
-export interface RowCutter {
-  /** The rows that this text completes. */
-  take(text: string): Iterable<Row>;
-  /** The rows that are left. */
-  end(): Iterable<Row>;
-}
 
 /** A fault in a row. `column` is a name, or counts from 1. */
 export function faultAt(file: string, { line, item }: Place, why: string, column?: string | number): LineFault {

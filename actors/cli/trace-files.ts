@@ -9,7 +9,7 @@
 import { constants } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
 import { formatParseError, parseTraces } from '../../lib/trace/parse.js';
-import { formatTextFault, readUserText } from '../../lib/user-text.js';
+import { readUserText } from '../../lib/user-text.js';
 
 /** Reads and parses the files, one after the other. Throws if one is not a readable trace. */
 export function readTraces(files: readonly string[]) {
@@ -41,12 +41,11 @@ export function readTexts(files: readonly string[]) {
         `${file} has ${bytes.length} bytes, more than the ${constants.MAX_STRING_LENGTH} that can be read: record a shorter trace`,
       );
     }
-    const text = readUserText(bytes, TextDecoder);
-    if (!text.ok) throw new Error(formatTextFault(file, text.fault));
-    texts.set(file, text.text);
+    const text = readUserText(bytes, file);
+    texts.set(file, text);
     // a pipe has no size
     if (before[i]?.isFile() !== true || bytes.length <= before[i].size) continue;
-    const lines = text.text.split('\n');
+    const lines = text.split('\n');
     const early = lines.filter((line) => Number(/"t":(\d+)/.exec(line)?.[1] ?? 0) <= moment);
     texts.set(file, early.join('\n'));
     growing.push(file);

@@ -7,6 +7,7 @@ export class NoValue extends Error {}
 
 /** No message holds more levels, and each may take three in JSON. */
 export const depthMax = 320;
+const integer = /^-?\d+$/;
 
 /** The value of a text. Throws {@link NoValue}. */
 export function valueIn(text: string): unknown {
@@ -15,25 +16,41 @@ export function valueIn(text: string): unknown {
 
 /** Parses JSON, and leaves its tags as they are. Throws {@link NoValue}. */
 export function jsonIn(text: string): unknown {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch (error) {
-    throw new NoValue(`it is not JSON: ${(error as Error).message}`, { cause: error });
-  }
-  checkTokens(text);
+  const json = parse(text);
+  checkTokens(text, checkNumber);
   return json;
 }
 
+/** Parses JSON that another program has written. An integer beyond 2^53 becomes a bigint. Throws {@link NoValue}. */
+export function plainJsonIn(text: string): unknown {
+  // a reviver is slow, and shorter integers are exact
+  const json = parse(text, /\d{16}/.test(text) ? reviveInteger : undefined);
+  checkTokens(text, checkPlainNumber);
+  return json;
+}
+
+function parse(text: string, reviver?: typeof reviveInteger): unknown {
+  try {
+    return JSON.parse(text, reviver);
+  } catch (error) {
+    throw new NoValue(`it is not JSON: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+function reviveInteger(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
+  const digits = context?.source ?? '';
+  return integer.test(digits) && !Number.isSafeInteger(value) ? BigInt(digits) : value;
+}
+
 /** Finds in valid JSON what `JSON.parse` changes in silence: numbers that it rounds, and keys that come twice. */
-function checkTokens(text: string): void {
+function checkTokens(text: string, checkDigits: (digits: string) => void): void {
   const token = /["{}]|-?\d[\d.eE+-]*/g;
   const colon = /\s*:/y;
   const objects: Set<string>[] = [];
   for (let found = token.exec(text); found; found = token.exec(text)) {
     if (found[0] === '{') objects.push(new Set());
     else if (found[0] === '}') objects.pop();
-    else if (found[0] !== '"') checkNumber(found[0]);
+    else if (found[0] !== '"') checkDigits(found[0]);
     else {
       colon.lastIndex = token.lastIndex = endOfString(text, found.index);
       if (colon.test(text)) addKey(objects.at(-1), text.slice(found.index, token.lastIndex));
@@ -66,6 +83,13 @@ function checkNumber(digits: string): void {
   throw new NoValue(
     `the integer ${cut(digits)} would become ${String(number)}: write it as a string, or as {"$bigint":"${cut(whole)}"}`,
   );
+}
+
+function checkPlainNumber(digits: string): void {
+  if (integer.test(digits)) return;
+  if (/^-?\d+\.\d*[1-9]0*$/.test(digits) && Math.abs(Number(digits)) > Number.MAX_SAFE_INTEGER)
+    throw new NoValue(`the number ${cut(digits)} would become ${Number(digits)}: write it in quotes`);
+  checkNumber(digits);
 }
 
 function cut(text: string): string {

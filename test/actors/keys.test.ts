@@ -54,7 +54,7 @@ test('a key file gives the same keys in whatever encoding it was saved', async (
   );
   const marked = Buffer.from(`\ufeff${hex}`, 'utf16le').subarray(2);
   const error = await t.throwsAsync(namesOf(keySource({ file: file(t, marked) }, {})), { instanceOf: InvalidOption });
-  t.regex(error.message, /line 1: it is UTF-16 without a byte order mark, or no text: save it as UTF-8$/);
+  t.regex(error.message, /:1: it is UTF-16 without a byte order mark, or no text: save it as UTF-8$/);
   t.false(error.message.includes(hex.slice(0, 8)), 'nothing of the key');
 });
 

@@ -20,3 +20,8 @@ export function savedAs(text: string): Readonly<Record<string, Buffer>> {
     'no last newline': Buffer.from(text.trimEnd()),
   };
 }
+
+/** A file as it arrives in chunks of this size. */
+export function* inChunks(bytes: Uint8Array, size: number): Iterable<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
+}

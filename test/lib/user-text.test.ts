@@ -1,19 +1,23 @@
 /** Text from users is read as it was meant, or refused with its place and the remedy. */
 import test from 'ava';
-import { formatTextFault, readUserText } from '../../lib/user-text.js';
+import { readUserText } from '../../lib/user-text.js';
 import { savedAs } from '../harness/saved-text.js';
 
 const text = '{"from":"Łódź"}\n{"from":"Žilina 🛫"}\n';
 
 function faultOf(bytes: Uint8Array): string {
-  const read = readUserText(bytes, TextDecoder);
-  return read.ok ? `read as ${read.text}` : formatTextFault('f', read.fault);
+  try {
+    return `read as ${readUserText(bytes, 'f')}`;
+  } catch (error) {
+    return (error as Error).message;
+  }
 }
 
 test('the reader gets the same text from every encoding', (t) => {
   for (const [how, bytes] of Object.entries(savedAs(text))) {
-    const read = readUserText(bytes, TextDecoder);
-    const lines = read.ok ? read.text.split('\n').filter((line) => line.trim() !== '') : read.fault;
+    const lines = readUserText(bytes, 'f')
+      .split('\n')
+      .filter((line) => line.trim() !== '');
     t.deepEqual(lines, text.trimEnd().split('\n'), how);
   }
 });
@@ -52,10 +56,9 @@ test('the reader refuses other encodings without a known mark, and names them', 
   t.regex(faultOf(Buffer.from('{"a":1}', 'utf16le')), /^f:1: it is UTF-16 without a byte order mark/);
   t.regex(faultOf(Buffer.from('{"a":1}', 'utf16le').swap16()), /^f:1: it is UTF-16 without a byte order mark/);
   t.regex(faultOf(Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0])), /^f:1: it is UTF-32/);
-  t.regex(faultOf(Buffer.from([0xff, 0xfe, 0x00, 0xd8, 0x41, 0x00])), /^f:1: it is no whole UTF-16LE/);
+  t.regex(faultOf(Buffer.from([0xff, 0xfe, 0x00, 0xd8, 0x41, 0x00])), /^f:1: from here on, not all of it is UTF-16LE/);
 });
 
 test('the reader leaves out a last character that is cut off, as in the trace of a killed process', (t) => {
-  const read = readUserText(Buffer.from('one\ntwo ź').subarray(0, -1), TextDecoder);
-  t.deepEqual(read, { ok: true, text: 'one\ntwo ' });
+  t.is(readUserText(Buffer.from('one\ntwo ź').subarray(0, -1), 'f'), 'one\ntwo ');
 });

@@ -61,7 +61,5 @@ async function readList(file: string): Promise<string> {
         `of which the first ${endpointsMax} count`,
     );
   }
-  const read = readAsciiText(await readFile(file), TextDecoder);
-  if (!read.ok) throw new Error(`line ${read.fault.line}: ${read.fault.why}`);
-  return read.text;
+  return readAsciiText(await readFile(file), file);
 }

@@ -129,11 +129,15 @@ export async function readKeyFile(file: string): Promise<Uint8Array | readonly s
 
 /** Splits the content of a key file into lines. Returns it unchanged if it is one key of 32 bytes. Throws {@link InvalidOption}. */
 export function keyLinesIn(what: string, bytes: Uint8Array): Uint8Array | readonly string[] {
-  const read = readAsciiText(bytes, TextDecoder);
-  // 32 printable characters are a pass phrase, not a key
-  if (bytes.length === keyBytes && !(read.ok && /^[\t\n -~]*$/.test(read.text))) return bytes;
-  if (!read.ok) throw new InvalidOption(`${what}: line ${read.fault.line}: ${read.fault.why}`);
-  return linesOf(read.text);
+  const hasKeySize = bytes.length === keyBytes;
+  try {
+    const text = readAsciiText(bytes, what);
+    // 32 printable characters are a pass phrase, not a key
+    return hasKeySize && !/^[\t\n -~]*$/.test(text) ? bytes : linesOf(text);
+  } catch (error) {
+    if (hasKeySize) return bytes;
+    throw new InvalidOption(messageOf(error));
+  }
 }
 
 /** The lines of a key file without comments, which begin with '#', and without empty lines. */

@@ -7,7 +7,7 @@ import { check, type Report } from '../../../lib/trace/check.js';
 import { nodeName } from '../../../lib/trace/history.js';
 import { formatUntraced } from '../../../lib/trace/report.js';
 import { type TraceText, readShown } from '../../../lib/trace/shown.js';
-import { formatTextFault, readUserText } from '../../../lib/user-text.js';
+import { LineFault, readUserText } from '../../../lib/user-text.js';
 import { followTools, startDataPanel } from './data-panel.js';
 import { detailOf } from './detail.js';
 import { showDiagram } from './diagram.js';
@@ -219,9 +219,12 @@ function zoom(factor: number): void {
 async function openFiles(files: Iterable<File>): Promise<void> {
   const traces: TraceText[] = [];
   for (const file of [...files]) {
-    const read = readUserText(new Uint8Array(await file.arrayBuffer()), TextDecoder);
-    if (!read.ok) return showVerdict(formatTextFault(file.name, read.fault));
-    traces.push({ file: file.name, text: read.text });
+    try {
+      traces.push({ file: file.name, text: readUserText(await file.bytes(), file.name) });
+    } catch (error) {
+      if (!(error instanceof LineFault)) throw error;
+      return showVerdict(error.message);
+    }
   }
   if (traces.length > 0) showTraces(traces);
 }

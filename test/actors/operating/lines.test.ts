@@ -3,15 +3,13 @@ import test from 'ava';
 import type { EntryRow } from '../../../actors/operating/requests.js';
 import { decodeShown, encodeShown, ShownRef } from '../../../actors/operating/values.js';
 import { entryIn, lineOf } from '../../../actors/cli/entry-lines.js';
-import { LineReader } from '../../../actors/cli/text-lines.js';
-import { savedAs } from '../../harness/saved-text.js';
+import { linesOf } from '../../../actors/cli/text-lines.js';
+import { inChunks, savedAs } from '../../harness/saved-text.js';
 
 /** The lines of a file that arrives in chunks of this size. */
-function linesIn(bytes: Uint8Array, size: number): (readonly [number, string])[] {
-  const reader = new LineReader('f');
-  const lines: (readonly [number, string])[] = [];
-  for (let at = 0; at < bytes.length; at += size) lines.push(...reader.take(bytes.subarray(at, at + size)));
-  return [...lines, ...reader.end()].filter(([, text]) => text.trim() !== '');
+async function linesIn(bytes: Uint8Array, size: number): Promise<(readonly [number, string])[]> {
+  const lines = await Array.fromAsync(linesOf(inChunks(bytes, size), 'f'));
+  return lines.filter(([, text]) => text.trim() !== '');
 }
 
 test('import: every value comes back from its line, which is safe for a terminal', (t) => {
@@ -32,7 +30,7 @@ test('import: every value comes back from its line, which is safe for a terminal
   }
 });
 
-test('import: a file gives the same lines however it was saved, and wherever its chunks end', (t) => {
+test('import: a file gives the same lines however it was saved, and wherever its chunks end', async (t) => {
   const text = '{"key":"č\u0a0d"}\n\n𝄞\u0d0a\nlast\n';
   const files = {
     ...savedAs(text),
@@ -40,31 +38,34 @@ test('import: a file gives the same lines however it was saved, and wherever its
     joined: Buffer.from(text.replace('last', '\ufefflast')),
   };
   for (const [how, bytes] of Object.entries(files)) {
-    const whole = linesIn(bytes, Infinity);
+    const whole = await linesIn(bytes, Infinity);
     t.deepEqual(
       whole.map(([, line]) => line.trim()),
       ['{"key":"č\u0a0d"}', '𝄞\u0d0a', 'last'],
       how,
     );
-    for (const size of [1, 2, 3, 5]) t.deepEqual(linesIn(bytes, size), whole, `${how} by ${size}`);
+    for (const size of [1, 2, 3, 5]) t.deepEqual(await linesIn(bytes, size), whole, `${how} by ${size}`);
   }
-  t.deepEqual(linesIn(Buffer.from('a\r\n\rb'), 1), [
+  t.deepEqual(await linesIn(Buffer.from('a\r\n\rb'), 1), [
     [1, 'a'],
     [3, 'b'],
   ]);
-  t.deepEqual(linesIn(Buffer.of(), 1), []);
+  t.deepEqual(await linesIn(Buffer.of(), 1), []);
 });
 
-test('import: bytes that are no text are refused with their line', (t) => {
+test('import: bytes that are no text are refused with their line', async (t) => {
   const refusals = [
     [Buffer.from('{}\r\n{}\r\n{"key":"café"}\n', 'latin1'), /^f:3: the byte e9 is not UTF-8/],
     [Buffer.from('{}\n{}\n{"key":"é').subarray(0, -1), /^f:3: it is cut off within a character/],
     [Buffer.from('\ufeff{}\n{}', 'utf16le').subarray(0, -1), /^f:2: it is cut off/],
+    [Buffer.concat([Buffer.from('{}\r€🛫'), Buffer.of(0xe2, 0x82, 0x41)]), /^f:2: the byte e2 is not UTF-8/],
+    [Buffer.concat([Buffer.from('{}\r🛫'), Buffer.of(0x80)]), /^f:2: the byte 80 is not UTF-8/],
+    [Buffer.concat([Buffer.from('{}\ré'), Buffer.of(0x80)]), /^f:2: the byte 80 is not UTF-8/],
     [Buffer.from('{}\n', 'utf16le'), /^f:1: it is UTF-16 without a byte order mark/],
     [Buffer.from('1f8b08000000', 'hex'), /^f:1: it is compressed with gzip/],
   ] as const;
   for (const [bytes, message] of refusals)
-    for (const size of [1, 1000]) t.throws(() => linesIn(bytes, size), { message });
+    for (const size of [1, 1000]) await t.throwsAsync(linesIn(bytes, size), { message });
 });
 
 test('import: a line that could only be read wrongly is refused with the cause', (t) => {

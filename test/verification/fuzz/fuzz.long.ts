@@ -17,17 +17,17 @@ const coverage = openCoverage(['lib/', 'actors/', 'transport/', 'test/verificati
 test.after(() => coverage.close());
 
 for (const target of targets) {
-  test.serial(`${target.name}: ${target.shows}`, (t) => {
+  test.serial(`${target.name}: ${target.shows}`, async (t) => {
     const corpus = readCorpus(target.name);
     t.true(corpus.length > 0, 'there is a corpus');
     for (const input of [...target.seeds(), ...corpus]) {
-      const failure = tryInput(target, input);
+      const failure = await tryInput(target, input);
       if (failure) t.fail(`${Buffer.from(input).toString('base64')}: ${String(failure.error)}`);
     }
-    const damaged = tryDamages(target, damagesMax);
+    const damaged = await tryDamages(target, damagesMax);
     t.is(damaged.failure, null, String(damaged.failure?.error));
     t.true(damaged.runs > damagesMax / 2, `${damaged.runs} damaged inputs`);
-    const { failure, code, runs } = fuzz(
+    const { failure, code, runs } = await fuzz(
       target,
       corpus.slice(0, 8),
       createRandom(1),
@@ -39,7 +39,7 @@ for (const target of targets) {
   });
 }
 
-test.serial('a fuzzer finds what no chance would, led by the code that runs', (t) => {
+test.serial('a fuzzer finds what no chance would, led by the code that runs', async (t) => {
   const planted: Target = {
     name: 'planted',
     shows: 'a word',
@@ -51,8 +51,8 @@ test.serial('a fuzzer finds what no chance would, led by the code that runs', (t
     },
   };
   const runsMax = 5000;
-  const led = fuzz(planted, [], createRandom(1), coverage, (runs) => runs >= runsMax);
+  const led = await fuzz(planted, [], createRandom(1), coverage, (runs) => runs >= runsMax);
   t.regex(String(led.failure?.error), /found/);
   const blind: Coverage = { take: () => new Map(), close: () => undefined };
-  t.is(fuzz(planted, [], createRandom(1), blind, (runs) => runs >= runsMax).failure, null);
+  t.is((await fuzz(planted, [], createRandom(1), blind, (runs) => runs >= runsMax)).failure, null);
 });

@@ -19,8 +19,8 @@ export interface Target {
   readonly words: Words;
   /** Good inputs, to begin with. */
   seeds(): readonly Uint8Array[];
-  /** Throws if the parser does what it must not. */
-  run(input: Uint8Array): void;
+  /** Throws or rejects if the parser does what it must not. */
+  run(input: Uint8Array): void | Promise<void>;
 }
 
 /** An input that broke something. */
@@ -52,10 +52,10 @@ export function* damagesOf(input: Uint8Array): Generator<Uint8Array> {
 }
 
 /** Gives a parser what {@link damagesOf} makes of its good inputs, all or about so many, spread evenly; how much, and what broke. */
-export function tryDamages(
+export async function tryDamages(
   target: Target,
   most = Infinity,
-): { readonly runs: number; readonly failure: Failure | null } {
+): Promise<{ readonly runs: number; readonly failure: Failure | null }> {
   const seeds = target.seeds();
   const all = seeds.reduce((sum, { length }) => sum + 9 * length, 0);
   // odd, so that it is another bit in each byte
@@ -65,7 +65,7 @@ export function tryDamages(
     for (const input of damagesOf(seed)) {
       number += 1;
       if (number % stride !== 0) continue;
-      const failure = tryInput(target, input);
+      const failure = await tryInput(target, input);
       if (failure) return { runs, failure };
       runs += 1;
     }
@@ -74,10 +74,10 @@ export function tryDamages(
 }
 
 /** Runs one input; what is wrong, if anything. */
-export function tryInput(target: Target, input: Uint8Array): Failure | null {
+export async function tryInput(target: Target, input: Uint8Array): Promise<Failure | null> {
   const from = performance.now();
   try {
-    target.run(input);
+    await target.run(input);
   } catch (error) {
     return { input, error };
   }
@@ -85,25 +85,25 @@ export function tryInput(target: Target, input: Uint8Array): Failure | null {
   if (millis <= runMillisMax) return null;
   // not if somebody else had the processor
   const again = performance.now();
-  target.run(input);
+  await target.run(input);
   if (performance.now() - again <= runMillisMax) return null;
   return { input, error: new Error(`${input.length} bytes took ${millis.toFixed(0)} ms`) };
 }
 
 /** Fuzzes until `isOver`, which is asked after each batch with the number of runs; a failure ends it. */
-export function fuzz(
+export async function fuzz(
   target: Target,
   corpus: readonly Uint8Array[],
   random: SimulationRandom,
   coverage: Coverage,
   isOver: (runs: number) => boolean,
-): Outcome {
+): Promise<Outcome> {
   const kept: Uint8Array[] = [];
   const seen: Covered = new Map();
   let runs = 0;
   const outcome = (failure: Failure | null): Outcome => ({ runs, code: sizeOf(seen), kept, failure });
   /** Keeps those of inputs that have just run code that none before had: found by halves, since most have not. */
-  const keepNews = (inputs: readonly Uint8Array[]): void => {
+  const keepNews = async (inputs: readonly Uint8Array[]): Promise<void> => {
     const covered = coverage.take();
     if (!isNews(seen, covered)) return;
     if (inputs.length === 1) {
@@ -113,17 +113,17 @@ export function fuzz(
     }
     const half = inputs.length >> 1;
     for (const part of [inputs.slice(0, half), inputs.slice(half)]) {
-      for (const input of part) target.run(input);
+      for (const input of part) await target.run(input);
       runs += part.length;
-      keepNews(part);
+      await keepNews(part);
     }
   };
   coverage.take();
   for (const input of [...target.seeds(), ...corpus]) {
-    const failure = tryInput(target, input);
+    const failure = await tryInput(target, input);
     if (failure) return outcome(failure);
     runs += 1;
-    keepNews([input]);
+    await keepNews([input]);
   }
   if (kept.length === 0) kept.push(new Uint8Array(0));
   const one = (): Uint8Array => {
@@ -135,22 +135,26 @@ export function fuzz(
       mutate(random, one(), pick(random, kept), target.words, target.bytesMax),
     );
     for (const input of batch) {
-      const failure = tryInput(target, input);
+      const failure = await tryInput(target, input);
       runs += 1;
       if (failure) return outcome(failure);
     }
-    keepNews(batch);
+    await keepNews(batch);
   }
   return outcome(null);
 }
 
 /** Of these inputs, the shortest first, those that are needed to run all that they run. */
-export function distilled(target: Target, inputs: readonly Uint8Array[], coverage: Coverage): Uint8Array[] {
+export async function distilled(
+  target: Target,
+  inputs: readonly Uint8Array[],
+  coverage: Coverage,
+): Promise<Uint8Array[]> {
   const seen: Covered = new Map();
   const needed: Uint8Array[] = [];
   for (const input of inputs.toSorted((a, b) => a.length - b.length)) {
     coverage.take();
-    target.run(input);
+    await target.run(input);
     const covered = coverage.take();
     if (!isNews(seen, covered)) continue;
     note(seen, covered);

@@ -56,7 +56,7 @@ const say = (line: string): void => (json ? console.error : console.log)(line);
 const failures: { readonly name: string; readonly why: string; readonly input: string }[] = [];
 if (input !== undefined) {
   const [target] = chosen as readonly [Target];
-  const failure = tryInput(target, new Uint8Array(Buffer.from(input, 'base64')));
+  const failure = await tryInput(target, new Uint8Array(Buffer.from(input, 'base64')));
   if (failure) show(target, failure);
   if (json) console.log(JSON.stringify({ failures }));
   process.exit(failure ? 1 : 0);
@@ -65,7 +65,7 @@ if (input !== undefined) {
 const coverage = openCoverage();
 for (const target of chosen) {
   const from = performance.now();
-  const { runs, failure } = tryDamages(target);
+  const { runs, failure } = await tryDamages(target);
   const seconds = ((performance.now() - from) / 1000).toFixed(1);
   say(`${target.name}: good inputs cut off anywhere, or with any bit flipped: ${runs}, in ${seconds} s`);
   if (failure) show(target, failure);
@@ -76,12 +76,12 @@ for (const [i, target] of chosen.entries()) {
   const from = performance.now();
   const corpus = readCorpus(target.name);
   const isOver = () => performance.now() >= until;
-  const { runs, code, kept, failure } = fuzz(target, corpus, createRandom(Number(seed) + i), coverage, isOver);
+  const { runs, code, kept, failure } = await fuzz(target, corpus, createRandom(Number(seed) + i), coverage, isOver);
   const rate = Math.round(runs / ((performance.now() - from) / 1000));
   tried.push({ name: target.name, inputs: runs, rate, kept: kept.length, code });
   say(`${target.name}: ${runs} inputs, ${rate} a second; ${kept.length} inputs led to ${code} characters of code`);
   if (failure) show(target, failure);
-  else if (keep) writeCorpus(target.name, smallest(distilled(target, kept, coverage)));
+  else if (keep) writeCorpus(target.name, smallest(await distilled(target, kept, coverage)));
 }
 coverage.close();
 say(`${failures.length === 0 ? 'nothing' : failures.length} broke; seed ${seed}`);

@@ -7,8 +7,9 @@ import { entryIn, lineOf } from '../../../actors/cli/entry-lines.js';
 import { PartMaker } from '../../../actors/cli/import-parts.js';
 import { lineOfObject, recordIn } from '../../../actors/cli/object-lines.js';
 import { layoutOf, type RowFlags } from '../../../actors/cli/row-layout.js';
-import { RowReader } from '../../../actors/cli/row-reader.js';
-import { LineFault, LineReader } from '../../../actors/cli/text-lines.js';
+import { rowsOf } from '../../../actors/cli/row-reader.js';
+import { linesOf } from '../../../actors/cli/text-lines.js';
+import { LineFault } from '../../../lib/user-text.js';
 import { adminRpc, isOfOperator, type Said } from '../../../lib/inspection/admin-rpc.js';
 import { drawShare } from '../../../transport/encryption/key-agreement.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
@@ -79,10 +80,9 @@ const imports: Target = {
     ...Buffer.from(word),
   ]),
   seeds: () => [Buffer.from(lines), Buffer.from(`\ufeff${lines}`, 'utf16le')],
-  run(input) {
-    const reader = new LineReader('file');
+  async run(input) {
     try {
-      for (const [, text] of [...reader.take(input), ...reader.end()]) {
+      for await (const [, text] of linesOf([input], 'file')) {
         const line = lineOf(entryIn(text));
         deepStrictEqual(lineOf(entryIn(line)), line);
       }
@@ -103,10 +103,10 @@ const objectImports: Target = {
   name: 'object-imports',
   shows: 'files for import: a line is refused with a cause, or the export of its parts reads as the same',
   seeds: () => [Buffer.from(objectLines)],
-  run(input) {
-    const [reader, maker] = [new LineReader('file'), new PartMaker('file', 800, { sends: 'deliver' })];
+  async run(input) {
+    const maker = new PartMaker('file', 800, { sends: 'deliver' });
     try {
-      for (const [number, text] of [...reader.take(input), ...reader.end()])
+      for await (const [number, text] of linesOf([input], 'file'))
         for (const line of maker.take(number, text).map(({ part }) => lineOfObject(part)))
           deepStrictEqual(lineOfObject(recordIn(line)), line);
       maker.end();
@@ -127,17 +127,18 @@ const plainRows: Target = {
       '[\n {"key": 9007199254740993, "a": ["}\\""]},\n {"key": "é"}\n]',
       '\ufeff"key";"version";"a"\r\n"\'1";0;1,5\r\n',
     ].flatMap((text) => [Buffer.from(text), Buffer.from(`\ufeff${text}`, 'utf16le')]),
-  run(input) {
-    const read = (cut: number, flags: RowFlags): unknown => {
+  async run(input) {
+    const read = async (cut: number, flags: RowFlags): Promise<unknown> => {
       try {
-        const reader = new RowReader('file', layoutOf(Buffer.from(input), 'file', flags), flags);
-        return [input.subarray(0, cut), input.subarray(cut), undefined].flatMap((bytes) => [...reader.take(bytes)]);
+        const chunks = [input.subarray(0, cut), input.subarray(cut)];
+        return await Array.fromAsync(rowsOf(chunks, 'file', layoutOf(Buffer.from(input), 'file', flags), flags));
       } catch (error) {
         if (!(error instanceof LineFault)) throw error;
         return 'refused';
       }
     };
-    for (const flags of [{ keyColumn: 'key' }, {}]) deepStrictEqual(read(input.length >> 1, flags), read(0, flags));
+    for (const flags of [{ keyColumn: 'key' }, {}])
+      deepStrictEqual(await read(input.length >> 1, flags), await read(0, flags));
   },
 };
 

@@ -7,13 +7,14 @@ import { csvOf, type Separator } from '../../../../actors/cli/csv.js';
 import { PartMaker } from '../../../../actors/cli/import-parts.js';
 import { exportObjects } from '../../../../actors/cli/object-export.js';
 import { lineOfObject, recordIn } from '../../../../actors/cli/object-lines.js';
-import { LineReader } from '../../../../actors/cli/text-lines.js';
+import { linesOf } from '../../../../actors/cli/text-lines.js';
 import { savedAs } from '../../../harness/saved-text.js';
 import { stageOf } from '../../../harness/stage.js';
 
-function linesIn(bytes: Buffer): string[] {
-  const [reader, maker] = [new LineReader('file'), new PartMaker('file', 4000, {})];
-  const parts = [...reader.take(bytes), ...reader.end()].flatMap(([line, text]) => maker.take(line, text));
+async function linesIn(bytes: Buffer): Promise<string[]> {
+  const maker = new PartMaker('file', 4000, {});
+  const lines = await Array.fromAsync(linesOf([bytes], 'file'));
+  const parts = lines.flatMap(([line, text]) => maker.take(line, text));
   maker.end();
   return parts.map(({ part }) => lineOfObject(part));
 }
@@ -25,12 +26,13 @@ async function tableOf(values: readonly unknown[], separator: Separator = ','): 
 
 const ann = '{"key":"ann","version":0,"state":{"$$Date":"Köln 😀"}}';
 
-test('a file reads the same however an editor has saved it', (t) => {
+test('a file reads the same however an editor has saved it', async (t) => {
   const lines = [ann, '{"key":"","version":1,"state":null,"collections":{"$$a":[{"key":[1],"version":0,"value":2}]}}'];
-  for (const [how, bytes] of Object.entries(savedAs(`${lines.join('\n')}\n`))) t.deepEqual(linesIn(bytes), lines, how);
+  for (const [how, bytes] of Object.entries(savedAs(`${lines.join('\n')}\n`)))
+    t.deepEqual(await linesIn(bytes), lines, how);
 });
 
-test('a wrong line is refused with its number and its cause', (t) => {
+test('a wrong line is refused with its number and its cause', async (t) => {
   for (const [text, cause] of [
     [ann, /2.*line 1 has the key "ann" too/],
     ['{"key":7,"state":1}', /2.*its key is 7/],
@@ -45,7 +47,7 @@ test('a wrong line is refused with its number and its cause', (t) => {
     ['{"key":"b","state":{"__proto__":1}}', /2: value.__proto__ cannot/],
     ['"key","version"', /2.*CSV/],
   ] as const)
-    t.throws(() => linesIn(Buffer.from(`${ann}\n${text}`)), { message: cause });
+    await t.throwsAsync(linesIn(Buffer.from(`${ann}\n${text}`)), { message: cause });
 });
 
 test('CSV keeps text as text, in cells and in heads', async (t) => {
@@ -109,5 +111,5 @@ test('an export that fails leaves the old file, or a stream that no import takes
   t.deepEqual([readdirSync(at()), readFileSync(at('file'), 'utf8')], [['file'], 'old']);
   symlinkSync(at('file'), at('link'));
   await t.throwsAsync(exportObjects(source(), 'people', at('link'), {}), { message: 'lost' });
-  t.throws(() => linesIn(readFileSync(at('file'))), { message: /cut off/ });
+  await t.throwsAsync(linesIn(readFileSync(at('file'))), { message: /cut off/ });
 });

@@ -1,20 +1,18 @@
 /** The readers of plain rows. */
 import test from 'ava';
 import { layoutOf, type RowFlags } from '../../../../actors/cli/row-layout.js';
-import { RowReader } from '../../../../actors/cli/row-reader.js';
+import { rowsOf } from '../../../../actors/cli/row-reader.js';
 import type { Row } from '../../../../actors/cli/rows.js';
-import { savedAs } from '../../../harness/saved-text.js';
+import { inChunks, savedAs } from '../../../harness/saved-text.js';
 
-function readerOf(head: Buffer, flags: RowFlags = { keyColumn: 'id' }): RowReader {
-  return new RowReader('file', layoutOf(head, 'file', flags), flags);
+function rowsFrom(given: string | Buffer, size = Infinity, flags: RowFlags = { keyColumn: 'id' }): AsyncIterable<Row> {
+  const bytes = Buffer.from(given);
+  return rowsOf(inChunks(bytes, size), 'file', layoutOf(bytes, 'file', flags), flags);
 }
 
 /** Reads in pieces of so many bytes. */
-function rowsIn(given: string | Buffer, size = Infinity, flags?: RowFlags): Row[] {
-  const bytes = Buffer.from(given);
-  const [reader, rows] = [readerOf(bytes, flags), [] as Row[]];
-  for (let at = 0; at < bytes.length; at += size) rows.push(...reader.take(bytes.subarray(at, at + size)));
-  return [...rows, ...reader.take()];
+async function rowsIn(given: string | Buffer, size?: number, flags?: RowFlags): Promise<Row[]> {
+  return await Array.fromAsync(rowsFrom(given, size, flags));
 }
 
 /** The key and the likeliest value of each other field. */
@@ -22,7 +20,7 @@ function valuesOf(rows: readonly Row[]): unknown[][] {
   return rows.map(({ key, fields }) => [key, ...fields.flatMap(({ isKey, readings }) => (isKey ? [] : [readings[0]]))]);
 }
 
-test('plain rows read the same however they are saved, separated and cut into pieces', (t) => {
+test('plain rows read the same however they are saved, separated and cut into pieces', async (t) => {
   const rows = [
     { id: '007', name: 'Köln 😀' },
     { id: '2', name: 'a,;"}\\' },
@@ -38,11 +36,11 @@ test('plain rows read the same however they are saved, separated and cut into pi
   for (const text of texts)
     for (const [how, bytes] of Object.entries(savedAs(text)))
       for (const size of [1, Infinity])
-        t.deepEqual(valuesOf(rowsIn(bytes, size)), rows.map(Object.values), `${how}: ${text}`);
+        t.deepEqual(valuesOf(await rowsIn(bytes, size)), rows.map(Object.values), `${how}: ${text}`);
 });
 
-test('a quoted line break stays as it is, and counts as one line', (t) => {
-  const rows = rowsIn('id,text\r\na,"1\r\n2\n3"\r\n\r\nb,\r\nc,""', 1);
+test('a quoted line break stays as it is, and counts as one line', async (t) => {
+  const rows = await rowsIn('id,text\r\na,"1\r\n2\n3"\r\n\r\nb,\r\nc,""', 1);
   t.deepEqual(valuesOf(rows), [
     ['a', '1\r\n2\n3'],
     ['b', null],
@@ -54,25 +52,28 @@ test('a quoted line break stays as it is, and counts as one line', (t) => {
   );
 });
 
-test('plain JSON keeps the digits of large integers, and names that begin with $', (t) => {
+test('plain JSON keeps the digits of large integers, and names that begin with $', async (t) => {
   const text = '{"id":9007199254740993,"a":{"$Date":"9007199254740993","$$b":[-9007199254740993,0.1234567890123456]}}';
-  t.deepEqual(valuesOf(rowsIn(text)), [
+  t.deepEqual(valuesOf(await rowsIn(text)), [
     ['9007199254740993', { $Date: '9007199254740993', $$b: [-9007199254740993n, 0.1234567890123456] }],
   ]);
 });
 
-test('an array gives each row before it ends', (t) => {
-  const start = Buffer.from('[{"id":1},{"id":2},{"id"');
-  t.deepEqual(valuesOf([...readerOf(start).take(start)]), [['1'], ['2']]);
+test('an array gives each row before it ends', async (t) => {
+  const rows: Row[] = [];
+  await t.throwsAsync(async () => {
+    for await (const row of rowsFrom('[{"id":1},{"id":2},{"id"')) rows.push(row);
+  });
+  t.deepEqual(valuesOf(rows), [['1'], ['2']]);
 });
 
-test('--skip-column leaves out columns, even nameless and repeated ones', (t) => {
+test('--skip-column leaves out columns, even nameless and repeated ones', async (t) => {
   const flags = { keyColumn: 'id', skipColumn: ['', 'x'] };
   for (const text of [',id,x,x,a\n0,k,1,2,3', '{"id":"k","x":1,"a":"3"}'])
-    t.deepEqual(valuesOf(rowsIn(text, Infinity, flags)), [['k', '3']]);
+    t.deepEqual(valuesOf(await rowsIn(text, Infinity, flags)), [['k', '3']]);
 });
 
-test('a wrong file of plain rows is refused with its line, its column and the way on', (t) => {
+test('a wrong file of plain rows is refused with its line, its column and the way on', async (t) => {
   for (const [text, message] of [
     [Buffer.from('id,a\r\n1,x\r\n2,K\xf6ln\r\n', 'latin1'), /:3: the byte f6 is not UTF-8.*CSV UTF-8/],
     [Buffer.from('504b03041400', 'hex'), /:1: .*spreadsheet.*save the sheet/],
@@ -96,26 +97,26 @@ test('a wrong file of plain rows is refused with its line, its column and the wa
     ['{"id":1,"a":1,"a":2}', /:1: .*"a" twice/],
     ['{"data":[{"id":1}]}', /:1: the row has no "id".*jq/],
   ] as const)
-    for (const size of [1, Infinity]) t.throws(() => rowsIn(text, size), { message });
+    for (const size of [1, Infinity]) await t.throwsAsync(rowsIn(text, size), { message });
 });
 
-test('a header that only begins like that of an export is read as plain rows, or refused with the way on', (t) => {
-  const plain = rowsIn('\ufeff"key";"version""";"a"\r\n"k";0;"x"\r\n', Infinity, { keyColumn: 'key' });
+test('a header that only begins like that of an export is read as plain rows, or refused with the way on', async (t) => {
+  const plain = await rowsIn('\ufeff"key";"version""";"a"\r\n"k";0;"x"\r\n', Infinity, { keyColumn: 'key' });
   t.deepEqual(valuesOf(plain), [['k', '0', 'x']]);
-  t.throws(() => rowsIn('key;version,a;b\nk;0;x\n', Infinity, {}), {
+  await t.throwsAsync(rowsIn('key;version,a;b\nk;0;x\n', Infinity, {}), {
     message: /:1: there is no column "version", but "key", "version,a", "b": .*give --key-column key/,
   });
   const mixed = '\ufeff"key";"version",a\r\n"k";0;x\r\n';
-  t.throws(() => rowsIn(mixed, Infinity, { keyColumn: 'key' }), { message: /^file:1: / });
+  await t.throwsAsync(rowsIn(mixed, Infinity, { keyColumn: 'key' }), { message: /^file:1: / });
 });
 
-test('a wrong version in an untouched export gets a remedy that works', (t) => {
+test('a wrong version in an untouched export gets a remedy that works', async (t) => {
   const text = '\ufeff"key","version","a"\r\n"k",0,2\r\n"j",,3\r\n';
-  t.throws(() => rowsIn(text, Infinity, {}), { message: /:3: .*mend it, or give --skip-column version/ });
-  t.is(rowsIn(text, Infinity, { skipColumn: ['version'] }).length, 2);
+  await t.throwsAsync(rowsIn(text, Infinity, {}), { message: /:3: .*mend it, or give --skip-column version/ });
+  t.is((await rowsIn(text, Infinity, { skipColumn: ['version'] })).length, 2);
 });
 
-test('an export that was saved again keeps its separator, although a head has many commas', (t) => {
-  const [row] = rowsIn('key;version;a,b,c,d\nk;0;x\n', Infinity, {});
+test('an export that was saved again keeps its separator, although a head has many commas', async (t) => {
+  const [row] = await rowsIn('key;version;a,b,c,d\nk;0;x\n', Infinity, {});
   t.like(row, { key: 'k', version: 0, fields: [{ name: 'a,b,c,d' }] });
 });
