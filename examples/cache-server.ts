@@ -51,7 +51,7 @@ const cache = spawnReplicated(
     return entries;
   },
   'cache',
-  { initialStateFunc: () => new Map() as Cache },
+  { initialStateFunc: () => new Map() as Cache, durable: false },
 );
 
 let standing: GroupStatus = 'joining';

@@ -16,7 +16,7 @@ const v0 = (best: number, bid: number): number => Math.max(best, bid);
 const v1 = (auction: Auction, bid: number): Auction =>
   bid >= auction.best + 10 ? { best: bid, bids: auction.bids + 1 } : auction;
 const previous = { version: 0, f: v0, initialState: 0, upgrade: (best: number) => ({ best, bids: 0 }) };
-const props = { shards: 4, durable: true };
+const props = { shards: 4 };
 
 const old = await testDomain({
   groups: { voters: 3, directory: 'data' },

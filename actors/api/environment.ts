@@ -121,6 +121,8 @@ export interface Environment {
 export interface FullEnvironment extends Environment {
   /** The node's option `script`. A tool holds no state there, and takes no work. */
   readonly isScript: boolean;
+  /** True if the node has a `directory`. A script has none. */
+  readonly hasDirectory: boolean;
   /**
    * For the keyed refs that this node decodes from now on, before it has spawned their `actors`. Until it has, `answer`
    * gives the properties that they lack. Then they get their layer's methods. A later call replaces `answer`.
@@ -159,6 +161,7 @@ function create(host: Host, ref: Ref<never>): FullEnvironment {
     messageBytesMax: host.options.messageBytesMax,
     reload: host.options.reload,
     isScript: host.options.isScript,
+    hasDirectory: host.options.directory !== undefined,
     now: () => host.runtime.wall(),
     elapsed: () => host.runtime.now(),
     leadOf: (group) => clockOffsetIn(host, group),

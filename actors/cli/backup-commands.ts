@@ -1,4 +1,5 @@
 /** `nact-groups backup` and `nact-groups restore`. */
+import { leftOutLines } from '../operating/backup/left-out.js';
 import { restoreBackup } from '../operating/backup/restoring.js';
 import { takeBackup } from '../operating/backup/taking.js';
 import type { Backup, BackupOptions, Restored, RestoreOptions } from '../types/backups.js';
@@ -17,7 +18,8 @@ export async function runBackup({ operator, flags, say }: CommandContext, to: st
   const { without } = flags;
   const made = await watched((options) => takeBackup(() => operator, flags.domain, to, { ...options, wait, without }));
   const pause = `The backup held sends between groups for ${made.pause} ms, and no calls.`;
-  await say(`'${to}' holds ${contentsOf(made)}. ${pause}`, { event: 'backup', ...made });
+  const lines = [`'${to}' holds ${contentsOf(made)}. ${pause}`, ...leftOutLines(made.leftOut)];
+  await say(lines, { event: 'backup', ...made });
 }
 
 /** Restores a backup into one machine's directory. */
@@ -34,7 +36,8 @@ export async function runRestore(
   const text = `'${to}' holds ${contentsOf(made)}. ${advice}`;
   // a type that had only one group has nothing to pack
   const packable = made.sharded.filter(({ groups, whyNotPacked }) => groups > 1 || whyNotPacked === undefined);
-  printEvent(json, [text, ...packable.map(packingLine)].map(printable).join('\n'), { event: 'restored', ...made });
+  const lines = [text, ...leftOutLines(made.leftOut), ...packable.map(packingLine)];
+  printEvent(json, lines.map(printable).join('\n'), { event: 'restored', ...made });
 }
 
 function packingLine({ name, shards, groups, whyNotPacked }: Restored['sharded'][number]): string {

@@ -49,7 +49,6 @@ const flights = spawnReplicated(
   'departures',
   {
     initialState: empty,
-    durable: true,
     snapshot: (state) => structuredClone(state),
     onTransfer: ({ to, bytes, done }) => {
       // the donor is called too, for the state that it sends

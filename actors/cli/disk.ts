@@ -4,6 +4,7 @@ import { statSync } from 'node:fs';
 import { nameOf } from '../../lib/ids.js';
 import { holds, ownerOfGroup } from '../../lib/shard-names.js';
 import { hasFolder } from '../../lib/membership/configuration.js';
+import { leftOutLines } from '../operating/backup/left-out.js';
 import { readManifest, checkLogs } from '../operating/backup/manifest.js';
 import { failure } from '../disk/failures.js';
 import { compareSends } from '../operating/backup/fitting.js';
@@ -96,6 +97,7 @@ function logOf(found: Survey, group: string): WholeLog {
 function reportOf(found: Survey, stores: readonly CheckedRows[], doubts: readonly string[]) {
   const config = lastVotes(found)?.config;
   const incarnations = new Set(found.votes.flatMap((votes) => votes.incarnations));
+  const manifest = isBackup(found.path) ? readManifest(found.path) : undefined;
   return {
     ok: found.faults.length === 0,
     domain: found.domain ?? null,
@@ -121,14 +123,15 @@ function reportOf(found: Survey, stores: readonly CheckedRows[], doubts: readonl
     stores,
     sharded: shardsIn(found),
     doubts,
-    backupTime: isBackup(found.path) ? readManifest(found.path).time : null,
+    backupTime: manifest?.time ?? null,
+    leftOut: manifest?.leftOut ?? [],
     setAside: setAsideIn(found),
     faults: found.faults.map(({ file, offset, why }) => ({ file, offset: offset ?? null, why })),
   };
 }
 
 function linesOf({ path, folders }: Survey, report: ReturnType<typeof reportOf>): string[] {
-  const { ok, domain, lastView, absent, logs, sharded, doubts, backupTime, setAside, faults } = report;
+  const { ok, domain, lastView, absent, logs, sharded, doubts, backupTime, leftOut, setAside, faults } = report;
   const rows = logs.toSorted(
     (a, b) => a.group.localeCompare(b.group, 'en', { numeric: true }) || Number(b.newest) - Number(a.newest),
   );
@@ -145,7 +148,7 @@ function linesOf({ path, folders }: Survey, report: ReturnType<typeof reportOf>)
   const view = lastView
     ? `last view ${lastView.number} with ${lastView.nodes.join(', ')}`
     : 'no file here says which nodes it had';
-  const noLogs = ok ? 'No group is kept here. Only groups with durable: true have a log.' : 'No log can be used.';
+  const noLogs = ok ? 'No group is kept here. Only durable groups have a log.' : 'No log can be used.';
   const verdict = ok ? 'All records are whole.' : `Files that are damaged, missing or unusable: ${faults.length}.`;
   const aside = 'was set aside; no node uses it. Give this command the file to read it.';
   const lines = [
@@ -158,6 +161,7 @@ function linesOf({ path, folders }: Survey, report: ReturnType<typeof reportOf>)
       const which = here.length === shards ? 'all are here' : `this directory has ${here.length} of them`;
       return `'${name}' has ${shards} shards, and ${which}.`;
     }),
+    ...leftOutLines(leftOut),
     ...storeLines(path, report.stores),
     ...doubts.slice(0, 1).map((doubt) => `The logs do not prove that all sends fit: ${doubt}.`),
     ...setAside.map((file) => `${relative(path, file)} ${aside}`),

@@ -72,7 +72,7 @@ export class MemberSession {
     const showTransfer = openTransfers();
     this.ref = spawnReplicated(system, this.#apply, options.group, {
       initialState: emptyState(),
-      ...(options.directory === undefined ? { order: 'fifo' } : { durable: true }),
+      order: options.directory === undefined ? 'fifo' : 'total',
       snapshot: copyState,
       // programs read the output under --json, and need no progress
       ...(options.json ? {} : { onTransfer: (progress) => showTransfer(progress, domain(system).self) }),

@@ -57,7 +57,7 @@ export class GatewayGroup {
     };
     try {
       // the secret is no data of the user's, so the last node reports no loss
-      const props = { initialState: this.#secret, isEmpty: () => true };
+      const props = { initialState: this.#secret, isEmpty: () => true, durable: false };
       this.#member = inEmptyContext(() => spawnReplicated(this.env.system, take, group, props));
       views(this.#member).subscribe(({ previous }) => previous === null && this.#tell(undefined));
     } catch (error) {

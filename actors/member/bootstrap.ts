@@ -53,7 +53,7 @@ export function bootstrapState(member: LocalMember, resumes: boolean): Promise<v
   if (former?.hadState) {
     noteBegunAnew(member);
     member.log.error(
-      `nobody has a state of '${group}' any more, and the one that this node had is from before its exclusion. Its data is lost: durable: true would keep it`,
+      `nobody has a state of '${group}' any more, and the one that this node had is from before its exclusion. Its data is lost: a durable group would keep it on disk`,
     );
   }
   adoptVersion(member);

@@ -31,6 +31,7 @@ import { durableMark, partitionableMark, shardedMark } from '../../lib/wire/capa
 import { mergingFor } from './merging/settings.js';
 import { upgraded, type Version, versionsIn } from '../host/callbacks/versioning.js';
 import { rolloutOf } from './versions/rollout.js';
+import { keepsOnDisk } from '../common/durability.js';
 import { onHold } from '../common/held.js';
 import { synchronous } from '../common/unawaited.js';
 
@@ -144,14 +145,15 @@ function spawnGroup(
   parent: Ref<never>,
   f: Behavior['f'],
   group: string,
-  props: AnyProps,
+  given: AnyProps,
 ): Ref<unknown> {
   const host = hostOf(parent);
   if (typeof f !== 'function') throw new InvalidOption(`the actor of '${group}' needs a function, not ${typeof f}`);
-  checkProps(group, props);
+  checkProps(group, given);
   // every caller of sharded actors follows their placement, which is no data of the user's
-  if (host.options.isScript && kind === 'replicated' && !(asPlacement in props))
-    return outside(refToGroup(host, group, props.codec));
+  if (host.options.isScript && kind === 'replicated' && !(asPlacement in given))
+    return outside(refToGroup(host, group, given.codec));
+  const props = { ...given, durable: isDurable(host, kind, given) };
   const order = props.order ?? 'total';
   const reserved = host.routes.get(group)?.f;
   if (!reserved) host.routes.delete(group);
@@ -163,7 +165,7 @@ function spawnGroup(
     throw host.diskFailure ?? new NotAMember(group, 'the system has left its domain');
   }
   const merging = mergingFor(host, kind, group, props);
-  checkDurable(host, kind, group, props);
+  checkDurable(host, kind, group, given);
   const queueLengthMax = queueLengthMaxOf(host, props);
   const versions = versioningOf(kind, f, group, props);
   const isOfUser = !(asPlacement in props || asShard in props);
@@ -204,7 +206,7 @@ function spawnGroup(
     versions,
     merging,
     queueLengthMax,
-    outboxOf(host, group, props.durable === true),
+    outboxOf(host, group, props.durable),
     actor.log ?? actorLogger(host.log, logFieldsOf, ref),
     new Membership(props.codec !== undefined, state),
     firstPhase(kind === 'plain' && !isPromise(state)),
@@ -262,18 +264,28 @@ function checkProps(group: string, props: AnyProps): void {
   optional('summary', props.summary, isFunction, 'a function that returns tables');
 }
 
+/** A log holds one history of one common state, in one order. Other groups stay in memory by default. */
+function isDurable({ options }: Host, kind: GroupSettings['kind'], props: AnyProps): boolean {
+  const { durable, order = 'total', whenCut } = props;
+  const suitsDisk = kind === 'replicated' && order === 'total' && whenCut !== 'both';
+  return keepsOnDisk({ durable, hasDirectory: options.directory !== undefined, suitsDisk });
+}
+
 /** Throws {@link InvalidOption} unless the props about the disk can be followed. */
-function checkDurable({ options }: Host, kind: GroupSettings['kind'], group: string, props: AnyProps): void {
-  const { durable = false, snapshotEvery, order = 'total' } = props;
+function checkDurable(host: Host, kind: GroupSettings['kind'], group: string, props: AnyProps): void {
+  const { durable = isDurable(host, kind, props), snapshotEvery, order = 'total' } = props;
   if (typeof durable !== 'boolean') throw new InvalidOption(`durable must be true or false, not ${inspect(durable)}`);
   if (snapshotEvery !== undefined && !(Number.isSafeInteger(snapshotEvery) && snapshotEvery > 0))
     throw new InvalidOption(`snapshotEvery must be a whole number of messages from 1, not ${inspect(snapshotEvery)}`);
-  if (snapshotEvery !== undefined && props.durable === undefined)
-    throw new InvalidOption(`snapshotEvery needs durable: true; without it '${group}' keeps nothing on disk`);
+  if (snapshotEvery !== undefined && props.durable === undefined && !durable)
+    throw new InvalidOption(
+      `snapshotEvery needs a durable actor, and '${group}' keeps nothing on disk: that takes a directory, ` +
+        "spawnReplicated, order: 'total' and whenCut: 'majority'",
+    );
   if (!durable) return;
   if (kind !== 'replicated') throw new InvalidOption(`'${group}' can be durable only with spawnReplicated`);
   if (order !== 'total') throw new InvalidOption(`a durable group needs the order 'total', not '${order}'`);
-  if (options.directory === undefined)
+  if (host.options.directory === undefined)
     throw new InvalidOption(
       `'${group}' is durable, so its node needs a directory: groups({ domain, directory: '/srv/shop/data' })`,
     );

@@ -199,6 +199,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
 
   attach(port: FullPort): void {
     this.port = port;
+    this.type.shardsAreDurable = () => port.isDurable();
   }
 
   refOf(key: string): unknown {

@@ -26,7 +26,9 @@ export interface Issuer {
 
 /** The error for a caller who waits for the disk in a group that has none. */
 export function notDurable(group: string): InvalidOption {
-  return new InvalidOption(`'${group}' is not durable: spawn its members with durable: true, or await 'stable'`);
+  return new InvalidOption(
+    `'${group}' is not durable: give its processes a directory and leave out durable: false, or await 'stable'`,
+  );
 }
 
 /**

@@ -168,6 +168,8 @@ export interface LayerPort {
  * ```
  */
 export interface FullPort extends LayerPort {
+  /** True if the shards are kept on disk. A process that holds none learns that from the others. */
+  isDurable(): boolean;
   /** Begins the term of a blank shard, if this process coordinates its group. */
   wake(shard: number): void;
   /** `ctx.shared` of this process's replica of the shard, if it has one. Do not change it. */

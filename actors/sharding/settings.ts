@@ -2,6 +2,7 @@
 import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { messageOf } from '../../transport/errors.js';
+import { keepsOnDisk } from '../common/durability.js';
 import { guardedLabel } from '../common/label.js';
 import { encodeValue } from '../codec/values.js';
 import { claimsFrom } from '../host/options/claims.js';
@@ -20,11 +21,17 @@ const nameLengthMax = 200;
 
 /** The props with their defaults. */
 export interface Settings
-  extends Terms, Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'snapshotEvery' | 'layer'> {
+  extends
+    Omit<Terms, 'isDurable'>,
+    Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'snapshotEvery' | 'layer'> {
   /** The oldest first. */
   readonly versions: readonly Version<ShardedProps<unknown>>[];
   readonly name: string;
-  readonly isHost: boolean;
+  /** These two follow the hosts in a process that holds no shards: see node/keeping.ts. */
+  isHost: boolean;
+  isDurable: boolean;
+  /** True if only the lack of a directory keeps the shards in memory. */
+  readonly yieldsToDisks: boolean;
   readonly isImmutable: boolean;
   readonly isPacked: boolean;
   readonly digests: number;
@@ -77,6 +84,10 @@ export function settingsOf(
   if (props.restore !== undefined && typeof props.restore !== 'function')
     throw new InvalidOption(`restore must be a function of a state, not ${inspect(props.restore)}`);
   const isHost = checkedFlag('replica', props.replica ?? true) && !options.isScript;
+  const waitsForHolders = checkedFlag('waitForHolders', props.waitForHolders ?? true);
+  const hasDirectory = options.directory !== undefined;
+  // durable shards always wait for their disks
+  const isDurable = keepsOnDisk({ durable: props.durable, hasDirectory, suitsDisk: waitsForHolders });
   const settings = {
     ...{ name, initialState, initialStateFunc, snapshotEvery, isHost, layer },
     // the inspector knows by this very function that keys are no secrets
@@ -87,10 +98,11 @@ export function settingsOf(
     }),
     shards: wholeNumber('shards', props.shards ?? 64, 1, shardsMax),
     replicas: wholeNumber('replicas', props.replicas ?? 3, 1, replicasMax),
-    isDurable: checkedFlag('durable', props.durable ?? false),
+    isDurable: checkedFlag('durable', isDurable),
+    yieldsToDisks: props.durable === undefined && waitsForHolders && !hasDirectory,
     isImmutable: checkedFlag('immutable', props.immutable ?? false),
     isPacked: checkedFlag('packed', props.packed ?? false),
-    waitsForHolders: checkedFlag('waitForHolders', props.waitForHolders ?? true),
+    waitsForHolders,
     digests: wholeNumber('digests', props.digests ?? 0, 0, Number.MAX_SAFE_INTEGER),
     moves: wholeNumber('moves', props.moves ?? 4, 1, shardsMax),
     rebalanceAfter: wholeNumber('rebalanceAfter', props.rebalanceAfter ?? 30_000, 0, 2 ** 40),

@@ -79,7 +79,8 @@ export function spawnSharded<State, Msg, Answer = unknown>(
   const host = hostOf(parent);
   if (typeof f !== 'function') throw new InvalidOption(`the actors of '${name}' need a function, not ${typeof f}`);
   const settings = settingsOf(host, name, f as KeyedFunc<unknown, unknown>, props);
-  const reloaded = reloads.reload(host, parent, name, props, settings);
+  const given = { ...props, durable: settings.isDurable };
+  const reloaded = reloads.reload(host, parent, name, given, settings);
   if (reloaded) return outside(reloaded.ref) as SpawnedSharded<Msg, State, Answer>;
   for (const group of addressesOf(name, settings.shards)) {
     if (host.members.has(group) && !host.routes.has(group)) throw new InvalidOption(nameClash(group));
@@ -103,7 +104,7 @@ export function spawnSharded<State, Msg, Answer = unknown>(
   const ref = spawnReplicated(parent, apply, name, { ...placementProps, onView, summary: tablesOf, waitForHolders });
   host.role.noteSpawn(settings.isHost);
   const placement = memberOf(ref);
-  const sharding = createSharding(placement, settings, props);
+  const sharding = createSharding(placement, settings, given);
   const properties = Object.entries(handleOf(sharding)).map(([key, value]) => [key, { value }] as const);
   return Object.defineProperties<object>(ref, Object.fromEntries(properties)) as SpawnedSharded<Msg, State, Answer>;
 }
@@ -191,7 +192,8 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   if (port) settings.layer?.attach?.(port);
   reloads.add(placement, given, (next) => {
     if (sharding.isLeaving) throw new DuplicateMember(settings.name, String(placement.ref.path));
-    Object.assign(settings, next);
+    // a process that only calls keeps what it has learned from the hosts
+    Object.assign(settings, next, { isHost: settings.isHost, isDurable: settings.isDurable });
     const { f, props } = Object.assign(sharding, code());
     for (const { member } of shards) if (member) reloadMember(member, f as never, props as never);
     sharding.wake();

@@ -87,7 +87,10 @@ export interface ShardedProps<State> extends VersionProps<State> {
    * possible. With and without it, they go to different machines.
    */
   readonly spreadBy?: string | undefined;
-  /** Keeps each shard in the `directory` of the nodes that hold it. The same in all of them. Default false. */
+  /**
+   * Keeps each shard in the `directory` of the nodes that hold it. The same in all of them. Default: true if the node has a
+   * `directory`, unless `waitForHolders` is false.
+   */
   readonly durable?: boolean | undefined;
   /** Messages between two snapshots of a durable shard, as for a replicated actor. */
   readonly snapshotEvery?: number | undefined;
@@ -171,6 +174,8 @@ export interface Placement {
  * ```
  */
 export interface GroupedPlacement extends Placement {
+  /** True if the shards are kept on disk. */
+  readonly isDurable: boolean;
   /** The shards of each group. Those have the same status and the same holders. */
   readonly groups: readonly { readonly first: number; readonly last: number }[];
 }

@@ -37,6 +37,11 @@ export interface Backup {
   readonly time: number;
   /** The durable groups. A group of shards has the name of its first shard. */
   readonly groups: readonly string[];
+  /**
+   * The program's groups that it does not hold: those that are only in memory, and those that `without` names. Objects
+   * and keyed actors go by their name, and tools as in `nact-groups group list`, such as `tools.map.carts`.
+   */
+  readonly leftOut: readonly { readonly name: string; readonly why: 'memory' | 'without' }[];
   readonly bytes: number;
   /** The longest time for which a node has held back the sends of `ctx.send`, in milliseconds. */
   readonly pause: number;

@@ -265,9 +265,9 @@ export interface GroupsOptions {
   /** Whether an excluded node comes back as a new incarnation. Default true. */
   readonly rejoin?: boolean | undefined;
   /**
-   * Where durable groups keep their states: one directory for all nodes of the domain on this machine. The node creates
-   * it, and a folder of its own in it. Give it to every node of the domain. If it cannot be used, {@link ready} rejects
-   * with {@link DiskFailed}.
+   * Where actors, objects, maps and jobs keep their states, unless they say `durable: false`: one directory for all nodes
+   * of the domain on this machine. The node creates it, and a folder of its own in it. Give it to every node of the
+   * domain. If it cannot be used, {@link ready} rejects with {@link DiskFailed}.
    */
   readonly directory?: string | undefined;
 }

@@ -284,8 +284,8 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg>, Ve
    */
   readonly digests?: number | undefined;
   /**
-   * Keeps the state on disk, so that it outlives all processes. It needs the option `directory` and total order, and all
-   * members have to say the same. {@link Receipt.durable} tells when a message is safe. Default false.
+   * Keeps the state on disk, so that it outlives all processes. All members have to agree. {@link Receipt.durable} tells
+   * when a message is safe. Default: true if the node has a `directory`, the order is total, and `whenCut` is not `'both'`.
    */
   readonly durable?: boolean | undefined;
   /**

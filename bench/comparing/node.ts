@@ -16,9 +16,10 @@ const key = (): string => `key-${(next = (next + 7919) % keys)}`;
 
 const count = (all: Map<string, number>, name: string) => all.set(name, (all.get(name) ?? 0) + 1);
 const add = ({ sum }: { sum: number }, n: number, ctx: Context) => (ctx.reply(sum), { sum: sum + n });
-const table = spawnReplicated(system, count, 'table', { initialState: new Map(), compare });
+const table = spawnReplicated(system, count, 'table', { initialState: new Map(), durable: false, compare });
 const source = spawnReplicated(system, (n: number, name: string, ctx) => (ctx.send(table, name), n + 1), 'source', {
   initialState: 0,
+  durable: false,
   compare,
 });
 const asking = (durable: boolean) => {

@@ -2,7 +2,7 @@
 import path from 'node:path';
 import { start } from 'nact';
 import { groups } from 'nact-groups';
-import { type ObjectProps, provide, spawnObjects } from 'nact-groups/objects';
+import { provide, spawnObjects } from 'nact-groups/objects';
 import { account } from './objects/account.js';
 import { assistant } from './objects/assistant.js';
 import { chat } from './objects/chat.js';
@@ -22,16 +22,14 @@ export const system = start(
 
 provide(system, payments, standInPayments);
 
-const stored: ObjectProps = { durable: true };
-
 /** The objects, for code outside of methods. */
 export const market = {
-  accounts: spawnObjects(system, account, 'accounts', stored),
-  assistants: spawnObjects(system, assistant, 'assistants', { ...stored, timeLimit: 60_000 }),
-  chats: spawnObjects(system, chat, 'chats', stored),
-  departures: spawnObjects(system, departure, 'departures', stored),
-  listings: spawnObjects(system, listing, 'listings', stored),
-  orders: spawnObjects(system, order, 'orders', stored),
-  sessions: spawnObjects(system, session, 'sessions', stored),
-  wallets: spawnObjects(system, wallet, 'wallets', stored),
+  accounts: spawnObjects(system, account, 'accounts'),
+  assistants: spawnObjects(system, assistant, 'assistants', { timeLimit: 60_000 }),
+  chats: spawnObjects(system, chat, 'chats'),
+  departures: spawnObjects(system, departure, 'departures'),
+  listings: spawnObjects(system, listing, 'listings'),
+  orders: spawnObjects(system, order, 'orders'),
+  sessions: spawnObjects(system, session, 'sessions'),
+  wallets: spawnObjects(system, wallet, 'wallets'),
 };

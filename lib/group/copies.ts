@@ -14,7 +14,8 @@ import { bootstrapperOf } from '../membership/domain-ids.js';
 import { adviceForGroup } from '../membership/force-advice.js';
 import type { RecoveryWait } from '../membership/restart/presence.js';
 import { holdersOf, isVolatile, unknownLast } from '../membership/roster.js';
-import { type Config, type Holder } from '../membership/configuration.js';
+import type { Config, Holder } from '../membership/configuration.js';
+import { hasStoredShards } from '../membership/shards.js';
 import type { Group } from '../state/group.js';
 import { log, type Node } from '../state/node.js';
 import type { AgreedView } from '../state/view.js';
@@ -26,9 +27,14 @@ export function copyToReport(node: Node, group: Group): Pick<FlushReport, 'copy'
   return copy ? { copy } : {};
 }
 
-/** The holders that may have a state for which the group waits. */
-function holdersIn(config: Config | null, { name, settings, waitsForHolders }: Group): readonly Holder[] {
-  return waitsForHolders && isVolatile(settings) ? holdersOf(config).filter(({ groups }) => groups.includes(name)) : [];
+/**
+ * The holders that may have a state for which the group waits. The placement of durable shards waits for none, since their
+ * logs tell all that it needs. A member that only calls may not know that they are durable, so the ledger decides.
+ */
+function holdersIn({ domain, membership }: Node, { name, settings, waitsForHolders }: Group): readonly Holder[] {
+  if (!waitsForHolders || !isVolatile(settings)) return [];
+  const holders = holdersOf(domain).filter(({ groups }) => groups.includes(name));
+  return holders.length > 0 && hasStoredShards(membership.ledger.groupRecords, name) ? [] : holders;
 }
 
 /**
@@ -44,7 +50,7 @@ export function installFromCopies(
 ): InstallRecord | null {
   const { domain } = node;
   if (record.bootstrapper === null || domain === null || !isVolatile(group.settings)) return record;
-  const holders = holdersIn(domain, group);
+  const holders = holdersIn(node, group);
   const isReturning = domain.nodes.some((one) => target.ranks.has(one.id) && one.capabilities.isReturning);
   if (holders.length === 0 && !isReturning) return record;
   if (reports.size < target.members.length) return null;
@@ -77,7 +83,7 @@ function covers(domain: Config, copy: MemoryCopy, holder: Holder): boolean {
 /** The holders for which a member without a state has waited for a while; null if there are none. */
 export function holderWait(node: Node, group: Group): RecoveryWait | null {
   if (group.replica.kind === 'present' || (group.flush?.repeatDelay ?? 0) < flushRepeatMax) return null;
-  const who = holdersIn(node.domain, group).map(({ id }) => id);
+  const who = holdersIn(node, group).map(({ id }) => id);
   if (who.length === 0) return null;
   return {
     what: `the nodes that have the group's state and are cut off${adviceForGroup(node, 'that state')}; missing`,

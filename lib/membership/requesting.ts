@@ -340,8 +340,8 @@ function remedyFor(agreed: GroupSettings, wanted: GroupSettings): string {
   if (isPartitionable(agreed) !== isPartitionable(wanted)) return '; give all members the same whenCut';
   if (isDurable(agreed) === isDurable(wanted)) return '';
   return isDurable(agreed)
-    ? '; give all members durable: true, or go on without the disk under a new name, and copy what you need'
-    : '; leave out durable: true here, or give all members that option under a new name, and copy what you need';
+    ? '; it is on disk, so give this process a directory and leave out durable: false. A process that only calls it says script: true, or replica: false for a tool. To go on in memory, take a new name'
+    : '; its members keep it in memory, so say durable: false here. To keep it on disk, give all processes a directory, take a new name, and copy what you need';
 }
 
 function spell({ kind, order, codec }: GroupSettings): string {

@@ -22,7 +22,10 @@ async function leased(t: ExecutionContext, durable = false) {
     groups: durable ? { directory: 'data' } : {},
     spawn: (system) => ({
       map: sharedMap<{ n: number }>(system, 'map', { durable }),
-      sum: spawnReplicated(system, (sum: number, more: number) => sum + more, 'sum', { initialState: 0 }),
+      sum: spawnReplicated(system, (sum: number, more: number) => sum + more, 'sum', {
+        initialState: 0,
+        durable: false,
+      }),
     }),
   });
   t.teardown(() => domain.stop());

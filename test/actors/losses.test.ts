@@ -20,7 +20,11 @@ async function sums(t: ExecutionContext, props: ReplicatedProps<number, number> 
   const domain = await testDomain({
     nodes,
     spawn: (system) =>
-      spawnReplicated(system, (sum: number, n: number) => sum + n, 'sum', { initialState: 0, ...props }),
+      spawnReplicated(system, (sum: number, n: number) => sum + n, 'sum', {
+        initialState: 0,
+        durable: false,
+        ...props,
+      }),
   });
   t.teardown(() => domain.stop());
   const at = (name: string) => domain.node(name).actors;

@@ -86,7 +86,7 @@ test.serial('no node remembers groups that were left long ago, and the ids of mu
   const registry = new Registry();
   registerMetrics(a, registry);
   const actors = async (name: string) => {
-    const refs = [a, b].map((system) => spawnReplicated(system, count, name, { initialState: 0 }));
+    const refs = [a, b].map((system) => spawnReplicated(system, count, name, { initialState: 0, durable: false }));
     const receipts = refs.map((ref) => multicast(ref, 1));
     await Promise.all(receipts.map(({ stable }) => stable));
     await multicast(groupRef(c, name), 1).delivered;
@@ -94,7 +94,7 @@ test.serial('no node remembers groups that were left long ago, and the ids of mu
     return receipts.map(({ id }) => id);
   };
   const tools = async (name: string) => {
-    const [map, queue] = [sharedMap(a, name, { ttl: 1e9 }), jobs(b, name, count)];
+    const [map, queue] = [sharedMap(a, name, { ttl: 1e9, durable: false }), jobs(b, name, count, { durable: false })];
     await Promise.all([map.set('k', 1), queue.add(1).done]);
     await Promise.all([map.close(), queue.close()]);
   };

@@ -28,12 +28,12 @@ function add(sum: number, n: number, ctx: Context<number, number>): number {
 
 function spawn(system: Ref<unknown>, name: string) {
   return {
-    sum: spawnReplicated(system, add, 'sum', { initialState: 0 }),
-    strict: spawnReplicated(system, add, 'strict', { initialState: 0, whileWedged: 'refuse' }),
+    sum: spawnReplicated(system, add, 'sum', { initialState: 0, durable: false }),
+    strict: spawnReplicated(system, add, 'strict', { initialState: 0, whileWedged: 'refuse', durable: false }),
     outside: groupRef<number>(system, 'sum'),
-    map: sharedMap<number>(system, 'counts'),
-    strictMap: sharedMap<number>(system, 'counts', { whileWedged: 'refuse' }),
-    far: sharedMap<number>(system, 'far', { replica: name === 'a' }),
+    map: sharedMap<number>(system, 'counts', { durable: false }),
+    strictMap: sharedMap<number>(system, 'counts', { whileWedged: 'refuse', durable: false }),
+    far: sharedMap<number>(system, 'far', { replica: name === 'a', durable: false }),
     door: lock(system, 'door'),
     limit: rateLimit(system, 'limit', { limit: 1e6, window: 60_000, exact: true }),
   };

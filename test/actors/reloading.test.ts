@@ -26,11 +26,11 @@ const times = (factor: number) => (sum: number, n: number, ctx: { reply(sum: num
 
 const kinds = {
   replicated: (system: Ref<never>, factor: number, props = {}) =>
-    spawnReplicated(system, times(factor), 'sums', { initialState: 0, ...props }),
+    spawnReplicated(system, times(factor), 'sums', { initialState: 0, durable: false, ...props }),
   plain: (system: Ref<never>, factor: number, props = {}) =>
     spawnMember(system, times(factor), 'sums', { initialState: 0, ...props }),
   keyed: (system: Ref<never>, factor: number, props = {}) =>
-    spawnSharded(system, times(factor), 'sums', { initialState: 0, shards: 2, ...props }).of('ann'),
+    spawnSharded(system, times(factor), 'sums', { initialState: 0, shards: 2, durable: false, ...props }).of('ann'),
 };
 
 async function started<Actors>(t: ExecutionContext, spawn: (system: Ref<never>) => Actors, reload = true) {
@@ -124,7 +124,9 @@ test('functions among the props are replaced, and an actor that has left begins 
 });
 
 const mails = (system: Ref<never>, code: string) =>
-  jobs(system, 'mails', () => new Promise((resolve) => environment(system).after(1000, () => resolve(code))));
+  jobs(system, 'mails', () => new Promise((resolve) => environment(system).after(1000, () => resolve(code))), {
+    durable: false,
+  });
 
 test('a job that runs ends with the old code, and all others get the new', async (t) => {
   const { domain, system, actors } = await started(t, (each) => mails(each, 'old'));

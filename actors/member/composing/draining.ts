@@ -128,12 +128,12 @@ export function warnOfLost({ membership: { systemState, failed, view }, isDurabl
   if (isDurable || view?.members.length !== 1) return;
   if (failed?.messages.size)
     log.error(
-      `the last member of '${group}' leaves with ${failed.messages.size} failed messages; give it durable: true to keep them`,
+      `the last member of '${group}' leaves with ${failed.messages.size} failed messages; a durable group would keep them on disk`,
     );
   if (!systemState || !hasPending(systemState)) return;
   const targets = systemState.unconfirmed > 0 ? ` (to ${[...systemState.outboxes.keys()].slice(0, 5).join(', ')})` : '';
   log.warn(
     `the last member of '${group}' leaves with ${systemState.timers.size} pending timers and ${systemState.unconfirmed} ` +
-      `unconfirmed sends${targets}; give it durable: true to keep them`,
+      `unconfirmed sends${targets}; a durable group would keep them on disk`,
   );
 }

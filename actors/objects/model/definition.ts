@@ -123,7 +123,8 @@ export class ObjectType {
   onMisfit: ((topic: string, why: string) => void) | undefined;
   limits = limitsIn({});
   shards = 1;
-  isDurable = false;
+  /** The keyed actors below the objects decide that. Objects without any, as in a unit test, are in memory. */
+  shardsAreDurable = (): boolean => false;
   hasCollections = false;
   errors: ErrorCodec;
   /** The most that one call may take or commit. A few of that size fit into a message, and each into a send. */
@@ -140,6 +141,10 @@ export class ObjectType {
     this.errors = new ErrorCodec(env, name);
   }
 
+  get isDurable(): boolean {
+    return this.shardsAreDurable();
+  }
+
   /** Takes on code and props. Throws `InvalidOption`. */
   load(code: Code, props: ObjectProps): this {
     checkCode(code);
@@ -154,7 +159,6 @@ export class ObjectType {
     this.indexFunctions = new Map(functions.map((each) => [each.code.version ?? 0, each]));
     this.hasIndexes = [...this.indexFunctions.values()].some(({ indexes }) => indexes.length > 0);
     this.offer = new Map([...offerOf(this.indexFunctions), ...upgradeOfferOf(this.versions)]);
-    this.isDurable = Boolean(props.durable);
     this.hasCollections = this.versions.some(({ collections }) => collections !== undefined);
     this.errors = new ErrorCodec(
       this.env,

@@ -325,7 +325,7 @@ export interface SpawnedObjects<State, Methods, Event = unknown, Collections = u
  *
  * @example
  * ```ts
- * const props: ObjectProps = { durable: true, shards: 12, timeLimit: 60_000 };
+ * const props: ObjectProps = { shards: 12, timeLimit: 60_000 };
  * ```
  */
 export interface ObjectProps extends Omit<

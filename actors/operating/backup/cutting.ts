@@ -9,9 +9,11 @@ import { randomUUID } from 'node:crypto';
 import { hasFolder, nodeOf, type NodeInfo } from '../../../lib/membership/configuration.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
 import type { Page, Row } from '../../store/volume.js';
+import type { Backup } from '../../types/backups.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { Operator } from '../operator.js';
 import { type Action, type AdminActions, RequestFailed } from '../requests.js';
+import { leftOutOf } from './left-out.js';
 import { preparingMillis } from './preparing.js';
 import { decodeRows } from './row-pages.js';
 import type { Children } from './trimming.js';
@@ -36,6 +38,7 @@ export class Cut {
   /** The entries by which the ledgers tell shards from other groups. */
   marks: readonly string[] = [];
   children: Children = new Map();
+  leftOut: Backup['leftOut'] = [];
   readonly id = randomUUID();
   #nodes: readonly NodeInfo[] = [];
   #renewal: NodeJS.Timeout | undefined;
@@ -53,7 +56,8 @@ export class Cut {
     await this.#prepare(signal);
     const known = (await this.#askAll('groups.stored', null)).flat();
     // groups may have begun during the checkpoints
-    wanted(known, without, (await this.operator.domain(this.wait)).groups);
+    const { groups: running } = await this.operator.domain(this.wait);
+    wanted(known, without, running);
     const least = Math.max(...(await this.#askAll('backup.hold', { id })));
     const pinned = await this.#askAll('backup.pin', { id, least });
     this.marks = [...new Set(pinned.flatMap(({ marks }) => marks))];
@@ -70,6 +74,7 @@ export class Cut {
       if (!pins.has(group)) throw new RequestFailed('failed', `no node can give '${group}': ${unfit.get(group)!}`);
       return pins.get(group) as Pin[];
     });
+    this.leftOut = leftOutOf({ running, stored, marks: this.marks, copied: copied.flat().map(({ group }) => group) });
     this.children = new Map(
       copied.flat().flatMap(({ group, splitAt }) => (splitAt === undefined ? [] : [[group, splitAt]])),
     );
@@ -151,7 +156,8 @@ function wanted(
   const groups = [...new Set(stored)].filter(
     (name) => !without.includes(name) && !without.includes(ownerOfGroup(name)),
   );
-  if (groups.length === 0) throw new Error('there is nothing to copy: a backup holds only groups with durable: true');
+  if (groups.length === 0)
+    throw new Error('there is nothing to copy: a backup holds only durable groups, and those need a directory');
   const absent = groups.filter((group) => !present.has(group)).map((group) => `'${group}'`);
   if (absent.length === 0) return groups.sort();
   const names = `${absent.slice(0, 5).join(', ')}${absent.length > 5 ? ` and ${absent.length - 5} more` : ''}`;

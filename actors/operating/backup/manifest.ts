@@ -33,7 +33,7 @@ export interface ListedFile extends LogIdentity, Pick<Entry, 'sha256'> {
 }
 
 /** The contents of a manifest, apart from its own checksum. */
-export interface Manifest extends Omit<Backup, 'groups' | 'bytes'> {
+export interface Manifest extends Omit<Backup, 'groups' | 'bytes' | 'leftOut'>, Partial<Pick<Backup, 'leftOut'>> {
   readonly format: number;
   readonly logs: readonly Entry[];
   /** After the switch: the ledger's marks of sharded actors (rule Z1). */
@@ -67,9 +67,9 @@ export function rowFileOf(directory: string, log: LogIdentity, { volume, sha256 
 }
 
 /** What users are told of a backup. */
-export function summaryOf({ domain, time, pause, logs }: Manifest): Backup {
+export function summaryOf({ domain, time, pause, logs, leftOut = [] }: Manifest): Backup {
   const bytes = filesIn({ logs }).reduce((sum, file) => sum + file.bytes, 0);
-  return { domain, time, pause, bytes, groups: logs.map(({ group }) => group) };
+  return { domain, time, pause, bytes, groups: logs.map(({ group }) => group), leftOut };
 }
 
 /** Writes and syncs the manifest. */
@@ -100,8 +100,12 @@ export function readManifest(directory: string): Manifest {
   return manifest;
 }
 
+function isLeftOut(entry: Partial<Backup['leftOut'][number]> | null): boolean {
+  return typeof entry?.name === 'string' && (entry.why === 'memory' || entry.why === 'without');
+}
+
 /** Anybody can compute a checksum, and these values go into the names and heads of files. */
-function checkValues(path: string, { domain, time, logs, marks = [] }: Manifest): void {
+function checkValues(path: string, { domain, time, logs, marks = [], leftOut = [] }: Manifest): void {
   const check = (name: string, value: unknown, isGood: boolean): void => {
     if (!isGood) throw new DiskFailed(path, `${name} cannot be ${inspect(value)}; ${remedy}`);
   };
@@ -109,6 +113,7 @@ function checkValues(path: string, { domain, time, logs, marks = [] }: Manifest)
   check('time', time, new Date(time).getTime() === time);
   check('logs', logs, Array.isArray(logs) && logs.length > 0);
   check('marks', marks, Array.isArray(marks));
+  check('leftOut', leftOut, Array.isArray(leftOut) && leftOut.every(isLeftOut));
   const groups = new Set<string>();
   for (const log of logs.map((each) => ({ ...each }))) {
     check("a further log's group", log.group, typeof log.group === 'string' && !groups.has(log.group));

@@ -47,6 +47,7 @@ export function takeBackup(
           domain,
           time: cut.time,
           pause: Math.ceil(pause),
+          leftOut: cut.leftOut,
           logs,
           marks: cut.marks,
         };

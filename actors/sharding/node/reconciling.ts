@@ -13,6 +13,7 @@ import { rangesOf } from '../../../lib/shard-names.js';
 import { nameClash } from '../../host/shard-route.js';
 import { beginLeave } from '../../member/lifecycle.js';
 import { multicast } from '../../api/members.js';
+import { followHosts, keptOnDisk } from './keeping.js';
 import { storedGroups } from '../../operating/deleting.js';
 import { GroupRefused, NotAMember } from '../../types/errors.js';
 import { isLost, type PlacementState, type Report } from '../placement/state.js';
@@ -84,6 +85,7 @@ export class Reconciler {
     const state = currentPlacement(sharding);
     if (sharding.end) return;
     if (state && sharding.host.phase === 'running') {
+      followHosts(sharding, state);
       const why = disagreement(sharding, state);
       if (why !== undefined) return this.#refuse(why);
       sharding.isAccepted = true;
@@ -177,7 +179,9 @@ function followTable(sharding: Sharding, { slots }: PlacementState): void {
 }
 
 /** Why this node cannot take part (rule Z1). Groups and logs may show another number of shards before any host does. */
-function disagreement({ host, settings }: Sharding, { terms, hosts }: PlacementState): string | undefined {
+function disagreement(sharding: Sharding, state: PlacementState): string | undefined {
+  const { host, settings } = sharding;
+  const { terms, hosts } = state;
   const { name, shards, isDurable, isHost } = settings;
   if (hosts.has(host.incarnation.id)) return undefined;
   const ofActors = (groups: Iterable<string>) => (terms ? [] : rangesOf(groups).filter((range) => range.name === name));
@@ -190,10 +194,10 @@ function disagreement({ host, settings }: Sharding, { terms, hosts }: PlacementS
     return `it has ${other.shards} shards, and this process says ${shards}; their number never changes, so say shards: ${other.shards}${orElse}`;
   const hasLayer = settings.layer !== undefined;
   if (isHost && hosts.size > 0 && terms?.hasLayer === !hasLayer) return otherKind(hasLayer);
-  const isStored = terms?.isDurable ?? (stored.length > 0 || isDurable);
-  if (isHost && isStored !== isDurable)
-    return `its shards are ${isStored ? 'on disk' : 'in memory'}; say durable: ${String(isStored)}, or take another name${orElse}`;
-  return undefined;
+  if (!isHost || (keptOnDisk(sharding, state) ?? isDurable) === isDurable) return undefined;
+  return isDurable
+    ? `its shards are in memory; say durable: false here, or give all processes a directory and take another name${orElse}`
+    : `its shards are on disk; leave out durable: false and waitForHolders, or take another name${orElse}`;
 }
 
 /** Makes calls fail when a shard has been lost for a while (rule Z6), and work again when it is back. */

@@ -24,7 +24,9 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
     return state?.terms && state;
   };
   return {
-    isHost: sharding.settings.isHost,
+    get isHost() {
+      return sharding.settings.isHost;
+    },
     counts() {
       const state = known();
       return state && countsOf(state);

@@ -126,6 +126,7 @@ export const placementProps: ReplicatedProps<PlacementState, PlacementMessage> &
   setAside: () => undefined,
   whileWedged: 'queue',
   compare: false,
+  durable: false,
 };
 
 /** True if a host with these terms may join those that the placement has. */

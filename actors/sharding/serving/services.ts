@@ -58,6 +58,10 @@ export class Services implements FullPort {
     return this.connections.dialer({ shard, service: 'term', onOpen, onError });
   }
 
+  isDurable(): boolean {
+    return this.sharding.settings.isDurable;
+  }
+
   wake(shard: number): void {
     this.#serviceFor({ service: 'term', shard, first: (this.sharding.shards[shard] as LocalShard).head.number });
   }

@@ -275,7 +275,8 @@ export function shardProps(settings: Settings, touched?: TouchedKeys): Replicate
     setAside: actorsIn,
     ...(isDurable && { [onHold]: holdShards }),
     ...(digests > 0 && touched && { digests, digest: (state: ShardState) => touched.takeDigest(state) }),
-    ...(isDurable && { durable: true, snapshotEvery }),
+    durable: isDurable,
+    ...(isDurable && { snapshotEvery }),
     ...(snapshot && { snapshot }),
   };
 }

@@ -45,7 +45,7 @@ import type {
 import { Worker } from './worker.js';
 import { schedulesIn } from './schedules.js';
 
-const kind = { noun: 'jobs', create: () => new JobState() };
+const kind = { noun: 'jobs', create: () => new JobState(), suitsDisk: true };
 /** The names in {@link JobTerms}. */
 const termNames = ['attempts', 'backoff', 'delay', 'priority', 'timeLimit'] as const;
 /** The options that limit a queue. */
@@ -125,7 +125,7 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
   readonly #givenUp = new Set<string>();
 
   constructor(parent: Ref<never>, name: string, work: JobWork | URL | string | undefined, options: JobsOptions) {
-    const { concurrency = 1, durable = false, isolation } = options;
+    const { concurrency = 1, isolation } = options;
     checkCount('concurrency', concurrency);
     const terms = termsOf(options);
     const bounds = { ...boundsDefault, ...options };
@@ -143,7 +143,7 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
       work === undefined || typeof work === 'function'
         ? undefined
         : new JobPool(work, isolation ?? 'process', concurrency, () => environment(parent).isLeaving());
-    super(kind, parent, name, options, durable);
+    super(kind, parent, name, options);
     this.#terms = terms;
     this.#pool = pool;
     if (settings) this.listen({ opened: () => this.link.tell(['bound', settings]) });

@@ -51,7 +51,7 @@ export interface JobsOptions extends ToolOptions, JobTerms {
   readonly keep?: number | undefined;
   /** A job has failed when so many processes have crashed while they ran it. Default 10. */
   readonly maxCrashes?: number | undefined;
-  /** Keeps the queue in the node's `directory`. `add` resolves when the job is on all disks. Default false. */
+  /** Keeps the queue in the node's `directory`. `add` resolves when the job is on all disks. Default: true with a `directory`. */
   readonly durable?: boolean | undefined;
 }
 

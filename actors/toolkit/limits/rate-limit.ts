@@ -135,7 +135,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
     checkCount('maxKeys', maxKeys);
     checkChoice('exact', exact);
     if (!exact && options.replica === false) throw invalid('exact', 'true in a process without a replica', exact);
-    super(durable ? onDisk : inMemory, parent, name, options, durable);
+    super(durable ? onDisk : inMemory, parent, name, options);
     this.#terms = { limit, window, maxKeys, slack: Math.min(slack, limit) };
     this.#isExact = exact || !this.hasReplica;
     this.#hasWindow = options.window !== undefined;

@@ -4,6 +4,7 @@ import type { Ref } from 'nact';
 import { Observable, type Subscriber, type TeardownLogic } from 'rxjs';
 import { environment, type Explanation, type FullEnvironment, NotAMember, DiskFailed } from '../../api/index.js';
 import { checkChoice, checkName, invalid } from '../../common/checks.js';
+import { keepsOnDisk } from '../../common/durability.js';
 import { ToolFull } from '../base/errors.js';
 import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler } from '../base/waiting.js';
@@ -58,13 +59,12 @@ export class Handle<M extends Machine> implements Tool {
     kind: ToolKind<M>,
     parent: Ref<never>,
     readonly name: string,
-    options: ToolOptions,
-    durable = false,
+    options: ToolOptions & { readonly durable?: boolean | undefined },
   ) {
-    const { noun, group, own, serve } = kind;
+    const { noun, group, own, serve, suitsDisk = false } = kind;
     const { replica = true, whileWedged } = options;
     checkChoice('replica', replica);
-    checkChoice('durable', durable);
+    if (options.durable !== undefined) checkChoice('durable', options.durable);
     if (whileWedged !== undefined) checkChoice('whileWedged', whileWedged, ['refuse', 'queue']);
     this.env = checkedEnvironment(noun, parent, name);
     this.title = `${noun} '${name}'`;
@@ -77,6 +77,9 @@ export class Handle<M extends Machine> implements Tool {
       this.link = new EndedLink(this.env, groupName, why);
       return;
     }
+    // without a replica, a process takes the tool as the others keep it
+    const hasDirectory = this.hasReplica && this.env.hasDirectory;
+    const durable = keepsOnDisk({ durable: options.durable, hasDirectory, suitsDisk });
     const opened = openLink(this.env, groupName, this.hasReplica || own ? kind : {}, durable);
     this.link = opened.link;
     if (this.hasReplica) serve?.(this.link);

@@ -23,7 +23,9 @@ export interface ToolKind<M extends Machine> {
   /** Absent if the tool has a link of its own. */
   readonly create?: () => M;
   /** Makes a link of another kind: one that goes on at every side of a partition, or one to shards. */
-  readonly own?: (env: Environment, group: string) => ToolLink<M>;
+  readonly own?: (env: Environment, group: string, durable: boolean) => ToolLink<M>;
+  /** True if the tool is durable wherever its process has a `directory`, unless it says `durable: false`. */
+  readonly suitsDisk?: boolean;
   /** The options that all replicas must share, in words. */
   readonly rule?: string;
   /** Offers the actions of a shared group to operators. Called for each object that has a replica. */
@@ -46,7 +48,7 @@ export function openLink<M extends Machine>(
   if (!opened || opened.link.over) {
     const env = environment(system);
     const link =
-      own?.(env, group) ??
+      own?.(env, group, durable) ??
       (create ? new ReplicaLink(env, group, create, durable) : new ClientLink<M>(env, group, durable));
     const finish = () => (link.mayDelayLeave && !link.calls.isEmpty ? link.drained() : undefined);
     link.listeners.add({ ended: env.onLeave(finish) });

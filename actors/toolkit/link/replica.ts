@@ -110,7 +110,12 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
         ((state, other, { time }) => merge(state, other.machine, () => this.#step(state, time)).then(() => state)),
       accept: ({ message }) => {
         if (message[0] === 'sent') return gate.admit(message);
-        return durable || message[0] !== 'hello' || !message[4] || 'its replicas lack durable: true';
+        return (
+          durable ||
+          message[0] !== 'hello' ||
+          !message[4] ||
+          'its replicas keep it in memory, and this process says durable: true'
+        );
       },
     });
     this.follow(this.member);

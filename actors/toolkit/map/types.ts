@@ -25,7 +25,10 @@ export interface SharedMapOptions<Value> extends ToolOptions {
    * At a limit, a write fails with {@link ToolFull} (`refuse`, the default) or evicts the entries written longest ago.
    */
   readonly whenFull?: 'refuse' | 'evict' | undefined;
-  /** Keeps the map in the node's `directory`. A write resolves when it is on all disks. Default false. */
+  /**
+   * Keeps the map in the node's `directory`. A write resolves when it is on all disks. Default: true with a `directory`,
+   * unless `whenCut` is `'both'` or `waitForHolders` is false.
+   */
   readonly durable?: boolean | undefined;
   /**
    * With `'both'`, every side of a partition goes on writing. When the sides meet, the last write of each key wins. All

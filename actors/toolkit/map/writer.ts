@@ -43,12 +43,12 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
   #unseeded: Full | undefined;
 
   constructor(parent: Ref<never>, name: string, options: SharedMapOptions<Value>, kind?: ToolKind<MapState>) {
-    const { initial = [], durable = false } = options;
+    const { initial = [] } = options;
     const ttl = ttlOf(options.ttl);
     const bounds = boundsOf(options);
     const env = checkedEnvironment('map', parent, name);
     const seed = partsOf(env.codec, initial, Infinity, Infinity).next().value;
-    super(kind ?? kindFor(env, name, options), parent, name, options, durable);
+    super(kind ?? kindFor(env, name, options), parent, name, options);
     this.#ttl = ttl;
     try {
       this.#introduce(bounds, seed);

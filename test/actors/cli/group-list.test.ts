@@ -13,8 +13,8 @@ test('objects are listed as durable if their shards are', async (t) => {
   const system = start({ name: domain }, groups({ domain, name: 'a', logger, directory: folder }));
   t.teardown(() => leaveDomain(system));
   const thing = defineObject({ state: () => 0, methods: { touch: () => 0 } });
-  await spawnObjects(system, thing, 'carts').ready();
-  await spawnObjects(system, thing, 'orders', { durable: true }).ready();
+  await spawnObjects(system, thing, 'carts', { durable: false }).ready();
+  await spawnObjects(system, thing, 'orders').ready();
   const { stdout } = await runCli('group', 'list', '--domain', domain, '--wait', '60');
   t.regex(stdout, /\ncarts +no +a\ncarts\+\* +no +a\norders +yes +a\norders\+\* +yes +a\n$/);
 });

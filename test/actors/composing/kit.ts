@@ -36,7 +36,7 @@ export function recorder(
     const acting = act?.(message as never, ctx);
     return acting instanceof Promise ? acting.then(done) : done();
   };
-  return spawnReplicated(system, keep, name, { initialState: [], ...props });
+  return spawnReplicated(system, keep, name, { initialState: [], durable: false, ...props });
 }
 
 /** Starts a domain that ends with the test. */

@@ -39,7 +39,7 @@ export function spawnTypes(system: Ref<never>, propsOf: (type: Type) => Props): 
     return { sent: sent + 1, got };
   };
   const common = { initialState: { sent: 0, got: {} }, shards: 4, packed: true, immutable: true, compare: false };
-  const spawn = (type: Type) => spawnSharded(system, f, type, { ...common, ...propsOf(type) });
+  const spawn = (type: Type) => spawnSharded(system, f, type, { durable: false, ...common, ...propsOf(type) });
   const types: Types = { left: spawn('left'), right: spawn('right') };
   return types;
 }

@@ -44,6 +44,7 @@ function spawnType(system: Ref<never>, props: ShardedProps<number[]>) {
     packed: true,
     immutable: true,
     compare: false,
+    durable: false,
     ...props,
   });
   return type;

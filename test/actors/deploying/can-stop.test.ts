@@ -15,13 +15,18 @@ const threeVoters = { voters: 3, directory: 'data' } as const;
 const nothing = (): undefined => undefined;
 
 function spawnSum(system: Ref<never>, props: ReplicatedProps<number, number> = {}) {
-  return spawnReplicated(system, (sum: number, n: number) => sum + n, 'sum', { initialState: 0, ...props });
+  return spawnReplicated(system, (sum: number, n: number) => sum + n, 'sum', {
+    initialState: 0,
+    durable: false,
+    ...props,
+  });
 }
 
 function spawnSums(system: Ref<never>, props: { replicas?: number; replica?: boolean; durable?: boolean } = {}) {
   return spawnSharded<number, number, number>(system, (sum, n, ctx) => (ctx.reply(sum + n), sum + n), 'sums', {
     initialState: 0,
     shards: 2,
+    durable: false,
     ...props,
   });
 }

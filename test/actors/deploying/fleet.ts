@@ -19,10 +19,10 @@ export function programOf(kind: (typeof kinds)[number], given: (...all: never[])
   const f = given as ReplicatedFunc<unknown, unknown>;
   return (system) => {
     if (kind === 'keyed') {
-      const all = spawnSharded(system, f, 'points', { shards: 2, ...props });
+      const all = spawnSharded(system, f, 'points', { shards: 2, durable: false, ...props });
       return { all, one: all.of('ann') };
     }
-    const one = spawnReplicated(system, f, 'points', props);
+    const one = spawnReplicated(system, f, 'points', { durable: false, ...props });
     return { all: one, one };
   };
 }

@@ -68,7 +68,8 @@ test.serial('damage to the only log stops the node with file, offset and remedy,
 test.serial('the other members of a node that stops for one log name that log', async (t) => {
   const { directory, copyWith } = await killedShops(t, ['a']);
   const node = startShop(copyWith(logIn(directory), new Uint8Array()), 'a');
-  const spawnOther = () => spawnReplicated(node.system, (sum: number) => sum, 'other', { initialState: 0 });
+  const spawnOther = () =>
+    spawnReplicated(node.system, (sum: number) => sum, 'other', { initialState: 0, durable: false });
   const other = spawnOther();
   const error = await t.throwsAsync(node.state(), { instanceOf: DiskFailed });
   t.throws(spawnOther, { is: error });

@@ -48,12 +48,15 @@ export async function ordersShop(t: ExecutionContext, options: InspectorOptions,
   });
   const props = { durable: more.directory !== undefined, shards: 8, attempts: 1, timeLimit: 600_000 };
   const orders = spawnObjects(made.system, order, 'orders', props);
-  const sessions = spawnObjects(made.system, order, 'sessions', { ...props, label: (key) => `${key.slice(0, 3)}…` });
+  const sessions = spawnObjects(made.system, order, 'sessions', {
+    ...props,
+    label: (key) => `${key.slice(0, 3)}…`,
+  });
   const lamps = spawnSharded(
     made.system,
     (_: string, what: string, ctx) => (ctx.after(3_600_000, 'off'), what),
     'lamps',
-    { initialState: '', shards: 2 },
+    { initialState: '', shards: 2, durable: false },
   );
   await Promise.all(
     Array.from({ length: 120 }, (_, n) => orders.of(orderKey(n)).place(n % 2 ? 'ann' : 'bob', 100 * n)),

@@ -28,12 +28,17 @@ export async function shop(t: ExecutionContext, options: InspectorOptions = {}, 
   const system = start(groups({ domain, name: 'ada', transport: memory(hub), logger, ...patient, ...more }), look);
   t.teardown(() => leaveDomain(system));
   const mail = { isDown: true };
-  const carts = sharedMap(system, 'carts');
-  const mails = jobs(system, 'mails', (data: unknown, { signal }) => {
-    if (data === 'hang') return new Promise((resolve) => signal.addEventListener('abort', () => resolve(null)));
-    if (mail.isDown) throw new Error(`no mail for ${markup}`, { cause: new Error(`refused by ${markup}`) });
-    return 'sent';
-  });
+  const carts = sharedMap(system, 'carts', { durable: false });
+  const mails = jobs(
+    system,
+    'mails',
+    (data: unknown, { signal }) => {
+      if (data === 'hang') return new Promise((resolve) => signal.addEventListener('abort', () => resolve(null)));
+      if (mail.isDown) throw new Error(`no mail for ${markup}`, { cause: new Error(`refused by ${markup}`) });
+      return 'sent';
+    },
+    { durable: false },
+  );
   const till = lock(system, 'till');
   await Promise.all([carts.set('ada', 'secret tea'), mails.ready(), till.ready()]);
   const [url, privateUrl] = await Promise.all([look.url, look.privateUrl]);

@@ -26,7 +26,7 @@ const cents = defineObject({
 const groups = { directory: 'data' };
 
 function program<State, Methods extends object>(code: ObjectDefinition<State, Methods>, props: ObjectProps = {}) {
-  return (system: Ref<never>) => spawnObjects(system, code, 'tills', { shards: 1, ...props });
+  return (system: Ref<never>) => spawnObjects(system, code, 'tills', { shards: 1, durable: false, ...props });
 }
 
 test('previous runs until the switch, so a rollback is free; then each object is upgraded at its next call', async (t) => {

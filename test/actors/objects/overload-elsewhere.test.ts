@@ -20,7 +20,7 @@ const timeout = 30_000;
 function spawnShop(system: Ref<never>, props: ObjectProps) {
   const serve = () => new Promise<void>((resolve) => environment(system).after(serviceMillis, resolve));
   const note = defineObject({ state: () => '', methods: { write: (ctx, text: string) => void (ctx.state = text) } });
-  const notes = spawnObjects(system, note, 'notes', { shards: 1, ...props });
+  const notes = spawnObjects(system, note, 'notes', { shards: 1, durable: false, ...props });
   const stock = defineObject({
     state: () => 0,
     methods: {
@@ -34,9 +34,9 @@ function spawnShop(system: Ref<never>, props: ObjectProps) {
       taken: (ctx) => ctx.state,
     },
   });
-  const stocks = spawnObjects(system, stock, 'stocks', { shards: 1, ...props });
+  const stocks = spawnObjects(system, stock, 'stocks', { shards: 1, durable: false, ...props });
   const buyer = defineObject({ state: () => 0, methods: { order: (ctx) => ctx.send(stocks.of('hot')).take() } });
-  const buyers = spawnObjects(system, buyer, 'buyers', { shards: 1, ...props });
+  const buyers = spawnObjects(system, buyer, 'buyers', { shards: 1, durable: false, ...props });
   const api = gateway(system, {
     authenticate: (request: Request) => ({ id: request.headers.get('x-user') ?? '' }),
     expose: { stocks: expose(stocks, { methods: { take: { input: [] } } }) },

@@ -27,7 +27,7 @@ const upTo = (length: number): number[] => Array.from({ length }, (_, i) => i + 
 /** Three holders and a caller. */
 async function started(t: ExecutionContext, props: ObjectProps) {
   const spawn = (system: Ref<never>, name: string) =>
-    spawnObjects(system, counter, 'counters', { ...props, replica: name !== 'd' });
+    spawnObjects(system, counter, 'counters', { durable: false, ...props, replica: name !== 'd' });
   const domain = await testDomain({ nodes: 4, spawn, groups: { directory: '/data' } });
   t.teardown(() => domain.stop());
   const counters = domain.node('d').actors;

@@ -19,7 +19,14 @@ import { askingAt } from './asking.js';
 
 const add = (sum: number, n: number): number => sum + n;
 const sums = (system: Ref<never>, props: ShardedProps<number> = {}) =>
-  spawnSharded(system, add, 'x', { initialState: 0, packed: true, immutable: true, compare: false, ...props });
+  spawnSharded(system, add, 'x', {
+    initialState: 0,
+    packed: true,
+    immutable: true,
+    compare: false,
+    durable: false,
+    ...props,
+  });
 const counter = (system: Ref<never>, name: string, durable = false) =>
   spawnReplicated(system, add, name, { initialState: 0, durable });
 

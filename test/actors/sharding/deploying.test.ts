@@ -29,7 +29,7 @@ test('T9: a hasty rolling restart of distant hosts keeps a map with shards', asy
   const domain = await testDomain({
     groups,
     network: far,
-    spawn: (system) => sharedMap<number>(system, 'stock', { shards: 16, replicas: 1 }),
+    spawn: (system) => sharedMap<number>(system, 'stock', { shards: 16, replicas: 1, durable: false }),
   });
   t.teardown(() => domain.stop());
   await domain.until(Promise.all(keys.map((key) => domain.node('a').actors.set(key, 1))));

@@ -26,7 +26,7 @@ export function lists(
     ctx.reply(got.push(message));
     return got;
   };
-  return spawnSharded(system, keep, 'lists', { initialState: [], shards: 8, ...props });
+  return spawnSharded(system, keep, 'lists', { initialState: [], shards: 8, durable: false, ...props });
 }
 
 /** Starts a domain that ends with the test, and waits until its shards are at rest. */

@@ -30,7 +30,7 @@ function packed(system: Ref<never>, props: ShardedProps<unknown[]>): Lists {
     return [...got, message];
   };
   const own = { initialState: [], shards, packed: true, immutable: true, compare: false };
-  return spawnSharded(system, keep, 'lists', { ...own, ...props });
+  return spawnSharded(system, keep, 'lists', { durable: false, ...own, ...props });
 }
 
 /** Refs as a message brings them to a node that has not spawned the actors. */

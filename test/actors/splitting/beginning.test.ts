@@ -15,7 +15,7 @@ async function started(t: ExecutionContext, names: string) {
   t.teardown(() => domain.stop());
   for (const name of names) domain.start(name);
   const spawnAt = (node: string, name = 'counters') =>
-    spawnObjects(domain.node(node).system, counter, name, { shards: 4 });
+    spawnObjects(domain.node(node).system, counter, name, { shards: 4, durable: false });
   const groupsOf = async (counters: ReturnType<typeof spawnAt>): Promise<number | undefined> => {
     await domain.until(counters.of('k').add());
     return placementOf(counters)?.groups.length;

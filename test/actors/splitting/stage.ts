@@ -14,7 +14,13 @@ export const counter = defineObject({ state: () => 0, methods: { add: (ctx) => (
 /** Spawns the counters. The nodes from `v` on only call. */
 export function programOf(props: ObjectProps, definition = counter) {
   return (system: Ref<never>, node: string) =>
-    spawnObjects(system, definition, 'counters', { shards: 2, rebalanceAfter: 0, ...props, replica: node < 'v' });
+    spawnObjects(system, definition, 'counters', {
+      shards: 2,
+      rebalanceAfter: 0,
+      durable: false,
+      ...props,
+      replica: node < 'v',
+    });
 }
 
 type Counters = ReturnType<ReturnType<typeof programOf>>;

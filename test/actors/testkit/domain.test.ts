@@ -37,7 +37,7 @@ interface Actors {
 }
 
 const spawn = (system: Ref<unknown>): Actors => ({
-  stock: spawnReplicated(system, stock, 'stock', { initialState: {} }),
+  stock: spawnReplicated(system, stock, 'stock', { initialState: {}, durable: false }),
 });
 
 function shop(options: Partial<TestDomainOptions<Actors>> = {}): Promise<TestDomain<Actors>> {

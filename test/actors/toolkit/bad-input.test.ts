@@ -61,7 +61,7 @@ secondTier.serial('a bad call fails alone', async (t) => {
     [() => lock(a, 'x').acquire({ timeout: -1 }), /timeout.*-1/],
     [() => topic(a, 'x.*').publish(1), /without wildcards/],
     [() => topic(a, 'x/#').subscribe(), /'prices.>'/],
-    [() => sharedMap(shop.node('b').system, 'x', { replica: false, durable: true }).set('k', 1), /lack durable/],
+    [() => sharedMap(shop.node('b').system, 'x', { replica: false, durable: true }).set('k', 1), /keep it in memory/],
     [() => topic(a, 'x.>.y'), /last word/],
     [() => topic(a, 'x').subscribe(bad(() => 1)), /subscribe\(\).subscribe\(f\)/],
     [() => jobs(a, 'x').add(1, { priority: NaN }), /priority/],

@@ -18,7 +18,7 @@ async function bare(t: ExecutionContext, options = {}) {
   const all = await trio(t, (system) => system, options);
   const { shop, now } = all;
   const map = async (node: string, given: SharedMapOptions<number> = {}) => {
-    const opened = sharedMap(shop.node(node).system, 'm', given) as SharedMap<number>;
+    const opened = sharedMap(shop.node(node).system, 'm', { durable: false, ...given }) as SharedMap<number>;
     await now(opened.ready());
     return opened;
   };

@@ -8,7 +8,7 @@ import { trio } from './trio.js';
 const hour = 3_600_000;
 
 const opening = (options: Omit<SharedMapOptions<number>, 'replica'>) => (system: Ref<unknown>) =>
-  sharedMap<number>(system, 'codes', options);
+  sharedMap<number>(system, 'codes', { durable: false, ...options });
 
 /** The map's member at a node. */
 function memberAt(system: Ref<unknown>) {

@@ -9,8 +9,8 @@ import { jobs } from 'nact-groups/toolkit';
 
 const system = (globalThis.system ??= start(groups({ domain: 'shop', directory: process.env.DATA, reload: true })));
 const add = (sum, n, ctx) => (ctx.reply(sum + n * ${step}), sum + n * ${step});
-const total = spawnReplicated(system, add, 'total', { initialState: 0, durable: true });
-const carts = spawnSharded(system, add, 'carts', { initialState: 0, durable: true });
+const total = spawnReplicated(system, add, 'total', { initialState: 0 });
+const carts = spawnSharded(system, add, 'carts', { initialState: 0 });
 const mails = jobs(system, 'mails', async () => ${step});
 
 export async function visit(n) {

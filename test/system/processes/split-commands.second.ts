@@ -51,7 +51,7 @@ test('the commands find each key after a split, in the domain and on disk', asyn
   t.regex(await command(`actor get tills ${moving}`), /^0 2\n1 failed/);
   t.is(await command('failed remove tills --all'), "0 'tills' has removed 1 message.\n");
   t.regex(await command('versions show tills'), /^0 'tills' runs version/);
-  const map = sharedMap(system, 'prices', { shards: 64 });
+  const map = sharedMap(system, 'prices', { shards: 64, durable: false });
   await Promise.all(keys.map((key) => map.set(key, 1)));
   t.regex(await command('shards split tools.map.prices 5'), /^0 Split/);
   t.is(await command(`map get prices ${moving}`), '0 1\n');

@@ -93,7 +93,8 @@ export function spawnActor(system: Ref<never>, plan: GroupPlan, witness: Witness
     initialStateFunc: () => emptyBooks(plan),
     onView: plan.isAsync ? slowly(onView) : onView,
     queueLengthMax: plan.queueLengthMax,
-    ...(plan.isDurable && { durable: true, snapshotEvery: plan.snapshotEvery }),
+    durable: plan.isDurable,
+    ...(plan.isDurable && { snapshotEvery: plan.snapshotEvery }),
   });
 }
 

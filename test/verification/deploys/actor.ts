@@ -70,7 +70,8 @@ export function spawnProgram(system: Ref<never>, plan: Plan, program: Program, f
   const propsOf = (isKeyed: boolean) => ({
     initialState: initialOf(version),
     ...(version > 0 && { version, switchWhen, previous: chainFrom(version - 1, isKeyed) }),
-    ...(plan.isDurable && { durable: true, snapshotEvery: plan.snapshotEvery }),
+    durable: plan.isDurable,
+    ...(plan.isDurable && { snapshotEvery: plan.snapshotEvery }),
   });
   const hub = spawnReplicated<Books, Message, number>(system, ruleOf(version), 'hub', propsOf(false));
   const keyed = spawnSharded<Books, Message, number>(system, ruleOf(version), 'keyed', {

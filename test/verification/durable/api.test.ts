@@ -63,7 +63,7 @@ test('options about the disk that cannot be followed are refused with a remedy',
   refuses({ durable: 'yes' }, /true or false, not 'yes'/);
   refuses({ durable: true, order: 'fifo' }, /'total', not 'fifo'/);
   refuses({ durable: true, snapshotEvery: 0 }, /from 1, not 0/);
-  refuses({ snapshotEvery: 10 }, /needs durable: true/);
+  refuses({ snapshotEvery: 10 }, /needs a durable actor/);
   t.throws(() => spawnReplicated(shop.node('a').system, append, 'a/b'), {
     instanceOf: InvalidOption,
     message: /'a\/b' cannot name a group: use only/,
@@ -82,10 +82,10 @@ for (const nodes of [1, 2]) {
   test(`a member that is not durable is refused by a durable group with ${nodes - 1} members`, async (t) => {
     const shop = await open(t, nodes);
     await shop.until(leave(shop.node('a').actors));
-    const other = spawnReplicated(shop.node('a').system, append, 'lines', { initialState: [] });
+    const other = spawnReplicated(shop.node('a').system, append, 'lines', { initialState: [], durable: false });
     await t.throwsAsync(shop.until(read(other, String)), {
       instanceOf: GroupRefused,
-      message: /give all members durable: true/,
+      message: /leave out durable: false/,
     });
   });
 }

@@ -286,7 +286,9 @@ test('recovery round: restarted voters wait for the leases that they may have gr
 const add = (sum: number, more: number): number => sum + more;
 
 async function counters(t: ExecutionContext, order: 'total' | 'causal' | 'fifo' = 'total') {
-  const domain = await open(t, 'abc', {}, (system) => spawnReplicated(system, add, 'sum', { initialState: 0, order }));
+  const domain = await open(t, 'abc', {}, (system) =>
+    spawnReplicated(system, add, 'sum', { initialState: 0, order, durable: false }),
+  );
   const ref = (name: string) => domain.node(name).actors;
   return { domain, ref, sumAt: (name: string) => read(ref(name), (sum) => sum, { lease: true }) };
 }

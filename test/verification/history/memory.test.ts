@@ -12,8 +12,11 @@ async function three(t: ExecutionContext, groups: Omit<GroupsOptions, 'domain'>)
     nodes: 3,
     groups,
     spawn: (system) => ({
-      map: sharedMap<string>(system, 'orders'),
-      list: spawnReplicated(system, (all: string[], one: string) => [...all, one], 'list', { initialState: [] }),
+      map: sharedMap<string>(system, 'orders', { durable: false }),
+      list: spawnReplicated(system, (all: string[], one: string) => [...all, one], 'list', {
+        initialState: [],
+        durable: false,
+      }),
       door: lock(system, 'door'),
     }),
   });

@@ -11,7 +11,10 @@ for (const last of 'abc') {
     });
     t.teardown(() => domain.losePower());
     const spawn = (name: string) =>
-      spawnReplicated(domain.node(name).system, (sum: number, n: number) => sum + n, 'sum', { initialState: 0 });
+      spawnReplicated(domain.node(name).system, (sum: number, n: number) => sum + n, 'sum', {
+        initialState: 0,
+        durable: false,
+      });
     await domain.until(multicast(spawn(last), 7).stable);
     const others = [...'abc'].filter((name) => name !== last);
     for (const name of others) {

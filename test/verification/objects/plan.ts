@@ -36,7 +36,8 @@ export function planOf(seed: number, random: SimulationRandom, hasVoters: boolea
       ...(seed % 10 === 5 && coldProps()),
       timeLimit: 8000,
       timeout: 25_000,
-      ...(seed % 2 === 0 && { durable: true, snapshotEvery: pick(random, [7, 40, 100_000]) }),
+      durable: seed % 2 === 0,
+      ...(seed % 2 === 0 && { snapshotEvery: pick(random, [7, 40, 100_000]) }),
     },
     errands: {
       // four tries that time out fit into the time limit

@@ -52,7 +52,7 @@ export function office(
       return {
         board,
         seen,
-        till: spawnReplicated(system, (sum: number, n: number) => sum + n, 'till', { initialState: 0 }),
+        till: spawnReplicated(system, (sum: number, n: number) => sum + n, 'till', { initialState: 0, durable: false }),
       };
     },
   });

@@ -42,7 +42,8 @@ async function written(t: ExecutionContext, groups: Partial<GroupsOptions> = {})
   const domain: Domain = await testDomain({
     nodes: ['a'],
     groups: { quorum: 'majority', ...groups },
-    spawn: (system) => spawnReplicated(system, (sum: number, n: number) => sum + n, 'till', { initialState: 0 }),
+    spawn: (system) =>
+      spawnReplicated(system, (sum: number, n: number) => sum + n, 'till', { initialState: 0, durable: false }),
   });
   t.teardown(() => domain.stop());
   await startInTurn(domain, 'bc', (name) => domain.start(name));

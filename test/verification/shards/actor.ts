@@ -97,7 +97,8 @@ export function spawnKeyed(
     initialState: { got: [], sent: [], pending: [], ballast: 'x'.repeat(plan.ballast) },
     immutable: plan.isImmutable,
     ...(plan.zones > 1 && { spreadBy: 'zone' }),
-    ...(plan.isDurable && { durable: true, snapshotEvery: plan.snapshotEvery }),
+    durable: plan.isDurable,
+    ...(plan.isDurable && { snapshotEvery: plan.snapshotEvery }),
   });
   return keyed;
 }

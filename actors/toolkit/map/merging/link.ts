@@ -34,7 +34,7 @@ export function kindFor<Value>(
     checkFunction('merge', merge);
     if (options.whenCut === undefined) throw invalid('whenCut', "'both' for a map with merge", undefined);
   }
-  if (whenCut === 'majority') return { noun: 'map', create: () => new MapState() };
+  if (whenCut === 'majority') return { noun: 'map', create: () => new MapState(), suitsDisk: true };
   const needs = (what: string) => new InvalidOption(`map '${name}' has whenCut: 'both', which needs ${what}`);
   if (durable === true) throw needs('a map without durable: true, since a log on disk holds only one history');
   if (replica === false)

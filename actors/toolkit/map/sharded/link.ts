@@ -16,7 +16,7 @@ import {
   type Replies,
   type View,
 } from '../../../api/index.js';
-import type { Placement, SpawnedSharded, ShardedProps } from '../../../sharding/index.js';
+import type { GroupedPlacement, SpawnedSharded, ShardedProps } from '../../../sharding/index.js';
 import { invalid } from '../../../common/checks.js';
 import { nextNumber, onePer } from '../../base/one-per.js';
 import { ignore } from '../../base/waiting.js';
@@ -63,6 +63,7 @@ export class ShardedLink extends ToolLink<MapState> {
     env: Environment,
     group: string,
     private readonly props: EntryProps,
+    private readonly durable: boolean,
   ) {
     super(env, group);
     const stopped = () => this.member ?? this.abandon(new NotAMember(group, 'the system has left its domain'));
@@ -121,7 +122,7 @@ export class ShardedLink extends ToolLink<MapState> {
 
   /** Only a call can promise that an entry is on the disks. */
   leased(key: string): Promise<EntryMessage | null | undefined> | undefined {
-    if (this.props.durable || !this.env.hasLease() || !this.isCurrent || this.calls.hasWrites) return undefined;
+    if (this.durable || !this.env.hasLease() || !this.isCurrent || this.calls.hasWrites) return undefined;
     // without the shards' time the read might have to ask after all, behind later calls
     return this.#shardOffset === undefined ? undefined : this.#readLeased(key).catch(() => undefined);
   }
@@ -169,10 +170,12 @@ export class ShardedLink extends ToolLink<MapState> {
     this.follow(this.member);
   }
 
-  #isPlaced({ nodes, replicas, shards }: Placement): boolean {
+  #isPlaced({ nodes, replicas, shards, isDurable }: GroupedPlacement): boolean {
     const { self } = domain(this.env.system);
     const wanted = Math.max(1, Math.min(replicas, nodes.length));
-    const isHost = this.props.replica && !environment(this.env.system).isScript;
+    const { isScript, hasDirectory } = environment(this.env.system);
+    // without a directory, a process only calls durable shards
+    const isHost = this.props.replica && !isScript && (hasDirectory || !isDurable);
     if (isHost && !nodes.includes(self.slice(0, self.lastIndexOf('#')))) return false;
     return shards.every(
       ({ holders }) => holders.length === 0 || holders.filter((node) => nodes.includes(node)).length >= wanted,

@@ -41,15 +41,7 @@ function propsOf<Value>(name: string, options: SharedMapOptions<Value> & ShardOp
     if (value === undefined || (option === 'whenCut' && value === 'majority')) continue;
     throw new InvalidOption(`map '${name}' has shards, so it cannot have '${option}': ${why}`);
   }
-  const {
-    shards = 64,
-    replicas = 3,
-    replica = true,
-    durable = false,
-    waitForHolders = true,
-    spreadBy,
-    label,
-  } = options;
+  const { shards = 64, replicas = 3, replica = true, durable, waitForHolders = true, spreadBy, label } = options;
   checkRange('shards', shards, 4096);
   checkRange('replicas', replicas, 9);
   checkChoice('waitForHolders', waitForHolders);
@@ -78,8 +70,8 @@ export class InShards<Value> extends Remote<Value> implements SpawnedMap<Value> 
 
   constructor(parent: Ref<never>, name: string, options: SharedMapOptions<Value> & ShardOptions) {
     const props = propsOf(name, options);
-    const own = (env: Environment, group: string) => new ShardedLink(env, group, props);
-    super(parent, name, options, { noun: 'map', rule: ruleOf(props), own });
+    const own = (env: Environment, group: string, durable: boolean) => new ShardedLink(env, group, props, durable);
+    super(parent, name, options, { noun: 'map', rule: ruleOf(props), own, suitsDisk: props.waitForHolders === true });
   }
 
   /** Also waits for the copies that this process has to fetch before another may end. */

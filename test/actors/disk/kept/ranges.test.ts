@@ -33,7 +33,7 @@ test('the splits end, and states, receipts, sends and timers go on', async (t) =
     }
   }
   const append = (lines: string[], line: string): string[] => [...lines, line];
-  const archive = spawnReplicated(system, append, 'archive', { initialState: [] });
+  const archive = spawnReplicated(system, append, 'archive', { initialState: [], durable: false });
   await domain.expectConverged();
   await domain.advance(dueMillis + 1000);
   const filed = await domain.until(read(archive, (lines) => lines));

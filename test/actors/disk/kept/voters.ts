@@ -13,7 +13,7 @@ async function startVoters(directory: string) {
     groups: { voters: 3, directory },
     spawn: (system) => ({
       stock: spawnReplicated(system, apply, 'stock', { initialState, onView, durable: true }),
-      list: spawnReplicated(system, append, 'list', { initialState: [] }),
+      list: spawnReplicated(system, append, 'list', { initialState: [], durable: false }),
     }),
   });
   for (const name of ['a', 'b', 'c']) domain.start(name);

@@ -54,7 +54,7 @@ export function spawnBank(system: Ref<never>, node: string, props: ObjectProps =
     methods,
   });
   const spawn = (name: string, own: ObjectProps) =>
-    spawnObjects(system, account, name, { shards: 2, replica: node !== 'z', ...own });
+    spawnObjects(system, account, name, { shards: 2, replica: node !== 'z', durable: false, ...own });
   const types = [spawn('xs', props), spawn('ys', second)] as const;
   const here: Here = { of: (key) => types[key.startsWith('y') ? 1 : 0].of(key), types, node, sleep };
   return here;

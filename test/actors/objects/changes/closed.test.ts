@@ -105,7 +105,7 @@ secondTier('the causes of two nodes are both named', async (t) => {
   for (const node of 'ab') domain.crash(node);
   await start('a', tills({ shards: 2 }));
   await start('b', tills({ durable: false }));
-  await expectClosed(/^(?=.*at a .*say shards: 1)(?=.*at b .*say durable: true)/m);
+  await expectClosed(/^(?=.*at a .*say shards: 1)(?=.*at b .*leave out durable: false)/m);
 });
 
 secondTier('a shard is closed while a host with an outdated log waits for it', async (t) => {

@@ -87,7 +87,7 @@ const mistakes: [title: string, wrong: Program, cause: RegExp, right?: Program][
   ['a version without upgrade', objects({ version: 2, upgrade: undefined }), /give defineObject an upgrade/],
   ['a lower version', objects({ version: 0 }), /start the newer program/],
   ['other shards', objects({}, { shards: 2 }), /say shards: 1/],
-  ['no durable', objects({}, { durable: false }), /say durable: true/],
+  ['no durable', objects({}, { durable: false }), /leave out durable: false/],
   ['keyed actors under the name of objects', keyed, /in use for objects/],
   ['objects under the name of keyed actors', objects(), /in use for sharded actors/, keyed],
 ];

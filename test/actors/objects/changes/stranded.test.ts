@@ -122,6 +122,6 @@ test('a program that forgets durable gets no advice to delete its data', async (
   for (const name of 'ab') domain.crash(name);
   for (const name of 'ab') domain.start(name);
   await domain.advance(15_000);
-  t.regex(domain.log.join('\n'), /say durable: true/);
+  t.regex(domain.log.join('\n'), /leave out durable: false/);
   t.notRegex(domain.log.join('\n'), phrases('no process spawns', 'group delete'));
 });

@@ -211,7 +211,7 @@ test('get in a transaction still queries a type that cannot take part in it', as
     nodes: 1,
     groups: { directory: 'data' },
     spawn: (system) => ({
-      labels: spawnObjects(system, label, 'labels'),
+      labels: spawnObjects(system, label, 'labels', { durable: false }),
       posts: spawnObjects(system, post, 'posts', { durable: true }),
     }),
   });

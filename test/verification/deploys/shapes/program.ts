@@ -42,7 +42,8 @@ export function spawnRelease(
   const props = {
     shards: plan.shards,
     switchWhen: release.switchWhen,
-    ...(plan.isDurable && { durable: true, snapshotEvery: plan.snapshotEvery }),
+    durable: plan.isDurable,
+    ...(plan.isDurable && { snapshotEvery: plan.snapshotEvery }),
   };
   const types = forTypes((type) => spawnObjects(system, definitions[type], type, props));
   return { ...types, groups: Object.values(types) };

@@ -1,0 +1,26 @@
+/** Whether shards are kept on disk. Their hosts decide that, and a process that holds none of them follows. */
+import { rangesOf } from '../../../lib/shard-names.js';
+import { storedGroups } from '../../operating/deleting.js';
+import type { PlacementState } from '../placement/state.js';
+import type { Sharding } from './sharding.js';
+
+/** What the hosts have agreed on, or else what the domain has stored. Undefined for actors that are new. */
+export function keptOnDisk({ host, settings }: Sharding, { terms }: PlacementState): boolean | undefined {
+  if (terms) return terms.isDurable;
+  return rangesOf(storedGroups(host)).some(({ name }) => name === settings.name) || undefined;
+}
+
+/**
+ * Gives a process that only calls the durability of the hosts. A process without a directory cannot hold durable shards,
+ * so it becomes such a caller, unless its program has asked for shards in memory.
+ */
+export function followHosts(sharding: Sharding, state: PlacementState): void {
+  const { settings, placement, host } = sharding;
+  if (settings.isHost && (!settings.yieldsToDisks || state.hosts.has(host.incarnation.id))) return;
+  const isOnDisk = keptOnDisk(sharding, state);
+  if (settings.isHost && isOnDisk) {
+    settings.isHost = false;
+    placement.log.info(`'${settings.name}' is durable, and this process has no directory: it calls, and holds nothing`);
+  }
+  if (!settings.isHost) settings.isDurable = isOnDisk ?? settings.isDurable;
+}
