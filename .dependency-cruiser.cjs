@@ -59,7 +59,7 @@ module.exports = {
     ]),
     ...upwards('actors/objects/replica', ['records', 'rows', 'stored', '.']),
     ...upwards('lib', [
-      ...['member', 'wire', 'membership', 'keying', 'trace', 'links', 'multicasts'],
+      ...['member', 'wire', 'membership', 'legacy', 'keying', 'trace', 'links', 'multicasts'],
       ...['state', 'p2p', 'requests', 'durable', 'group', 'inspection', 'node', 'partitions'],
     ]),
     {

@@ -461,7 +461,7 @@ export type NodeEvent =
 /** What the runner has to do, in order. */
 export type Effect =
   /** Put these votes on disk before anything else, or stop. It is the first effect of its batch. */
-  | { readonly kind: 'votes'; readonly bytes: Uint8Array; readonly format: number }
+  | { readonly kind: 'votes'; readonly bytes: Uint8Array }
   | { readonly kind: 'multicast'; readonly bytes: Uint8Array }
   /** Send a datagram to the subscribers of a channel. Only after the event `has-channels`, like `subscribe`. */
   | { readonly kind: 'publish'; readonly channel: number; readonly bytes: Uint8Array }

@@ -323,8 +323,6 @@ export const addressBytesMax = 256;
 export const processBytesMax = 256;
 /** Bytes of what a node says of itself. */
 export const metadataBytesMax = 512;
-/** The same with the marks of the node's capabilities. */
-export const markedMetadataBytesMax = metadataBytesMax + 96;
 /** Bytes of a node's public key: 32 of X25519 in base64url are 43. */
 export const publicKeyBytesMax = 43;
 /** A node's weight. */

@@ -2,6 +2,7 @@
 import type { Ref } from 'nact';
 import { filter, map, type Observable } from 'rxjs';
 import { statistics } from '../../lib/inspection/inspect.js';
+import { packetVersion } from '../../lib/wire/packet.js';
 import type { Config } from '../../lib/membership/configuration.js';
 import { claimsFrom } from '../host/options/claims.js';
 import type { Host } from '../host/host.js';
@@ -185,7 +186,7 @@ export function domain(system: Ref<never>): Domain {
 function domainView(config: Config): DomainView {
   return {
     number: config.number,
-    version: config.version,
+    version: packetVersion,
     nodes: config.nodes.map(({ name, id, address, metadata }) => ({
       ...{ name, id, address },
       metadata: claimsFrom(metadata)?.metadata ?? {},

@@ -7,8 +7,9 @@ import { readRecord } from '../../lib/durable/records.js';
 import { incarnationOf } from '../../lib/ids.js';
 import { bootstrapperOf } from '../../lib/membership/domain-ids.js';
 import { emptyGroupRecord, type Ledger, isBefore, tombstoneOf } from '../../lib/membership/restart/ledger.js';
-import { isDurable } from '../../lib/wire/capabilities.js';
-import { readVotes as decodeVotes, type Votes } from '../../lib/membership/restart/votes-form.js';
+import { isDurable } from '../../lib/membership/group-modes.js';
+import { readStoredVotes } from '../../lib/legacy/votes.js';
+import type { Votes } from '../../lib/membership/restart/votes-form.js';
 import type { Config, GroupMember } from '../../lib/membership/configuration.js';
 import { Malformed } from '../../lib/wire/bytes.js';
 import type { StateCopy } from '../../lib/wire/durable-messages.js';
@@ -120,7 +121,7 @@ function checkVotes(found: Survey, path: string): void {
   // a running node may just have been writing
   const { head, serial, bytes, flaw } = first.flaw === undefined ? first : readVotes(files, path);
   checkDomain(path, head, (found.domain ??= head.domain));
-  if (serial > 0) found.votes.push({ ...decodeVotes(bytes), path });
+  if (serial > 0) found.votes.push({ ...readStoredVotes(bytes), path });
   if (flaw === undefined) return;
   throw new DiskFailed(path, 'one of the two copies of the votes is not whole; start a node, which repairs it', flaw);
 }

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pollEvery } from '../../lib/limits.js';
-import { giveOrder, hearsNode, planOf, progressOf } from '../../lib/inspection/operator.js';
+import { giveOrder, hearsNode, planOf, progressOf, versionFault } from '../../lib/inspection/operator.js';
 import { type Situation, orderHoldsFor } from '../../lib/inspection/force-orders.js';
 import { ObserverRunner } from '../inspector/observer-runner.js';
 import { confirm } from './confirming.js';
@@ -31,7 +31,11 @@ export async function runForce(named: readonly string[], options: ForceCommand):
   const runner = new ObserverRunner(outsideOptions(options), { isOperator: true });
   try {
     await runner.opened;
-    await until(runner, options.wait * 1000, () => hearsNode(runner.observer));
+    await until(
+      runner,
+      options.wait * 1000,
+      () => hearsNode(runner.observer) || versionFault(runner.observer, runner.now()) !== null,
+    );
     if (hearsNode(runner.observer)) await sleep(gatherMillis);
     const target = choose(runner, named);
     const { id, place, nodes, missing, lost } = target;

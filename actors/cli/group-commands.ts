@@ -1,7 +1,7 @@
 /** `nact-groups domains`, `tools` and `group`: what there is, and what an operator can do to a whole group. */
 import { nameOf } from '../../lib/ids.js';
 import { hasFolder, type GroupState } from '../../lib/membership/configuration.js';
-import { isDurable } from '../../lib/wire/capabilities.js';
+import { isDurable } from '../../lib/membership/group-modes.js';
 import { isShardMark, placedShard, storedShard } from '../../lib/membership/shards.js';
 import { foldedName, ownerOfGroup } from '../../lib/shard-names.js';
 import { valueIn } from '../operating/json-reading.js';

@@ -230,10 +230,10 @@ export class Folder implements Home {
    * Replaces this node's votes and removes the inherited ones, which the new bytes include. Both are durable when the
    * call returns. A crash leaves the old votes or the new ones. `format` is the oldest that has these bytes; default 1.
    */
-  keepVotes(bytes: Uint8Array, format = 1): void {
+  keepVotes(bytes: Uint8Array): void {
     this.#changeVotes(() => {
       if (!this.#own) this.#learnVotes();
-      this.#own = replaceVotes(this.files, this.#own ?? this.#createVotes(), bytes, format);
+      this.#own = replaceVotes(this.files, this.#own ?? this.#createVotes(), bytes);
       this.#known.delete(this.#own.path);
       if (this.#known.size === 0) return;
       for (const path of this.#known) this.files.remove(path);

@@ -7,7 +7,7 @@ import { DiskFailed } from '../types/disk-failed.js';
 
 const magic = Buffer.from('nactdisk');
 /** The newest format that this release reads. */
-const formatMax = 8;
+export const newestFormat = 9;
 /** The format of a shared log, and of each log while it is attached to that. */
 export const sharedFormat = 5;
 /** The format of a log whose snapshot has stored rows. */
@@ -61,8 +61,8 @@ export function decodeHead(path: string, bytes: Buffer): (FileHead & { readonly 
   if (length < field.kind || length > bytes.length) return undefined;
   if (crc32(bytes.subarray(field.length, length)) !== bytes.readUInt32LE(field.checksum)) return undefined;
   const format = bytes.readUInt16LE(field.format);
-  if (format > formatMax) {
-    const why = `it has the newer format ${format}, and this release reads formats up to ${formatMax}`;
+  if (format > newestFormat) {
+    const why = `it has the newer format ${format}, and this release reads formats up to ${newestFormat}`;
     throw new DiskFailed(path, `${why}; upgrade nact-groups, or choose another directory`);
   }
   if (length < field.domain) return undefined;

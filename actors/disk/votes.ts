@@ -13,6 +13,7 @@ import {
   headBytesMax,
   isIntact,
   lengthAt,
+  newestFormat,
   writeFrame,
   seedOf,
   type FileHead,
@@ -103,8 +104,8 @@ export function secureVotes(files: FileSystem, votes: FoundVotes): VotesFile {
 /**
  * Replaces votes that both halves hold. Each half has a head of its own, which says the format of that half's votes.
  */
-export function replaceVotes(files: FileSystem, old: VotesFile, bytes: Uint8Array, format: number): VotesFile {
-  const votes = { ...old, head: { ...old.head, format }, serial: old.serial + 1, bytes };
+export function replaceVotes(files: FileSystem, old: VotesFile, bytes: Uint8Array): VotesFile {
+  const votes = { ...old, head: { ...old.head, format: newestFormat }, serial: old.serial + 1, bytes };
   return roomFor(bytes) <= old.halfBytes ? writeHalves(files, votes, 0) : writeFile(files, votes);
 }
 

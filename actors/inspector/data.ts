@@ -10,7 +10,7 @@ import type { Operator } from '../operating/operator.js';
 import { type Action, type JobRow, reads, RequestFailed, type AdminActions } from '../operating/requests.js';
 import { encodeShown } from '../operating/values.js';
 import { objectRequests } from './objects.js';
-import { isSharded } from '../../lib/wire/capabilities.js';
+import { isSharded } from '../../lib/membership/group-modes.js';
 
 /** A list has so many characters of a job's reason. */
 const reasonCharsMax = 200;

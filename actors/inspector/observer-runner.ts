@@ -4,8 +4,7 @@
  */
 import { shownKeptFor } from '../../lib/limits.js';
 import { addressesOf, ask, adminRpcTo, overhearPacket, Observer } from '../../lib/inspection/observer.js';
-import { hearsNode } from '../../lib/inspection/operator.js';
-import { versions } from '../../lib/membership/protocol.js';
+import { hearsNode, versionFault } from '../../lib/inspection/operator.js';
 import type { Transport } from '../../transport/transport.js';
 import { type HeldKeys, holdKeys } from '../host/options/keys.js';
 import { resolveOptions } from '../host/options/options.js';
@@ -44,7 +43,7 @@ export class ObserverRunner {
     const { domain, name, metadata } = options;
     const clock = this.#runtime;
     const incarnation = clock.incarnation();
-    const observer = new Observer({ domain, name, metadata, incarnation, versions, isOperator }, clock.now());
+    const observer = new Observer({ domain, name, metadata, incarnation, isOperator }, clock.now());
     this.observer = observer;
     this.operator = new Operator({
       identity: { name, metadata },
@@ -53,9 +52,10 @@ export class ObserverRunner {
       whyUnknown: () => {
         if (observer.refusal !== null)
           return new RequestFailed('refused', `the nodes' authorize refuses this command: ${observer.refusal}`);
+        const fault = versionFault(observer, clock.now());
+        if (fault !== null) return new RequestFailed('refused', fault);
         const silence = `no node of domain '${domain}' answers`;
-        const older = 'its nodes wait to form it, or run an older version of nact-groups, which ignores this request';
-        if (hearsNode(observer)) return new RequestFailed('outdated', `${silence}: ${older}`);
+        if (hearsNode(observer)) return new RequestFailed('silent', `${silence}: its nodes wait to form it`);
         const question = 'does one run, with the same transport and key?';
         return new RequestFailed('silent', `${silence}: ${question}${this.#complaint}`);
       },

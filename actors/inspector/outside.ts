@@ -4,6 +4,7 @@
  * See `lib/inspection/observer.ts`.
  */
 import { type NodeId, incarnationOf } from '../../lib/ids.js';
+import { versionFault } from '../../lib/inspection/operator.js';
 import type { Hearing } from '../../lib/inspection/inspect.js';
 import { shownKeptFor } from '../../lib/limits.js';
 import { type Observer, shownBy, summariesBy } from '../../lib/inspection/observer.js';
@@ -18,14 +19,15 @@ import { isAllShards } from '../../lib/shard-names.js';
 export function lookFromOutside(given: GroupsOptions): ObserverRunner & { readonly vantage: Vantage } {
   const runner = new ObserverRunner(given);
   const { observer, operator, now } = runner;
+  const refusal = (): string | null => observer.refusal ?? versionFault(observer, now());
   const vantage: Vantage = {
     id: () => `${observer.options.name} (outside)`,
     node: () => '' as NodeId,
     domain: observer.options.domain,
-    phase: () => (observer.refusal === null ? runner.phase : 'refused'),
+    phase: () => (refusal() === null ? runner.phase : 'refused'),
     load: () => ({ unstableBytes: 0, lag: 0 }),
     component: () => undefined,
-    lack: () => observer.refusal ?? lackIn(observer, now()),
+    lack: () => refusal() ?? lackIn(observer, now()),
     installed: () => [],
     hearing: () => hearingOf(observer, now()),
     departures: () => observer.departed,

@@ -8,7 +8,7 @@ import type { GroupSeen, MatrixSeen, NodeSeen, DomainSnapshot } from './format.j
 import { healthOf } from './health.js';
 import { groupsMax, type Monitor } from './monitor.js';
 import { groupAround } from '../../lib/inspection/group-rows.js';
-import { isSharded } from '../../lib/wire/capabilities.js';
+import { isSharded } from '../../lib/membership/group-modes.js';
 import { allShardsOf } from '../../lib/shard-names.js';
 
 /** The present snapshot. `group` is the group whose matrix to show; if it does not exist, the first one is taken. */

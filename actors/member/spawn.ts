@@ -27,7 +27,6 @@ import { watchPace } from './pace.js';
 import { livingMember, Reloads, replaceCode } from './reloading.js';
 import { beginsUndefined } from './returned.js';
 import { keepState } from './supervision.js';
-import { durableMark, partitionableMark, shardedMark } from '../../lib/wire/capabilities.js';
 import { mergingFor } from './merging/settings.js';
 import { upgraded, type Version, versionsIn } from '../host/callbacks/versioning.js';
 import { rolloutOf } from './versions/rollout.js';
@@ -186,11 +185,12 @@ function spawnGroup(
   const actor = host.system.find(ref) as NactActor;
   const codec = codecOf(props.codec, host.refs);
   const behavior = behaviorOf(kind, f, props);
-  const mark = merging ? partitionableMark : asPlacement in props ? shardedMark : '';
+  const mode = merging ? 'partitionable' : asPlacement in props ? 'sharded' : props.durable && 'durable';
   const settings = shared({
     kind,
     order,
-    codec: codec.name + (props.durable ? durableMark : '') + mark,
+    codec: codec.name,
+    ...(mode && { mode }),
     ...(props[asShard]?.hasCoordinator && { hasCoordinator: true }),
   });
   const state = kind === 'plain' ? initialState({ behavior, settings, actor }) : undefined;

@@ -23,7 +23,7 @@ import { endRequest, openRequest, type Passage, type RequestEnd, type PendingReq
 import type { Codec } from '../types/props.js';
 import type { MulticastOptions, Receipt } from '../types/multicasts.js';
 import { codecName } from '../codec/values.js';
-import { codecOf, isSharded } from '../../lib/wire/capabilities.js';
+import { isSharded } from '../../lib/membership/group-modes.js';
 import { isOfClosedShard } from '../common/closed-shards.js';
 
 /** The greatest number of groups that an error message names. */
@@ -71,7 +71,7 @@ export function payloadFor(target: RequestTarget, message: unknown, context?: Ui
   const settings = host.domain.value?.groups.get(group)?.settings;
   if (settings && isSharded(settings))
     throw new InvalidOption(`the name '${group}' is in use with shards: open it in that way here too, and give a key`);
-  const spoken = settings && codecOf(settings);
+  const spoken = settings?.codec;
   if (spoken !== undefined && spoken !== codec.name) {
     throw new InvalidOption(
       `'${group}' uses codec '${spoken}', not '${codec.name}': pass its codec to groupRef(system, '${group}', { codec })`,

@@ -36,7 +36,7 @@ import { pidOf } from '../host/runtime/process-identity.js';
 /** Stops early if an effect ends this incarnation of the node, because the rest belong to that incarnation. */
 export function perform(host: Host, effects: readonly Effect[]): void {
   const [first] = effects;
-  if (first?.kind === 'votes' && host.disk && !keepVotes(host, host.disk, first.bytes, first.format)) return;
+  if (first?.kind === 'votes' && host.disk && !keepVotes(host, host.disk, first.bytes)) return;
   const { trace } = host.incarnation;
   if (trace) {
     // writes all records of the batch at once, before any effect is carried out

@@ -64,9 +64,9 @@ export function inheritVotes(host: Host): void {
 }
 
 /** Writes and fsyncs the votes. False if that has failed, and the node has ended. */
-export function keepVotes(host: Host, disk: Disk, bytes: Uint8Array, format: number): boolean {
+export function keepVotes(host: Host, disk: Disk, bytes: Uint8Array): boolean {
   try {
-    disk.folder.keepVotes(bytes, format);
+    disk.folder.keepVotes(bytes);
     disk.votes = bytes;
     return true;
   } catch (error) {

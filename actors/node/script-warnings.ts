@@ -2,7 +2,6 @@
 import type { NodeId } from '../../lib/ids.js';
 import type { Config } from '../../lib/membership/configuration.js';
 import { confirmsDeaths, isQuorum, votersOf } from '../../lib/membership/quorum.js';
-import { isScript } from '../../lib/wire/capabilities.js';
 import type { Host } from '../host/host.js';
 
 /** A script looks this often, in milliseconds. It warns of what it has found twice in a row. */
@@ -27,7 +26,7 @@ export function watchScript(host: Host): void {
 
 function troubleOf({ incarnation: { core }, options }: Host): string | undefined {
   const config = core?.domain;
-  const servers = config?.nodes.flatMap((node) => (isScript(node) ? [] : node.id)) ?? [];
+  const servers = config?.nodes.flatMap((node) => (node.isScript ? [] : node.id)) ?? [];
   if (!config || servers.every((id) => core.membership.suspects.has(id))) {
     return (
       `this script finds no server of domain '${options.domain}', and waits for one. Start a server, or give the ` +

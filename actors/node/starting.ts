@@ -3,7 +3,6 @@ import { nodeId } from '../../lib/ids.js';
 import { encryptedSectionBytes } from '../../lib/keying/group-keys.js';
 import type { Forced } from '../../lib/membership/outputs.js';
 import { bareIdMark } from '../../lib/membership/deaths.js';
-import { withTimes, asReturning } from '../../lib/wire/capabilities.js';
 import { createNode, defaults } from '../../lib/node/node.js';
 import type { FormerNode } from '../../lib/state/options.js';
 import { KeyPair } from '../../transport/encryption/key-agreement.js';
@@ -71,11 +70,11 @@ export function startCore(host: Host, former?: FormerNode): void {
       bootstraps: incarnation.forced === 'found',
       process: runtime.process,
       isLocal: transport.isLocal,
-      metadata: withTimes(former ? asReturning(options.metadata) : options.metadata, options),
+      hasFolder: options.directory !== undefined && !options.isScript,
+      isReturning: former !== undefined,
       // no group resumes from what a script remembers
       former: former && options.isScript ? { ...former, copies: new Map() } : former,
       publicKey: rekeying?.keyPair.publicKey ?? '',
-      versions: defaults.versions,
       authorize: authorizeFor(host),
       summaries: (observerIdentity) => writeSummaries(host, observerIdentity, reportOf),
       isTapped: () => host.watcher?.isListening() === true,

@@ -58,8 +58,8 @@ type Peer = Pick<NodeInfo, 'incarnation' | 'address'>;
 /** Sends a message of this incarnation to a node or an operator. */
 function send(host: Host, { core }: IncarnationState, to: Peer, message: Omit<AdminRpc, 'proof'>): void {
   if (core === undefined) return;
-  const { version, domain, source, lineage, number } = core.out;
-  const header = { version, domain, source, destination: to.incarnation, lineage, number };
+  const { domain, source, lineage, number } = core.out;
+  const header = { domain, source, destination: to.incarnation, lineage, number };
   const adminRpc = { ...message, proof: 0 };
   if (to.incarnation === source) queueMicrotask(() => takeAdminRpc(host, { source, from: to.address, adminRpc }));
   else host.transport?.stream(to.address, adminRpcPacket(header, adminRpc));

@@ -7,7 +7,7 @@ import { groupNameBytesMax } from '../../lib/limits.js';
 import { isLeaving } from '../../lib/member/phase.js';
 import { deletedGroupOf, deletionMarkerOf, isBefore, markedBy, momentOf } from '../../lib/membership/restart/ledger.js';
 import { holdersOf } from '../../lib/membership/roster.js';
-import { isPartitionable } from '../../lib/wire/capabilities.js';
+import { isPartitionable } from '../../lib/membership/group-modes.js';
 import { type Config, type GroupSettings, membershipIn } from '../../lib/membership/configuration.js';
 import { sleep } from '../common/sleep.js';
 import { type Host, tell } from '../host/host.js';

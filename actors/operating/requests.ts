@@ -337,12 +337,11 @@ export interface AdminRequest {
  *
  * - `refused`: `authorize` has said no.
  * - `missing`: no node has the group, or none offers the action.
- * - `outdated`: nodes are heard, but show no domain: they wait to form it, or run a release before 0.3.0.
  * - `silent`: no node has answered, and nothing has changed.
  * - `uncertain`: a node has got a change, and has not said what became of it.
  * - `failed`: the action has thrown.
  */
-export const failures = ['refused', 'missing', 'outdated', 'silent', 'uncertain', 'failed'] as const;
+export const failures = ['refused', 'missing', 'silent', 'uncertain', 'failed'] as const;
 
 /** An answer as it travels. */
 export type AdminAnswer =

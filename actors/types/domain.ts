@@ -34,7 +34,7 @@ export interface DomainNode {
 export interface DomainView {
   /** Grows by one with each agreed change. */
   readonly number: number;
-  /** The version of the protocol that the nodes speak: the newest one that all of them know. */
+  /** The packet version, which is the same at all nodes of a domain. */
   readonly version: number;
   /** The nodes, oldest first. */
   readonly nodes: readonly DomainNode[];

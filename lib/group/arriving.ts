@@ -27,7 +27,7 @@ import type { Group, ViewState } from '../state/group.js';
 import type { QueuedMulticast } from '../multicasts/queued.js';
 import type { Stream } from '../multicasts/stream.js';
 import { oweAcknowledgement } from './urgency.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 import { carriedBytesMax } from '../limits.js';
 
 const place = { start: 0, end: 0 };

@@ -51,7 +51,7 @@ export function installFromCopies(
   const { domain } = node;
   if (record.bootstrapper === null || domain === null || !isVolatile(group.settings)) return record;
   const holders = holdersIn(node, group);
-  const isReturning = domain.nodes.some((one) => target.ranks.has(one.id) && one.capabilities.isReturning);
+  const isReturning = domain.nodes.some((one) => target.ranks.has(one.id) && one.isReturning);
   if (holders.length === 0 && !isReturning) return record;
   if (reports.size < target.members.length) return null;
   const copies = target.members.map((member) => reports.get(member.node)?.copy);

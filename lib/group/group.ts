@@ -23,7 +23,7 @@ import { type Group, type ViewState, queueLengthOf } from '../state/group.js';
 import { continueGiving, giveChunk } from './transfer.js';
 import { traceQueued } from '../state/tracing.js';
 import { transmit } from './transmit.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 import type { Durability } from '../state/durability.js';
 import { confirm } from '../durable/confirming.js';
 import { askForLogs } from '../durable/resuming.js';

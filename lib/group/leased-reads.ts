@@ -9,7 +9,7 @@ import type { DomainId, Millis, Position, Seqno, ViewId } from '../ids.js';
 import { hasLease } from '../membership/lease.js';
 import type { Stream } from '../multicasts/stream.js';
 import type { Node } from '../state/node.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 
 /** The place in a group's history that a replica has to reach before it answers a read, like Raft's read index. */
 export interface ReadIndex {

@@ -16,7 +16,7 @@ import type { Group } from '../state/group.js';
 import { noteUnsynced } from '../durable/confirming.js';
 import { diskWait, spellWait } from '../durable/resuming.js';
 import { looksLikeShard } from '../shard-names.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 import { holderWait } from './copies.js';
 import { hasOneVerdict } from '../requests/sessions.js';
 

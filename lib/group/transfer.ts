@@ -26,7 +26,7 @@ import { forgetGone, forgetServed, servedMessages, servedNumbers, takeServed } f
 import { DonorTransfer, type Group, type HeldItem } from '../state/group.js';
 import type { AgreedView } from '../state/view.js';
 import { bootstrapItem } from '../durable/bootstrap.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 import { isVolatile } from '../membership/roster.js';
 
 const present = { kind: 'present' } as const;

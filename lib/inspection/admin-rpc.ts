@@ -10,7 +10,7 @@
  * only ever replies. So a node keeps no retransmission timer for an operator who has vanished. See `actors/operating/`
  * for both ends.
  */
-import { markedMetadataBytesMax, nameBytesMax, reasonBytesMax } from '../limits.js';
+import { metadataBytesMax, nameBytesMax, reasonBytesMax } from '../limits.js';
 import { type PacketHeader, Section, packetOf } from '../wire/packet.js';
 import { type Of, blob, struct, text, uint, union, encode } from '../wire/schema.js';
 
@@ -28,7 +28,7 @@ export const adminRpc = struct({
   proof: uint(),
   session: uint(),
   said: union({
-    hello: struct({ name: text(nameBytesMax), metadata: text(markedMetadataBytesMax), share }),
+    hello: struct({ name: text(nameBytesMax), metadata: text(metadataBytesMax), share }),
     /** A part of a request. `has`: the bytes of the answer that have arrived. */
     call: struct({ number, has: uint(), ...part }),
     bye: struct({}),

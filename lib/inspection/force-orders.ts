@@ -7,8 +7,7 @@
  * holds only for what the operator has seen, only for a short time, and only once. See `node/force-orders.ts` for the
  * node's end, and `operator.ts` for the operator's.
  *
- * The admin RPC cannot replace this: release 0.5.0 forces by no other way, and a node outside a domain shows no
- * configuration in which a client could find it.
+ * The admin RPC cannot replace this: a node outside a domain shows no configuration in which a client could find it.
  */
 import { membersShownMax, nodesMax, waitsShownMax } from '../limits.js';
 import { forms } from '../membership/forms.js';

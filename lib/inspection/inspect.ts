@@ -10,7 +10,7 @@ import { queueLengthOf } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import { Malformed, Reader } from '../wire/bytes.js';
 import { readHeader } from '../wire/packet.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 
 /** What a node buffers. All numbers are zero when nothing is under way. */
 export interface Gauge {

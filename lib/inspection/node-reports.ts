@@ -66,7 +66,7 @@ export const answer = union({
     departed: list(departure, departuresShownMax),
     members: list(member, membersShownMax),
   }),
-  /** What the members say of their states. It is sent last, since an older observer stops reading here. */
+  /** What the members say of their states. */
   summaries: struct({ text: text(summariesBytesMax) }),
   /** The answer to an operator: see `force-orders.ts`. */
   situation,

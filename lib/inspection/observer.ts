@@ -9,18 +9,17 @@ import { pollEvery, nodesMax, shownKeptFor } from '../limits.js';
 import { setRecent } from '../lists.js';
 import { applyConfigChange, departuresIn } from '../membership/config-change.js';
 import { controlMessage, domainTag, type ControlMessage, type ControlOptions } from '../membership/membership.js';
-import { speaks } from '../membership/protocol.js';
 import type { Config, LeaveCause } from '../membership/configuration.js';
 import { type AdminRpc, adminRpc, adminRpcPacket } from './admin-rpc.js';
 import { type ForceOrder, type Situation, instruction } from './force-orders.js';
 import { type NodeReport, answer, question } from './node-reports.js';
 import { Malformed, Reader } from '../wire/bytes.js';
-import { Section, readHeader, tagOf, whose, packetOf, sectionsIn } from '../wire/packet.js';
+import { Section, readHeader, readOtherVersion, tagOf, whose, packetOf, sectionsIn } from '../wire/packet.js';
 import { forgetPieces, takePiece, Pieces } from '../wire/pieces.js';
 import { encode } from '../wire/schema.js';
 
 /** The observer's identity, which `authorize` judges like that of a joiner, and the domain that it watches. */
-export interface ObserverOptions extends Pick<ControlOptions, 'name' | 'incarnation' | 'metadata' | 'versions'> {
+export interface ObserverOptions extends Pick<ControlOptions, 'name' | 'incarnation' | 'metadata'> {
   /** The domain's name. */
   readonly domain: string;
   /** True for an operator, who asks for the nodes' situations: see `force-orders.ts`. */
@@ -60,8 +59,8 @@ export class Observer {
   readonly departed = new Map<NodeId, LeaveCause>();
   /** Why the nodes refuse to show anything; null if one shows something, or if none has answered. */
   refusal: string | null = null;
-  /** The version of the protocol in which the domain last spoke. */
-  version: number;
+  /** The packet version of the nodes that this observer hears and cannot read, and since when it does. */
+  otherVersion: { readonly version: number; readonly heardAt: Millis } | null = null;
   askAt: Millis;
   /** An operator's order, and the node to which it goes with each question. */
   order: (ForceOrder & { readonly to: Incarnation }) | null = null;
@@ -71,7 +70,6 @@ export class Observer {
   constructor(options: ObserverOptions, now: Millis) {
     this.options = options;
     this.tag = tagOf(options.domain);
-    this.version = options.versions.least;
     this.askAt = now;
   }
 }
@@ -91,35 +89,39 @@ export function ask(observer: Observer, now: Millis): { to: string | null; bytes
   ];
 }
 
-/** An operator's instruction comes before the question. So only a node that ignores it answers the question. */
 function questionOf(observer: Observer, destination: Incarnation, proof: number): Uint8Array {
-  const { options, config, tag, version, order } = observer;
+  const { options, config, tag, order } = observer;
   const { name, metadata, incarnation } = options;
-  const header = { version, domain: tag, source: incarnation, destination, lineage: 0, number: 0 };
+  const header = { domain: tag, source: incarnation, destination, lineage: 0, number: 0 };
   const lineage = config === null ? 0 : domainTag(config.id);
   const asked = encode(question, { name, metadata, lineage, number: config?.number ?? 0, proof });
   if (!options.isOperator) return packetOf(header, [Section.question, asked]);
   const told = encode(instruction, { name, metadata, proof, order: order?.to === destination ? order : null });
-  return packetOf(header, [Section.instruction, told], [Section.question, asked]);
+  return packetOf(header, [Section.instruction, told]);
 }
 
 /** The packet for a message of an admin RPC to one node. */
 export function adminRpcTo(observer: Observer, destination: Incarnation, message: Omit<AdminRpc, 'proof'>): Uint8Array {
-  const { options, tag, version, nodes } = observer;
-  const header = { version, domain: tag, source: options.incarnation, destination, lineage: 0, number: 0 };
+  const { options, tag, nodes } = observer;
+  const header = { domain: tag, source: options.incarnation, destination, lineage: 0, number: 0 };
   return adminRpcPacket(header, { ...message, proof: nodes.get(destination)?.proof ?? 0 });
 }
 
 /** Takes in a packet, from wherever it came. True if it has changed the configuration that the observer knows. */
 export function overhearPacket(observer: Observer, bytes: Uint8Array, from: string, now: Millis): boolean {
   const { options, tag, config } = observer;
-  if (whose(bytes, tag) !== 'ours') return false;
+  const of = whose(bytes, tag);
+  if (of === 'none' || of === 'other') return false;
   try {
+    if (of === 'another-version') {
+      const { version, isOfMember, isNotice } = readOtherVersion(bytes);
+      if (isOfMember || isNotice) observer.otherVersion ??= { version, heardAt: now };
+      return false;
+    }
     const r = new Reader(bytes);
-    const { source, destination, version } = readHeader(r);
+    const { source, destination } = readHeader(r);
     const isForMe = destination === 0 || destination === options.incarnation;
-    if (source === options.incarnation || !isForMe || !speaks(options.versions, version)) return false;
-    observer.version = version;
+    if (source === options.incarnation || !isForMe) return false;
     const node = heard(observer, source, from, now);
     for (const [kind, body] of sectionsIn(r)) hearSection(observer, source, node, kind, body, now);
   } catch (error) {

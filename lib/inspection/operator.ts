@@ -6,7 +6,8 @@
  * goes on elsewhere, or if a node that would be given up still runs.
  */
 import { type Millis, type NodeId, incarnationOf, nameOf } from '../ids.js';
-import { shownKeptFor } from '../limits.js';
+import { pollEvery, shownKeptFor } from '../limits.js';
+import { versionMismatch } from '../membership/other-versions.js';
 import type { HeardNode, Observer } from './observer.js';
 import type { Situation } from './force-orders.js';
 import type { NodeReport } from './node-reports.js';
@@ -22,8 +23,6 @@ export type ForceProgress =
   | { readonly kind: 'refused'; readonly why: string }
   | { readonly kind: 'taken' | 'going'; readonly situation: Situation };
 
-const ignoresOrders = 'an older version of nact-groups, which ignores this command: call forceOn in its program';
-
 /** What the nodes have lately told this operator, by id. */
 export function situationsOf({ nodes }: Observer, now: Millis): readonly Situation[] {
   return [...nodes.values()]
@@ -36,15 +35,23 @@ export function hearsNode({ nodes }: Observer): boolean {
   return [...nodes.values()].some(({ isNode, situation, shown, refusal }) => isNode ?? situation ?? shown ?? refusal);
 }
 
+/** Why this observer cannot talk to the nodes, if it has heard only ones of another packet version for a whole poll. */
+export function versionFault(observer: Observer, now: Millis): string | null {
+  const other = observer.otherVersion;
+  if (other === null || now < other.heardAt + pollEvery || hearsNode(observer)) return null;
+  return `the domain cannot be reached, since ${versionMismatch(other.version, 'this command')}. Run the command of the release that the nodes have`;
+}
+
 /** Chooses the node that is to get the order. `named`: the nodes that are to go on; none if any may. */
 export function planOf(observer: Observer, named: readonly string[], now: Millis): ForcePlan {
   const heard = [...observer.nodes.values()].filter(({ heardAt }) => now - heardAt < shownKeptFor);
   const refusal = heard.find((node) => node.refusal !== undefined)?.refusal;
   if (refusal !== undefined) return no(`the nodes' authorize refuses this command: ${refusal}`);
+  const fault = versionFault(observer, now);
+  if (fault !== null) return no(fault);
   const situations = situationsOf(observer, now);
-  const older = heard.flatMap(({ situation, shown }) => (!situation && shown ? [shown] : []));
   const waiting = mostUrgent(situations);
-  const why = whyNone(waiting[0], situations, older, heard);
+  const why = whyNone(waiting[0], situations, heard);
   if (why !== null) return no(why);
   const parts = [...new Set(waiting.map(partOf))];
   const fitting = named.length === 0 ? waiting : waiting.filter((one) => partOf(one) === partOf({ nodes: named }));
@@ -53,7 +60,7 @@ export function planOf(observer: Observer, named: readonly string[], now: Millis
   if (target === undefined) return no(`the nodes that can go on are ${parts.join('; or ')}: name these, and no others`);
   if (named.length === 0 && parts.length > 1)
     return no(`several parts wait: ${parts.join('; and ')}. Name the nodes of the one that is to go on`);
-  return vetted(target, [...situations, ...older]);
+  return vetted(target, situations);
 }
 
 function no(why: string): ForcePlan {
@@ -78,23 +85,19 @@ function mostUrgent(situations: readonly Situation[]): readonly Situation[] {
   return kinds.find((kind) => kind.length > 0) ?? [];
 }
 
-/** Why no node is to get an order; null if one may. `older`: what the nodes have shown that ignore orders. */
+/** Why no node is to get an order; null if one may. */
 function whyNone(
   first: Situation | undefined,
   situations: readonly Situation[],
-  older: readonly NodeReport[],
   heard: readonly HeardNode[],
 ): string | null {
   if (first?.place === 'holders' || first?.place === 'logs') return null;
   const ids = (some: readonly Pick<NodeReport, 'id'>[]): string => some.map(({ id }) => id).join(', ');
-  const going = [...situations.filter(({ place }) => place === 'going'), ...older.filter(({ lack }) => lack === '')];
-  if (situations.length === 0 && older.length > 0) return `${ids(older)} ${runs(older)} ${ignoresOrders}`;
+  const going = situations.filter(({ place }) => place === 'going');
   if (going.length > 0) return `the domain has a quorum at ${ids(going)}, and goes on by itself: nothing to force`;
-  if (first?.place === 'wedged') return null;
-  if (older.length > 0) return `${ids(older)} ${runs(older)} ${ignoresOrders}`;
   if (first !== undefined) return null;
   const silent = heard.filter(({ isNode }) => isNode).map(({ address }) => address);
-  if (silent.length > 0) return `what is heard at ${silent.join(', ')} does not answer; it may run ${ignoresOrders}`;
+  if (silent.length > 0) return `what is heard at ${silent.join(', ')} does not answer: try again`;
   return 'no node answers: does one run, with the same domain, transport and key?';
 }
 

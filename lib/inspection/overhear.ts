@@ -5,7 +5,6 @@
  * It keeps no state, and stops at the first malformed byte of a packet.
  */
 import type { GroupId, Incarnation, MessageNumber, Rank, Seqno, ViewId } from '../ids.js';
-import { speaks, versions } from '../membership/protocol.js';
 import type { Order } from '../membership/configuration.js';
 import { watermarkFlag, pausedFlag, readSynced } from '../group/ack-vectors.js';
 import { Malformed, Reader } from '../wire/bytes.js';
@@ -59,8 +58,7 @@ export function overhear(
 ): void {
   try {
     const r = new Reader(packet);
-    const { source, version } = readHeader(r);
-    if (!speaks(versions, version)) return;
+    const { source } = readHeader(r);
     for (const [kind, body] of sectionsIn(r)) {
       if (kind !== Section.data && kind !== Section.ackVector) continue;
       const group = body.varint();

@@ -60,7 +60,6 @@ export function askIfDue(keying: Keying, now: Millis): void {
 
 function tell(keying: Keying, config: Config, to: NodeInfo, said: GroupKeyMessage, byMulticast: boolean): void {
   const header = {
-    version: config.version,
     domain: keying.domain,
     source: incarnationOf(keying.options.self),
     destination: to.incarnation,

@@ -57,8 +57,6 @@ export class PacketOutbox {
   /** The lineage tag and the configuration number for the headers. */
   lineage = 0;
   number: ConfigNumber = 0;
-  /** The version in which sections are written; see {@link speak}. */
-  version = 1;
   readonly all: Packer;
   /** The sections for audiences: see `audience.ts`. */
   readonly some: Packer;
@@ -177,7 +175,6 @@ export function room(out: PacketOutbox, packer: Packer, bytes: number): Writer {
     packer.writer = new Writer(out.spare && out.spare.length >= wanted ? out.spare : Math.max(wanted, bufferBytesMin));
     out.spare = null;
     writeHeader(packer.writer, {
-      version: out.version,
       domain: out.domain,
       source: out.source,
       destination: packer.destination,
@@ -335,13 +332,6 @@ function count({ counts }: PacketOutbox, packer: Packer): void {
   }
   packer.payloadBytes = 0;
   packer.kinds = 0;
-}
-
-/** Changes the protocol version in which sections are written. All sections of a packet have the same version. */
-export function speak(out: PacketOutbox, version: number): void {
-  if (version === out.version) return;
-  finishOpen(out);
-  out.version = version;
 }
 
 function finishOpen(out: PacketOutbox): void {

@@ -21,15 +21,12 @@ import { believedProposer } from './suspicion.js';
 import { messageBytes, type ControlMessageOf } from './messages.js';
 import type { JoinOffer } from './peers.js';
 import type { Sender } from './outputs.js';
-import { versionFault } from './protocol.js';
 import { confirmsDeaths } from './quorum.js';
 import { holdersOf } from './roster.js';
 import { draw } from './random.js';
-import { turnAway } from './releases.js';
 import { runningSizeOf } from './precedence.js';
 import { wayTo, hasPublicKeys, nodeByIncarnation, nodeOf, profileOf } from './configuration.js';
 import type { Change, ConfigChange, Config, NodeInfo, Profile } from './configuration.js';
-import { mayMix, timesFault } from './timing.js';
 import { setRecent } from '../lists.js';
 
 type Offer = ControlMessageOf<'offer'>;
@@ -95,7 +92,7 @@ export function onOffer(m: Control, from: Sender, message: Offer, now: Millis): 
     const number = numberFor(m, options.challenge, message);
     if (message.proof !== number) return unicast(m, joiner, { kind: 'challenge', domain: config.id, number });
   }
-  if (isWithdrawal(message)) {
+  if (message.isWithdrawal) {
     m.admission.offers.delete(message.incarnation);
     if (m.admission.withdrawn.size < nodesMax) m.admission.withdrawn.set(message.incarnation, now);
     if (proposer.id !== m.id) unicast(m, proposer, message);
@@ -103,10 +100,10 @@ export function onOffer(m: Control, from: Sender, message: Offer, now: Millis): 
     else if (!isBeingLetIn(m, message)) refuse('it has taken its offer back');
     return;
   }
-  const denial = denialOf(m, message) ?? turnAway(m, message, now);
+  const denial = denialOf(m, message);
   if (denial !== null) return refuse(reasonOf(denial));
   const known = admission.offers.get(message.incarnation);
-  const renewal = { hears: new Set(message.hears), inherits: message.inherits ?? [], lastAt: now };
+  const renewal = { hears: new Set(message.hears), inherits: message.inherits, lastAt: now };
   if (known !== undefined) Object.assign(known, renewal);
   else if (admission.offers.size < nodesMax) {
     admission.offers.set(message.incarnation, { ...profileOf(message), seen: message.seen, firstAt: now, ...renewal });
@@ -141,11 +138,6 @@ function introduce(m: Control, config: Config, offer: Offer): void {
   }
 }
 
-/** True if an offer withdraws the earlier ones of its sender. */
-function isWithdrawal({ least, version }: Offer): boolean {
-  return least > version;
-}
-
 /**
  * True if an offer came late, from an incarnation that has ended: if the domain let that incarnation in, it would be
  * missing at once. The incarnation has ended if it has withdrawn its offer, or if a newer incarnation is at its
@@ -153,7 +145,7 @@ function isWithdrawal({ least, version }: Offer): boolean {
  */
 function isOver({ admission: { offers, withdrawn } }: Control, { nodes }: Config, message: Offer): boolean {
   const { address, incarnation } = message;
-  if (withdrawn.has(incarnation) && !isWithdrawal(message)) return true;
+  if (withdrawn.has(incarnation) && !message.isWithdrawal) return true;
   for (const other of offers.values()) {
     if (other.address === address && other.incarnation < incarnation) offers.delete(other.incarnation);
   }
@@ -177,16 +169,12 @@ export function numberFor({ admission }: Control, draw: () => number, { incarnat
 }
 
 /** Why the domain cannot let a node in, or null if it can. */
-function whyNot(config: Config, { rules, least, version, publicKey, capabilities }: Offer): string | null {
-  const fault = versionFault(config, { least, most: version });
-  if (fault !== null) return fault;
+function whyNot(config: Config, { rules, publicKey }: Offer): string | null {
   if (config.nodes.length >= nodesMax) return `the domain has its maximum of ${nodesMax} nodes`;
   const { quorum, minimumWeight } = config.rules;
   if (rules.quorum !== quorum || rules.minimumWeight !== minimumWeight) {
     return `the domain's quorum is '${quorum}', its minimum weight ${minimumWeight}: all nodes have to say the same`;
   }
-  const mismatch = timesFault(config, { capabilities }, rules);
-  if (mismatch !== null) return mismatch;
   if (hasPublicKeys(config) !== (publicKey !== '')) {
     return hasPublicKeys(config)
       ? 'the domain draws a new group key whenever a node goes, and this node takes no part in that: give it the option rekey: true'
@@ -217,8 +205,8 @@ function whyTaken(m: Control, config: Config, joiner: Profile, firstAt: Millis):
   return hasOutlived && heardAt > firstAt + Math.max(2 * heartbeat, timeout / 2) ? why : null;
 }
 
-function isHolder(config: Config, { address, capabilities }: Profile): boolean {
-  return capabilities.isReturning && holdersOf(config).some((holder) => holder.address === address);
+function isHolder(config: Config, { address, isReturning }: Profile): boolean {
+  return isReturning && holdersOf(config).some((holder) => holder.address === address);
 }
 
 /** The size of each configuration on the wire: every offer needs it. */
@@ -255,7 +243,6 @@ export function ripeJoins(m: Control, config: Config, now: Millis): readonly Cha
     .filter((offer) => mayJoin(m, config, offer, now))
     .sort((a, b) => (config.rules.minimumWeight > 0 ? b.weight - a.weight : 0))
     .slice(0, room)
-    .filter((_, i, all) => mayMix(config, all.slice(0, i + 1)))
     .map((offer) => ({ kind: 'join', ...profileOf(offer) }));
 }
 

@@ -5,11 +5,10 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import { changesPerProposalMax, configChangeBytesMax, heartbeatsHeardFor } from '../limits.js';
-import { predatesSwitch } from '../wire/capabilities.js';
 import { ripeJoins } from './admitting.js';
 import { reasonOf } from './authorizing.js';
 import { unicast, memberOf, wake, type Control } from './control.js';
-import { changedSince, loggedSince, covers } from './config-change-log.js';
+import { loggedSince, covers } from './config-change-log.js';
 import { applyChange, Draft } from './config-change.js';
 import { domainTag } from './domain-ids.js';
 import { exclusions } from './excluding.js';
@@ -32,7 +31,7 @@ import { fitting, pendingChangesOf } from './requesting.js';
 import { whyNoRoom, withinRoom } from './capacity.js';
 import { hasHolder, holdsOnlyPlacements, releaseOf } from './roster.js';
 import { awaitsSeat, seating } from './seating.js';
-import { isSwitch, membershipIn, type Change, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
+import { membershipIn, type Change, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
 
 type Leave = Change & { kind: 'leave' };
 
@@ -47,11 +46,9 @@ export function gather(m: Control, config: Config, now: Millis): ConfigChange | 
   const ofGroups = inTurns(
     sparingSuccessors(
       config,
-      requests.filter((change) => change.kind !== 'leave' && !isSwitch(change)),
+      requests.filter((change) => change.kind !== 'leave'),
     ),
   );
-  // the groups that need the switch must not begin before it
-  const others = [...requests.filter(isSwitch), ...ofGroups];
   const gone = sparingLastMembers(m, config, sparingHolders(m, config, exclusions(m, config, now), now), requests, now);
   if (requests.length + joiners.length + gone.length === 0) return null;
   if (leaves.length + gone.length === 0 && awaitsNewcomers(m, config, now)) return null;
@@ -77,7 +74,7 @@ export function gather(m: Control, config: Config, now: Millis): ConfigChange | 
     const joins = joiners.filter((join) => !awaitsSeat(m, config, join, going)).slice(0, room);
     const ofNodes = [...departures, ...releases, ...joins];
     const seats = seating(m, config, ofNodes, (joiner) => m.admission.offers.get(joiner)?.inherits);
-    const { configChange, nodes } = compose(config, [...ofNodes, ...seats, ...others]);
+    const { configChange, nodes } = compose(config, [...ofNodes, ...seats, ...ofGroups]);
     const isAllowed = keepsQuorum(config, configChange) && keepsWeight(config, nodes);
     const stay = nodes.filter(({ joined }) => joined < configChange.number);
     if (isAllowed && leavesVoters(m, config, stay) && leavesTheLiving(m, config, stay, configChange, now)) {
@@ -201,16 +198,8 @@ function stillMeant(m: Control, config: Config, id: NodeId, { at, changes }: Cha
   return changes.filter((pendingChange) => {
     if (pendingChange.kind === 'group-leave' && isOutdated(config.groups.get(pendingChange.group), at)) return false;
     if (pendingChange.kind === 'exclude') return hasHolder(config, pendingChange.node);
-    if (pendingChange.kind === 'switch') return !changedSince(m.log, at, settlesSwitch);
-    if (pendingChange.kind === 'second-switch') return at === config.number;
     return !isMove(pendingChange) || !settled.has(pendingChange.group);
   });
-}
-
-/** True for the switch, and for the join of a node that stands in its way. */
-function settlesSwitch(change: Change): boolean {
-  if (change.kind !== 'join') return change.kind === 'switch';
-  return predatesSwitch(change) || change.capabilities.holdsSwitch;
 }
 
 function isMove(change: Change): change is Change & { kind: 'group-join' | 'group-leave' } {

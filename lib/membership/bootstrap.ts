@@ -20,7 +20,6 @@ import {
   nodesMax,
   smallDomainMax,
 } from '../limits.js';
-import { isScript } from '../wire/capabilities.js';
 import { strangersHeard, invitationOf } from './admitting.js';
 import { log, unicast, jittered, multicast, wake, type Control } from './control.js';
 import { noteFirstOffer } from './detector.js';
@@ -34,8 +33,6 @@ import { rulesOf } from './options.js';
 import type { DiscoveredDomain } from './peers.js';
 import type { Sender } from './outputs.js';
 import { becomeJoining, end, endOrLeave, isOutside, type Joining, type Discovering } from './phase.js';
-import { versionMax } from './protocol.js';
-import { knownSwitches } from './switching.js';
 import { statedBy } from './quorum.js';
 import { takeConfigSnapshot } from './restart/answering.js';
 import { createLedger } from './restart/ledger.js';
@@ -60,7 +57,7 @@ export function discover(m: Control, phase: Discovering, now: Millis): void {
   }
   const found = bestDiscoveredDomain(m);
   if (found !== null) return join(m, becomeJoining(m, phase, found, now), now);
-  if (isScript(m.profile) && !m.recovered?.config) return awaitDomain(m, phase, now);
+  if (m.profile.isScript && !m.recovered?.config) return awaitDomain(m, phase, now);
   // a process that stalls hears nobody, and nobody hears it: so that time does not count, and afterwards the
   // process first reads what it has missed
   const { heartbeat } = m.options;
@@ -75,7 +72,7 @@ export function discover(m: Control, phase: Discovering, now: Millis): void {
   const elderUntil = elderCandidateUntil(m, phase);
   // a node that knows of a domain waits for that one (J13, P8)
   const isBound = m.recovered !== null && (m.recovered.config !== null || m.recovered.heldElsewhereSince !== null);
-  if (!isBound && now >= foundAt && now >= elderUntil && !isSomebodyThere(m, phase, now)) {
+  if (!isBound && !phase.otherVersion && now >= foundAt && now >= elderUntil && !isSomebodyThere(m, phase, now)) {
     bootstrapDomain(m, now);
     inviteMassStart(m, now);
     return;
@@ -131,14 +128,13 @@ function isSomebodyThere({ options }: Control, { localProbe }: Discovering, now:
 
 /** Bootstraps a domain whose only node is this one. */
 function bootstrapDomain(m: Control, now: Millis): void {
-  const { version } = m.profile;
   const bootstrapper = { id: m.id, ...m.profile, joined: 1 };
   const id = m.options.lineage ?? (m.id as string as DomainId);
-  const config: Config = { id, number: 1, rules: rulesOf(m), version, nodes: [bootstrapper], groups: new Map() };
+  const config: Config = { id, number: 1, rules: rulesOf(m), nodes: [bootstrapper], groups: new Map() };
   const roster = keepsRoster(config)
     ? rosterOf({ voters: statedBy(config.nodes, 0), vacant: [], holders: m.options.former?.holders ?? [] })
     : undefined;
-  enter(m, { ...config, ...(roster && { roster }), ...knownSwitches(m) }, [], now);
+  enter(m, { ...config, ...(roster && { roster }) }, [], now);
 }
 
 /**
@@ -166,7 +162,7 @@ function bestDiscoveredDomain({ discoveredDomains, recovered }: Control): Discov
     a.precedence && b.precedence ? outranks(a.id, a.precedence, b.id, b.precedence) : isStronger(a, b);
   let best: DiscoveredDomain | null = null;
   for (const [id, other] of discoveredDomains) {
-    if (other.contact === null || other.hasOutdatedNode || id !== (recovered?.config?.id ?? id)) continue;
+    if (other.contact === null || id !== (recovered?.config?.id ?? id)) continue;
     // a directory that is ahead of the running nodes could never enter their configuration
     if (recovered?.isOnDisk && other.strongerSince !== null && id === recovered.config?.id) continue;
     if (best === null || isBetter(other, best)) best = other;
@@ -179,7 +175,7 @@ function bestDiscoveredDomain({ discoveredDomains, recovered }: Control): Discov
  * single node that hears nobody. It has nothing to lose, so it must not keep a majority from bootstrapping (Q6).
  */
 function hearsOnlyForming({ profile, discoveredDomains }: Control): boolean {
-  if (!profile.capabilities.voters || discoveredDomains.size === 0) return false;
+  if (!profile.voters || discoveredDomains.size === 0) return false;
   return [...discoveredDomains.values()].every(
     ({ precedence }) =>
       precedence !== null && !precedence.isMajority && !precedence.isComplete && !precedence.isWritten,
@@ -264,10 +260,18 @@ function whyNotIn({ recovered }: Control, { domain, seen }: Joining): string {
 }
 
 function offerOf(m: Control, { domain, seen, proof }: Joining, now: Millis): ControlMessageOf<'offer'> {
-  const inherits = inheritedBy(m);
-  const who = { ...m.profile, least: m.options.versions.least, ...(inherits.length > 0 && { inherits }) };
   const hears = strangersHeard(m, domainTag(domain), now);
-  return { kind: 'offer', domain, ...who, rules: rulesOf(m), seen, hears, proof };
+  return {
+    kind: 'offer',
+    domain,
+    ...m.profile,
+    rules: rulesOf(m),
+    seen,
+    hears,
+    proof,
+    inherits: inheritedBy(m),
+    isWithdrawal: false,
+  };
 }
 
 /**
@@ -316,9 +320,8 @@ export function noteContact(m: Control, phase: Joining, address: string, found: 
 /**
  * Leaves while joining. The node withdraws its offer. Otherwise the domain might let it in after it has gone.
  *
- * To withdraw, the node sends an offer that speaks no version. The proposers of all releases refuse such an offer and
- * forget the node, and the refusal tells the node so. If the domain has let the node in meanwhile, the node leaves as a
- * member does.
+ * The proposer refuses a withdrawal and forgets the node, and the refusal tells the node so. If the domain has let the
+ * node in meanwhile, the node leaves as a member does.
  */
 function withdraw(m: Control, phase: Joining, since: Millis, now: Millis): void {
   const contact = m.discoveredDomains.get(phase.domain)?.contact ?? null;
@@ -329,8 +332,7 @@ function withdraw(m: Control, phase: Joining, since: Millis, now: Millis): void 
     return;
   }
   if (now >= phase.offerAt) {
-    const { versions } = m.options;
-    unicast(m, contact, { ...offerOf(m, phase, now), version: versions.least, least: versionMax }, now > since);
+    unicast(m, contact, { ...offerOf(m, phase, now), isWithdrawal: true }, now > since);
     phase.offerAt = now + m.options.heartbeat / 2;
   }
   wake(m, Math.min(phase.offerAt, until));

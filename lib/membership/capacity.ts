@@ -8,7 +8,7 @@
 import { nameOf } from '../ids.js';
 import { groupMembersPlanned, configBytesMax, configSpareBytes } from '../limits.js';
 import { varintBytes } from '../wire/bytes.js';
-import { isDurable } from '../wire/capabilities.js';
+import { isDurable } from './group-modes.js';
 import { utf8Length } from '../wire/utf8.js';
 import type { Control } from './control.js';
 import { messageBytes } from './messages.js';

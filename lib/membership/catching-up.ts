@@ -20,7 +20,7 @@ import type { Sender } from './outputs.js';
 import { endOrLeave } from './phase.js';
 import { draw } from './random.js';
 import { isBlank } from './restart/ledger.js';
-import { hasSwitch, isLarge, nodeByIncarnation, type ConfigChange, type Config } from './configuration.js';
+import { isLarge, nodeByIncarnation, type ConfigChange, type Config } from './configuration.js';
 
 const pushersInLargeDomain = 3;
 
@@ -135,18 +135,11 @@ export function mayAnswer(m: Control, to: Sender, now: Millis): boolean {
 function answer(m: Control, config: Config, to: Sender, after: ConfigNumber, isAgain = false): void {
   // includes the last change that the other has, so that it can detect a fork by a copied directory
   const withLast = m.ledger.groupRecords.size > 0 ? configChangesAfter(m.log, after - 1) : [];
-  const lacking = withLast.length > 1 ? withLast : configChangesAfter(m.log, after);
+  const configChanges = withLast.length > 1 ? withLast : configChangesAfter(m.log, after);
   const member = nodeByIncarnation(config, to.incarnation) !== undefined ? 'in' : 'out';
-  const configChanges = member === 'out' ? beforeSwitch(lacking, after) : lacking;
   if (configChanges.length > 0)
     unicast(m, replyTo(m, to), { kind: 'config-changes', domain: config.id, configChanges }, isAgain);
   else unicast(m, replyTo(m, to), { kind: 'forgotten', domain: config.id, number: config.number, member }, isAgain);
-}
-
-/** A node drops a message with a switch that its release cannot read. So the changes before it, with its exclusion, go first. */
-function beforeSwitch(configChanges: readonly ConfigChange[], after: ConfigNumber): readonly ConfigChange[] {
-  const at = configChanges.findIndex((configChange) => configChange.number > after + 1 && hasSwitch(configChange));
-  return at < 0 ? configChanges : configChanges.slice(0, at);
 }
 
 /** The configuration for a node that was just let in, with the changes that led to it, and the ledger. */

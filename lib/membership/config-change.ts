@@ -8,8 +8,6 @@
 import { assert, assertNever } from '../assert.js';
 import { nodeId, type ConfigNumber, type NodeId, type ViewId } from '../ids.js';
 import { creationsPerProposalMax, groupIdsPerConfig, groupsMax, joinsPerProposalMax, nodesMax } from '../limits.js';
-import { isFormerNode, predatesSwitch } from '../wire/capabilities.js';
-import { versionAfter } from './protocol.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
 import { membershipIn, profileOf, sameSettings } from './configuration.js';
 import type { Change, ConfigChange, Config, GroupState, Holder, LeaveCause, NodeInfo } from './configuration.js';
@@ -26,8 +24,6 @@ export class Draft {
   holders: readonly Holder[] | null;
   /** The seats that the joiners take first. */
   readonly inherited = new Set<NodeId>();
-  isSwitched: boolean;
-  isSwitchedAgain: boolean;
   joins = 0;
   creations = 0;
 
@@ -37,8 +33,6 @@ export class Draft {
     this.view = config.number + 1;
     this.nodes = [...config.nodes];
     this.groups = new Map(config.groups);
-    this.isSwitched = config.isSwitched === true;
-    this.isSwitchedAgain = config.isSwitchedAgain === true;
     this.holders = keepsRoster(config) ? holdersOf(config) : null;
   }
 }
@@ -49,13 +43,12 @@ export function applyConfigChange(config: Config, configChange: ConfigChange): C
   const draft = new Draft(config);
   for (const change of configChange.changes) applyChange(draft, change);
   assert(draft.nodes.length > 0, 'a domain is never empty');
-  const { nodes, groups, isSwitched, isSwitchedAgain } = draft;
+  const { nodes, groups } = draft;
   const { id, rules } = config;
-  const next = { id, number: configChange.number, rules, version: versionAfter(config.nodes, nodes), nodes, groups };
+  const next = { id, number: configChange.number, rules, nodes, groups };
   const roster = rosterAfter(config, nodes, draft.holders ?? [], draft.inherited);
   const turns = turnsAfter(config, groups);
-  const switches = { ...(isSwitched && { isSwitched }), ...(isSwitchedAgain && { isSwitchedAgain }) };
-  return { ...next, ...(roster && { roster }), ...switches, ...(turns && { turns }) };
+  return { ...next, ...(roster && { roster }), ...(turns && { turns }) };
 }
 
 /** Applies one change; false if it changes nothing. */
@@ -73,10 +66,6 @@ export function applyChange(draft: Draft, change: Change): boolean {
       return withdraw(draft, change.group, change.node);
     case 'group-barrier':
       return renew(draft, change);
-    case 'switch':
-      return makeSwitch(draft, change.isTold);
-    case 'second-switch':
-      return makeSecondSwitch(draft, change.isTold);
     case 'seat':
       return nameSeat(draft, change.node);
     default:
@@ -86,14 +75,11 @@ export function applyChange(draft: Draft, change: Change): boolean {
 
 /**
  * Lets a node in. A name, an address and an incarnation belong to one node at a time; otherwise nobody could tell the
- * nodes' replies apart. A node that cannot speak the domain's version stays out, since the version may have risen after
- * the offer.
+ * nodes' replies apart.
  */
 function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
-  const { name, incarnation, address, version } = change;
-  if (draft.nodes.length >= nodesMax || draft.joins >= joinsPerProposalMax || version < draft.config.version)
-    return false;
-  if ((draft.isSwitched && predatesSwitch(change)) || (draft.isSwitchedAgain && isFormerNode(change))) return false;
+  const { name, incarnation, address } = change;
+  if (draft.nodes.length >= nodesMax || draft.joins >= joinsPerProposalMax) return false;
   const taken = (node: NodeInfo) => node.name === name || node.address === address || node.incarnation === incarnation;
   if (draft.nodes.some(taken)) return false;
   draft.nodes.push({ id: nodeId(name, incarnation), ...profileOf(change), joined: draft.number });
@@ -101,26 +87,9 @@ function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
   return true;
 }
 
-/** V9: switches. The nodes that go by the same configuration change count too, since they have to read it. */
-function makeSwitch(draft: Draft, isTold: boolean): boolean {
-  const nodes = [...draft.config.nodes, ...draft.nodes];
-  if (draft.isSwitched || nodes.some(predatesSwitch)) return false;
-  draft.isSwitched = isTold || !nodes.some(({ capabilities }) => capabilities.holdsSwitch);
-  return draft.isSwitched;
-}
-
-/** V16: the same for the second switch. */
-function makeSecondSwitch(draft: Draft, isTold: boolean): boolean {
-  const nodes = [...draft.config.nodes, ...draft.nodes];
-  if (!draft.isSwitched || draft.isSwitchedAgain || nodes.some(isFormerNode)) return false;
-  draft.isSwitchedAgain = isTold || !nodes.some(({ capabilities }) => capabilities.holdsSwitch);
-  return draft.isSwitchedAgain;
-}
-
-/** Q9: names a seat that a joiner inherits. Release 0.4.0 skips this change, so all do if its nodes are named. */
-function nameSeat({ config, nodes, inherited }: Draft, id: NodeId): boolean {
-  const isUnderstood = config.nodes.every((node) => !predatesSwitch(node));
-  if (!isUnderstood || inherited.has(id) || nodes.some((node) => node.id === id)) return false;
+/** Q9: names a seat that a joiner inherits. */
+function nameSeat({ nodes, inherited }: Draft, id: NodeId): boolean {
+  if (inherited.has(id) || nodes.some((node) => node.id === id)) return false;
   inherited.add(id);
   return true;
 }
@@ -202,7 +171,6 @@ export function departuresIn({ changes }: Pick<ConfigChange, 'changes'>): Readon
 export function groupsTouchedBy({ changes }: ConfigChange): ReadonlySet<string> | null {
   const names = new Set<string>();
   for (const change of changes) {
-    if (change.kind === 'switch') continue;
     if (!('group' in change)) return null;
     names.add(change.group);
   }

@@ -7,10 +7,17 @@
 import { nameOf, nodeId } from '../ids.js';
 import type { ConfigNumber, DomainId, GroupId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
-import type { Capabilities } from '../wire/capabilities.js';
+
+/** The times of a failure detector. */
+export interface Times {
+  /** A living node sends a packet at least this often. */
+  readonly heartbeat: Millis;
+  /** A node that is silent for this long becomes a suspect. */
+  readonly timeout: Millis;
+}
 
 /** What a node says of itself when it joins. `address` is where its transport takes unicast datagrams and streams. */
-export interface Profile {
+export interface Profile extends Times {
   /** Unique among the living of the domain. */
   readonly name: string;
   readonly incarnation: Incarnation;
@@ -21,14 +28,19 @@ export interface Profile {
   readonly process: string;
   /** What the node says of itself, for `authorize`. */
   readonly metadata: string;
-  readonly capabilities: Capabilities;
   /**
    * The key by which the node agrees on secrets with the others, base64url; '' if it does not: see
    * `transport/encryption/key-agreement.ts`.
    */
   readonly publicKey: string;
-  /** The newest version of the protocol that the node can speak. */
-  readonly version: number;
+  /** The number of voters that its deployment has; 0 if the node states none. */
+  readonly voters: number;
+  /** True if the node keeps its votes on disk. */
+  readonly hasFolder: boolean;
+  /** True for a script: it holds no data, and bootstraps no domain. */
+  readonly isScript: boolean;
+  /** True if this incarnation follows one in the same process, and so may have states in memory. */
+  readonly isReturning: boolean;
 }
 
 /** A node of the domain. */
@@ -67,7 +79,9 @@ export interface GroupSettings {
   readonly order: GroupOrder;
   /** Name and version of the value codec. */
   readonly codec: string;
-  /** True for the shards of a layer, from the first join after the switch on (rule Z9). Members may differ in this. */
+  /** An ordinary group has none: see `group-modes.ts`. */
+  readonly mode?: 'durable' | 'partitionable' | 'sharded';
+  /** True for the shards of a layer (rule Z9). Members may differ in this. */
   readonly hasCoordinator?: boolean;
 }
 
@@ -134,19 +148,13 @@ export interface Config {
   readonly id: DomainId;
   readonly number: ConfigNumber;
   readonly rules: Rules;
-  /** The version of the protocol that the domain's nodes speak: see `protocol.ts`. */
-  readonly version: number;
   /** Oldest first; never empty. */
   readonly nodes: readonly NodeInfo[];
   /** By name, in the order of creation. */
   readonly groups: ReadonlyMap<string, GroupState>;
   /** What the configuration remembers of nodes that are not in it, if anything. */
   readonly roster?: Roster | undefined;
-  /** Set from the switch on: see `switching.ts`. */
-  readonly isSwitched?: true;
-  /** Set from the second switch on, which release 0.5.0 cannot read. */
-  readonly isSwitchedAgain?: true;
-  /** After the switch: the first turn of sharded actors, by their name. See `sequencers.ts`. Never empty. */
+  /** The first turn of sharded actors, by their name. See `sequencers.ts`. Never empty. */
   readonly turns?: ReadonlyMap<string, number> | undefined;
 }
 
@@ -180,9 +188,6 @@ export type Change =
   | { readonly kind: 'group-leave'; readonly group: string; readonly node: NodeId }
   /** A new view of the same members has to follow this one, because the member has sent a barrier in it. */
   | { readonly kind: 'group-barrier'; readonly group: string; readonly node: NodeId; readonly view: ViewId }
-  /** The switch, for which this node has asked. If it `isTold`, no node's option holds it back. */
-  | { readonly kind: 'switch'; readonly node: NodeId; readonly isTold: boolean }
-  | { readonly kind: 'second-switch'; readonly node: NodeId; readonly isTold: boolean }
   /** A joiner inherits the seat of this node, which is out: see `seating.ts`. */
   | { readonly kind: 'seat'; readonly node: NodeId };
 
@@ -198,21 +203,6 @@ export function exclusionOf(node: NodeId, cause: Exclusion['cause'], dead = fals
 export interface ConfigChange {
   readonly number: ConfigNumber;
   readonly changes: readonly Change[];
-}
-
-/** True for either switch. The release before it cannot read that. */
-export function isSwitch({ kind }: Change): boolean {
-  return kind === 'switch' || kind === 'second-switch';
-}
-
-/** True if a configuration change has either switch. */
-export function hasSwitch({ changes }: ConfigChange): boolean {
-  return changes.some(isSwitch);
-}
-
-/** True if a configuration change names a seat, so that release 0.4.0 would derive another roster from it. */
-export function namesSeat({ changes }: ConfigChange): boolean {
-  return changes.some(({ kind }) => kind === 'seat');
 }
 
 /** The node of this identity, if the configuration has it. */
@@ -243,7 +233,7 @@ export function ageRank(config: Config, id: NodeId): number {
 
 /** True if two groups' settings are the same, so that their members understand each other. */
 export function sameSettings(a: GroupSettings, b: GroupSettings): boolean {
-  return a.kind === b.kind && a.order === b.order && a.codec === b.codec;
+  return a.kind === b.kind && a.order === b.order && a.codec === b.codec && a.mode === b.mode;
 }
 
 /** The node as a member of the group, if it is one. */
@@ -263,13 +253,17 @@ export function isInGroup({ groups }: Config, id: NodeId): boolean {
 
 /** The profile in a larger record, without the other fields. */
 export function profileOf(node: Profile): Profile {
-  const { name, incarnation, address, weight, process, metadata, capabilities, publicKey, version } = node;
-  return { name, incarnation, address, weight, process, metadata, capabilities, publicKey, version };
+  const { name, incarnation, address, weight, process, metadata, publicKey } = node;
+  const { voters, hasFolder, isScript, isReturning, heartbeat, timeout } = node;
+  return {
+    ...{ name, incarnation, address, weight, process, metadata, publicKey },
+    ...{ voters, hasFolder, isScript, isReturning, heartbeat, timeout },
+  };
 }
 
 /** True if the node keeps its votes on disk. */
-export function hasFolder({ capabilities }: Profile): boolean {
-  return capabilities.hasFolder;
+export function hasFolder(node: Profile): boolean {
+  return node.hasFolder;
 }
 
 /** True if a node has the name or the address of an earlier one, and so takes its place. That proves no end (J14). */

@@ -5,7 +5,6 @@
 import { must } from '../assert.js';
 import { nodeId, type DomainId, type Incarnation, type Millis, type NodeId } from '../ids.js';
 import { peersMax } from '../limits.js';
-import { capabilitiesOf } from '../wire/capabilities.js';
 import { createInstance, type Instance } from './consensus.js';
 import { Detector } from './detector.js';
 import type { ControlMessage } from './messages.js';
@@ -25,7 +24,6 @@ import {
   Probing,
   Relay,
   Suspicion,
-  Switching,
 } from './parts.js';
 import { type InDomain, type Phase, Discovering } from './phase.js';
 import { createRandom, draw, type Random } from './random.js';
@@ -71,7 +69,6 @@ export class Control {
   readonly requests = new Map<NodeId, ChangeRequest>();
   readonly admission: Admission;
   readonly lastCopy = new LastCopy();
-  readonly switching = new Switching();
 
   // who is there
   readonly peers = new Map<Incarnation, Peer>();
@@ -97,12 +94,12 @@ export class Control {
 
   /** A control plane that is about to look for a domain. */
   constructor(options: ControlOptions, now: Millis) {
-    const { heartbeat, timeout, timeoutMax, metadata, versions } = options;
+    const { heartbeat, timeout, timeoutMax } = options;
     // with verified deaths, a suspected node must be one that did not run: so a node that is merely mute is no suspect
     const judgesMute = options.quorum === 'majority';
     this.options = options;
     this.id = nodeId(options.name, options.incarnation);
-    this.profile = profileOf({ ...options, capabilities: capabilitiesOf(metadata), version: versions.most });
+    this.profile = profileOf({ ...options, heartbeat: Math.ceil(heartbeat), timeout: Math.ceil(timeout) });
     this.phase = new Discovering(now);
     this.learner = { movedAt: now, establishedFrom: Infinity, ask: null, behindSince: null };
     this.backoff = { quietUntil: now, attempts: 0, retryAt: now };

@@ -24,7 +24,7 @@
  */
 import type { Millis } from '../ids.js';
 import { linkRoundTrips, queueRoundTrips, stallRoundTrips } from '../limits.js';
-import type { Times } from '../wire/capabilities.js';
+import type { Times } from './configuration.js';
 
 /** The times of a failure detector. */
 export interface DetectorTimeouts extends Times {

@@ -12,7 +12,7 @@ import {
   formerMembersMax,
   groupNameBytesMax,
   groupsMax,
-  markedMetadataBytesMax,
+  metadataBytesMax,
   nameBytesMax,
   nodesMax,
   processBytesMax,
@@ -20,10 +20,20 @@ import {
   reasonBytesMax,
   weightMax,
 } from '../limits.js';
-import { itemAt, Malformed, Writer, type Reader } from '../wire/bytes.js';
-import { withCapabilities } from '../wire/capabilities.js';
-import { bool, list, oneOf, recurring, struct, text, uint, union, type WireCodec, type Of } from '../wire/schema.js';
-import { versionMax } from './protocol.js';
+import { itemAt, Malformed, Writer } from '../wire/bytes.js';
+import {
+  bool,
+  list,
+  nullable,
+  oneOf,
+  recurring,
+  struct,
+  text,
+  uint,
+  union,
+  type WireCodec,
+  type Of,
+} from '../wire/schema.js';
 import type { Ledger } from './restart/ledger.js';
 import type {
   Change,
@@ -61,21 +71,20 @@ const id: WireCodec<NodeId> = recurring(
 /** A domain is named by its bootstrapper. */
 const domain = id as WireCodec<string> as WireCodec<DomainId>;
 
-/** Release 0.4.0 cannot read the last kind. */
 const spelledSettings = struct({
-  kind: oneOf('replicated', 'plain', 'coordinated'),
+  kind: oneOf('replicated', 'plain'),
   order: oneOf('fifo', 'causal', 'total'),
   codec: text(groupNameBytesMax),
+  mode: oneOf('ordinary', 'durable', 'partitionable', 'sharded'),
+  hasCoordinator: bool,
 });
 
 const settings = recurring<GroupSettings>(
   {
-    write: (w, value) => spelledSettings.write(w, value.hasCoordinator ? { ...value, kind: 'coordinated' } : value),
+    write: (w, value) => spelledSettings.write(w, { mode: 'ordinary', hasCoordinator: false, ...value }),
     read: (r) => {
-      const { kind, order, codec } = spelledSettings.read(r);
-      return kind === 'coordinated'
-        ? { kind: 'replicated', order, codec, hasCoordinator: true }
-        : { kind, order, codec };
+      const { mode, hasCoordinator, ...rest } = spelledSettings.read(r);
+      return { ...rest, ...(mode !== 'ordinary' && { mode }), ...(hasCoordinator && { hasCoordinator }) };
     },
   },
   recurringMax,
@@ -83,62 +92,45 @@ const settings = recurring<GroupSettings>(
 
 const weight = uint(weightMax);
 const process = text(processBytesMax);
-const metadata = text(markedMetadataBytesMax);
+const metadata = text(metadataBytesMax);
 const publicKey = text(publicKeyBytesMax);
 /** A minimum weight, in halves. Weights are whole numbers, so a finer minimum would make no difference. */
 const halves: WireCodec<number> = {
   write: (w, value) => uint(2 * weightMax * nodesMax).write(w, 2 * value),
   read: (r) => uint(2 * weightMax * nodesMax).read(r) / 2,
 };
-const version: WireCodec<number> = uint(versionMax, 1);
-const profileFields = { name, incarnation, address, weight, process, metadata, publicKey, version };
-const quorums = ['majority', 'verified-deaths'] as const;
-const otherRules = { minimumWeight: halves, heartbeat: uint(), timeout: uint() };
-const rules: WireCodec<Rules> = struct({ quorum: oneOf(...quorums), ...otherRules });
+const profileFields = {
+  ...{ name, incarnation, address, weight, process, metadata, publicKey },
+  voters: uint(nodesMax),
+  hasFolder: bool,
+  isScript: bool,
+  isReturning: bool,
+  heartbeat: uint(Number.MAX_SAFE_INTEGER, 1),
+  timeout: uint(Number.MAX_SAFE_INTEGER, 1),
+};
+const rules: WireCodec<Rules> = struct({
+  quorum: oneOf('majority', 'verified-deaths'),
+  minimumWeight: halves,
+  heartbeat: uint(),
+  timeout: uint(),
+});
 
-/** Release 0.4.0 cannot read the last three kinds, and 0.5.0 the last. */
-const spelledChange: WireCodec<Change> = union({
-  join: withCapabilities(struct(profileFields)),
+const change: WireCodec<Change> = union({
+  join: struct(profileFields),
   leave: struct({ node: id }),
   exclude: struct({ node: id, cause: oneOf('failed', 'excluded'), dead: bool }),
   'group-join': struct({ group: groupName, node: id, settings }),
   'group-leave': struct({ group: groupName, node: id }),
   'group-barrier': struct({ group: groupName, node: id, view: uint<ViewId>() }),
-  switch: struct({ node: id, isTold: bool }),
   seat: struct({ node: id }),
-  'second-switch': struct({ node: id, isTold: bool }),
 });
-
-function seatFromBarrier(value: Change): Change {
-  const isSeat = value.kind === 'group-barrier' && value.group === '' && value.view === 0;
-  return isSeat ? { kind: 'seat', node: value.node } : value;
-}
-
-/** Q10: spells a seat as a barrier in no group. So votes of any format can hold the decided change. */
-const change: WireCodec<Change> = {
-  write: (w, value) =>
-    spelledChange.write(w, value.kind === 'seat' ? { ...value, kind: 'group-barrier', group: '', view: 0 } : value),
-  read: (r) => {
-    const value = spelledChange.read(r);
-    if (value.kind === 'seat') throw new Malformed("a seat in a vote's form");
-    return seatFromBarrier(value);
-  },
-};
-
-/** Q10: spells a seat by its name. It reads a barrier too: release 0.4.0 has stored a vote in the form that it was sent. */
-const proposedChange: WireCodec<Change> = {
-  write: (w, value) => spelledChange.write(w, value),
-  read: (r) => seatFromBarrier(spelledChange.read(r)),
-};
 
 const changes = list(change, changesPerProposalMax);
 /** A configuration change comes three times: in its ballot, as decided, and with the next ballot. */
 const configChange: WireCodec<ConfigChange> = recurring(struct({ number, changes }), 2);
 const configChanges = list(configChange, configChangesPerMessageMax);
-/** Q10: a configuration change that a recovery round may decide. Release 0.4.0 cannot read one that names a seat. */
-const proposal: WireCodec<ConfigChange> = struct({ number, changes: list(proposedChange, changesPerProposalMax) });
 
-const node = withCapabilities(struct({ ...profileFields, joined: number }));
+const node = struct({ ...profileFields, joined: number });
 /** A group. It names each member by the age rank of its node: groups are many, and names are long. */
 const group = struct({
   id: uint<GroupId>(),
@@ -147,21 +139,6 @@ const group = struct({
   view: uint<ViewId>(),
   members: list(struct({ rank: uint(nodesMax - 1), joined: number }), nodesMax),
 });
-const rosterFlag = 2;
-const switchedFlag = 4;
-const turnsFlag = 8;
-const switchedAgainFlag = 16;
-/** A configuration. `form` is its kind of quorum, plus the flags for a roster, turns and the switches. */
-const table = struct({
-  id: domain,
-  number,
-  form: uint(2 * switchedAgainFlag - 1),
-  rules: struct(otherRules),
-  version,
-  nodes: list(node, nodesMax),
-  groups: list(group, groupsMax),
-});
-
 /** A roster. It names a group by its index in the configuration, if the configuration has it. */
 const spelledRoster = struct({
   voters: uint(nodesMax),
@@ -179,18 +156,27 @@ const spelledRoster = struct({
   ),
 });
 
-function writeRoster(w: Writer, roster: Roster, groups: Config['groups']): void {
+const spelledConfig = struct({
+  id: domain,
+  number,
+  rules,
+  nodes: list(node, nodesMax),
+  groups: list(group, groupsMax),
+  roster: nullable(spelledRoster),
+  turns: list(struct({ name: groupName, turn: uint(groupsMax) }), groupsMax),
+});
+
+function spellRoster(roster: Roster, groups: Config['groups']): Of<typeof spelledRoster> {
   const places = new Map([...groups.keys()].map((group, place) => [group, place]));
   const holders = roster.holders.map((holder) => ({
     ...holder,
     places: holder.groups.flatMap((group) => places.get(group) ?? []),
     others: holder.groups.filter((group) => !places.has(group)),
   }));
-  spelledRoster.write(w, { ...roster, holders });
+  return { ...roster, holders };
 }
 
-function readRoster(r: Reader, groups: readonly { readonly name: string }[]): Roster {
-  const { holders, ...rest } = spelledRoster.read(r);
+function readRoster({ holders, ...rest }: Of<typeof spelledRoster>, groups: readonly Of<typeof group>[]): Roster {
   const spelled = new Set(holders.flatMap(({ others }) => others));
   if (groups.some(({ name }) => spelled.has(name))) throw new Malformed('a group of the state by its name');
   const nameAt = (place: number) => itemAt(groups, place, 'a holder of a group that is not in the state').name;
@@ -200,48 +186,33 @@ function readRoster(r: Reader, groups: readonly { readonly name: string }[]): Ro
   };
 }
 
-const spelledTurns = list(struct({ name: groupName, turn: uint(groupsMax) }), groupsMax);
-
-function readTurns(r: Reader): Map<string, number> {
-  const turns = spelledTurns.read(r);
-  mustDiffer("a group's turn twice", turns, ({ name }) => name);
-  return new Map(turns.map(({ name, turn }) => [name, turn]));
-}
-
 const config: WireCodec<Config> = {
   write: (w, value) => {
     const ranks = new Map(value.nodes.map((info, rank) => [info.id, rank]));
     const spell = ({ members }: GroupState) =>
       members.map(({ node, joined }) => ({ rank: ranks.get(node) ?? 0, joined }));
-    const groups = [...value.groups.values()].map((one) => ({ ...one, members: spell(one) }));
-    const flags =
-      (value.roster ? rosterFlag : 0) |
-      (value.isSwitched ? switchedFlag : 0) |
-      (value.turns ? turnsFlag : 0) |
-      (value.isSwitchedAgain ? switchedAgainFlag : 0);
-    const form = quorums.indexOf(value.rules.quorum) | flags;
-    table.write(w, { ...value, form, groups });
-    if (value.roster) writeRoster(w, value.roster, value.groups);
-    const turns = value.turns && Array.from(value.turns, ([name, turn]) => ({ name, turn }));
-    if (turns) spelledTurns.write(w, turns);
+    spelledConfig.write(w, {
+      ...value,
+      groups: [...value.groups.values()].map((one) => ({ ...one, members: spell(one) })),
+      roster: value.roster ? spellRoster(value.roster, value.groups) : null,
+      turns: Array.from(value.turns ?? [], ([name, turn]) => ({ name, turn })),
+    });
   },
   read: (r) => {
-    const { groups, form, ...rest } = table.read(r);
+    const { groups, roster, turns, ...rest } = spelledConfig.read(r);
     const nodes = rest.nodes.map((info): NodeInfo => ({ id: nodeId(info.name, info.incarnation), ...info }));
     if (nodes.length === 0) throw new Malformed('a domain without nodes');
     mustDiffer('a node twice', nodes, ({ incarnation }) => incarnation);
     mustDiffer('a name twice', nodes, ({ name }) => name);
     mustDiffer('a group twice', groups, ({ id }) => id);
     mustDiffer('a group name twice', groups, ({ name }) => name);
+    mustDiffer("a group's turn twice", turns, ({ name }) => name);
     return {
       ...rest,
-      rules: { quorum: form % quorums.length === 0 ? 'majority' : 'verified-deaths', ...rest.rules },
       nodes,
       groups: new Map(groups.map((one) => [one.name, readGroup(one, nodes)])),
-      ...(form & switchedFlag ? { isSwitched: true } : {}),
-      ...(form & switchedAgainFlag ? { isSwitchedAgain: true } : {}),
-      ...(form & rosterFlag ? { roster: readRoster(r, groups) } : {}),
-      ...(form & turnsFlag ? { turns: readTurns(r) } : {}),
+      ...(roster && { roster: readRoster(roster, groups) }),
+      ...(turns.length > 0 && { turns: new Map(turns.map(({ name, turn }) => [name, turn])) }),
     };
   },
 };
@@ -259,7 +230,7 @@ function readGroup(spelled: Of<typeof group>, nodes: readonly NodeInfo[]): Group
 }
 
 const ballot = struct({ round: uint(0x7fffffff), rank: uint(nodesMax - 1) });
-const vote = struct({ ballot, configChange: proposal });
+const vote = struct({ ballot, configChange });
 
 const spelledLedger = struct({
   groupRecords: list(
@@ -289,8 +260,8 @@ const ledger: WireCodec<Ledger> = {
 
 /** The forms, by the names that fields have in messages. */
 export const forms = {
-  ...{ name, address, groupName, reason, metadata, number, incarnation, id, domain, version, rules },
-  ...{ profileFields, changes, configChange, configChanges, proposal, config, ballot, vote, ledger },
+  ...{ name, address, groupName, reason, metadata, number, incarnation, id, domain, rules },
+  ...{ profileFields, changes, configChange, configChanges, config, ballot, vote, ledger },
 } as const;
 
 const scratch = new Writer();

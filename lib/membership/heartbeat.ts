@@ -27,15 +27,23 @@ export function heartbeatOf(m: Control, now: Millis): ControlMessageOf<'heartbea
     .map((node) => node.incarnation);
   const lag = Math.min(lagMax, lagOf(m.detector, now));
   const said = { domain: config.id, number: config.number, size: runningSizeOf(m), suspected, lag };
-  const precedence = precedenceOf(m, config, now) ?? undefined;
+  const precedence = precedenceOf(m, config, now);
   const isEstablished = now >= m.learner.establishedFrom;
   return { kind: 'heartbeat', ...said, strangers: strangersHeard(m, 0, now), precedence, isEstablished };
 }
 
 /** A node that waits to rejoin sends no heartbeats. But it answers those of another lineage with its own precedence. */
 export function answerOtherLineage(m: Control, config: Config, from: Sender, now: Millis): void {
-  const said = { domain: config.id, number: config.number, size: 0, suspected: [], lag: 0, strangers: [] };
-  unicast(m, replyTo(m, from), { kind: 'heartbeat', ...said, precedence: precedenceOf(m, config, now) ?? undefined });
+  const said = {
+    domain: config.id,
+    number: config.number,
+    size: 0,
+    suspected: [],
+    lag: 0,
+    strangers: [],
+    isEstablished: false,
+  };
+  unicast(m, replyTo(m, from), { kind: 'heartbeat', ...said, precedence: precedenceOf(m, config, now) });
 }
 
 /** Sends a heartbeat if one is due. */

@@ -46,7 +46,7 @@ function inquireAfter(m: Control, config: Config, seat: Seat, now: Millis): void
   const { id } = seat;
   const { process } = fateOf(m, config, id);
   if (id === m.id || hasEnded(m, id)) return;
-  if (isSuccessor(m, seat)) return m.profile.capabilities.isReturning ? undefined : noteEnd(m, config, id, now);
+  if (isSuccessor(m, seat)) return m.profile.isReturning ? undefined : noteEnd(m, config, id, now);
   if (isJudgedByPort(m, config, process) && isUnattended(m, seat, now)) noteEnd(m, config, id, now);
   else if (process !== '' && !isBare(m, process)) m.outputs.push({ kind: 'confirm', who: id, process });
 }

@@ -18,7 +18,7 @@
  */
 import { incarnationOf, type ConfigNumber, type Millis, type NodeId } from '../ids.js';
 import { heartbeatsHeardFor, heartbeatsToAsk } from '../limits.js';
-import { isDurable } from '../wire/capabilities.js';
+import { isDurable } from './group-modes.js';
 import { isMember, lastResort, wake, type Control } from './control.js';
 import { changedSince } from './config-change-log.js';
 import { silentSince } from './detector.js';
@@ -259,8 +259,7 @@ export function sparingCopies(m: Control, config: Config, changes: readonly Chan
   if (config.groups.size > 0 || !changes.some(isJoin)) return changes;
   const until = (m.lastCopy.formingSince ??= now) + m.options.timeout;
   const hasAsked = (id: NodeId) => (id === m.id ? m.complete : m.requests.get(id)?.changes.some(isJoin));
-  if (now >= until || config.nodes.every(({ id, capabilities }) => !capabilities.isReturning || hasAsked(id)))
-    return changes;
+  if (now >= until || config.nodes.every(({ id, isReturning }) => !isReturning || hasAsked(id))) return changes;
   wake(m, until);
   return changes.filter((change) => !isJoin(change));
 }

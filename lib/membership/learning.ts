@@ -24,10 +24,8 @@ import { forgetReleases, reconsider } from './requesting.js';
 import { dropRound } from './restart/recovered-state.js';
 import { followInLedger } from './restart/ledger.js';
 import { tellsOfWrites } from './restart/provisional.js';
-import { stepsOut } from './releases.js';
 import { isLarge, nodeOf, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
 import { updateLivenessConnections } from './liveness-connections.js';
-import { followInSwitching } from './switching.js';
 import { followTimes } from './timing.js';
 
 /** Installs this node's first configuration, of a domain that it has just bootstrapped or that has admitted it. */
@@ -45,7 +43,6 @@ export function enter(m: Control, config: Config, configChanges: readonly Config
   if (recovered?.config?.number === config.number) m.instance = instance;
   followInLedger(m.ledger, config, config);
   m.ledger.ended = m.ledger.ended.filter((id) => id !== config.id);
-  if (stepsOut(m, config, !m.profile.capabilities.isReturning)) return;
   m.outputs.push({ kind: 'installed', config, configChange: null }, { kind: 'joined' });
   log(m, 'info', 'in the domain', { founding: config.id, number: config.number, size: config.nodes.length });
   updateLivenessConnections(m);
@@ -69,7 +66,6 @@ export function learn(m: Control, configChange: ConfigChange, now: Millis): void
     updateLivenessConnections(m);
     return;
   }
-  if (stepsOut(m, config, false)) return;
   log(m, 'info', 'decree', {
     number: configChange.number,
     changes: configChange.changes.length,
@@ -89,7 +85,6 @@ export function joinersOf(config: Config): readonly NodeInfo[] {
 }
 
 function moveTo(m: Control, config: Config, watched: readonly NodeInfo[], now: Millis): void {
-  followInSwitching(m, config, now);
   m.config = config;
   m.instance = createInstance(config.number + 1);
   m.learner.movedAt = now;

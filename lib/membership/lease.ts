@@ -44,8 +44,8 @@ function allowsLeases({ lease }: Control, config: Config): boolean {
 }
 
 /** How long a holder counts a grant. A new lineage waits for no grant, only for a timeout of silence. */
-function trustedMillis({ nodes, rules }: Config): Millis {
-  const timeouts = nodes.map(({ capabilities }) => (capabilities.times ?? rules).timeout);
+function trustedMillis({ nodes }: Config): Millis {
+  const timeouts = nodes.map(({ timeout }) => timeout);
   return leaseShareTrusted * Math.min(leaseMillis, Math.min(...timeouts) / 2);
 }
 

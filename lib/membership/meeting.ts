@@ -7,13 +7,11 @@
  */
 import type { DomainId, Millis } from '../ids.js';
 import { heartbeatsHeardFor, discoveredDomainsMax } from '../limits.js';
-import { isOutdatedNode } from '../wire/capabilities.js';
 import { holdUntil } from './backoff.js';
-import { lastResort, log, wake, type Control } from './control.js';
-import { isComponent } from './domain-ids.js';
+import { log, wake, type Control } from './control.js';
 import { isReplaced } from './liveness-connections.js';
 import { believedProposer, isQuorate } from './suspicion.js';
-import type { ControlMessageOf, Ranking } from './messages.js';
+import type { ControlMessageOf } from './messages.js';
 import { type Precedence, DiscoveredDomain } from './peers.js';
 import { endOrLeave, isOutside, noteDomainHeard } from './phase.js';
 import { votersOf } from './quorum.js';
@@ -37,14 +35,12 @@ export function noteDomain(
   now: Millis,
 ): DiscoveredDomain | null {
   const { domain, number, size } = message;
-  const { precedence, isEstablished }: Ranking = message.kind === 'heartbeat' ? message : {};
+  const precedence = message.kind === 'heartbeat' ? message.precedence : null;
   // an invitation says nothing but the size
   const isBare = message.kind === 'invitation';
   noteDomainHeard(m, now);
   if (!m.discoveredDomains.has(domain) && m.discoveredDomains.size >= discoveredDomainsMax) return null;
-  const discoveredDomain = m.discoveredDomains.getOrInsertComputed(domain, () =>
-    createDiscoveredDomain(m, domain, now),
-  );
+  const discoveredDomain = m.discoveredDomains.getOrInsertComputed(domain, () => new DiscoveredDomain(domain));
   // a node that starts anew has forgotten which of its peers have successors, and may claim too much for a moment
   const isRefuted = size === 0 && discoveredDomain.heardAt - discoveredDomain.strongerAt > m.options.timeout;
   discoveredDomain.heardAt = now;
@@ -52,10 +48,8 @@ export function noteDomain(
   // nodes that are cut off from the rest of their domain say 0, which tells nothing of the rest
   if (size > 0) Object.assign(discoveredDomain, { size, runningAt: now, runningIn: number });
   // if one of its nodes says so, that counts for all
-  discoveredDomain.isEstablished ||= isEstablished === true;
-  if (!isBare && now >= discoveredDomain.avoidedUntil)
-    discoveredDomain.hasOutdatedNode = !precedence && !isComponent(domain);
-  if (!isBare && (size > 0 || !isRunning(m, discoveredDomain, now))) discoveredDomain.precedence = precedence ?? null;
+  discoveredDomain.isEstablished ||= !isBare && message.isEstablished;
+  if (!isBare && (size > 0 || !isRunning(m, discoveredDomain, now))) discoveredDomain.precedence = precedence;
   const config = knownConfig(m);
   if (config === null) return discoveredDomain;
   // a heartbeat counts by its own word, not by what its domain said while it had a quorum (J11)
@@ -79,13 +73,6 @@ export function noteDomain(
 /** True if only a running majority could win over this node's domain, and the other has shown none for a timeout. */
 function hasLostMajority(m: Control, config: Config, other: DiscoveredDomain, now: Millis): boolean {
   return m.isWritten && precedenceOf(m, config, now)?.isMajority === true && !isRunning(m, other, now);
-}
-
-function createDiscoveredDomain(m: Control, domain: DomainId, now: Millis): DiscoveredDomain {
-  const left = m.profile.capabilities.isReturning ? knownConfig(m) : null;
-  const hasOutdatedNode = left?.id === domain && left.nodes.some(isOutdatedNode);
-  const avoidedUntil = hasOutdatedNode ? now + lastResort(m) : -Infinity;
-  return Object.assign(new DiscoveredDomain(domain), { hasOutdatedNode, avoidedUntil });
 }
 
 /** True if a node of that domain has lately been in touch with a quorum. */
@@ -142,8 +129,7 @@ function mayBeWrittenElsewhere(m: Control, config: Config, now: Millis): boolean
  * groups of another lineage, or has gone further in the same lineage, as a copy that has run by itself does.
  */
 function isOtherHistory(m: Control, config: Config, id: DomainId, other: DiscoveredDomain): boolean {
-  if (!m.recovered?.isOnDisk || m.recovered.incarnations.length === 0 || m.profile.capabilities.isReturning)
-    return false;
+  if (!m.recovered?.isOnDisk || m.recovered.incarnations.length === 0 || m.profile.isReturning) return false;
   if (id === config.id) return other.runningIn < config.number;
   if (isProvisional(m, config) || (other.precedence && saysProvisional(other.precedence))) return false;
   return m.isWritten && other.precedence?.isWritten === true;
@@ -180,7 +166,7 @@ function hasLasted({ strongerSince, strongerAt }: DiscoveredDomain, millis: Mill
 function patienceFor(m: Control, config: Config, id: DomainId, { precedence }: DiscoveredDomain): Millis {
   // the running nodes may be about to learn the configuration change that this directory knows already
   if (id === config.id) return heartbeatsHeardFor * m.options.timeoutMax;
-  // a waiting node of release 0.4.0 takes a provisional lineage for another history, and stops after a timeout
+  // a provisional lineage has confirmed nothing
   if (isProvisional(m, config) && precedence?.isComplete) return 0;
   // the other's majority may rest on the late packets of a dead node
   const hasHistory = m.config !== null && m.isWritten && m.complete && votersOf(config) > 0;

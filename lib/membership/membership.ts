@@ -18,7 +18,7 @@
  * | failure detection | `detector.ts`, `suspicion.ts`, `heartbeat.ts`, `liveness-connections.ts`, `relaying.ts` |
  * | going on without a quorum | `restart/`, `forcing.ts`, `force-advice.ts`, `sole-survivor.ts` |
  * | two lineages of one domain | `meeting.ts`, `precedence.ts` |
- * | nodes of other releases | `protocol.ts`, `releases.ts`, `switching.ts` |
+ * | packets of another version | `other-versions.ts` |
  */
 import { assert, assertNever } from '../assert.js';
 import { incarnationOf, type ConfigNumber, type Millis, type NodeId } from '../ids.js';
@@ -44,19 +44,18 @@ import { refuseDirectory, noteDomain, yieldToStronger } from './meeting.js';
 import { isInward, isRestart } from './messages.js';
 import type { ControlMessage, ControlMessageOf, InwardMessage, RelayedMessage } from './messages.js';
 import type { ControlOptions } from './options.js';
+import { yieldToOtherVersion } from './other-versions.js';
 import { surviveAlone } from './sole-survivor.js';
 import type { Sender } from './outputs.js';
 import { noteDomainHeard } from './phase.js';
 import { onBallot, onVote, propose } from './proposing.js';
 import { alarm, answer, onAlarm, onAnswer, onPoll, poll } from './relaying.js';
-import { avoidOutdated } from './releases.js';
 import { onGroupRefusal, request, reviewHolders } from './requesting.js';
 import { receiveRestart } from './restart/answering.js';
 import { runRecoveryRound } from './restart/recovery-round.js';
 import { tellsOfWrites } from './restart/provisional.js';
 import { hasForked, takeFormerIncarnation, takeWritten } from './restart/votes.js';
 import { holdersOf } from './roster.js';
-import { reviewSwitching } from './switching.js';
 import { isLarge, nodeByIncarnation } from './configuration.js';
 import { isGone, noteDeserted, noteReach, probeDue } from './liveness-connections.js';
 
@@ -64,7 +63,7 @@ export { domainTag } from './domain-ids.js';
 export type { Control, ControlOptions };
 export type { Destination, ControlOutput } from './outputs.js';
 export { isQuorate, lackOf, missedBy } from './suspicion.js';
-export { controlMessage, isLasting, isWelcome } from './messages.js';
+export { controlMessage, isWelcome } from './messages.js';
 export type { ControlMessage } from './messages.js';
 export { noteArriving, noteStreaming, livenessConnectionBroke } from './liveness-connections.js';
 export { endView, joinGroup, leaveDomain, leaveGroup, prepareToLeave } from './requesting.js';
@@ -217,7 +216,7 @@ function onHeartbeat(m: Control, from: Sender, message: ControlMessageOf<'heartb
  * Does what is due. The caller calls this at {@link nextTick} or later. `behind`: the caller still has packets to read.
  */
 export function tick(m: Control, now: Millis, behind = false): void {
-  if (m.phase.kind !== 'over') avoidOutdated(m, now);
+  if (m.phase.kind === 'discovering') yieldToOtherVersion(m, m.phase, now);
   if (m.phase.kind === 'over') return;
   awaken(m, now);
   // a tick comes at least this often, so that this process can tell its own pauses from the silence of others
@@ -237,7 +236,6 @@ export function tick(m: Control, now: Millis, behind = false): void {
   keepForcing(m, now);
   surviveAlone(m, now);
   reviewHolders(m, now);
-  reviewSwitching(m, now);
   request(m, now);
   propose(m, now);
   catchUp(m, now);

@@ -4,106 +4,20 @@
  * Every message names its domain in full, since the packet header has only a tag of 32 bits. The header also tells the
  * sender's incarnation and the number of its configuration.
  */
-import type { Incarnation } from '../ids.js';
 import { fatesPerMessageMax, helloPaddingBytes, lagMax, nodesMax } from '../limits.js';
 import type { Reader } from '../wire/bytes.js';
-import { withCapabilities } from '../wire/capabilities.js';
-import {
-  blob,
-  bool,
-  list,
-  nullable,
-  oneOf,
-  struct,
-  uint,
-  union,
-  type WireCodec,
-  type Of,
-  type Tagged,
-} from '../wire/schema.js';
+import { blob, bool, list, nullable, oneOf, struct, uint, union, type WireCodec, type Tagged } from '../wire/schema.js';
 import { bytesOf, forms } from './forms.js';
-import { scoreMax, scoreOf, precedenceWith, type Precedence } from './peers.js';
 
-const { name, address, groupName, reason, number, incarnation, id, domain, version, rules } = forms;
-const { profileFields, changes, configChange, configChanges, proposal, config, ballot, vote, ledger } = forms;
+const { name, address, groupName, reason, number, incarnation, id, domain, rules } = forms;
+const { profileFields, changes, configChange, configChanges, config, ballot, vote, ledger } = forms;
 const incarnations = list(incarnation, nodesMax);
 
-const spelledHeartbeat = struct({
-  domain,
-  number,
-  size: uint(nodesMax),
-  suspected: incarnations,
-  lag: uint(lagMax),
-  strangers: incarnations,
-});
+/** What counts when domains meet: see `precedence.ts`. */
+const precedence = struct({ isWritten: bool, isMajority: bool, isComplete: bool, nodes: uint(nodesMax) });
 
-/** What a heartbeat says of its domain's precedence (`precedence.ts`). */
-export interface Ranking {
-  /** A component states none. Nor does a domain with a node of release 0.1.0 or 0.2.0 (`releases.ts`). */
-  readonly precedence?: Precedence | undefined;
-  /** True if the domain has lasted for ten timeouts. */
-  readonly isEstablished?: boolean;
-}
-
-/** A heartbeat has one form for ever. So its ranking travels among the strangers, as numbers that no node has. */
-const unestablished = Number.MAX_SAFE_INTEGER;
-const established = unestablished - 1;
-const firstScore = unestablished - 2 ** 16;
-
-const heartbeat: WireCodec<Of<typeof spelledHeartbeat> & Ranking> = {
-  write: (w, value) => {
-    const ranking = value.precedence ? [firstScore + scoreOf(value.precedence)] : [];
-    if (value.isEstablished !== undefined) ranking.push(value.isEstablished ? established : unestablished);
-    spelledHeartbeat.write(w, { ...value, strangers: [...ranking, ...value.strangers].slice(0, nodesMax) });
-  },
-  read: (r) => {
-    const value = spelledHeartbeat.read(r);
-    const said = value.strangers;
-    const score = said.find((one) => one >= firstScore && one <= firstScore + scoreMax);
-    const isEstablished = said.includes(established);
-    return {
-      ...value,
-      strangers: said.filter((one) => one < firstScore),
-      ...(score !== undefined && { precedence: precedenceWith(score - firstScore) }),
-      ...((isEstablished || said.includes(unestablished)) && { isEstablished }),
-    };
-  },
-};
-
-const spelledOffer = withCapabilities(
-  struct({
-    domain,
-    // here the incarnation comes first
-    ...{ incarnation },
-    ...profileFields,
-    least: version,
-    rules,
-    seen: number,
-    hears: incarnations,
-    proof: uint(),
-  }),
-);
-
-/** An offer has one form for ever too. So what it inherits follows what it hears, after a number that no node has. */
-const inheritsMark = Number.MAX_SAFE_INTEGER;
-
-const offer: WireCodec<Of<typeof spelledOffer> & { readonly inherits?: readonly Incarnation[] }> = {
-  write: (w, value) => {
-    const more = value.inherits ? [inheritsMark, ...value.inherits] : [];
-    spelledOffer.write(w, { ...value, hears: [...value.hears, ...more].slice(0, nodesMax) });
-  },
-  read: (r) => {
-    const value = spelledOffer.read(r);
-    const at = value.hears.indexOf(inheritsMark);
-    return at < 0 ? value : { ...value, hears: value.hears.slice(0, at), inherits: value.hears.slice(at + 1) };
-  },
-};
-
-/**
- * The messages that nodes of all versions can read. Their form and their numbers never change, and no number of another
- * message comes between them.
- */
-const lasting = {
+/** The messages between nodes that need not be in one domain. */
+const outward = {
   /** To all: I look for a domain. The message is padded if an answer may not be larger than what it answers. */
   hello: struct({ name, address, padding: blob(helloPaddingBytes) }),
   /** To a discovering node: here is a domain; `size` as in a heartbeat. Offer yourself to its proposer. */
@@ -115,16 +29,34 @@ const lasting = {
   /**
    * To all: I live. `size` is 0 while the sender is not in touch with a quorum, since such a domain does not go on.
    * `lag` is the worst recent delay of the sender's event loop, in milliseconds. `strangers` are the nodes outside any
-   * domain that the sender hears.
+   * domain that the sender hears. A component states no `precedence`. A domain `isEstablished` once it has lasted for
+   * ten timeouts.
    */
-  heartbeat,
+  heartbeat: struct({
+    domain,
+    number,
+    size: uint(nodesMax),
+    suspected: incarnations,
+    lag: uint(lagMax),
+    strangers: incarnations,
+    precedence: nullable(precedence),
+    isEstablished: bool,
+  }),
   /**
    * To the proposer: admit me. `seen` is the domain's number when the joiner first offered this incarnation to it.
-   * `hears` are the nodes of the domain that the joiner hears. The joiner speaks the versions from `least` to
-   * `version`. `proof` is the number of a challenge, 0 if there was none. `inherits` are the earlier incarnations
-   * whose votes it has.
+   * `hears` are the nodes of the domain that the joiner hears. `proof` is the number of a challenge, 0 if there was
+   * none. `inherits` are the earlier incarnations whose votes it has. With `isWithdrawal` it takes its offers back.
    */
-  offer,
+  offer: struct({
+    domain,
+    ...profileFields,
+    rules,
+    seen: number,
+    hears: incarnations,
+    proof: uint(),
+    inherits: incarnations,
+    isWithdrawal: bool,
+  }),
   /** To a joiner, at its offer's address: offer yourself again, with this number. Smaller than any offer. */
   challenge: struct({ domain, number: uint() }),
 } as const;
@@ -170,12 +102,12 @@ const inward = {
   forgotten: struct({ domain, number, member: oneOf('in', 'out') }),
 } as const;
 
-const who = withCapabilities(struct({ ...profileFields, rules }));
+const who = struct({ ...profileFields, rules });
 
 /** The messages of domains in which nodes have folders: see `restart/`. */
 const restart = {
   /** To all: I have restarted with this configuration; who is there? With `attempt`, to one: promise or vote. */
-  call: struct({ domain, number, who, attempt: nullable(struct({ ballot, configChange: nullable(proposal) })) }),
+  call: struct({ domain, number, who, attempt: nullable(struct({ ballot, configChange: nullable(configChange) })) }),
   /** The answer to a call: my configuration, the incarnations for which I vote, and my votes. */
   present: struct({ domain, number, who, isOutside: bool, incarnations, promised: ballot, accepted: nullable(vote) }),
   /** Send me your configuration. */
@@ -223,7 +155,7 @@ const ends = {
 } as const;
 
 /** A message's place here is its tag on the wire. */
-const all = { ...lasting, ...entry, ...inward, ...restart, ...relayed, ...leasing, ...ends } as const;
+const all = { ...outward, ...entry, ...inward, ...restart, ...relayed, ...leasing, ...ends } as const;
 
 /** A message to the nodes of one domain. */
 export type InwardMessage = Tagged<typeof inward> | ControlMessageOf<'offer'>;
@@ -252,14 +184,9 @@ export function isRestart(message: ControlMessage): message is RestartMessage {
 /** How a control message is written, read and bounded. */
 export const controlMessage: WireCodec<ControlMessage> = union(all);
 
-/** True if a node can read the next message whatever the version of its packet. */
-export function isLasting(r: Reader): boolean {
-  return (r.bytes[r.at] ?? 0xff) < Object.keys(lasting).length;
-}
-
 /** True if the message that comes next is a welcome. */
 export function isWelcome(r: Reader): boolean {
-  return r.left > 0 && r.bytes[r.at] === Object.keys(lasting).length;
+  return r.left > 0 && r.bytes[r.at] === Object.keys(outward).length;
 }
 
 /** The size of a message on the wire. */

@@ -3,13 +3,9 @@ import type { ConfigNumber, DomainId, Millis, NodeId } from '../ids.js';
 import type { Authorize } from './authorizing.js';
 import type { Fate } from './parts.js';
 import type { Sequel } from './phase.js';
-import type { Versions } from './protocol.js';
 import type { Votes } from './restart/votes-form.js';
 import type { Rules, Profile } from './configuration.js';
 import type { DetectorTimeouts } from './detector.js';
-
-/** `needed`: the program has a use for the switch. `required`: it cannot run without. `told`: an operator orders it. */
-export type SwitchWish = 'needed' | 'required' | 'told';
 
 /** What one incarnation of a process passes to the next: see `restart/votes.ts`. */
 export interface FormerIncarnation extends Sequel {
@@ -23,10 +19,7 @@ export interface FormerIncarnation extends Sequel {
 
 /** The profile of a node, the times of its detector, and the rules that all nodes of its domain have to state alike. */
 export interface ControlOptions
-  extends
-    Omit<Profile, 'capabilities' | 'version'>,
-    Omit<DetectorTimeouts, 'judgesMute'>,
-    Pick<Rules, 'quorum' | 'minimumWeight'> {
+  extends Profile, Omit<DetectorTimeouts, 'judgesMute'>, Pick<Rules, 'quorum' | 'minimumWeight'> {
   /**
    * In a domain of more nodes than this, with confirmed deaths, the oldest relays the others' signs of life. In a view
    * of more members than this, the sequencer aggregates the ack vectors.
@@ -40,14 +33,6 @@ export interface ControlOptions
   readonly minimumNodes: number;
   /** True if the transport reaches only this machine. */
   readonly isLocal?: boolean;
-  /** The versions of the protocol that this node can speak. */
-  readonly versions: Versions;
-  /** Why this node asks for the switch now, if it does (`switching.ts`). */
-  readonly switchWish?: () => SwitchWish | undefined;
-  /** True if the program has a use for the second switch (V16). */
-  readonly needsSecondSwitch?: () => boolean;
-  /** True if the program may hold forms from after the switch, although it has told of no write (V14). */
-  readonly mayHoldNewForms?: () => boolean;
   /** Decides which nodes may join. */
   readonly authorize: Authorize;
   /**

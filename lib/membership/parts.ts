@@ -2,7 +2,7 @@
 import type { ConfigNumber, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
 import type { Found } from './found.js';
 import type { JoinOffer, LivenessPoll } from './peers.js';
-import type { GroupSettings, Seat } from './configuration.js';
+import type { GroupSettings } from './configuration.js';
 import { leaseMillis } from '../limits.js';
 
 /** This node's progress through the configurations: `learning.ts`, and `catching-up.ts` while it is behind. */
@@ -66,8 +66,8 @@ export interface Want {
 export class Admission {
   /** When this node last heard another one that looks for a domain. */
   soughtAt: Millis = -Infinity;
-  /** When the log last told of an outdated node (`releases.ts`). */
-  outdatedToldAt: Millis = -Infinity;
+  /** When the log last told of a packet of another version (`other-versions.ts`). */
+  otherVersionToldAt: Millis = -Infinity;
   readonly offers = new Map<Incarnation, JoinOffer>();
   /** The nodes that have withdrawn their offers, and when. Earlier offers of theirs may still arrive. */
   readonly withdrawn = new Map<Incarnation, Millis>();
@@ -193,19 +193,4 @@ export class Leasing {
     this.askAt = now;
     this.blindUntil = now + leaseMillis;
   }
-}
-
-/** What a node knows of the switch (`switching.ts`). */
-export class Switching {
-  /** True if this process, or one of its directory, knows of a switch that it has not given up (V14). */
-  isKnown = false;
-  /** The same for the second switch. */
-  isKnownAgain = false;
-  /** The first configuration that this node has seen with the second switch, and whether all nodes have come so far (V17). */
-  secondAt: ConfigNumber = Infinity;
-  isKnownToAll = false;
-  /** True if it may hold writes from after a switch, even if its present lineage has none. */
-  hasEarlierWrites = false;
-  /** The nodes that have gone, and may come back with a release that cannot read the next switch. */
-  awaited: readonly (Seat & { readonly since: Millis })[] = [];
 }

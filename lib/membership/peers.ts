@@ -9,8 +9,6 @@ export class Peer extends LivenessSignals {
   address: string;
   /** Set once the log says that the node's death does not count. */
   declare isDeathLogged?: true;
-  /** When this node first refused it for its release. */
-  declare turnedAwayAt?: Millis;
   /** The tag of the node's domain; 0 while no domain of it is known. An incarnation is never in two domains. */
   tag = 0;
   /** The highest configuration number that the node has shown. */
@@ -99,10 +97,6 @@ export class DiscoveredDomain {
   precedence: Precedence | null = null;
   /** True if the domain has lasted for ten timeouts. */
   isEstablished = false;
-  /** True if it has a node beside which this one cannot run (`releases.ts`). */
-  hasOutdatedNode = false;
-  /** Heartbeats do not show each such node. So a process that has stepped out for one waits before it tries again. */
-  avoidedUntil: Millis = -Infinity;
   /** Since when that domain has had precedence over this node's own, not counting long silences; null if it has not. */
   strongerSince: Millis | null = null;
   /** When that domain last showed that it has precedence; -Infinity if it never has. */
@@ -126,14 +120,4 @@ export interface Precedence {
 /** A precedence as a number that orders precedences. */
 export function scoreOf({ isWritten, isMajority, isComplete, nodes }: Precedence): number {
   return (4 * Number(isWritten) + 2 * Number(isMajority) + Number(isComplete)) * (nodesMax + 1) + nodes;
-}
-
-/** The highest score. */
-export const scoreMax = 8 * (nodesMax + 1) - 1;
-
-/** The precedence that has this score. */
-export function precedenceWith(score: number): Precedence {
-  const flags = Math.floor(score / (nodesMax + 1));
-  const nodes = score % (nodesMax + 1);
-  return { isWritten: (flags & 4) > 0, isMajority: (flags & 2) > 0, isComplete: (flags & 1) > 0, nodes };
 }

@@ -32,6 +32,8 @@ export class Discovering {
   /** When this node last heard each of the others that look for a domain. */
   readonly candidates = new Map<Incarnation, Millis>();
   localProbe: LocalProbe;
+  /** Set once this node has heard one of another packet version that was there first: see `other-versions.ts`. */
+  declare otherVersion?: { readonly version: number; readonly heardAt: Millis };
 
   constructor(now: Millis) {
     this.since = this.domainHeardAt = this.lookAt = this.helloAt = now;

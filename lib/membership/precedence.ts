@@ -34,7 +34,7 @@ export function precedenceOf(m: Control, config: Config, now: Millis): Precedenc
 
 /** True if the nodes that may still run are a quorum. A process cannot vouch for a configuration from disk. */
 function mayLive(m: Control, config: Config, now: Millis): boolean {
-  if (m.config === null && !m.profile.capabilities.isReturning) return false;
+  if (m.config === null && !m.profile.isReturning) return false;
   const ended = config.nodes.filter((node) => hasEnded(m, node.id) || isReplaced(m, config, node, now));
   return isQuorum(config, (id) => !ended.some((node) => node.id === id));
 }

@@ -29,7 +29,6 @@ import { noteProposal } from './lease.js';
 import type { ControlMessageOf } from './messages.js';
 import type { Sender } from './outputs.js';
 import { areTooLight, canDecide, canDoWithout, weightOf } from './quorum.js';
-import { refusesFirst } from './releases.js';
 import { isBlank } from './restart/ledger.js';
 import { ageRank, nodeByIncarnation, type ConfigChange, type Config } from './configuration.js';
 
@@ -114,7 +113,6 @@ function repeat(m: Control, config: Config, now: Millis): void {
 export function onBallot(m: Control, from: Sender, message: BallotMessage, now: Millis): void {
   const config = configToVoteIn(m, from, message, now);
   if (config === null || (message.kind === 'accept' && message.configChange.number !== message.number)) return;
-  if (message.kind === 'accept' && refusesFirst(m, config, message.configChange, now)) return;
   const { promised, accepted } = m.instance.acceptor;
   const { number, ballot } = message;
   const reply = { domain: config.id, number, ballot };

@@ -65,7 +65,7 @@ export function votersOf({ roster }: Pick<Config, 'roster'>): number {
  * are a majority of it. So a rolling restart changes it, and one node with a wrong number does not (Q3).
  */
 export function statedBy(nodes: readonly NodeInfo[], before: number): number {
-  const numbers = nodes.filter(isVoter).flatMap((node) => node.capabilities.voters || []);
+  const numbers = nodes.filter(isVoter).flatMap((node) => node.voters || []);
   const [stated = 0, other] = new Set(numbers);
   return other === undefined && numbers.length >= majorityOf(stated) ? stated : before;
 }
@@ -82,7 +82,7 @@ function votingSeatsOf(config: Config): readonly Seat[] {
 
 /** How many more voters the domain needs before its first group forms, by the number that this node states. */
 export function votersLacking({ profile }: { readonly profile: Profile }, nodes: readonly NodeInfo[]): number {
-  const { voters } = profile.capabilities;
+  const { voters } = profile;
   return voters === 0 ? 0 : Math.max(0, majorityOf(voters) - nodes.filter(isVoter).length);
 }
 

@@ -18,7 +18,7 @@ import {
   groupNameBytesMax,
 } from '../limits.js';
 import { hasStoredShards, unplaced } from './shards.js';
-import { codecOf, durableMark, isPartitionable, isSharded, isDurable, shardedMark } from '../wire/capabilities.js';
+import { isPartitionable, isSharded, isDurable } from './group-modes.js';
 import { utf8Length } from '../wire/utf8.js';
 import { log, unicast, isMember, lastResort, mayTryEveryWay, wake, type Control } from './control.js';
 import { changedSince, covers } from './config-change-log.js';
@@ -30,7 +30,6 @@ import { endWithGoodbye } from './goodbye.js';
 import { confirmsDeaths, areTooLight, fillAllSeats, isHeavy, votersLacking, votersOf } from './quorum.js';
 import { whyNoRoom } from './capacity.js';
 import { hasHolder, holdersOf, releaseOf } from './roster.js';
-import { isAheadOfLineage, switchRequestOf } from './switching.js';
 import { membershipIn, sameSettings } from './configuration.js';
 import type { Change, Config, GroupSettings, GroupState, Holder } from './configuration.js';
 
@@ -95,7 +94,7 @@ export function leaveDomain(m: Control, now: Millis): void {
 /** Recomputes the pending changes for the `touched` groups (null: all), after a new configuration or request. */
 export function reconsider(m: Control, touched: Iterable<string> | null, now: Millis): void {
   if (!isMember(m)) return;
-  if (!m.complete && m.profile.capabilities.voters === 0 && hasMinimum(m, m.config)) m.minimumAt ??= now;
+  if (!m.complete && m.profile.voters === 0 && hasMinimum(m, m.config)) m.minimumAt ??= now;
   m.complete ||= m.config.groups.size > 0 || mayHaveGroups(m, m.config, now);
   const { wanted, left, barriers, joins, leaves } = m.pendingChanges;
   const names = touched ?? new Set([wanted, m.config.groups, left, barriers, leaves].flatMap((all) => [...all.keys()]));
@@ -134,7 +133,7 @@ function mayHaveGroups(m: Control, config: Config, now: Millis): boolean {
 
 /** How long a domain that has reached its minimum listens for another history. */
 function listeningOf({ profile, options, isWritten }: Control, config: Config): Millis {
-  const { voters } = profile.capabilities;
+  const { voters } = profile;
   if (voters > 0) return fillAllSeats(config.nodes, voters) ? 0 : options.discoveryMax;
   // a domain that needs one node has listened before its bootstrap
   if (options.minimumNodes <= 1 || isWritten || confirmsDeaths(config)) return 0;
@@ -147,7 +146,7 @@ function listeningOf({ profile, options, isWritten }: Control, config: Config): 
  * so only the presence of all voters shows that no other lineage continues the same history. Logs have P9 for that.
  */
 export function needsAllVoters({ isWritten, ledger, log, profile }: Control, { number }: Config): boolean {
-  if (profile.capabilities.voters === 0 || !isWritten || ledger.groupRecords.size > 0) return false;
+  if (profile.voters === 0 || !isWritten || ledger.groupRecords.size > 0) return false;
   return covers(log, 1, number) && !changedSince(log, 1, ({ kind }) => kind === 'group-join');
 }
 
@@ -276,7 +275,6 @@ function refuseBeyondRoom(m: Control, config: Config): void {
 
 /** True if this node waits for a configuration change. */
 export function hasPendingChanges(m: Control): boolean {
-  if (switchRequestOf(m) !== null) return true;
   const { leavingSince, pendingChanges, complete } = m;
   const { leaves, joins, barriers, releases } = pendingChanges;
   return leavingSince !== null || leaves.size + barriers.size + releases.size > 0 || (complete && joins.size > 0);
@@ -295,12 +293,10 @@ function* groupPendingChanges(m: Control): Iterable<Change> {
   // announces why this node leaves its groups: see `last-copy.ts`
   if (pendingChanges.isLeaving && pendingChanges.leaves.size > 0 && config && votersOf(config) > 0)
     yield { kind: 'leave', node };
-  const switchRequest = switchRequestOf(m);
-  if (switchRequest !== null) yield switchRequest;
   for (const holder of pendingChanges.releases) yield releaseOf(holder);
   for (const group of pendingChanges.leaves) yield { kind: 'group-leave', group, node };
   for (const [group, view] of pendingChanges.barriers) yield { kind: 'group-barrier', group, node, view };
-  if (complete && !isAheadOfLineage(m))
+  if (complete)
     for (const [group, settings] of pendingChanges.joins) yield { kind: 'group-join', group, node, settings };
 }
 
@@ -321,7 +317,7 @@ function refuseDifferentSettings(m: Control, config: Config, group: string): voi
   if (settings === undefined) return;
   // a durable group is still there when all its members are gone
   const kept = m.ledger.groupRecords.has(group)
-    ? ({ kind: 'replicated', order: 'total', codec: codecOf(settings) + durableMark } as const)
+    ? ({ kind: 'replicated', order: 'total', codec: settings.codec, mode: 'durable' } as const)
     : undefined;
   const agreed = config.groups.get(group)?.settings ?? kept ?? keptShards(m, group, settings);
   if (agreed === undefined || sameSettings(agreed, settings)) return;
@@ -331,7 +327,7 @@ function refuseDifferentSettings(m: Control, config: Config, group: string): voi
 /** Durable shards keep the name of their actors while no process runs their placement. */
 function keptShards({ ledger }: Control, group: string, wanted: GroupSettings): GroupSettings | undefined {
   if (isSharded(wanted) || !hasStoredShards(ledger.groupRecords, group)) return undefined;
-  return { kind: 'replicated', order: 'total', codec: codecOf(wanted) + shardedMark };
+  return { kind: 'replicated', order: 'total', codec: wanted.codec, mode: 'sharded' };
 }
 
 function remedyFor(agreed: GroupSettings, wanted: GroupSettings): string {
@@ -344,6 +340,6 @@ function remedyFor(agreed: GroupSettings, wanted: GroupSettings): string {
     : '; its members keep it in memory, so say durable: false here. To keep it on disk, give all processes a directory, take a new name, and copy what you need';
 }
 
-function spell({ kind, order, codec }: GroupSettings): string {
-  return `${kind}, ${order}, codec ${codec}`;
+function spell({ kind, order, codec, mode }: GroupSettings): string {
+  return `${kind}, ${order}, codec ${codec}${mode ? `, ${mode}` : ''}`;
 }

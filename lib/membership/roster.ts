@@ -7,13 +7,10 @@
  *   however far the domain has shrunk (Q1 to Q3).
  * - An excluded node may live on with the states of its groups. It is a *holder* until it is back or known to be dead,
  *   and none of these groups begins from its initial state meanwhile (H1, `last-copy.ts`).
- *
- * Votes on disk may name nodes of release 0.2.0, which knew no roster. A configuration has none while it, or the one
- * before it, names such a node.
  */
 import type { ConfigNumber, NodeId } from '../ids.js';
 import { nodesMax } from '../limits.js';
-import { hasTraits, isPartitionable, isDurable, isScript, isSharded } from '../wire/capabilities.js';
+import { isPartitionable, isDurable, isSharded } from './group-modes.js';
 import { bootstrapperOf, isComponent } from './domain-ids.js';
 import { isVoter, statedBy, votersOf } from './quorum.js';
 import { exclusionOf, membershipIn, nodeOf, succeeds } from './configuration.js';
@@ -37,9 +34,9 @@ export function seatsOf({ nodes, roster }: Config): readonly Seat[] {
   return roster === undefined ? nodes : [...nodes, ...roster.vacant];
 }
 
-/** True if all nodes of a domain can keep a roster. A component keeps none. */
-export function keepsRoster({ id, nodes }: Pick<Config, 'id' | 'nodes'>): boolean {
-  return !isComponent(id) && nodes.every(hasTraits);
+/** False for a component, which keeps no roster. */
+export function keepsRoster({ id }: Config): boolean {
+  return !isComponent(id);
 }
 
 /** All whose ends may matter in a configuration. */
@@ -64,7 +61,7 @@ export function asHolder({ id, address }: Seat, config: Config, groups = config.
 /** H6: true for a script or a node without a vote that has placements, and no other state in memory. No group has to wait for it. */
 export function holdsOnlyPlacements(config: Config, id: NodeId): boolean {
   const node = nodeOf(config, id);
-  if (node === undefined || isVoter(node) || (votersOf(config) === 0 && !isScript(node))) return false;
+  if (node === undefined || isVoter(node) || (votersOf(config) === 0 && !node.isScript)) return false;
   const held = [...config.groups.values()].filter((group) => isVolatile(group.settings) && membershipIn(group, id));
   return held.length > 0 && held.every(({ settings }) => isSharded(settings));
 }
@@ -81,7 +78,7 @@ export function rosterAfter(
   holders: readonly Holder[],
   inherited: ReadonlySet<NodeId>,
 ): Roster | undefined {
-  if (!keepsRoster(before) || !keepsRoster({ id: before.id, nodes })) return undefined;
+  if (!keepsRoster(before)) return undefined;
   const voters = statedBy(nodes, votersOf(before));
   const room = voters - nodes.filter(isVoter).length;
   const inheritedFirst = (a: Seat, b: Seat): number => Number(inherited.has(b.id)) - Number(inherited.has(a.id));

@@ -16,7 +16,7 @@ const latestNamed = 8;
 
 /** The earlier incarnations for which this voter votes, as far as they may have a seat. */
 export function inheritedBy({ recovered, profile }: Control): readonly Incarnation[] {
-  if (!recovered?.isOnDisk || !isVoter(profile) || profile.capabilities.voters === 0) return [];
+  if (!recovered?.isOnDisk || !isVoter(profile) || profile.voters === 0) return [];
   const seated = new Set((recovered.config ? seatsOf(recovered.config) : []).map(({ id }) => incarnationOf(id)));
   return recovered.incarnations.filter((one, i, all) => seated.has(one) || i >= all.length - latestNamed);
 }

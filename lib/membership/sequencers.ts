@@ -7,7 +7,7 @@
  */
 import type { Rank } from '../ids.js';
 import { shardsMax } from '../limits.js';
-import { isSharded } from '../wire/capabilities.js';
+import { isSharded } from './group-modes.js';
 import { type Config, type GroupState, membershipIn } from './configuration.js';
 import { placedShard } from './shards.js';
 

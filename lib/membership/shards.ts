@@ -8,7 +8,7 @@ import {
   shardOfExisting,
   siblingOf,
 } from '../shard-names.js';
-import { isSharded } from '../wire/capabilities.js';
+import { isSharded } from './group-modes.js';
 import { type Config } from './configuration.js';
 
 /** Begins the refusal of a group that would be a shard if the domain had its placement. A real shard asks again. */

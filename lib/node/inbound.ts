@@ -3,7 +3,6 @@
  * malformed, from an unknown node or for another incarnation are counted and dropped.
  */
 import type { Millis, NodeId } from '../ids.js';
-import { mayLackSwitch } from '../membership/switching.js';
 import { carryOut } from './outputs.js';
 import { checkCut, receiveFlush, activateView } from '../group/flush.js';
 import { flushFormOf } from '../wire/flush-messages.js';
@@ -15,12 +14,22 @@ import { takeEcho } from './measuring.js';
 import { takeRouting } from './routing.js';
 import { carryOutOrder, takeAdminRpc } from './force-orders.js';
 import { receiveOver, takeLinkAck } from '../links/link.js';
-import { controlMessage, heard, isLasting, isWelcome, receive as receiveControl } from '../membership/membership.js';
-import { speaks } from '../membership/protocol.js';
+import { controlMessage, heard, isWelcome, receive as receiveControl } from '../membership/membership.js';
+import { addSection, toNode } from '../links/outbox.js';
+import { hearOtherVersion } from '../membership/other-versions.js';
 import type { Node } from '../state/node.js';
 import { show } from '../inspection/node-reports.js';
 import { Malformed, Reader, countMalformed } from '../wire/bytes.js';
-import { type PacketHeader, Section, readHeader, readSection, subscribers, whose } from '../wire/packet.js';
+import {
+  type PacketHeader,
+  Section,
+  hasThisVersion,
+  readHeader,
+  readOtherVersion,
+  readSection,
+  subscribers,
+  whose,
+} from '../wire/packet.js';
 import { takePiece } from '../wire/pieces.js';
 
 /**
@@ -29,7 +38,7 @@ import { takePiece } from '../wire/pieces.js';
  */
 export function turnAway(node: Node, bytes: Uint8Array): boolean {
   const of = whose(bytes, node.out.domain);
-  if (of === 'ours') return false;
+  if (of === 'ours' || of === 'another-version') return false;
   node.packetsIn++;
   if (of === 'none') node.dropped.malformed++;
   else node.dropped.foreign++;
@@ -42,6 +51,7 @@ export function receivePacket(node: Node, bytes: Uint8Array, from: string, now: 
   const r = new Reader(bytes);
   node.packetsIn++;
   try {
+    if (!hasThisVersion(bytes)) return receiveOtherVersion(node, bytes, from, now);
     const header = readHeader(r);
     const { source, destination } = header;
     const isForMe = destination === 0 || destination === subscribers || destination === node.options.incarnation;
@@ -63,16 +73,20 @@ export function receivePacket(node: Node, bytes: Uint8Array, from: string, now: 
   }
 }
 
+/** A notice is no larger than any packet, so nobody can use it to flood another's address. */
+function receiveOtherVersion(node: Node, bytes: Uint8Array, from: string, now: Millis): void {
+  const packet = readOtherVersion(bytes);
+  node.dropped.foreign++;
+  if (hearOtherVersion(node.membership, packet, from, now))
+    addSection(node.out, toNode(node.out, packet.source, from), Section.notice, new Uint8Array());
+  carryOut(node);
+}
+
 function receiveSection(node: Node, header: PacketHeader, from: string, kind: number, r: Reader): void {
   if (kind === Section.piece) {
     const whole = takePiece(node.pieces, header.source, r, node.now);
     if (whole?.kind === Section.piece) throw new Malformed('a piece of a piece');
     if (whole) receiveSection(node, header, from, whole.kind, new Reader(whole.body));
-    return;
-  }
-  const isRead = speaks(node.options.versions, header.version);
-  if (!isRead && !(kind === Section.control && isLasting(r))) {
-    node.dropped.unknown++;
     return;
   }
   if (kind === Section.question) return show(node, header, from, r);
@@ -90,8 +104,6 @@ function receiveSection(node: Node, header: PacketHeader, from: string, kind: nu
   }
   const source = node.sources.get(header.source);
   if (source === undefined) node.dropped.unknown++;
-  // as if it were lost: the node asks for it again
-  else if (kind === Section.data && mayLackSwitch(node.membership, header.number)) node.dropped.unknown++;
   else if (kind === Section.link || kind === Section.linkAck) receiveOnLink(node, source, kind, r);
   else if (kind === Section.echo) takeEcho(node, source, r);
   else if (kind === Section.routing) takeRouting(node, source, r);

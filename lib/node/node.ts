@@ -42,7 +42,8 @@ import { Node, log, trace } from '../state/node.js';
 import { forceNode } from './forcing.js';
 import { updateStatus } from '../group/replica.js';
 import { inherit, votesToKeep } from '../membership/restart/votes.js';
-import { formatOf, readVotes, writeVotes } from '../membership/restart/votes-form.js';
+import { readStoredVotes } from '../legacy/votes.js';
+import { writeVotes } from '../membership/restart/votes-form.js';
 import { measureDistances } from './measuring.js';
 import { tickRouting, useChannels } from './routing.js';
 import { sendSpareReplies, spareRepliesDue } from '../requests/serving.js';
@@ -110,7 +111,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
     case 'inherited':
       inherit(
         node.membership,
-        { ...event, taken: event.taken.map(readVotes), others: event.others.map(readVotes) },
+        { ...event, taken: event.taken.map(readStoredVotes), others: event.others.map(readStoredVotes) },
         now,
       );
       return carryOut(node);
@@ -177,7 +178,7 @@ export function ready(node: Node, now: Millis): readonly Effect[] {
   }
   const effects = [...node.effects, ...packets, ...deliveries, ...node.lastEffects];
   const votes = votesToKeep(node.membership);
-  if (votes !== null) effects.unshift({ kind: 'votes', bytes: writeVotes(votes), format: formatOf(votes) });
+  if (votes !== null) effects.unshift({ kind: 'votes', bytes: writeVotes(votes) });
   node.effects = [];
   node.lastEffects = [];
   return effects;

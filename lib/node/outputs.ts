@@ -25,9 +25,9 @@ import { weightOf, isVoter, votersOf } from '../membership/quorum.js';
 import { stopsWithOthers } from '../membership/suspicion.js';
 import type { Group } from '../state/group.js';
 import { type Node, log, trace } from '../state/node.js';
-import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, speak, toNode } from '../links/outbox.js';
+import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, toNode } from '../links/outbox.js';
 import { Section } from '../wire/packet.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 import { isComponent } from '../membership/domain-ids.js';
 import { departuresIn, groupsTouchedBy } from '../membership/config-change.js';
 import { isVolatile } from '../membership/roster.js';
@@ -47,8 +47,6 @@ export function carryOut(node: Node): void {
   const { config, outputs } = node.membership;
   node.out.lineage = config ? domainTag(config.id) : 0;
   node.out.number = config?.number ?? 0;
-  // a node without a domain sends only what is the same in every version
-  speak(node.out, config?.version ?? node.options.versions.least);
   if (outputs.length === 0) return;
   for (const output of outputs.splice(0)) carryOutOne(node, output);
 }

@@ -1,7 +1,7 @@
 /** During a partition: when a node without a quorum forms a minority component, looks for one, or ends its own. */
 import type { Millis } from '../ids.js';
 import { isQuorate } from '../membership/membership.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 import type { Config } from '../membership/configuration.js';
 import type { Component } from '../state/partition.js';
 import type { Node } from '../state/node.js';

@@ -2,7 +2,7 @@
 import { fillWindow, openWindow } from '../group/window.js';
 import { splitsMax } from '../limits.js';
 import { domainTag, leaveGroup } from '../membership/membership.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 import { carryOut } from '../node/outputs.js';
 import { retire } from '../node/serving.js';
 import { failSentRequests } from '../requests/answers.js';

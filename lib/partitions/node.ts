@@ -9,7 +9,7 @@
  */
 import type { Effect, NodeEvent } from '../events.js';
 import type { Millis } from '../ids.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 import { nextTick as coreDue, ready as readyCore, step as stepCore, turnAway as isNotForCore } from '../node/node.js';
 import type { Component } from '../state/partition.js';
 import type { Node } from '../state/node.js';

@@ -12,7 +12,7 @@ import type { DomainId } from '../ids.js';
 import { domainTag, componentId, componentsName } from '../membership/domain-ids.js';
 import { rulesOf } from '../membership/options.js';
 import { enter } from '../membership/learning.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 import type { Config, GroupState } from '../membership/configuration.js';
 import { createNode } from '../node/node.js';
 import { carryOut } from '../node/outputs.js';

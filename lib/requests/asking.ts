@@ -16,7 +16,7 @@ import type { ConfigChange, GroupMember } from '../membership/configuration.js';
 import { sequencerOf } from '../membership/sequencers.js';
 import { placedShard } from '../membership/shards.js';
 import type { Node } from '../state/node.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable } from '../membership/group-modes.js';
 import { dropContact, endAsk, lostTouch, isSame, openAsk, settle } from './answers.js';
 import { sendBatch } from './serving.js';
 import { type OpenRequest, type Contact, takeBack } from '../state/asks.js';

@@ -30,7 +30,7 @@ import { Stability } from '../multicasts/stability.js';
 import { Stream } from '../multicasts/stream.js';
 import type { AgreedView } from './view.js';
 import { Durability } from './durability.js';
-import { isDurable } from '../wire/capabilities.js';
+import { isDurable } from '../membership/group-modes.js';
 import { ackVectorsToAllFactor, repeatDelay } from '../limits.js';
 import { zeros } from '../lists.js';
 import type { Arena } from '../multicasts/arena.js';

@@ -3,8 +3,6 @@ import type { ServedRequests } from '../events.js';
 import type { WallTime } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import { letIn } from '../membership/authorizing.js';
-import { versions } from '../membership/protocol.js';
-import { laterMark, traitsMark } from '../wire/capabilities.js';
 import type { FormerIncarnation, ControlOptions } from '../membership/options.js';
 import type { MemoryCopy } from '../wire/flush-messages.js';
 
@@ -68,9 +66,12 @@ export const defaults = {
   minimumNodes: 1,
   weight: 1,
   process: '',
-  metadata: `{}${traitsMark({ voters: 0, isReturning: false })}${laterMark}`,
+  metadata: '',
+  voters: 0,
+  hasFolder: false,
+  isScript: false,
+  isReturning: false,
   publicKey: '',
-  versions,
   authorize: letIn,
   challenge: null,
   quorum: 'majority',

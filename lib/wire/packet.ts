@@ -3,18 +3,25 @@
  * and in which configuration of the domain, and then sections. Groups and planes share packets: whatever is ready for
  * one destination when a batch of work ends goes out together.
  *
- * Header: `N G`, version of the protocol, domain hash (4 bytes), lineage tag (4 bytes), configuration number (8 bytes),
+ * Header: `N G`, packet version, domain hash (4 bytes), lineage tag (4 bytes), configuration number (8 bytes),
  * source incarnation, destination incarnation (0: everybody). Incarnations name both ends, so a node believes nothing
  * that is from or for an earlier incarnation.
  *
- * Section: kind (1 byte), length (3 bytes, little-endian), body. The packet header and the section header have this
- * form in every version.
+ * Section: kind (1 byte), length (3 bytes, little-endian), body.
+ *
+ * The header and the kind of a notice are the same in every packet version. So any two versions recognise each other:
+ * see `membership/other-versions.ts`.
  */
 import type { ConfigNumber, Incarnation } from '../ids.js';
 import { Malformed, Reader, Writer } from './bytes.js';
 
+/** The third byte of each packet. Raise it with any change that a node with the former number would misread. */
+export const packetVersion = 2;
+
 /** Section kinds on the wire. */
 export const Section = {
+  /** Answers a packet of another version: a node with this version is here. It has no body. */
+  notice: 0,
   control: 1,
   data: 2,
   ackVector: 3,
@@ -46,8 +53,6 @@ export const Section = {
 
 /** Who speaks, to whom, in which configuration. */
 export interface PacketHeader {
-  /** The version of the protocol in which its sections are written; the header itself never changes. From 1 to 255. */
-  readonly version: number;
   readonly domain: number;
   readonly source: Incarnation;
   /** 0: everybody. See also {@link subscribers}. */
@@ -85,7 +90,7 @@ export function readU32(r: Reader): number {
 export function writeHeader(w: Writer, header: PacketHeader): void {
   w.u8(0x4e);
   w.u8(0x47);
-  w.u8(header.version);
+  w.u8(packetVersion);
   writeU32(w, header.domain);
   w.reserve(stampBytes);
   w.length += stampBytes;
@@ -108,23 +113,53 @@ function putU32(bytes: Uint8Array, at: number, value: number): void {
   for (let i = 0; i < 4; i++) bytes[at + i] = value >>> (8 * i);
 }
 
-/** Reads a header; {@link Malformed} if the bytes are no packet. */
+/** Reads a header; {@link Malformed} if the bytes are no packet of this version. */
 export function readHeader(r: Reader): PacketHeader {
   if (r.u8() !== 0x4e || r.u8() !== 0x47) throw new Malformed('not a packet');
-  const version = r.u8();
-  if (version === 0) throw new Malformed('version 0');
+  if (r.u8() !== packetVersion) throw new Malformed('another packet version');
+  return readAfterVersion(r);
+}
+
+function readAfterVersion(r: Reader): PacketHeader {
   const domain = readU32(r);
   const lineage = readU32(r);
   const number = readU32(r) + readU32(r) * 2 ** 32;
   if (number > Number.MAX_SAFE_INTEGER) throw new Malformed('state number above 2^53 - 1');
-  return { version, domain, lineage, number, source: r.varint(), destination: r.varint() };
+  return { domain, lineage, number, source: r.varint(), destination: r.varint() };
 }
 
-/** Tells by its first bytes whose a packet is: `ours`, of an `other` domain, or `none` if it is no packet. */
-export function whose(bytes: Uint8Array, domain: number): 'none' | 'other' | 'ours' {
+/**
+ * Tells by its first bytes whose a packet is: `ours`, of our domain's name in `another-version`, of an `other` domain,
+ * or `none` if it is no packet.
+ */
+export function whose(bytes: Uint8Array, domain: number): 'none' | 'other' | 'another-version' | 'ours' {
   if (bytes.length < stampAt || bytes[0] !== 0x4e || bytes[1] !== 0x47 || bytes[2] === 0) return 'none';
   const tag = (bytes[3] as number) | ((bytes[4] as number) << 8) | ((bytes[5] as number) << 16);
-  return (tag | ((bytes[6] as number) << 24)) >>> 0 === domain ? 'ours' : 'other';
+  if ((tag | ((bytes[6] as number) << 24)) >>> 0 !== domain) return 'other';
+  return hasThisVersion(bytes) ? 'ours' : 'another-version';
+}
+
+/** True if a packet has this program's version. */
+export function hasThisVersion(packet: Uint8Array): boolean {
+  return packet[2] === packetVersion;
+}
+
+/** All that can be known of a packet of another version. */
+export interface OtherVersion {
+  readonly version: number;
+  readonly source: Incarnation;
+  /** True if its sender is in a domain. */
+  readonly isOfMember: boolean;
+  readonly isNotice: boolean;
+}
+
+/** Reads a packet that {@link whose} has found to be of another version. Throws {@link Malformed}. */
+export function readOtherVersion(packet: Uint8Array): OtherVersion {
+  const r = new Reader(packet, 2);
+  const version = r.u8();
+  const { source, lineage } = readAfterVersion(r);
+  if (source === 0) throw new Malformed('a packet from nobody');
+  return { version, source, isOfMember: lineage !== 0, isNotice: readSection(r).kind === Section.notice };
 }
 
 /** Opens a section; returns what {@link endSection} needs. */

@@ -2,8 +2,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { type GroupsOptions, multicast, read, spawnReplicated } from '../../actors/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
-import { timesFault } from '../../lib/membership/timing.js';
-import { capabilitiesOf, type Times } from '../../lib/wire/capabilities.js';
 import { phrases } from '../harness/phrases.js';
 
 const quick = { heartbeat: 100, timeout: 1000 };
@@ -79,22 +77,4 @@ test('after a rolling change of the times, a restart from disk brings the same l
   for (const name of ['a', 'b']) domain.start(name);
   t.is(await sumAt('b'), 2);
   t.notRegex(domain.log.join('\n'), phrases('founded anew'));
-});
-
-test('a node states its times beside the longest metadata', async (t) => {
-  const metadata = { text: 'x'.repeat(495) };
-  const { domain, groups } = await cluster(t, 1, { quorum: 'verified-deaths', detector: quick, metadata });
-  groups.detector = slow;
-  await t.notThrowsAsync(domain.join('b'));
-});
-
-test('a node that states no times cannot be beside one with other times', (t) => {
-  // votes on disk may name a node of release 0.4.0, which left them out if its metadata was long
-  const node = (times?: Times) => ({ capabilities: { ...capabilitiesOf(''), times } });
-  const domainOf = (...nodes: object[]) => ({ rules: { quorum: 'verified-deaths', ...quick }, nodes }) as never;
-  const refusal = /timeout of \d+ ms, this node .* shorten its metadata/;
-  t.regex(timesFault(domainOf(node()), node(slow), slow) ?? '', refusal);
-  t.is(timesFault(domainOf(node()), node(quick), quick), null);
-  t.is(timesFault(domainOf(node(quick)), node(slow), slow), null);
-  t.regex(timesFault(domainOf(node(quick), node(slow)), node(), quick) ?? '', refusal);
 });

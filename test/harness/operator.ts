@@ -5,7 +5,6 @@ import type { TestDomain } from '../../actors/testkit/domain.js';
 import { ask, overhearPacket, Observer } from '../../lib/inspection/observer.js';
 import { giveOrder, planOf, progressOf } from '../../lib/inspection/operator.js';
 import type { Situation } from '../../lib/inspection/force-orders.js';
-import { versions } from '../../lib/membership/protocol.js';
 
 const address = 'operator';
 let operators = 0;
@@ -13,7 +12,7 @@ let operators = 0;
 /** Forces the domain on, and returns the plan. The operator hears all nodes that run, across any cut. */
 export async function forceFromOutside<Actors>(domain: TestDomain<Actors>): Promise<Situation> {
   const hosts = domain.nodes.map(({ system }) => hostOf(system));
-  const options = { domain: hosts[0]?.options.domain ?? '', name: 'op', metadata: '', versions, isOperator: true };
+  const options = { domain: hosts[0]?.options.domain ?? '', name: 'op', metadata: '', isOperator: true };
   const operator = new Observer({ ...options, incarnation: 7e6 + operators++ }, 0);
   for (const transport of hosts.flatMap((host) => host.transport ?? [])) {
     const unicast = transport.unicast.bind(transport);

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { incarnationOf } from '../../lib/ids.js';
 import { statistics } from '../../lib/inspection/inspect.js';
 import { nextTick, step } from '../../lib/node/node.js';
-import { Section as Kind } from '../../lib/wire/packet.js';
+import { packetVersion, Section as Kind } from '../../lib/wire/packet.js';
 import { everyKind, kinds } from './every-kind.js';
 import {
   type Member,
@@ -131,14 +131,14 @@ test('a node counts random datagrams, and nothing else changes', async (t) => {
   trafficGoesOn(net, 'before');
   const before = outcome(net);
   const victim = at(net, 'b');
-  const { version, domain, source, number, lineage } = headerOf(at(net, 'a'));
+  const { domain, source, number, lineage } = headerOf(at(net, 'a'));
   await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat({ max: 10 }), fc.boolean(), (noise, kind, hasHeader) => {
       const bytes = hasHeader
-        ? packet({ version, domain, source, destination: 0, lineage, number }, [{ kind, body: noise }])
+        ? packet({ domain, source, destination: 0, lineage, number }, [{ kind, body: noise }])
         : noise;
       t.notThrows(() => inject(net, victim, bytes));
-      t.notThrows(() => inject(net, victim, Uint8Array.of(0x4e, 0x47, 1, ...noise)));
+      t.notThrows(() => inject(net, victim, Uint8Array.of(0x4e, 0x47, packetVersion, ...noise)));
     }),
     { numRuns: 2000 },
   );

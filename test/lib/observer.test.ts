@@ -6,7 +6,6 @@ import test from 'ava';
 import * as fc from 'fast-check';
 import { nameOf } from '../../lib/ids.js';
 import { ask, overhearPacket, shownBy, Observer } from '../../lib/inspection/observer.js';
-import { versions } from '../../lib/membership/protocol.js';
 import {
   type Network,
   type Packet,
@@ -26,7 +25,7 @@ const address = 'at-onlooker';
 
 /** Somebody who looks at the network's domain. What it was sent alone is kept. */
 function lookAt(net: Network): { readonly observer: Observer; readonly p2pMessages: Packet[] } {
-  const observer = new Observer({ domain: 'd', name: 'eye', incarnation: 7, metadata: '', versions }, net.now);
+  const observer = new Observer({ domain: 'd', name: 'eye', incarnation: 7, metadata: '' }, net.now);
   const p2pMessages: Packet[] = [];
   const { rule } = net;
   net.rule = (packet) => {

@@ -4,7 +4,6 @@ import { incarnationOf, nameOf } from '../../lib/ids.js';
 import { ask, overhearPacket, Observer } from '../../lib/inspection/observer.js';
 import { giveOrder, planOf, progressOf } from '../../lib/inspection/operator.js';
 import { type Situation, instruction, orderHoldsFor } from '../../lib/inspection/force-orders.js';
-import { versions } from '../../lib/membership/protocol.js';
 import { Writer } from '../../lib/wire/bytes.js';
 import { Section, beginSection, endSection, tagOf, writeHeader } from '../../lib/wire/packet.js';
 import { type Network, actorOf, at, crash, grouped, inject, join, run, runUntil, start } from './network.js';
@@ -13,7 +12,7 @@ const address = 'at-operator';
 
 /** An operator who hears all nodes, whatever lies between them. */
 function operatorOf(net: Network, incarnation = 7): Observer {
-  const options = { domain: 'd', name: 'op', incarnation, metadata: '', versions, isOperator: true };
+  const options = { domain: 'd', name: 'op', incarnation, metadata: '', isOperator: true };
   const operator = new Observer(options, net.now);
   const { rule } = net;
   net.rule = (packet) => {
@@ -163,7 +162,7 @@ test('an order holds only for the incarnation of the node that it names', (t) =>
   const target = planned(net, operatorOf(net));
   const orderTo = (destination: number): Uint8Array => {
     const w = new Writer();
-    writeHeader(w, { version: 1, domain: tagOf('d'), source: 9, destination, lineage: 0, number: 0 });
+    writeHeader(w, { domain: tagOf('d'), source: 9, destination, lineage: 0, number: 0 });
     const section = beginSection(w, Section.instruction);
     instruction.write(w, { name: 'op', metadata: '', proof: 0, order: target });
     endSection(w, section);

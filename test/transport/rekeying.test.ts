@@ -16,7 +16,7 @@ import { blocksOf } from '../../transport/encryption/aes-gcm.js';
 import { KeyPair } from '../../transport/encryption/key-agreement.js';
 import { Rekeying, type RekeyingClock } from '../../transport/encryption/rekeying.js';
 import { open, packet } from '../lib/packets.js';
-import { capabilitiesOf } from '../../lib/wire/capabilities.js';
+import { ordinary } from '../lib/profiles.js';
 import { Thief } from './thief.js';
 
 type Heard = readonly { readonly kind: number; readonly text: string }[];
@@ -66,7 +66,7 @@ class Bench {
       .map((name) => this.#join(name));
     this.#infos = [...this.#infos.filter(({ name }) => names.includes(name)), ...joined];
     const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
-    return { id, number: this.#number, rules, version: 1, nodes: this.#infos, groups: new Map() };
+    return { id, number: this.#number, rules, nodes: this.#infos, groups: new Map() };
   }
 
   /** Tells these nodes, or all in it, of a state, and carries what comes of that. */
@@ -120,14 +120,14 @@ class Bench {
     };
     this.nodes.set(name, node);
     const { publicKey } = keyPair;
-    const own = { weight: 1, process: '', metadata: '', publicKey, version: 1, joined: this.#number };
-    return { id: self, name, incarnation, address: node.address, capabilities: capabilitiesOf(''), ...own };
+    const own = { weight: 1, process: '', metadata: '', publicKey, joined: this.#number };
+    return { id: self, name, incarnation, address: node.address, ...ordinary, ...own };
   }
 
   /** A packet as the core of a node would make it. */
   packet(name: string, ...sections: readonly (readonly [number, string])[]): Uint8Array {
     const source = incarnationOf(this.node(name).id);
-    const header = { version: 1, domain: tagOf(domain), source, destination: 0, lineage: 7, number: this.#number };
+    const header = { domain: tagOf(domain), source, destination: 0, lineage: 7, number: this.#number };
     return packet(
       header,
       sections.map(([kind, text]) => ({ kind, body: Buffer.from(text) })),

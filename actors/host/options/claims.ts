@@ -9,7 +9,6 @@ import { inspect } from 'node:util';
 import { metadataBytesMax } from '../../../lib/limits.js';
 import { ifPossible } from '../../disk/failures.js';
 import { InvalidOption } from '../../types/errors.js';
-import { type Capabilities, folderMark, laterMark, scriptMark, traitsMark } from '../../../lib/wire/capabilities.js';
 
 /** The claims of a node. */
 export interface Claims {
@@ -44,22 +43,6 @@ export function isMetadata(value: unknown): value is Claims['metadata'] {
 
 function isGroups(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((each) => typeof each === 'string' && each !== '');
-}
-
-/**
- * Appends the capability marks to the claims. They tell this node's release and some of its options.
- * The marks are white space, which JSON allows and earlier releases ignore: see lib/wire/capabilities.ts.
- */
-export function withMarks(
-  claims: string,
-  marks: Pick<Capabilities, 'voters' | 'hasFolder'> & { readonly isScript: boolean },
-): string {
-  const { voters, hasFolder, isScript } = marks;
-  const json = claims || '{}';
-  const traits = traitsMark({ voters, isReturning: false });
-  return (
-    json.slice(0, -1) + (isScript ? scriptMark : '') + json.slice(-1) + traits + (hasFolder ? folderMark : laterMark)
-  );
 }
 
 /** Decodes the claims of another node; null if they are malformed. */

@@ -12,7 +12,7 @@ import { encodeUtf8 } from '../../../lib/wire/utf8.js';
 import { optionMillisMax, optionsFault } from '../../../transport/options.js';
 import { udpMulticast } from '../../../transport/udp/udp-multicast.js';
 import { synchronous } from '../../common/unawaited.js';
-import { claimsOption, withMarks } from './claims.js';
+import { claimsOption } from './claims.js';
 import { cacheBytesDefault } from '../../store/tablets/tablets.js';
 import { InvalidOption } from '../../types/errors.js';
 import { keySource } from './keys.js';
@@ -88,8 +88,6 @@ export function resolveOptions(options: GroupsOptions) {
   const voters = options.voters === undefined ? 0 : count('voters', options.voters, 1, votersMax);
   const quorum = optional('quorum', options.quorum, isQuorum, "'majority' or 'verified-deaths'");
   const isScript = checkedFlag('script', options.script ?? false);
-  const hasFolder = options.directory !== undefined && !isScript;
-  const marks = { voters, hasFolder, isScript };
   const resolved = {
     domain: nameOption('domain', options.domain),
     isScript,
@@ -103,7 +101,7 @@ export function resolveOptions(options: GroupsOptions) {
     authorize: synchronous(optional('authorize', options.authorize, isFunction, 'a function')),
     groups: options.groups,
     /** The node's metadata and groups, encoded: see claims.ts. */
-    metadata: withMarks(claimsOption(options.metadata, options.groups), marks),
+    metadata: claimsOption(options.metadata, options.groups),
     /** 0 if the user has stated no number. */
     voters,
     directory: optional('directory', options.directory, isPath, "the path of a folder, such as '/srv/shop/data'"),

@@ -8,7 +8,7 @@ import { incarnationOf, nameOf } from '../../../lib/ids.js';
 import { isSettled } from '../../../lib/member/phase.js';
 import { type GroupMember, nodeByIncarnation } from '../../../lib/membership/configuration.js';
 import { placedShard } from '../../../lib/membership/shards.js';
-import { isSharded } from '../../../lib/wire/capabilities.js';
+import { isSharded } from '../../../lib/membership/group-modes.js';
 import { nodeFolders } from '../../disk/directory.js';
 import { ifPossible } from '../../disk/failures.js';
 import { escapeName, folderLock, parseLogName } from '../../disk/names.js';

@@ -2,7 +2,6 @@
 import type { ViewInfo } from '../../../lib/events.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { votersOf, votingIn } from '../../../lib/membership/quorum.js';
-import { isScript } from '../../../lib/wire/capabilities.js';
 import { isCount } from '../../codec/send-batch.js';
 import type { Announcement } from '../../codec/version-marks.js';
 import type { LocalMember } from '../../host/host.js';
@@ -40,7 +39,7 @@ export function absencesOf(member: LocalMember): Absences {
 
 /** The ids of the nodes with the option `script`. No switch waits for them. */
 export function scriptsIn(config: Config | undefined): ReadonlySet<string> {
-  return new Set(config?.nodes.filter(isScript).map(({ id }) => id));
+  return new Set(config?.nodes.filter(({ isScript }) => isScript).map(({ id }) => id));
 }
 
 /** Follows the views of one group. */

@@ -137,7 +137,6 @@ export class Cut {
   #ask<A extends Action>(node: NodeInfo, action: A, args: AdminActions[A]['args'], group: string | null = null) {
     return this.operator.sendTo(node, { group, action, args }, answerMillis).catch((error: unknown) => {
       if (!(error instanceof RequestFailed)) throw error;
-      if (error.code === 'missing') throw new Error(`${node.id} cannot take part in a backup; upgrade it to 0.5.0`);
       // a hold ends by itself, so nothing is left in doubt
       throw error.code === 'uncertain' ? new RequestFailed('silent', `${node.id} has not answered in time`) : error;
     }) as Promise<AdminActions[A]['answer']>;

@@ -9,7 +9,7 @@ import { inspect } from 'node:util';
 import { fieldsOf, restoredLineage } from '../../../lib/durable/records.js';
 import { firstBallot } from '../../../lib/membership/consensus.js';
 import { createLedger, emptyGroupRecord } from '../../../lib/membership/restart/ledger.js';
-import { formatOf, writeVotes } from '../../../lib/membership/restart/votes-form.js';
+import { writeVotes } from '../../../lib/membership/restart/votes-form.js';
 import { shardMarkOf } from '../../../lib/membership/shards.js';
 import { guarded } from '../../disk/failures.js';
 import { votesName } from '../../disk/names.js';
@@ -20,14 +20,7 @@ import type { Restored, RestoreOptions } from '../../types/backups.js';
 import { InvalidOption } from '../../types/errors.js';
 import { buildStores, checkEngine } from './building.js';
 import { copyOf, type Layout, nothingToPack, typesIn, unpacked } from './layout.js';
-import {
-  filesIn,
-  type Manifest,
-  readManifest,
-  summaryOf,
-  switchedAgainManifest,
-  switchedManifest,
-} from './manifest.js';
+import { filesIn, type Manifest, readManifest, summaryOf } from './manifest.js';
 import { fillEmpty, homeAt, Meter, pathOf, restoredName } from './writing.js';
 import { nameOption } from '../../host/options/options.js';
 import { withHold } from './holding.js';
@@ -55,8 +48,6 @@ export async function restoreBackup(from: string, directory: string, options: Re
       if (mark && (isPacked || manifest.marks?.includes(mark))) ledger.groupRecords.set(mark, emptyGroupRecord);
     }
     await buildStores(from, manifest, folder, meter);
-    // release 0.4.0 would take a packed group for its first shard, and would not heed a hold
-    const isSwitched = isCopy || manifest.format >= switchedManifest || logs.some(({ isPacked }) => isPacked);
     const votes = {
       incarnations: [],
       config: null,
@@ -64,11 +55,10 @@ export async function restoreBackup(from: string, directory: string, options: Re
       promised: firstBallot,
       accepted: null,
       ledger,
-      ...(isSwitched && { isSwitched }),
-      ...(manifest.format >= switchedAgainManifest && { isSwitchedAgain: true as const }),
+      isUnwritten: false,
     };
     guarded(folder, () => {
-      replaceVotes(files, createVotes(files, join(folder, votesName(1)), domain), writeVotes(votes), formatOf(votes));
+      replaceVotes(files, createVotes(files, join(folder, votesName(1)), domain), writeVotes(votes));
       files.rename(folder, join(folder, '..', restoredName));
     });
     return { ...summaryOf(manifest), sharded };

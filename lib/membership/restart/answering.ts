@@ -24,7 +24,6 @@ import type { Sender } from '../outputs.js';
 import { end, isOutside, noteDomainHeard } from '../phase.js';
 import { votersOf } from '../quorum.js';
 import { holdersOf } from '../roster.js';
-import { turnAway } from '../releases.js';
 import { wayTo, nodeOf } from '../configuration.js';
 import { endLineage, isForming } from './ending.js';
 import { RecoveredState } from './recovered-state.js';
@@ -36,8 +35,6 @@ import { hasForked, knownConfigChanges, knownConfig, moveOn, type ConfigSnapshot
 export function receiveRestart(m: Control, from: Sender, message: RestartMessage, now: Millis): void {
   if ('who' in message) {
     if (message.who.incarnation !== from.incarnation || denialOf(m, message.who) !== null) return;
-    // the domain of an outdated caller is about to come back, so this node bootstraps no other
-    if (turnAway(m, message.who, now) !== null) return noteDomainHeard(m, now);
   }
   switch (message.kind) {
     case 'call':

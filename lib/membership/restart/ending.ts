@@ -21,7 +21,6 @@ import { asHolder, holdersOf, holdsOnlyPlacements, keepsRoster, unknownLast } fr
 import { hasFolder, nodeOf, succeeds, type Config, type Holder, type Seat } from '../configuration.js';
 import { hasEnded } from '../fates.js';
 import { isReplaced } from '../liveness-connections.js';
-import { forgetUnusedSwitch } from '../switching.js';
 import { type Presence, RecoveredState } from './recovered-state.js';
 import { closeLedger, noteEnded } from './ledger.js';
 import { presenceOf, unaccountedFor } from './presence.js';
@@ -29,7 +28,7 @@ import { isProvisional } from './provisional.js';
 
 /** True if a voter's domain has never had a majority of the voters, and so has never had a group. */
 export function isForming(m: Control, config: Config): boolean {
-  if (!m.profile.capabilities.voters || votersOf(config) > 0) return false;
+  if (!m.profile.voters || votersOf(config) > 0) return false;
   if (isProvisional(m, config)) return true;
   return keepsRoster(config) && config.groups.size === 0 && m.ledger.groupRecords.size === 0;
 }
@@ -112,8 +111,6 @@ export function holdersAtEnd(m: Control, config: Config): readonly Holder[] {
 export function endLineage(m: Control, config: Config, why: string, bootstraps: boolean): void {
   // the lost votes may have decided more, so no copy here is known to have all that a holder has
   const holders = holdersAtEnd(m, config).map((holder) => ({ ...holder, last: unknownLast }));
-  // the rest of the lineage may have given way first
-  if ([...m.discoveredDomains.keys()].some((id) => id !== config.id)) forgetUnusedSwitch(m);
   giveUp(m, config, { why, isFinal: true, sequel: { holders, bootstraps } });
 }
 
@@ -138,7 +135,6 @@ export function giveWay(m: Control, config: Config, why: string): void {
   // a lineage without writes may have some elsewhere by now, so nobody else is told to give it up
   const isFinal = isDisplaced || (hasVotes && (!keepsRoster(config) || m.ledger.groupRecords.size > 0));
   const dissolution = dissolvesWithout(m, config) && { dissolved: config.id };
-  forgetUnusedSwitch(m);
   m.isWritten &&= !isDisplaced;
   const sequel = { holders: m.isWritten ? holdersOf(config) : [], bootstraps: false, ...dissolution };
   giveUp(m, config, { why, isFinal, sequel, ...(isDisplaced ? { isDisplaced } : {}) });

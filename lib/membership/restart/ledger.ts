@@ -8,12 +8,12 @@
  * To delete a group, a node joins its *deletion marker*: a group whose name no program can give (P11). Each node that
  * sees the marker ends its member of the group. In a configuration with the marker and without the group, the ledger
  * replaces the group's record by a *tombstone*, which names that configuration. A log that ends before the tombstone is
- * dead, whenever its disk turns up. The marker is a group and the tombstone a record, so all releases pass them on and
- * store them.
+ * dead, whenever its disk turns up. The marker is a group and the tombstone a record, so nodes agree on them and
+ * store them like any other.
  */
 import { nameOf, nodeId, type ConfigNumber, type DomainId, type ViewId } from '../../ids.js';
 import { endedDomainsMax, formerMembersMax, formerMembersMin, groupsMax, ledgerEntriesMax } from '../../limits.js';
-import { isDurable } from '../../wire/capabilities.js';
+import { isDurable } from '../group-modes.js';
 import { bootstrapperOf } from '../domain-ids.js';
 import { membershipIn, type Config, type GroupMember } from '../configuration.js';
 import { placedShard, shardMarkOf } from '../shards.js';
@@ -200,7 +200,7 @@ export function deletedGroupOf(name: string): string | undefined {
   return name.startsWith(tombstoneStart) ? name.slice(tombstoneStart.length) : undefined;
 }
 
-/** When a group was last deleted; undefined if it never was. Votes of release 0.2.0 may hold several tombstones. */
+/** When a group was last deleted; undefined if it never was. Of several tombstones the latest counts. */
 export function tombstoneOf({ groupRecords }: Ledger, group: string): ConfigId | undefined {
   let last: ConfigId | undefined;
   for (const { node, joined } of groupRecords.get(tombstoneStart + group)?.former ?? []) {

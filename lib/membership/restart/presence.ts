@@ -53,7 +53,8 @@ const optionOfRule = [
 /** The options in which the caller differs from a lineage, each with both values. */
 export function changedOptions(config: Config, caller: Caller): string[] {
   const { rules, publicKey } = caller;
-  const known = { ...config.rules, ...timesToCompare(config, caller, rules) };
+  const { heartbeat, timeout } = timesToCompare(config, rules);
+  const known = { ...config.rules, heartbeat, timeout };
   // only one kind of quorum keeps the detector's times
   const compared = rules.quorum === config.rules.quorum ? optionOfRule : optionOfRule.slice(0, 2);
   return [

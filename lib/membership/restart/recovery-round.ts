@@ -178,7 +178,7 @@ function takenOver(answers: readonly Presence[]): ReadonlySet<Incarnation> {
 
 /** True if the process that answers has been in the domain itself, and so may have states in memory. */
 function isLiving({ who, incarnations }: Presence): boolean {
-  return incarnations.includes(who.incarnation) || who.capabilities.isReturning;
+  return incarnations.includes(who.incarnation) || who.isReturning;
 }
 
 function isHeard(m: Control, { id }: Seat, now: Millis, within = m.options.timeout): boolean {

@@ -1,9 +1,8 @@
 /** The binary form of an acceptor's persistent state. docs/internals/disk-format.md describes it. */
 import type { Incarnation } from '../../ids.js';
 import { inheritedIncarnationsMax, nodesMax } from '../../limits.js';
-import { Reader, Writer } from '../../wire/bytes.js';
-import { list, nullable, struct, uint, type Of } from '../../wire/schema.js';
-import { hasSwitch, namesSeat } from '../configuration.js';
+import { Malformed, Reader, Writer } from '../../wire/bytes.js';
+import { bool, list, nullable, struct, uint, type Of } from '../../wire/schema.js';
 import { forms } from '../forms.js';
 
 const votesForm = struct({
@@ -16,63 +15,34 @@ const votesForm = struct({
   promised: forms.ballot,
   accepted: nullable(forms.vote),
   ledger: forms.ledger,
+  /** True if the domain has durable groups or voters, and nobody has written yet. */
+  isUnwritten: bool,
 });
 
 /** What a folder remembers of its domain. */
-export type Votes = Of<typeof votesForm> & {
-  /** Set if the domain has durable groups or voters, and nobody has written yet. */
-  readonly isUnwritten?: true;
-  /** Set if the directory may hold data from after the switch, of whichever lineage. */
-  readonly isSwitched?: true;
-  /** The same for the second switch. */
-  readonly isSwitchedAgain?: true;
-};
+export type Votes = Of<typeof votesForm>;
 
-/** One more byte at the end has these flags, if any is set. */
-const unwrittenFlag = 1;
-const switchedFlag = 2;
-const switchedAgainFlag = 4;
-const flagsForm = uint(unwrittenFlag | switchedFlag | switchedAgainFlag);
+/** Votes begin with these bytes. The last is the number of their format. No earlier format begins like the others. */
+const start = Uint8Array.of(0xff, 0xff, 0xff, 9);
 
-/** The format of votes that tell of the switch, or accept a seat. Release 0.4.0 refuses a directory with such a file. */
-const switchedFormat = 6;
-/** The same for the second switch, and release 0.5.0. */
-const switchedAgainFormat = 8;
-
-/** Reads votes as a node has written them. Throws `Malformed`. */
-export function readVotes(bytes: Uint8Array): Votes {
-  const r = new Reader(bytes);
-  const votes = votesForm.read(r);
-  const flags = r.left > 0 ? flagsForm.read(r) : 0;
-  r.mustEnd();
-  const isUnwritten = (flags & unwrittenFlag) !== 0;
-  const isSwitched = (flags & switchedFlag) !== 0;
-  const isSwitchedAgain = (flags & switchedAgainFlag) !== 0;
-  return {
-    ...votes,
-    ...(isUnwritten && { isUnwritten }),
-    ...(isSwitched && { isSwitched }),
-    ...(isSwitchedAgain && { isSwitchedAgain }),
-  };
+/** True if these votes have the form that this file reads. */
+export function hasNewestForm(bytes: Uint8Array): boolean {
+  return start.every((byte, i) => bytes[i] === byte);
 }
 
-/** The oldest format of files that has these votes. */
-export function formatOf({ config, accepted, isUnwritten, isSwitched, isSwitchedAgain }: Votes): number {
-  if (isSwitchedAgain || accepted?.configChange.changes.some(({ kind }) => kind === 'second-switch'))
-    return switchedAgainFormat;
-  if (isSwitched || (accepted !== null && hasSwitch(accepted.configChange))) return switchedFormat;
-  if (accepted !== null && namesSeat(accepted.configChange)) return switchedFormat;
-  return config?.roster || isUnwritten ? 2 : 1;
+/** Reads votes as {@link writeVotes} has written them. Throws `Malformed`. */
+export function readVotes(bytes: Uint8Array): Votes {
+  if (!hasNewestForm(bytes)) throw new Malformed('votes of another format');
+  const r = new Reader(bytes, start.length);
+  const votes = votesForm.read(r);
+  r.mustEnd();
+  return votes;
 }
 
 /** The bytes of votes. */
 export function writeVotes(votes: Votes): Uint8Array {
   const w = new Writer();
+  w.raw(start);
   votesForm.write(w, votes);
-  const flags =
-    (votes.isUnwritten ? unwrittenFlag : 0) |
-    (votes.isSwitched ? switchedFlag : 0) |
-    (votes.isSwitchedAgain ? switchedAgainFlag : 0);
-  if (flags !== 0) flagsForm.write(w, flags);
   return w.take();
 }

@@ -15,7 +15,6 @@ import { noteNewVote } from '../lease.js';
 import type { FormerIncarnation } from '../options.js';
 import { end, type Sequel } from '../phase.js';
 import { namedIn } from '../roster.js';
-import { inheritSwitch, knownSwitches, mayHaveSwitchedWrites } from '../switching.js';
 import type { ConfigChange, Config } from '../configuration.js';
 import { dropRound, RecoveredState } from './recovered-state.js';
 import { addUnknown, closeLedger, noteEnded } from './ledger.js';
@@ -54,7 +53,7 @@ function recordsWrites(m: Control, { hadWrites }: RecoveredState): boolean {
 export function votesOf(m: Control, recovered: RecoveredState): Votes {
   const config = knownConfig(m);
   const isUnwritten = !m.isWritten && recordsWrites(m, recovered);
-  const past = { ledger: m.ledger, ...(isUnwritten && { isUnwritten }), ...knownSwitches(m) };
+  const past = { ledger: m.ledger, isUnwritten };
   // the incarnations before a bootstrapper knew no configuration, so they have never voted: another domain may have
   // admitted one without its knowledge
   const innocent =
@@ -92,8 +91,6 @@ export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, n
   if (!m.recovered?.isOnDisk) listenFirst(m, now);
   const recovered = (m.recovered ??= new RecoveredState(now));
   recovered.isOnDisk = true;
-  // this node may take over logs whose votes have gone to another process
-  inheritSwitch(m, others.filter(mayHaveSwitchedWrites));
   recovered.heldElsewhereSince = others.some(({ config }) => config !== null)
     ? (recovered.heldElsewhereSince ?? now)
     : null;
@@ -134,7 +131,7 @@ export function sequelOf({ phase, config, options }: Control): Sequel {
 export function takeFormerIncarnation(m: Control, now: Millis): void {
   const { former, lineage } = m.options;
   if (lineage !== undefined) return;
-  if (m.profile.capabilities.voters) m.recovered = new RecoveredState(now);
+  if (m.profile.voters) m.recovered = new RecoveredState(now);
   if (former === undefined) return;
   m.isWritten = former.isWritten;
   if (former.votes === null) return;
@@ -149,7 +146,6 @@ function listenFirst(m: Control, now: Millis): void {
 
 /** Merges several acceptors into one, with their newest configuration, and the highest promise and vote in it. */
 function merge(m: Control, recovered: RecoveredState, all: readonly Votes[], now: Millis): void {
-  inheritSwitch(m, all);
   const newest = newestOf(all);
   if (newest !== undefined) moveOn(m, recovered, newest, now);
   const incarnations = new Set<Incarnation>();
@@ -221,8 +217,6 @@ export function moveOn(
   addUnknown(ledger, m.ledger);
   m.ledger = ledger;
   m.instance = createInstance(config.number + 1);
-  m.switching.isKnown ||= config.isSwitched === true;
-  m.switching.isKnownAgain ||= config.isSwitchedAgain === true;
   recovered.config = config;
   recovered.configChanges = configChanges;
   dropRound(recovered);

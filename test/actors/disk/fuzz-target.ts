@@ -42,7 +42,6 @@ function goodVotes(): Uint8Array {
     files,
     { path: 'file', head: { ...identity, kind: 'votes' }, serial: 0, halfBytes: recordsOffset, bytes },
     bytes,
-    2,
   );
   return disk.read('file');
 }

@@ -10,7 +10,7 @@ import { defineObject, rightsChanged, spawnObjects } from '../../../actors/objec
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { jobs, leader, lock, rateLimit, sharedMap, topic, whileLeader } from '../../../actors/toolkit/index.js';
 import { StoreMap } from '../../../actors/adapters/maps.js';
-import { isSharded } from '../../../lib/wire/capabilities.js';
+import { isSharded } from '../../../lib/membership/group-modes.js';
 import { setups, shop } from './shop.js';
 
 function serverModule(system: Ref<never>, node: string) {
@@ -76,7 +76,7 @@ for (const [title, options] of Object.entries(setups)) {
     const host = hostOf(system);
     const replicas = [...host.members.values()].filter(({ settings }) => settings.kind === 'replicated');
     t.true(replicas.every(({ settings }) => isSharded(settings)));
-    t.like(host.domain.value?.nodes.at(-1), { weight: 0, capabilities: { hasFolder: false } });
+    t.like(host.domain.value?.nodes.at(-1), { weight: 0, hasFolder: false });
     t.regex(domainOf(system).self, /^script-/);
     t.is(host.disk, undefined);
     t.deepEqual(x.ran, []);

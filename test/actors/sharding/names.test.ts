@@ -18,7 +18,6 @@ import {
 import { operatorWithin } from '../../../actors/operating/admin-endpoint.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { testDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
-import { shardedMark } from '../../../lib/wire/capabilities.js';
 import { askingAt } from '../operating/asking.js';
 
 const name = 'x+1of4';
@@ -100,7 +99,7 @@ test('a real shard that asks before its placement waits, and then goes by the na
   tell(host, { kind: 'join-group', group: name, settings, isShard: true });
   await domain.advance(1000);
   t.false(isIn());
-  tell(host, { kind: 'join-group', group: 'x', settings: { ...settings, codec: `any${shardedMark}` } });
+  tell(host, { kind: 'join-group', group: 'x', settings: { ...settings, mode: 'sharded' } });
   await domain.until(isIn);
 });
 

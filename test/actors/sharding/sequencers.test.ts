@@ -5,7 +5,6 @@ import { spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { keysUpTo, lists, orderedBy, started, writeAll } from './kit.js';
 import { sequencerOf } from '../../../lib/membership/sequencers.js';
-import { shardedMark } from '../../../lib/wire/capabilities.js';
 import { secondTier } from '../../harness/tiers.js';
 
 test('one holder orders all shards of keyed actors, also after a rolling restart', async (t) => {
@@ -20,20 +19,18 @@ test('one holder orders all shards of keyed actors, also after a rolling restart
   }
 });
 
-test('a coordinator or a holder that holds the switch back spreads the sequencers', (t) => {
-  const ranks = (holdsSwitch: boolean, hasCoordinator: boolean) => {
+test('a coordinator spreads the sequencers', (t) => {
+  const ranks = (hasCoordinator: boolean) => {
     const nodes = ['a', 'b', 'c'].map((id) => ({
       id,
       node: id,
-      capabilities: { holdsSwitch: holdsSwitch && id === 'b' },
     }));
-    const config = { nodes, groups: new Map([['x', { settings: { codec: shardedMark } }]]) };
+    const config = { nodes, groups: new Map([['x', { settings: { mode: 'sharded' } }]]) };
     const groupOf = (shard: number) => ({ name: `x+${shard}of4`, members: nodes, settings: { hasCoordinator } });
     return [0, 1, 2, 3].map((shard) => sequencerOf(config as never, groupOf(shard) as never));
   };
-  t.deepEqual(ranks(false, false), [0, 0, 0, 0]);
-  t.deepEqual(ranks(true, false), [0, 1, 2, 1]);
-  t.deepEqual(ranks(false, true), [0, 1, 2, 1]);
+  t.deepEqual(ranks(false), [0, 0, 0, 0]);
+  t.deepEqual(ranks(true), [0, 1, 2, 1]);
 });
 
 test('the oldest member orders a group that only has the name of a shard', async (t) => {

@@ -6,7 +6,6 @@ import { spawnSharded } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import type { Config, GroupState } from '../../../lib/membership/configuration.js';
 import { coordinatorOf } from '../../../lib/membership/sequencers.js';
-import { shardedMark } from '../../../lib/wire/capabilities.js';
 import { keysUpTo, orderedBy } from './kit.js';
 
 function coordinatorsAt(system: Ref<never>): [string, number][] {
@@ -33,7 +32,7 @@ test("each round of halving is even, and no child is at its parent's node", (t) 
   for (const holders of [2, 3, 4, 5]) {
     for (const shards of [12, 64, 100]) {
       const nodes = keysUpTo(holders).map((id) => ({ id, node: id }));
-      const groups = new Map([['x', { settings: { codec: shardedMark } }]]);
+      const groups = new Map([['x', { settings: { mode: 'sharded' } }]]);
       const config = { nodes, groups, turns: new Map([['x', 1]]) } as unknown as Config;
       const rankOf = (shard: number) =>
         coordinatorOf(config, { name: `x+${shard}of${shards}`, members: nodes } as unknown as GroupState);

@@ -8,7 +8,7 @@ import { messageBytes } from '../../../lib/membership/messages.js';
 import { createLedger, followInLedger } from '../../../lib/membership/restart/ledger.js';
 import { whyNoRoom, withinRoom } from '../../../lib/membership/capacity.js';
 import type { Change, Config, GroupSettings } from '../../../lib/membership/configuration.js';
-import { capabilitiesOf, durableMark } from '../../../lib/wire/capabilities.js';
+import { ordinary } from '../profiles.js';
 import { secondTier } from '../../harness/tiers.js';
 
 /** A domain of forty nodes, whose proposer takes whatever fits. */
@@ -20,13 +20,12 @@ function domainOf(settings: GroupSettings) {
       id: nodeId(who.name, who.incarnation),
       process: '',
       metadata: '',
-      capabilities: capabilitiesOf(''),
+      ...ordinary,
       publicKey: '',
-      version: 1,
     };
   });
   const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
-  let config: Config = { id: 'node-0#1' as DomainId, number: 100_000, rules, version: 1, nodes, groups: new Map() };
+  let config: Config = { id: 'node-0#1' as DomainId, number: 100_000, rules, nodes, groups: new Map() };
   const m = { ledger: createLedger() } as Control;
   const decide = (changes: readonly Change[]) => {
     const before = config;
@@ -68,7 +67,7 @@ test('a full list has room for five members of each group, and refuses the membe
 });
 
 secondTier('the durable groups of a full list resume after all their members have gone', (t) => {
-  const domain = domainOf({ ...plain, codec: plain.codec + durableMark });
+  const domain = domainOf({ ...plain, mode: 'durable' });
   const groups = domain.fill();
   for (let rank = 1; rank < 5; rank++) domain.move('group-join', rank, groups);
   for (let rank = 0; rank < 5; rank++) domain.move('group-leave', rank, groups);

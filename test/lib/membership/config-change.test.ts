@@ -4,11 +4,11 @@ import type { DomainId, NodeId } from '../../../lib/ids.js';
 import { applyConfigChange } from '../../../lib/membership/config-change.js';
 import { isQuorum, keepsQuorum } from '../../../lib/membership/quorum.js';
 import type { Change, Config, GroupSettings, GroupState, Rules } from '../../../lib/membership/configuration.js';
-import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
+import { ordinary } from '../profiles.js';
 
 const settings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
 const idOf = (name: string) => `${name}#${name.charCodeAt(0)}` as NodeId;
-const join = (name: string, address = name, version = 1): Change => ({
+const join = (name: string, address = name): Change => ({
   kind: 'join',
   name,
   incarnation: name.charCodeAt(0),
@@ -16,9 +16,8 @@ const join = (name: string, address = name, version = 1): Change => ({
   weight: 1,
   process: '',
   metadata: '',
-  capabilities: capabilitiesOf(''),
+  ...ordinary,
   publicKey: '',
-  version,
 });
 const leave = (name: string): Change => ({ kind: 'leave', node: idOf(name) });
 const exclude = (name: string): Change => ({ kind: 'exclude', node: idOf(name), cause: 'failed', dead: false });
@@ -46,16 +45,14 @@ function domainOf(...names: string[]): Config {
     weight: 1,
     process: '',
     metadata: '',
-    capabilities: capabilitiesOf(''),
+    ...ordinary,
     publicKey: '',
-    version: 1,
     joined: 1,
   };
   const founded: Config = {
     id: idOf(bootstrapper) as string as DomainId,
     number: 1,
     rules,
-    version: 1,
     nodes: [info],
     groups: new Map(),
   };
@@ -91,23 +88,10 @@ test('a name is free again in the configuration change that removes its node', (
     weight: 1,
     process: '',
     metadata: '',
-    capabilities: capabilitiesOf(''),
+    ...ordinary,
     publicKey: '',
-    version: 1,
   });
   t.is(config.nodes[1]?.id, 'b#200' as NodeId);
-});
-
-test('the domain speaks the latest version that all nodes know, and refuses nodes that cannot', (t) => {
-  const mixed = after(domainOf('a'), join('b', 'b', 2), join('c', 'c', 3));
-  t.is(mixed.version, 1);
-  const without = after(mixed, exclude('a'));
-  t.is(without.version, 1, 'who is removed reads of it');
-  const risen = after(without, join('d', 'd', 4));
-  t.is(risen.version, 2);
-  t.is(after(risen, join('e', 'e', 1)).nodes.length, 3, 'too old by now');
-  t.is(after(risen, join('e', 'e', 2)).nodes.length, 4);
-  t.is(after(after(risen, leave('b')), enter('g', 'c')).version, 3);
 });
 
 test('configuration changes apply in order only', (t) => {

@@ -5,7 +5,7 @@ import { gather } from '../../../lib/membership/batch.js';
 import { multicastSent, receive } from '../../../lib/membership/membership.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { defaults } from '../../../lib/state/options.js';
-import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
+import { ordinary } from '../profiles.js';
 import { secondTier } from '../../harness/tiers.js';
 import type { Process } from './world.js';
 import { World, calm, p2pMessages } from './world.js';
@@ -267,7 +267,16 @@ function besideAnotherDomain(): { w: World; a: Process; hearOfIt: (size: number)
   const from = { incarnation: 7, address: 'at-x' };
   const domain = 'x#7' as DomainId;
   const hearOfIt = (size: number): void => {
-    const heartbeat = { kind: 'heartbeat', domain, number: 9, size, suspected: [], lag: 0, strangers: [] } as const;
+    const heartbeat = {
+      kind: 'heartbeat',
+      domain,
+      number: 9,
+      size,
+      suspected: [],
+      lag: 0,
+      strangers: [],
+      isEstablished: false,
+    } as const;
     const precedence = { isWritten: false, isMajority: false, isComplete: true, nodes: size };
     w.step(a, () => receive(a.membership, from, { ...heartbeat, precedence }, w.now));
   };
@@ -359,10 +368,10 @@ test('a domain refuses a node whose rekey option differs, and a new proposer doe
         weight: 1,
         process: '',
         metadata: defaults.metadata,
-        capabilities: capabilitiesOf(defaults.metadata),
+        ...ordinary,
         publicKey,
-        version: 1,
-        least: 1,
+        inherits: [],
+        isWithdrawal: false,
       };
       const offer = {
         kind: 'offer',

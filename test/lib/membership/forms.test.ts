@@ -3,7 +3,7 @@ import test from 'ava';
 import { forms } from '../../../lib/membership/forms.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import type { WireCodec } from '../../../lib/wire/schema.js';
-import { configWith } from './succession.js';
+import { configWithVacancy } from './succession.js';
 
 function twoOf<T>(value: T): Map<string, T> {
   return new Map(['first', 'other'].map((name) => [name, value]));
@@ -19,7 +19,7 @@ function readDamaged<T>(form: WireCodec<T>, value: T): T {
 }
 
 test("a configuration with a group's turn twice is refused", (t) => {
-  const config = { ...configWith(5), turns: twoOf(1) };
+  const config = { ...configWithVacancy(), turns: twoOf(1) };
   t.throws(() => readDamaged(forms.config, config), { instanceOf: Malformed, message: /turn twice/ });
 });
 
@@ -29,7 +29,7 @@ test("a ledger with a group's record twice is refused", (t) => {
 });
 
 test('a roster that spells out a group of its configuration is refused', (t) => {
-  const plain = configWith(5);
+  const plain = configWithVacancy();
   const { id } = plain.nodes[0]!;
   const settings = { kind: 'plain', order: 'total', codec: '' } as const;
   const group = { id: 1, name: 'first', settings, view: 2, members: [{ node: id, joined: 2 }] };

@@ -19,7 +19,7 @@ import { messageBytes } from '../../../lib/membership/messages.js';
 import { changeBytes } from '../../../lib/membership/forms.js';
 import type { Change } from '../../../lib/membership/configuration.js';
 import { defaults } from '../../../lib/state/options.js';
-import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
+import { ordinary } from '../profiles.js';
 import { World, plain, type Process } from './world.js';
 
 function pair(): { w: World; a: Process; b: Process } {
@@ -58,10 +58,10 @@ test('a domain admits a limited number of joiners a second from a flood of offer
       weight: 1,
       process: '',
       metadata: defaults.metadata,
-      capabilities: capabilitiesOf(defaults.metadata),
+      ...ordinary,
       publicKey: '',
-      version: 1,
-      least: 1,
+      inherits: [],
+      isWithdrawal: false,
     };
     tell(w, a, incarnation, { kind: 'offer', domain, ...who, rules, seen, hears: [], proof: 0 });
   }
@@ -114,7 +114,15 @@ test('a node remembers a limited number of made-up peers, domains, discovering n
   for (let i = 1; i <= 2 * peersMax; i++) {
     const incarnation = 1_000_000 + i;
     const id = `x#${incarnation}`;
-    const heartbeat = { kind: 'heartbeat', domain: id as never, number: 1, size: 1, suspected: [] } as const;
+    const heartbeat = {
+      kind: 'heartbeat',
+      domain: id as never,
+      number: 1,
+      size: 1,
+      suspected: [],
+      precedence: null,
+      isEstablished: false,
+    } as const;
     for (const to of [a, seeker]) {
       tell(w, to, incarnation, { ...heartbeat, lag: 0, strangers: [] });
       tell(w, to, incarnation, { kind: 'hello', name: 'x', address: `at-${incarnation}`, padding: new Uint8Array(0) });
@@ -181,10 +189,10 @@ test('a node sends little to an address until the other end has proved that it i
       weight: 1,
       process: '',
       metadata: defaults.metadata,
-      capabilities: capabilitiesOf(defaults.metadata),
+      ...ordinary,
       publicKey: '',
-      version: 1,
-      least: 1,
+      inherits: [],
+      isWithdrawal: false,
     };
     const offer = { kind: 'offer', domain, ...who, rules, seen, hears: [], proof: 0 } as const;
     const hello = { kind: 'hello', name, address: 'victim', padding: new Uint8Array(0) } as const;
@@ -231,10 +239,10 @@ test('a node sends little to an address until the other end has proved that it i
       kind: 'offer',
       domain,
       ...who,
-      capabilities: capabilitiesOf(defaults.metadata),
+      ...ordinary,
       publicKey: '',
-      version: 1,
-      least: 1,
+      inherits: [],
+      isWithdrawal: false,
       rules,
       seen,
       hears: [],

@@ -8,7 +8,7 @@ import { changeBytes } from '../../../lib/membership/forms.js';
 import type { ControlMessage } from '../../../lib/membership/messages.js';
 import type { Change, ConfigChange, Config } from '../../../lib/membership/configuration.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
-import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
+import { ordinary } from '../profiles.js';
 import { secondTier } from '../../harness/tiers.js';
 
 const a = 'a#17' as NodeId;
@@ -25,16 +25,13 @@ const changes: readonly Change[] = [
     weight: 2,
     process: 'p 1',
     metadata: '{"role":"é"}',
-    capabilities: capabilitiesOf('{"role":"é"}'),
+    ...ordinary,
     publicKey: '',
-    version: 2,
   },
   { kind: 'leave', node: a },
   { kind: 'exclude', node: b, cause: 'failed', dead: true },
   { kind: 'group-join', group: 'red', node: a, settings },
   { kind: 'group-leave', group: 'red', node: a },
-  { kind: 'switch', node: a, isTold: true },
-  { kind: 'second-switch', node: a, isTold: false },
   { kind: 'group-barrier', group: 'red', node: a, view: 5 },
 ];
 const configChange: ConfigChange = { number: 8, changes };
@@ -42,7 +39,6 @@ const config: Config = {
   id: domain,
   number: 8,
   rules: { quorum: 'verified-deaths', minimumWeight: 1.5, heartbeat: 100, timeout: 1000 },
-  version: 1,
   nodes: [
     {
       id: a,
@@ -52,9 +48,8 @@ const config: Config = {
       weight: 1,
       process: '',
       metadata: '',
-      capabilities: capabilitiesOf(''),
+      ...ordinary,
       publicKey: 'k',
-      version: 1,
       joined: 1,
     },
     {
@@ -65,9 +60,8 @@ const config: Config = {
       weight: 0,
       process: 'q',
       metadata: 'm',
-      capabilities: capabilitiesOf('m'),
+      ...ordinary,
       publicKey: 'k',
-      version: 2,
       joined: 2,
     },
   ],
@@ -81,9 +75,8 @@ const who = {
   weight: 1,
   process: '',
   metadata: '',
-  capabilities: capabilitiesOf(''),
+  ...ordinary,
   publicKey: '',
-  version: 1,
   rules: config.rules,
 };
 const groupRecord = { former: [{ node: a, joined: 3, last: 4 }], isWhole: true, forcedAt: 2 };
@@ -97,7 +90,17 @@ const samples: readonly ControlMessage[] = [
   { kind: 'refusal', domain, why: 'taken' },
   { kind: 'expired', domain },
   { kind: 'welcome', config, configChanges: [configChange] },
-  { kind: 'heartbeat', domain, number: 8, size: 2, suspected: [18], lag: 250, strangers: [19, 20] },
+  {
+    kind: 'heartbeat',
+    domain,
+    number: 8,
+    size: 2,
+    suspected: [18],
+    lag: 250,
+    strangers: [19, 20],
+    precedence: { isWritten: true, isMajority: false, isComplete: true, nodes: 2 },
+    isEstablished: true,
+  },
   {
     kind: 'offer',
     domain,
@@ -107,10 +110,10 @@ const samples: readonly ControlMessage[] = [
     weight: 3,
     process: '',
     metadata: '{}',
-    capabilities: capabilitiesOf('{}'),
+    ...ordinary,
     publicKey: '',
-    version: 3,
-    least: 2,
+    inherits: [],
+    isWithdrawal: false,
     rules: config.rules,
     seen: 1,
     hears: [18, 21],

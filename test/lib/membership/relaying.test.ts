@@ -37,7 +37,13 @@ function suspicions(w: World): number {
 function report(w: World, from: string, to: string, suspect: string): void {
   const { config, options } = w.get(suspect).membership;
   const heartbeat = { domain: config!.id, number: config!.number, size: 20, lag: 0, strangers: [] };
-  w.inject(from, to, { kind: 'heartbeat', ...heartbeat, suspected: [options.incarnation] });
+  w.inject(from, to, {
+    kind: 'heartbeat',
+    ...heartbeat,
+    precedence: null,
+    isEstablished: false,
+    suspected: [options.incarnation],
+  });
 }
 
 /** Has the system confirm the death of each process that has crashed. */

@@ -2,23 +2,12 @@
 import { nodeId, type DomainId } from '../../../lib/ids.js';
 import { exclusionOf, type Config, type ConfigChange } from '../../../lib/membership/configuration.js';
 import { firstBallot as ballot } from '../../../lib/membership/consensus.js';
-import { capabilitiesOf, folderMark, traitsMark } from '../../../lib/wire/capabilities.js';
+import { ordinary } from '../profiles.js';
 
 /** The profile of one of three voters. */
-function voter(name: string, incarnation: number, release = 5) {
-  const metadata = `{}${traitsMark({ voters: 3, isReturning: false }, release)}${folderMark}`;
-  const capabilities = capabilitiesOf(metadata);
-  return {
-    name,
-    incarnation,
-    address: name,
-    weight: 1,
-    process: '',
-    publicKey: '',
-    version: 1,
-    metadata,
-    capabilities,
-  };
+function voter(name: string, incarnation: number) {
+  const claims = { weight: 1, process: '', publicKey: '', metadata: '' };
+  return { name, incarnation, address: name, ...claims, ...ordinary, voters: 3, hasFolder: true };
 }
 
 /** Their lineage. */
@@ -26,15 +15,15 @@ const domain = 'a#1' as DomainId;
 /** Its rules. */
 const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
 
-/** The voter a is away, and b runs this release. */
-export function configWith(release: number): Config {
-  const nodes = [voter('b', 2, release), voter('c', 3)].map((one) => ({
+/** The voter a is away. */
+export function configWithVacancy(): Config {
+  const nodes = [voter('b', 2), voter('c', 3)].map((one) => ({
     ...one,
     id: nodeId(one.name, one.incarnation),
     joined: 2,
   }));
   const roster = { voters: 3, vacant: [{ id: nodeId('a', 1), address: 'a' }], holders: [] };
-  return { id: domain, number: 3, rules, version: 1, nodes, groups: new Map(), roster };
+  return { id: domain, number: 3, rules, nodes, groups: new Map(), roster };
 }
 
 /** The voter d succeeds c. */

@@ -33,7 +33,6 @@ import type {
   ControlOptions,
   ControlOutput,
 } from '../../../lib/membership/membership.js';
-import { versions } from '../../../lib/membership/protocol.js';
 import { keepsQuorum } from '../../../lib/membership/quorum.js';
 import type { Config, GroupSettings } from '../../../lib/membership/configuration.js';
 import { defaults } from '../../../lib/state/options.js';
@@ -41,6 +40,7 @@ import { Reader, Writer } from '../../../lib/wire/bytes.js';
 import { createEventQueue, nextTime, schedule, takeNext } from '../../../transport/simulation/event-queue.js';
 import { datagramDelays, Network } from '../../../transport/simulation/network.js';
 import { type SimulationRandom, between, chance, createRandom } from '../../../transport/simulation/random.js';
+import { ordinary } from '../profiles.js';
 
 /** What a process is set up with; see {@link ControlOptions}. */
 export type Settings = Partial<Omit<ControlOptions, 'name' | 'incarnation' | 'address' | 'seed'>>;
@@ -138,8 +138,7 @@ export class World {
     if (this.processes.has(key)) throw new Error(`${key} is running`);
     const incarnation = (this.incarnations += 1 + this.below(3));
     const options = {
-      heartbeat: 100,
-      timeout: 1000,
+      ...ordinary,
       timeoutMax: 3000,
       relayAbove: 16,
       discovery: 400,
@@ -150,7 +149,6 @@ export class World {
       process: '',
       metadata: defaults.metadata,
       publicKey: '',
-      versions,
       authorize: (claim: AccessRequest) => this.authorize(claim),
       challenge: null,
       quorum: 'majority' as const,

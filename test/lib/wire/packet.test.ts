@@ -18,7 +18,6 @@ import { cutOff, flip } from '../packets.js';
 
 const headers: fc.Arbitrary<PacketHeader> = fc.record(
   {
-    version: fc.integer({ min: 1, max: 255 }),
     domain: fc.nat({ max: 0xffffffff }),
     source: fc.maxSafeNat(),
     destination: fc.maxSafeNat(),
@@ -67,13 +66,13 @@ test('a packet is read back as it was written', async (t) => {
 
 test('no header is longer than its stated limit', (t) => {
   const max = Number.MAX_SAFE_INTEGER;
-  const all = { version: 255, domain: 0xffffffff, source: max, destination: max, lineage: 0xffffffff, number: max };
+  const all = { domain: 0xffffffff, source: max, destination: max, lineage: 0xffffffff, number: max };
   t.true(write(all, []).length <= headerBytesMax);
 });
 
 test('a section may be as long as its length field can say', (t) => {
   const body = new Uint8Array(0xffffff);
-  const header = { version: 1, domain: 1, source: 1, destination: 0, lineage: 1, number: 1 };
+  const header = { domain: 1, source: 1, destination: 0, lineage: 1, number: 1 };
   t.is(read(write(header, [[2, body]])).parts[0]?.[1].length, body.length);
 });
 
@@ -97,8 +96,8 @@ test('the reader reads or refuses a packet that is cut off, changed or made up',
   );
 });
 
-test('the reader refuses a packet without a version or with a wrong beginning', (t) => {
-  const bytes = write({ version: 255, domain: 1, source: 1, destination: 0, lineage: 1, number: 1 }, []);
+test('the reader refuses a packet of another version or with a wrong beginning', (t) => {
+  const bytes = write({ domain: 1, source: 1, destination: 0, lineage: 1, number: 1 }, []);
   for (const at of [0, 1, 2]) {
     const other = bytes.slice();
     other[at] = (other[at] as number) + 1;

@@ -5,7 +5,6 @@ import { deliveriesOf, fieldsOf, readRecord, viewInfoOf, type LogRecord } from '
 import { seekSuffix, Suffix } from '../../../lib/durable/suffix.js';
 import type { FoundLog } from '../../../lib/events.js';
 import type { DomainId, NodeId } from '../../../lib/ids.js';
-import { durableMark, folderMark, traitsMark } from '../../../lib/wire/capabilities.js';
 import { readVotes } from '../../../lib/membership/restart/votes-form.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
@@ -91,11 +90,11 @@ function readLog(bytes: Uint8Array): FoundLog {
 
 function startWith(net: Network, name: string, taken: readonly Uint8Array[], logs: readonly FoundLog[] = []): void {
   const member = start(net, name, {
-    metadata: `{}${traitsMark({ voters: 0, isReturning: false })}${folderMark}`,
+    hasFolder: true,
     challenge: () => 7,
   });
   act(net, member, { kind: 'inherited', taken, others: [], isDamaged: false });
-  join(net, name, 'g', { ...replicated, codec: replicated.codec + durableMark });
+  join(net, name, 'g', { ...replicated, mode: 'durable' });
   const blank = { incarnation: net.incarnations, isDamaged: false, domain, copy: null, served: [] };
   act(net, member, { kind: 'logs', group: 'g', logs: [blank, ...logs] });
   run(net, 600);

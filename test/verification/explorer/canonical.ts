@@ -14,7 +14,7 @@ import { silentSince } from '../../../lib/membership/detector.js';
 
 const ignored: ReadonlySet<string> = new Set([
   // the same for the whole incarnation
-  ...['options', 'profile', 'capabilities', 'habits', 'settings'],
+  ...['options', 'profile', 'habits', 'settings'],
   // follows from the rest, or holds nothing
   ...[
     'now',

@@ -11,7 +11,7 @@ import type { Process } from './process.js';
 
 /** Fields with values that are never changed once they are there; copies share them. */
 const immutable: ReadonlySet<string> = new Set([
-  ...['options', 'profile', 'capabilities', 'settings', 'habits'],
+  ...['options', 'profile', 'settings', 'habits'],
   // views, domain states and how views were installed
   ...['view', 'info', 'target', 'domain', 'lastInstall', 'record'],
   // multicasts and frames

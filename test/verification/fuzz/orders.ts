@@ -6,7 +6,6 @@ import { planOf } from '../../../lib/inspection/operator.js';
 import { instruction } from '../../../lib/inspection/force-orders.js';
 import { answer } from '../../../lib/inspection/node-reports.js';
 import { situationOf } from '../../../lib/inspection/situation.js';
-import { versions } from '../../../lib/membership/protocol.js';
 import { Writer } from '../../../lib/wire/bytes.js';
 import { Section, beginSection, endSection, tagOf, writeHeader } from '../../../lib/wire/packet.js';
 import type { WireCodec } from '../../../lib/wire/schema.js';
@@ -23,7 +22,7 @@ function bytesOf<T>(codec: WireCodec<T>, value: T): Uint8Array {
 
 function packetOf(kind: number, body: Uint8Array, destination: number): Uint8Array {
   const w = new Writer();
-  writeHeader(w, { version: 1, domain: tagOf('d'), source: 9, destination, lineage: 0, number: 0 });
+  writeHeader(w, { domain: tagOf('d'), source: 9, destination, lineage: 0, number: 0 });
   const section = beginSection(w, kind);
   w.raw(body);
   endSection(w, section);
@@ -51,7 +50,7 @@ export const orders: Target = {
     run(net, 1);
     inject(net, a, packetOf(Section.instruction, input, a.node.options.incarnation));
     strictEqual(a.told.splice(0).filter(({ kind }) => kind === 'restart').length, 0);
-    const options = { domain: 'd', name: 'op', incarnation: 7, metadata: '', versions, isOperator: true };
+    const options = { domain: 'd', name: 'op', incarnation: 7, metadata: '', isOperator: true };
     const operator = new Observer(options, 0);
     overhearPacket(operator, packetOf(Section.shown, input, 7), 'anywhere', 0);
     const plan = planOf(operator, [], 0);

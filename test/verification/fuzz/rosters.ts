@@ -1,7 +1,6 @@
 /** The fuzz target of a domain with voters: packets with a roster, reports with a copy, and votes of format 2. */
 import assert from 'node:assert/strict';
 import type { DomainId } from '../../../lib/ids.js';
-import { durableMark, folderMark, traitsMark } from '../../../lib/wire/capabilities.js';
 import { readVotes, writeVotes } from '../../../lib/membership/restart/votes-form.js';
 import { formerNodeOf } from '../../../lib/node/former.js';
 import type { FormerNode } from '../../../lib/state/options.js';
@@ -14,8 +13,7 @@ import { momentOf, takeInAt, type Moment } from './moments.js';
 const kinds = ['call', 'present', 'fetch', 'config-snapshot', 'report', 'install', 'heartbeat'];
 
 function startVoter(net: Network, name: string, taken: readonly Uint8Array[], former?: FormerNode): void {
-  const metadata = `{}${traitsMark({ voters: 3, isReturning: former !== undefined })}${folderMark}`;
-  const member = start(net, name, { metadata, ...(former && { former }) });
+  const member = start(net, name, { voters: 3, hasFolder: true, ...(former && { former, isReturning: true }) });
   act(net, member, { kind: 'inherited', taken, others: [], isDamaged: false });
 }
 
@@ -29,7 +27,7 @@ function record(): { moments: Moment[]; votes: Uint8Array[] } {
   for (const name of ['a', 'b', 'c']) startVoter(net, name, []);
   run(net, 3000);
   for (const group of ['g', 'alone']) join(net, 'c', group);
-  join(net, 'a', 'kept', { ...replicated, codec: replicated.codec + durableMark });
+  join(net, 'a', 'kept', { ...replicated, mode: 'durable' });
   const blank = { incarnation: 101, isDamaged: false, domain: 'a#101' as DomainId, copy: null, served: [] };
   act(net, at(net, 'a'), { kind: 'logs', group: 'kept', logs: [blank] });
   run(net, 300);

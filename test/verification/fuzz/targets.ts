@@ -17,7 +17,6 @@ import { linkContext, linkMessage } from '../../../lib/links/messages.js';
 import { nodeId, type DomainId } from '../../../lib/ids.js';
 import { controlMessage } from '../../../lib/membership/messages.js';
 import type { Config, NodeInfo } from '../../../lib/membership/configuration.js';
-import { versions } from '../../../lib/membership/protocol.js';
 import { overhearPacket, Observer } from '../../../lib/inspection/observer.js';
 import { answer, question } from '../../../lib/inspection/node-reports.js';
 import { check } from '../../../lib/trace/check.js';
@@ -47,7 +46,7 @@ import { natsPieces } from '../../transport/nats/fuzz-target.js';
 import { goodTrace } from '../../lib/trace/good.js';
 import { packet } from '../../lib/packets.js';
 import { defaults } from '../../../lib/state/options.js';
-import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
+import { ordinary } from '../../lib/profiles.js';
 import { ringOf } from '../../transport/keyed.js';
 import type { Target } from './fuzz.js';
 import { type Moment, moments, recorded, takeInAt } from './moments.js';
@@ -100,10 +99,7 @@ const overheard: Target = {
       () => (seen += 1),
     );
     packetTap.follow(node.domain);
-    const observer = new Observer(
-      { domain: node.options.domain, name: 'eye', incarnation: 7, metadata: '', versions },
-      now,
-    );
+    const observer = new Observer({ domain: node.options.domain, name: 'eye', incarnation: 7, metadata: '' }, now);
     observer.config = node.domain;
     for (let i = 0; i < 2; i++) packetTap.hear(input.subarray(1), 0);
     overhearPacket(observer, input.subarray(1), 'anywhere', now);
@@ -286,15 +282,14 @@ function openRekeyed() {
       weight: 1,
       process: '',
       metadata: defaults.metadata,
-      capabilities: capabilitiesOf(defaults.metadata),
+      ...ordinary,
       publicKey,
-      version: 1,
       joined: i + 1,
     };
     return { id: nodeId(name, i + 1), name, incarnation: i + 1, address: name, ...rest };
   });
   const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
-  const config: Config = { id: 'a#1' as DomainId, number: 2, rules, version: 1, nodes, groups: new Map() };
+  const config: Config = { id: 'a#1' as DomainId, number: 2, rules, nodes, groups: new Map() };
   const said = new Set<string>();
   const keep = (bytes: Uint8Array): void => void frames.push(bytes.slice());
   const node = (i: 0 | 1, take: (bytes: Uint8Array) => void) =>
@@ -317,7 +312,7 @@ function openRekeyed() {
   const a = node(0, () => {});
   a.follow(config);
   const given = [...frames];
-  const header = { version: 1, domain: tagOf('fuzz'), source: 1, destination: 0, lineage: 7, number: 2 };
+  const header = { domain: tagOf('fuzz'), source: 1, destination: 0, lineage: 7, number: 2 };
   for (const kinds of [[Section.data], [Section.ackVector, Section.link, Section.control]]) {
     const sections = kinds.map((kind) => ({ kind, body: Uint8Array.of(1, 2, 3) }));
     const clear = packet(header, sections);

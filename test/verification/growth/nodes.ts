@@ -9,7 +9,7 @@ import type { Config } from '../../../lib/membership/configuration.js';
 import { carryOut } from '../../../lib/node/outputs.js';
 import type { Node } from '../../../lib/state/node.js';
 import { defaults } from '../../../lib/state/options.js';
-import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
+import { ordinary } from '../../lib/profiles.js';
 import { addProcess, crash, joinGroup, type Process, start, type World } from '../simulation/world.js';
 import { type Counts, calmWorld, counted, isSettled, pass, passUntil, settings } from './counting.js';
 
@@ -30,14 +30,13 @@ function configOf(size: number): Config {
       weight: 1,
       process: '',
       metadata: defaults.metadata,
-      capabilities: capabilitiesOf(defaults.metadata),
+      ...ordinary,
       publicKey: '',
-      version: 1,
     };
     return { id: nodeId(name, incarnation), name, incarnation, address: `addr-${name}`, ...claims, joined: 1 };
   });
   const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
-  return { id: 'n0#1' as DomainId, number: 1, rules, version: 1, nodes, groups: new Map() };
+  return { id: 'n0#1' as DomainId, number: 1, rules, nodes, groups: new Map() };
 }
 
 /** A running domain, and a function that counts from an act until so many nodes have all views. */

@@ -177,7 +177,7 @@ export const mutants: readonly Mutant[] = [
     name: 'the first groups form without a process that has a copy',
     why: 'A group begins empty although its state is present.',
     file: 'lib/membership/last-copy.ts',
-    find: '!capabilities.isReturning ||',
+    find: '!isReturning ||',
     replace: 'true ||',
     test: 'test/verification/history/rules.test.ts',
     title: 'H5: a new lineage waits for the state of a process that it does not know as a holder',

@@ -122,14 +122,4 @@ export const mutants: readonly Mutant[] = [
     test: 'test/actors/sharding/packed-requests.test.ts',
     title: 'Z17: a call at the moment when the table comes stays behind those that wait for it',
   },
-  {
-    rule: 'V15',
-    name: 'a host that waits for the switch does not stand by',
-    why: 'The last holder of release 0.5.0 leaves with the shards.',
-    file: 'actors/sharding/node/reconciling.ts',
-    find: 'if (!standsBy(sharding, state)) return;',
-    replace: 'return;',
-    test: 'test/actors/deploying/switch-waiting.test.ts',
-    title: 'V15: the only old holder hands a sharded map over to a node that waits',
-  },
 ];

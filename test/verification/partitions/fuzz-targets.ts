@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { contains } from '../../../actors/member/merging/contents.js';
 import { packCarried, unpackCarried } from '../../../actors/member/merging/carried.js';
 import { NotDecodable } from '../../../actors/types/errors.js';
-import { partitionableMark } from '../../../lib/wire/capabilities.js';
 import { whose } from '../../../lib/wire/packet.js';
 import type { Target } from '../fuzz/fuzz.js';
 import { type Moment, momentOf, takeInAt } from '../fuzz/moments.js';
@@ -11,7 +10,7 @@ import { at, grouped, multicast, replicated, run } from '../../lib/network.js';
 
 /** A partition into ab and cd, and its end. Has a moment for each kind of packet of the component, inside and outside of it. */
 function recordPartition(): Moment[] {
-  const net = grouped(['a', 'b', 'c', 'd'], {}, { ...replicated, codec: replicated.codec + partitionableMark });
+  const net = grouped(['a', 'b', 'c', 'd'], {}, { ...replicated, mode: 'partitionable' });
   const minority = ['c', 'd'].map((name) => at(net, name).address);
   const found = new Map<string, Moment>();
   const healsAt = net.now + 2500;

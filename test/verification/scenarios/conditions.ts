@@ -90,7 +90,7 @@ export function readCondition(stage: Stage, words: readonly string[]): Condition
     case 'down':
       return () => processOf(stage, second).node === null;
     case 'returning':
-      return () => processOf(stage, second).node?.membership.profile.capabilities.isReturning === true;
+      return () => processOf(stage, second).node?.membership.profile.isReturning === true;
     case 'wedged':
       return () => [...processOf(stage, second).replicas.values()].every((replica) => replica.status === 'wedged');
     case 'calm':

@@ -9,7 +9,7 @@ import type { Core } from '../simulation/core.js';
 import type { SimulatedPacket, NetworkRule } from '../../../transport/simulation/network.js';
 import { createRandom } from '../../../transport/simulation/random.js';
 import type { GroupKeyPlan } from '../simulation/group-keys.js';
-import { type Process, type World, addProcess, createWorld, marksOf } from '../simulation/world.js';
+import { type Process, type World, addProcess, createWorld } from '../simulation/world.js';
 
 /** Something to be done once, at a moment inside a node's turn. */
 export interface Trigger {
@@ -53,7 +53,7 @@ function quietWorld(
   { voters, ...options }: Readonly<Record<string, number | string>>,
   groupKeys: GroupKeyPlan | null,
 ): World {
-  const marks = voters === undefined ? {} : { metadata: marksOf(Number(voters)) };
+  const marks = voters === undefined ? {} : { voters: Number(voters) };
   return createWorld({
     core,
     groupKeys,

@@ -17,7 +17,7 @@ import {
 } from '../../../transport/simulation/random.js';
 import type { GroupKeyPlan } from './group-keys.js';
 import { some } from './subsets.js';
-import { type WorldOptions, marksOf } from './world.js';
+import { type WorldOptions } from './world.js';
 
 /** What breaks a protocol of views most: who is there, who hears whom, and when. Noise is on for a while; the others happen. */
 export const faultKinds = [
@@ -291,7 +291,7 @@ export function asAdvised(random: SimulationRandom, plan: Plan): Plan {
     voters,
     processes: voters + pick(random, [-1, 0, 0, 0, 1]),
     names: voters + integer(random, 1, 2),
-    world: { ...world, node: { ...world.node, metadata: marksOf(voters) }, weighing: { weights, minimum: 0 } },
+    world: { ...world, node: { ...world.node, voters }, weighing: { weights, minimum: 0 } },
     kinds: [
       ...plan.kinds,
       // with all of them at once, a domain would hardly ever have a quorum

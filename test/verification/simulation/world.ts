@@ -19,7 +19,6 @@ import {
   nextTick as nextKeyTick,
 } from '../../../lib/keying/keying.js';
 import type { GroupSettings, Order } from '../../../lib/membership/configuration.js';
-import { asReturning, laterMark, traitsMark } from '../../../lib/wire/capabilities.js';
 import { type Node, formerNodeOf } from '../../../lib/node/node.js';
 import type { FormerNode, NodeOptions } from '../../../lib/state/options.js';
 import type { Traced, TraceRecord } from '../../../lib/trace/format.js';
@@ -235,11 +234,6 @@ export function createWorld(options: WorldOptions): World {
   return world;
 }
 
-/** The metadata of nodes that state so many voters; 0: no number. */
-export function marksOf(voters: number): string {
-  return `{}${traitsMark({ voters, isReturning: false })}${laterMark}`;
-}
-
 /** The address of the process with this name. */
 export function addressOf(name: string): string {
   return `addr-${name}`;
@@ -363,7 +357,7 @@ export function start(world: World, process: Process, bootstraps = false, config
     bootstraps,
     wall: wallTime - process.clockOffset + process.clockSkew,
     ...giveKeys(world, process),
-    ...(configSnapshot && { former: configSnapshot.former, metadata: asReturning(world.options.node.metadata) }),
+    ...(configSnapshot && { former: configSnapshot.former, isReturning: true }),
   };
   guarded(world, process, () => {
     process.node = world.core.createNode(options, localTime(world, process));

@@ -6,7 +6,6 @@
  * one millisecond, and a partition loses it even on its way.
  */
 import type { Effect, NodeEvent } from '../../../../lib/events.js';
-import { asReturning, folderMark, laterMark, traitsMark, withTimes } from '../../../../lib/wire/capabilities.js';
 import { type Node, createNode, defaults, formerNodeOf, nextTick, ready, step } from '../../../../lib/node/node.js';
 import type { FormerNode } from '../../../../lib/state/options.js';
 import { type Program, type Writes, beginIncarnation, createProgram, group, settings, take, write } from './program.js';
@@ -192,7 +191,6 @@ function tell(world: World, to: number, event: NodeEvent, after = latency): void
 function createIncarnation(world: World, machine: Machine, former: FormerNode | undefined): Node {
   const { voters, hasFolders } = world.options;
   const incarnation = (machine.incarnation = world.incarnations.push(machine.index) - 1);
-  const claims = `{}${traitsMark({ voters, isReturning: false })}${hasFolders ? folderMark : laterMark}`;
   const name = names[machine.index]!;
   const options = {
     ...defaults,
@@ -201,7 +199,9 @@ function createIncarnation(world: World, machine: Machine, former: FormerNode | 
     address: name,
     incarnation,
     seed: incarnation,
-    metadata: withTimes(former ? asReturning(claims) : claims, defaults),
+    voters,
+    hasFolder: hasFolders,
+    isReturning: former !== undefined,
     former,
     // copies of a world share frames: none may become another
     slabBytes: 0,
