@@ -20,7 +20,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import { type AddressInfo, isIPv6 } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { start } from 'nact';
-import { explain, groups, leaveDomain, multicast, read, readiness, spawnReplicated, status, tcp } from 'nact-groups';
+import { groups, leaveDomain, multicast, read, readiness, spawnReplicated, status, tcp } from 'nact-groups';
 import type { GroupStatus } from 'nact-groups';
 
 const { DOMAIN = 'cache', NAME, PORT = '8080', VOTERS, DIRECTORY } = process.env;
@@ -56,15 +56,7 @@ const cache = spawnReplicated(
 
 let standing: GroupStatus = 'joining';
 let isStopping = false;
-status(cache).subscribe({
-  next: (now) => (standing = now),
-  // this node is out for good, for example because its name is taken: end, so that a supervisor can start it again
-  complete: () => {
-    if (isStopping) return;
-    console.error(`out of the cache: ${explain(cache).why}`);
-    process.exit(1);
-  },
-});
+status(cache).subscribe((now) => (standing = now));
 
 /** An HTTP status code, and a text or the stored value. */
 type Answer = readonly [code: number, body: string | Uint8Array];

@@ -15,7 +15,8 @@ import type { DomainGroup, DomainView, Leftover } from '../types/domain.js';
 
 /**
  * Resolves when the system is in its domain. Rejects if the system cannot join: with {@link DomainRefused}, or with the
- * error that kept the transport from opening.
+ * error that kept the transport or the directory from opening. Without a pending call, that error is an uncaught exception:
+ * see the option `onFailure` of `groups`.
  *
  * @example
  * ```ts
@@ -23,7 +24,9 @@ import type { DomainGroup, DomainView, Leftover } from '../types/domain.js';
  * ```
  */
 export function ready(system: Ref<never>): Promise<void> {
-  return hostOf(system).ready.promise;
+  const host = hostOf(system);
+  host.isReadyAwaited = true;
+  return host.ready.promise;
 }
 
 /**

@@ -40,7 +40,9 @@ function notify<Kind extends keyof DemoNotices>(kind: Kind, ...values: DemoNotic
 
 // the parent limits the events that are under way
 const limits = { queueBytesMax: Number.MAX_SAFE_INTEGER };
-const system = start(groups({ domain: 'nact-groups-demo', name, directory, limits, ...demoNetwork() }));
+const system = start(
+  groups({ domain: 'nact-groups-demo', name, directory, limits, onFailure: fail, ...demoNetwork() }),
+);
 const empty = emptyBoard({ total: 0 });
 let board = empty;
 const flights = spawnReplicated(
@@ -122,8 +124,6 @@ function fail(error: unknown): void {
 process.on('message', ([call, method, ids]: [number, keyof DemoCalls, number[]]) => {
   calls[method](ids).then((value) => notify(`${call}`, value), fail);
 });
-// a member that has ended rejects a flush with the cause, such as a damaged log
-views(flights).subscribe({ complete: () => void flush(flights).catch(fail) });
 // the parent may have ended before this line
 process.on('disconnect', () => process.exit(1));
 if (!process.connected) process.exit(1);

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { start } from 'nact';
 import { defaults } from '../../lib/state/options.js';
-import { DiskFailed, domain, explain, flush, type GroupRef, groups } from '../index.js';
+import { domain, explain, type GroupRef, groups } from '../index.js';
 import { type GroupsOptions, leaveDomain, ready, spawnReplicated, status, views } from '../index.js';
 import { unwatched } from '../queues/deferred.js';
 import type { Context } from '../types/context.js';
@@ -50,7 +50,7 @@ export class MemberSession {
     const { voters, minimumNodes, directory, trace, weight: weights, behindMax } = options;
     const { heartbeat, timeout = Math.max(defaults.timeout, 10 * heartbeat) } = options;
     const rules = { voters, minimumNodes, weights, detector: { heartbeat, timeout }, limits: { behindMax } };
-    this.system = start(groups({ ...nodeOptions(options), ...rules, directory, trace }));
+    this.system = start(groups({ ...nodeOptions(options), ...rules, directory, trace, onFailure: this.ended.reject }));
     ready(this.system).then(
       () => this.print('ready', { node: domain(this.system).self }),
       // an exit before the node is ready, or while it is cut off, is not an error
@@ -103,17 +103,6 @@ export class MemberSession {
       shown = waiting.join();
     }, pollMillis).unref();
     status(ref).subscribe({ complete: () => clearInterval(timer) });
-  }
-
-  /** Ends the command with an error once its node has stopped by itself, or for its disk. */
-  failWithNode(): void {
-    const poll = async (): Promise<void> => {
-      // a member that has ended rejects a flush with the cause
-      const cause: unknown = await flush(this.ref).catch((error: unknown) => error);
-      if (cause instanceof DiskFailed) this.ended.reject(cause);
-      else if (!this.exiting) this.ended.reject(new Error('the node has stopped; its log says why'));
-    };
-    domain(this.system).views.subscribe({ complete: () => void poll() });
   }
 
   /** Ends the sends that run. */

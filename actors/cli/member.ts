@@ -17,7 +17,6 @@ export async function runMember(options: MemberCommand): Promise<void> {
   const session = new MemberSession(options);
   try {
     session.spawn();
-    if (options.directory !== undefined) session.failWithNode();
     listen(session);
     await session.ended.promise;
   } finally {

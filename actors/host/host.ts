@@ -124,6 +124,8 @@ export interface Host {
   readonly role: Role;
   /** Set if the node stops because its disk has failed. All its members end with this error. */
   diskFailure?: Error;
+  /** Why the node stops, unless its program has asked for that: see {@link noteFailure}. */
+  failure?: Error;
   transport: Transport | undefined;
   /**
    * The transport at a new address of this node. Set after the old address has gone, until the node knows that the others go on without its
@@ -158,6 +160,8 @@ export interface Host {
   /** The times when a bug ended an incarnation of this node. The node gives up if there are too many. */
   bugs: number[];
   readonly ready: Deferred;
+  /** Set once the program has called `ready`. */
+  isReadyAwaited?: true;
   /** Set while an operator forces the domain on. Settled when that has succeeded or failed. */
   forcing: (Deferred & { readonly timer: Timer }) | undefined;
   readonly left: Deferred;
@@ -404,6 +408,11 @@ function ancestorsOf({ parent }: NactParent): readonly NactParent[] {
 export function tell(host: Host, event: NodeEvent): void {
   host.inbox.push(event);
   host.loop.wake();
+}
+
+/** Notes why the node is about to stop. Only the first cause counts, and none once the program has told it to leave. */
+export function noteFailure(host: Host, error: Error): void {
+  if ((host.phase === 'opening' || host.phase === 'running') && !host.isFinishing) host.failure ??= error;
 }
 
 /** Makes the member runnable, if it has items and no batch will take them. */

@@ -1,7 +1,7 @@
 /** How members end when their node leaves. */
 import { isGone } from '../../lib/member/phase.js';
 import { enqueueOver, takeLastWords } from '../member/group-actor.js';
-import type { Host, LocalMember } from '../host/host.js';
+import { type Host, type LocalMember, noteFailure } from '../host/host.js';
 import { finish } from '../member/lifecycle.js';
 import { endHost, leaveMillisMax } from './leave-domain.js';
 import { isInternal } from '../messages/payload.js';
@@ -25,6 +25,7 @@ export function consentDeadline({ leaveBy }: Host): number {
  */
 export async function conclude(host: Host, status: 'left' | 'excluded', error?: Error): Promise<void> {
   const why = error ?? new NotAMember(host.options.domain, 'the node left its domain');
+  if (error) noteFailure(host, error);
   host.phase = 'leaving';
   host.incarnation.core = undefined;
   host.incarnation.rekeying?.close();

@@ -6,7 +6,8 @@ import { endRequests } from '../queues/requests.js';
 import { CannotForce, NotAMember } from '../types/errors.js';
 import { hosts } from '../host/registry.js';
 import { announceStop } from '../host/nact/stop-listeners.js';
-import { type Host, tell } from '../host/host.js';
+import { type Host, noteFailure, tell } from '../host/host.js';
+import { reportEnd } from './failure.js';
 import { endForcing } from './forcing.js';
 
 /**
@@ -52,6 +53,7 @@ export function beginLeaveDomain(host: Host, used = 0): void {
 /** Ends the host once it is out of its domain. `error` is the reason if it did not leave gracefully. */
 export function endHost(host: Host, error: Error | undefined): void {
   if (host.phase === 'left' || host.phase === 'refused') return;
+  if (error) noteFailure(host, error);
   announceStop(host.system);
   host.phase = error ? 'refused' : 'left';
   host.ticker.cancel();
@@ -67,7 +69,7 @@ export function endHost(host: Host, error: Error | undefined): void {
   host.inbox = [];
   host.incarnation.trace?.close();
   endForcing(host, new CannotForce(why));
-  host.ready.reject(error ?? new NotAMember(host.options.domain, why));
+  void reportEnd(host, error ?? new NotAMember(host.options.domain, why));
   host.domain.complete();
   host.notes.close();
   const { transport, next, disk } = host;

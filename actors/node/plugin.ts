@@ -5,7 +5,7 @@ import { spawn, type Plugin } from 'nact';
 import { BehaviorSubject } from 'rxjs';
 import { refuseForeignNact } from '../host/nact/copies.js';
 import { SystemNameTaken } from '../types/errors.js';
-import { unwatched } from '../queues/deferred.js';
+import { deferred, unwatched } from '../queues/deferred.js';
 import { hosts, logFieldsOf, registerHost } from '../host/registry.js';
 import type { Host } from '../host/host.js';
 import { beginLeaveDomain, wrapSystem } from './leave-domain.js';
@@ -91,7 +91,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       leaveBy: Infinity,
       gaugedAt: 0,
       bugs: [],
-      ready: unwatched(),
+      ready: deferred(),
       forcing: undefined,
       left: unwatched(),
       domain: new BehaviorSubject<Host['domain']['value']>(undefined),

@@ -9,7 +9,7 @@ import type { Node } from '../../lib/state/node.js';
 import { Scope } from '../common/async-context.js';
 import { apart } from '../host/callbacks/calls.js';
 import { followClock } from '../host/clock.js';
-import type { Host, LocalMember } from '../host/host.js';
+import { type Host, type LocalMember, noteFailure } from '../host/host.js';
 import { RunLoop } from '../host/runtime/run-loop.js';
 import type { Runtime } from '../host/runtime/runtime.js';
 import { runBatch } from '../member/group-actor.js';
@@ -45,10 +45,13 @@ export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<LocalM
 }
 
 /** Runs a turn outside of the call and the span of whoever has woken the loop. */
-function guard({ tracing, actor }: Host, turn: () => void): void {
+function guard(host: Host, turn: () => void): void {
+  const { tracing, actor } = host;
   try {
     apart(tracing ? () => tracing.apart(turn) : turn);
   } catch (error) {
+    // a fault stops the actor, and with it the node
+    noteFailure(host, Error.isError(error) ? error : new Error(String(error)));
     actor?.handleFault(undefined, undefined, error);
   }
 }

@@ -76,6 +76,9 @@ const conditionsDefault: NetworkConditions = { delay: [0.1, 1], loss: 0, duplica
 
 let systems = 0;
 
+/** What the open calls of a node reject with when the test makes it crash. */
+class Crash extends Error {}
+
 /**
  * Starts a domain. Resolves when all its nodes have joined and every group has all its members.
  *
@@ -265,6 +268,8 @@ export class TestDomain<Actors> {
         name: nodeName,
         transport: transportOf(process),
         logger: this.#logger(name),
+        // a failure ends no test, and a crashed process hears of none
+        onFailure: (error) => void (error instanceof Crash || this.options.groups?.onFailure?.(error)),
         trace: (record) => {
           this.#trace.push(record.e === 'gauge' ? { ...record, rss: 0 } : record);
           this.#blame.see(record, this.#living.get(name)?.host);
@@ -315,7 +320,7 @@ export class TestDomain<Actors> {
     process.end();
     this.#machines.kill(name);
     for (const actor of actorsUnder(host.system)) (actor as { afterStop?: unknown }).afterStop = () => undefined;
-    endHost(host, new Error(`node ${name} has crashed`));
+    endHost(host, new Crash(`node ${name} has crashed`));
     for (const actor of actorsUnder(host.system)) if (!actor.stopped) actor.stop();
     stopNact(system);
   }

@@ -265,6 +265,14 @@ export interface GroupsOptions {
   /** Whether an excluded node comes back as a new incarnation. Default true. */
   readonly rejoin?: boolean | undefined;
   /**
+   * Called once if the node stops for good although the program has not asked for that, as with {@link DiskFailed} or
+   * {@link DomainRefused}. All later calls to the node fail, so end the process or start another system.
+   *
+   * Default: the error becomes an uncaught exception, so that a supervisor notices. It does not if a pending
+   * {@link ready} rejects with it, or in the test kit.
+   */
+  readonly onFailure?: ((error: Error) => void) | undefined;
+  /**
    * Where actors, objects, maps and jobs keep their states, unless they say `durable: false`: one directory for all nodes
    * of the domain on this machine. The node creates it, and a folder of its own in it. Give it to every node of the
    * domain. If it cannot be used, {@link ready} rejects with {@link DiskFailed}.

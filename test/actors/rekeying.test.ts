@@ -238,7 +238,7 @@ test.serial('an excluded node reads nothing until it is let in again, and a leav
   const banned = new Set<string>();
   const authorize: GroupsOptions['authorize'] = ({ kind, node: { name } }) =>
     kind !== 'join' || !banned.has(name) || 'banned';
-  const nodes = ['a', 'b', 'x', 'l'].map((name) => wire.node(name, { authorize }));
+  const nodes = ['a', 'b', 'x', 'l'].map((name) => wire.node(name, { authorize, onFailure: () => undefined }));
   const [a, b, x, l] = nodes.map(list) as [List, List, List, List];
   await Promise.all([a, b, x, l].map((ref) => viewOf(ref, 4)));
   const thief = wire.rob('l');

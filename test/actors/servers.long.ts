@@ -133,7 +133,7 @@ test.serial('a cache takes no writes before it has joined, and ends if it is ref
   const third = start(1);
   await once(third.child, 'exit');
   t.is(third.child.exitCode, 1);
-  await shows(third, /out of the cache: .*EADDRINUSE/);
+  await shows(third, /TransportError: .*EADDRINUSE/);
 });
 
 /** The events of a departure board, as they come. */

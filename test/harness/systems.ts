@@ -79,6 +79,7 @@ export function system(
       transport: memory(hub),
       logger: rememberingLogger().logger,
       detector: cuttingHubs.has(hub) ? { ...patient.detector, timeout: 400 } : patient.detector,
+      onFailure: () => undefined,
       ...options,
     }),
   );

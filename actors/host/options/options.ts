@@ -57,6 +57,7 @@ const known = [
   'limits',
   'detector',
   'rejoin',
+  'onFailure',
   'directory',
 ] as const satisfies readonly (keyof GroupsOptions)[];
 
@@ -133,6 +134,7 @@ export function resolveOptions(options: GroupsOptions) {
     // longer than a living process can be silent, unless the user has set the time
     discoveryMax: detector.discovery ?? Math.min(1.5 * timeout, optionMillisMax),
     rejoin: checkedFlag('rejoin', options.rejoin ?? true),
+    onFailure: optional('onFailure', options.onFailure, isFunction, 'a function'),
   };
   if (resolved.timeout < 2 * resolved.heartbeat) {
     throw new InvalidOption(

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../lib/ids.js';
 import { isGone, isLeaving } from '../../../lib/member/phase.js';
 import { staysDown } from '../../disk/failures.js';
-import type { LocalMember } from '../../host/host.js';
+import { type LocalMember, noteFailure } from '../../host/host.js';
 import { failRest } from '../../queues/receipts.js';
 import { advance, beginLeave, beginRejoin } from '../lifecycle.js';
 import { DiskFailed } from '../../types/disk-failed.js';
@@ -32,6 +32,7 @@ export function stopNode(member: LocalMember, error: Error): void {
   const level = host.diskFailure === undefined ? 'error' : 'info';
   log[level](`${host.incarnation.id} stops, because it cannot keep '${group}' on disk: ${error.message}. ${staysDown}`);
   host.diskFailure ??= error;
+  noteFailure(host, error);
   advance(member, { kind: 'end', error, status: 'left', fault: error.message });
   failRest(outbox, error.message);
   host.actor?.stop();

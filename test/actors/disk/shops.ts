@@ -50,6 +50,7 @@ export function startShop(
     logger,
     transport: memory(hub),
     detector: { timeout },
+    onFailure: () => undefined,
   });
   const system = start({ name: `shop-${(systems += 1)}` }, plugin);
   const ref = spawnReplicated(system, apply, 'stock', { initialState, onView, durable: true, snapshotEvery });
