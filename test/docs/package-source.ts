@@ -27,9 +27,12 @@ export interface PackageSource {
 
 /** The options of a user's strict project. */
 export const compilerOptions: ts.CompilerOptions = {
-  target: ts.ScriptTarget.ES2025,
+  target: ts.ScriptTarget.ESNext,
   module: ts.ModuleKind.NodeNext,
   moduleResolution: ts.ModuleResolutionKind.NodeNext,
+  // Node.js must be able to run the samples as they are
+  allowImportingTsExtensions: true,
+  erasableSyntaxOnly: true,
   strict: true,
   noEmit: true,
   skipLibCheck: true,
