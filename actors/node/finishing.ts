@@ -31,8 +31,8 @@ const reports = new WeakMap<Host, Leftover[]>();
 
 /** Registers `finish` for a graceful leave. The returned function removes it. */
 export function onLeave(host: Host, finish: Finish): () => void {
-  const all = listeners.get(host) ?? new Set();
-  listeners.set(host, all.add(finish));
+  const all = listeners.getOrInsertComputed(host, () => new Set());
+  all.add(finish);
   return () => void all.delete(finish);
 }
 

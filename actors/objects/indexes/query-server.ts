@@ -86,8 +86,7 @@ export class QueryServer {
     { number, data }: IndexMessage,
     census: (query: CensusQuery) => Promise<ShardCensus | undefined>,
   ): Promise<void> {
-    const open = this.#open.get(connection) ?? new Map<number, LiveRange | undefined>();
-    this.#open.set(connection, open);
+    const open = this.#open.getOrInsertComputed(connection, () => new Map<number, LiveRange | undefined>());
     const close = (): void => {
       open.get(number)?.close();
       open.delete(number);

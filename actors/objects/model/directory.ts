@@ -31,8 +31,8 @@ class SystemDirectory implements Directory {
   /** Notes a type under each of its definitions, the newest first. */
   add(name: string, versions: readonly Code[], objects: object, isRunning: () => boolean): void {
     for (const code of versions) {
-      const byName = this.#entries.get(code) ?? new Map<string, Spawned>();
-      this.#entries.set(code, byName.set(name, { objects, isNewest: code === versions[0], isRunning }));
+      const byName = this.#entries.getOrInsertComputed(code, () => new Map<string, Spawned>());
+      byName.set(name, { objects, isNewest: code === versions[0], isRunning });
     }
   }
 
@@ -64,7 +64,6 @@ const directories = new WeakMap<Environment, SystemDirectory>();
 
 /** The directory for the environment of a system itself. */
 export function directoryOf(env: Environment): SystemDirectory {
-  const directory = directories.get(env) ?? new SystemDirectory();
-  directories.set(env, directory);
+  const directory = directories.getOrInsertComputed(env, () => new SystemDirectory());
   return directory;
 }

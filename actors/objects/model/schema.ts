@@ -182,8 +182,7 @@ function conformKeeping(
 
 /** The names of those fields that this schema changes for the first time. */
 function untriedAmong(schema: StandardSchemaV1, changed: readonly Path[]): string[] {
-  const tried = constantFields.get(schema) ?? new Set();
-  constantFields.set(schema, tried);
+  const tried = constantFields.getOrInsertComputed(schema, () => new Set());
   const names = changed.map((path) => path.findLast((step) => typeof step === 'string') ?? '');
   return tried.size < triedMax ? names.filter((name) => !tried.has(name)) : [];
 }

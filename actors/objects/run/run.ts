@@ -409,7 +409,7 @@ export class Run {
   hasThrown(isSuch: (error: unknown) => boolean): boolean {
     if (this.#phase !== 'thrown') return false;
     const error = this.#error;
-    const cause = types.isNativeError(error) ? Object.getOwnPropertyDescriptor(error, 'cause') : undefined;
+    const cause = Error.isError(error) ? Object.getOwnPropertyDescriptor(error, 'cause') : undefined;
     return isSuch(error) || (cause !== undefined && isSuch(cause.value));
   }
 

@@ -26,8 +26,7 @@ export class Feed {
   take(connection: Connection, message: ToFeed): void {
     const { coordinator } = this;
     const { key } = message;
-    const keys = this.#listeners.get(connection) ?? new Map<string, boolean>();
-    this.#listeners.set(connection, keys);
+    const keys = this.#listeners.getOrInsertComputed(connection, () => new Map<string, boolean>());
     if (message.kind === 'unlisten') keys.delete(key);
     else if (message.kind === 'recall') coordinator.whenConfirmed(() => this.#recall(connection, message));
     else if (message.count === undefined) this.#listen(connection, key, undefined);

@@ -45,8 +45,8 @@ export async function witnessSwitch(
   hasSwitched.set(type, isOver);
   while (isRunning() && versions(objects).current === null) await sleep(env, pauses[0]);
   if (isOver()) return;
-  const all = witnessed.get(env) ?? new Map<string, Pending>();
-  witnessed.set(env, all.set(switchOf(type), { client, isRunning }));
+  const all = witnessed.getOrInsertComputed(env, () => new Map<string, Pending>());
+  all.set(switchOf(type), { client, isRunning });
   await Promise.all(Array.from(all, ([name, pending]) => exchange(name, pending, [...all.keys()])));
 }
 

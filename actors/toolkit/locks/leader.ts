@@ -183,8 +183,8 @@ const watchersOf = onePer((link: ToolLink<LockState>) => {
     cut: () => byName.forEach((_, name) => emit(name, null)),
   });
   return (name: string, subscriber: Subscriber<Leader | null>) => {
-    const alike = byName.get(name) ?? new Set();
-    byName.set(name, alike.add(subscriber));
+    const alike = byName.getOrInsertComputed(name, () => new Set());
+    alike.add(subscriber);
     if (link.cutOff) subscriber.next(null);
     else link.tell(['watch', name]);
     return () => {

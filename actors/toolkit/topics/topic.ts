@@ -183,8 +183,8 @@ class Subscriptions implements ToolListener {
   /** The result ends the subscription. */
   add(subscription: Subscription): () => void {
     const { pattern } = subscription;
-    const alike = this.#byPattern.get(pattern) ?? new Set();
-    this.#byPattern.set(pattern, alike.add(subscription));
+    const alike = this.#byPattern.getOrInsertComputed(pattern, () => new Set());
+    alike.add(subscription);
     this.link.observers += 1;
     this.#begin(subscription);
     return () => {
