@@ -12,7 +12,7 @@ import { inside, type NactParent, outside } from '../host/nact/nact-internals.js
 import { hostOf } from '../host/registry.js';
 import { stopListenersOf } from '../host/nact/stop-listeners.js';
 import { onLeave } from '../node/finishing.js';
-import { isLegacy } from '../member/views.js';
+import { predatesEffects } from '../legacy/views.js';
 import { extendEarlyRefs } from '../messages/references.js';
 import type { Codec } from '../types/props.js';
 import type { View } from '../types/views.js';
@@ -177,7 +177,7 @@ function create(host: Host, ref: Ref<never>): FullEnvironment {
       host.incarnation.core !== undefined && isOnlyDelayed(host.incarnation.core.membership, host.runtime.now()),
     standstill: () => stallOf(host),
     hasLease: (group) => (group === undefined ? hasLease(host) : readIndexFor(host, group) !== null),
-    isMixed: isLegacy,
+    isMixed: predatesEffects,
     onEarlyRef: (answer) => extendEarlyRefs(host, answer),
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),

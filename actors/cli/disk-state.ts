@@ -11,7 +11,6 @@ import { readLog } from '../disk/log-reader.js';
 import { systemFiles } from '../disk/system-files.js';
 import { followView } from '../host/replica/system-state.js';
 import type { LocalMember } from '../host/host.js';
-import { systemStateFormat } from '../host/journal/log-format.js';
 import { registerMember } from '../host/registry.js';
 import { abortCall, endCall } from '../member/composing/effects.js';
 import { isIndirect, noMessage } from '../member/composing/receiving.js';
@@ -136,10 +135,10 @@ class Playback {
       for (const line of pendingLines(this.#member.membership, this.#member.codec)) await printLine(line);
   }
 
-  async #takeView({ kind, info, position, release }: Extract<Step, { info: ViewInfo }>): Promise<void> {
+  async #takeView({ kind, info, position, rules }: Extract<Step, { info: ViewInfo }>): Promise<void> {
     const { membership } = this.#member;
     this.#position = position;
-    setLoggedView(this.#member, info, release);
+    setLoggedView(this.#member, info, rules);
     if (kind === 'start') return;
     const { id, time, members } = info;
     const { onView } = this.functions;
@@ -216,7 +215,7 @@ class Playback {
   #unknown(): string | undefined {
     if (this.#unknownSends > 0)
       return `whether ${this.#unknownSends} of the sends since the snapshot are pending: the module has no ref to their targets`;
-    if (this.#apply || this.log.format < systemStateFormat || this.log.cursor.messages === 0) return undefined;
+    if (this.#apply || this.log.cursor.messages === 0) return undefined;
     return 'what the function has sent and set since the snapshot, and which timers have fired: give --module, without --messages';
   }
 }

@@ -137,11 +137,9 @@ async function checkLog(
   const head = headOf(files, path);
   if (head?.kind !== 'log') throw damage(path, 0, 'it does not begin with the head of a log');
   if (escapeName(head.group) !== escaped) throw damage(path, 0, `it holds the group '${head.group}'`);
-  let { format } = head;
   const tailOf = async (key: string): Promise<SharedTail | undefined> => {
     if (!tails.has(key))
       for (const entry of (await new SharedReader(files, head.domain).find(path, key)) ?? []) tails.set(...entry);
-    format = tails.get(key)?.format ?? format;
     return tails.get(key);
   };
   const identity = { domain: (found.domain ??= head.domain), group: head.group, incarnation, tailOf };
@@ -159,7 +157,7 @@ async function checkLog(
     }
     const { copy } = foundAt(cursor, incarnation);
     const own: StateCopy | null = copy && { ...copy, hasTravelled: false };
-    return { ...identity, path, format, bytes, cursor, sends: reader.end(), modified, copy: own };
+    return { ...identity, path, format: head.format, bytes, cursor, sends: reader.end(), modified, copy: own };
   } catch (error) {
     throw error instanceof Malformed ? damage(path, bytes, error.message) : error;
   }

@@ -7,7 +7,7 @@ import { pageMark } from './page-mark.js';
 import { isCount } from './send-batch.js';
 import { noRefs } from './wire-format.js';
 
-/** The start of the page `[8, version]`. Release 0.3.0 refuses it, so it never applies its function to such a state. */
+/** The start of the page `[8, version]`. */
 const pageStart = Uint8Array.of(...pageMark, 0, 0x82, 8);
 
 /** The first chunk of a state whose version is above 0. */

@@ -31,7 +31,8 @@ export function isNodeFolder(files: FileSystem, { path, names }: Listing): boole
     names.some(isVotes) ||
     names.some((name) => {
       const start = isData(name) || isShared(name) ? ifPossible(() => startOf(files, join(path, name))) : undefined;
-      return start !== undefined && decodeHead(join(path, name), start) !== undefined;
+      const head = start && decodeHead(join(path, name), start);
+      return head !== undefined && head.kind !== 'seal';
     })
   );
 }

@@ -3,6 +3,7 @@
  * what the records mean see lib/durable/records.ts. Every failure is a `DiskFailed` that names the file and the remedy.
  */
 import { dirname, join } from 'node:path';
+import { sealDirectory } from '../legacy/sealing.js';
 import { DiskFailed } from '../types/disk-failed.js';
 import { checkDirectory, nodeFolders, votesIn } from './directory.js';
 import { discardLogs, type Discarding } from './discarding.js';
@@ -47,6 +48,7 @@ export async function openFolder(files: FileSystem, options: FolderOptions): Pro
   const directory = files.resolve(options.directory);
   guarded(directory, () => makeDirectories(files, directory));
   checkDirectory(files, directory, options.domain);
+  await sealDirectory(files, directory);
   const path = join(directory, escapeName(options.name));
   const folder = new Folder(files, path, options.domain, await lockFolder(files, path), options.node);
   try {
@@ -228,7 +230,7 @@ export class Folder implements Home {
 
   /**
    * Replaces this node's votes and removes the inherited ones, which the new bytes include. Both are durable when the
-   * call returns. A crash leaves the old votes or the new ones. `format` is the oldest that has these bytes; default 1.
+   * call returns. A crash leaves the old votes or the new ones.
    */
   keepVotes(bytes: Uint8Array): void {
     this.#changeVotes(() => {

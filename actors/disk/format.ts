@@ -3,18 +3,15 @@
  * it.
  */
 import { crc32 } from 'node:zlib';
+import { isAttachedByFormat } from '../legacy/files.js';
 import { DiskFailed } from '../types/disk-failed.js';
 
 const magic = Buffer.from('nactdisk');
-/** The newest format that this release reads. */
+/** The format of all files that this release writes. It reads the earlier ones too. */
 export const newestFormat = 9;
-/** The format of a shared log, and of each log while it is attached to that. */
-export const sharedFormat = 5;
-/** The format of a log whose snapshot has stored rows. */
-export const storedFormat = 7;
 /** Where the fields of a head begin. All formats keep the first three and the magic. */
-const field = { checksum: 8, length: 12, format: 14, kind: 16, salt: 18, domainLength: 22, domain: 24 };
-const kinds = { votes: 1, log: 2 };
+const field = { checksum: 8, length: 12, format: 14, kind: 16, isAttached: 17, salt: 18, domainLength: 22, domain: 24 };
+const kinds = { votes: 1, log: 2, seal: 3 };
 
 /** No head is longer. */
 export const headBytesMax = 3072;
@@ -28,11 +25,11 @@ const syncedOffsetBytes = frameBytes + 24;
 
 /** A file's header. */
 export interface FileHead {
-  /**
-   * The oldest format that can express the file's contents. So an earlier release opens all files that it understands.
-   */
   readonly format: number;
-  readonly kind: 'votes' | 'log';
+  /** For a `seal` see legacy/sealing.ts. */
+  readonly kind: keyof typeof kinds;
+  /** True while a log may lack synced records, which a shared log has. */
+  readonly isAttached: boolean;
   /** A random number that enters the checksum of each record. */
   readonly salt: number;
   readonly domain: string;
@@ -41,13 +38,14 @@ export interface FileHead {
 }
 
 /** The bytes of a head. */
-export function encodeHead({ format, kind, salt, domain, group }: FileHead): Buffer {
+export function encodeHead({ format, kind, isAttached, salt, domain, group }: FileHead): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(field.domain), Buffer.from(domain), Buffer.from(group)]);
   if (bytes.length > headBytesMax) throw new RangeError('the names of the domain and the group are too long');
   bytes.set(magic);
   bytes.writeUInt16LE(bytes.length, field.length);
   bytes.writeUInt16LE(format, field.format);
-  bytes.writeUInt16LE(kinds[kind], field.kind);
+  bytes.writeUInt8(kinds[kind], field.kind);
+  bytes.writeUInt8(Number(isAttached), field.isAttached);
   bytes.writeUInt32LE(salt, field.salt);
   bytes.writeUInt16LE(Buffer.byteLength(domain), field.domainLength);
   bytes.writeUInt32LE(crc32(bytes.subarray(field.length)), field.checksum);
@@ -65,12 +63,14 @@ export function decodeHead(path: string, bytes: Buffer): (FileHead & { readonly 
     const why = `it has the newer format ${format}, and this release reads formats up to ${newestFormat}`;
     throw new DiskFailed(path, `${why}; upgrade nact-groups, or choose another directory`);
   }
-  if (length < field.domain) return undefined;
+  const kind = (['votes', 'log', 'seal'] as const).find((each) => kinds[each] === bytes[field.kind]);
+  if (length < field.domain || !kind) return undefined;
   const groupAt = field.domain + bytes.readUInt16LE(field.domainLength);
   return {
     length,
     format,
-    kind: bytes.readUInt16LE(field.kind) === kinds.votes ? 'votes' : 'log',
+    kind,
+    isAttached: bytes[field.isAttached] === 1 || isAttachedByFormat(format),
     salt: bytes.readUInt32LE(field.salt),
     domain: bytes.toString('utf8', field.domain, groupAt),
     group: bytes.toString('utf8', groupAt, length),
@@ -144,23 +144,25 @@ export function keyOf(log: Pick<FileHead, 'salt' | 'group'> & { readonly incarna
   return `${log.salt} ${log.incarnation} ${Buffer.from(log.group).toString()}`;
 }
 
+/** Where the fields of a copy begin, after its offset. */
+const copyField = { keyLength: 6, key: 8 };
+
 /** What stands in a shared log before the copy of a log's records from this offset on. */
-export function encodeCopyHead(key: string, format: number, offset: number): Buffer {
-  const bytes = Buffer.allocUnsafe(10 + Buffer.byteLength(key));
-  bytes.writeUIntLE(offset, 0, 6);
-  bytes.writeUInt16LE(format, 6);
-  bytes.writeUInt16LE(bytes.write(key, 10), 8);
+export function encodeCopyHead(key: string, offset: number): Buffer {
+  const bytes = Buffer.allocUnsafe(copyField.key + Buffer.byteLength(key));
+  bytes.writeUIntLE(offset, 0, copyField.keyLength);
+  bytes.writeUInt16LE(bytes.write(key, copyField.key), copyField.keyLength);
   return bytes;
 }
 
-type Copy = { key: string; format: number; offset: number; records: Uint8Array };
+type Copy = { key: string; offset: number; records: Uint8Array };
 
 /** Decodes a record of a shared log; undefined if it is malformed. */
 export function decodeCopy(record: Uint8Array): Copy | undefined {
-  if (record.length < 10) return undefined;
+  if (record.length < copyField.key) return undefined;
   const bytes = Buffer.from(record.buffer, record.byteOffset, record.length);
-  const [offset, format, end] = [bytes.readUIntLE(0, 6), bytes.readUInt16LE(6), 10 + bytes.readUInt16LE(8)];
-  const isOfLog = (format >= 1 && format < sharedFormat) || format === storedFormat;
-  if (offset < recordsOffset || !isOfLog || end > bytes.length) return undefined;
-  return { key: bytes.toString('utf8', 10, end), format, offset, records: record.subarray(end) };
+  const offset = bytes.readUIntLE(0, copyField.keyLength);
+  const end = copyField.key + bytes.readUInt16LE(copyField.keyLength);
+  if (offset < recordsOffset || end > bytes.length) return undefined;
+  return { key: bytes.toString('utf8', copyField.key, end), offset, records: record.subarray(end) };
 }

@@ -5,7 +5,6 @@ import { readLog, type LogExtent, type LogIdentity } from './log-reader.js';
 import { LogWriter, type Home } from './log-writer.js';
 import { asidePath } from './names.js';
 import { headOf } from './directory.js';
-import { sharedFormat } from './format.js';
 
 /** The log that one incarnation of a node has kept of one group. */
 export class LogFile {
@@ -51,8 +50,7 @@ export class LogFile {
   /** Moves the file to where no node reads or removes it, and returns its new path. */
   async setAside(): Promise<string> {
     const { home, path } = this;
-    if (this.#extent ? this.#extent.lacking : ifPossible(() => headOf(home.files, path))?.format === sharedFormat)
-      await this.redo();
+    if (this.#extent ? this.#extent.lacking : ifPossible(() => headOf(home.files, path))?.isAttached) await this.redo();
     return this.#changeFolder(() => {
       const aside = asidePath(home.files, home.path, basename(path));
       home.files.rename(path, aside);

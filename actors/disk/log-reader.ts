@@ -17,7 +17,6 @@ import {
   syncedOffsetSlots,
   recordsOffset,
   seedOf,
-  sharedFormat,
   type FileHead,
 } from './format.js';
 import { sharedName } from './names.js';
@@ -35,8 +34,8 @@ export interface LogIdentity {
   readonly tailOf?: ((key: string) => Promise<SharedTail | undefined>) | null;
 }
 
-/** The last records of a log as the shared log has them, their offsets, and the log's own format. */
-export interface SharedTail extends Readonly<Record<'format' | 'from' | 'to', number>> {
+/** The last records of a log as the shared log has them, and their offsets. */
+export interface SharedTail extends Readonly<Record<'from' | 'to', number>> {
   readonly parts: Uint8Array[];
 }
 
@@ -52,7 +51,7 @@ export interface LogStart extends FileHead {
 export interface LogExtent extends LogStart {
   /** The offset behind the last whole record. */
   readonly end: number;
-  /** For an attached log: its last records that only the shared log has. `format` is then the log's own. */
+  /** For an attached log: its last records that only the shared log has. */
   readonly lacking?: Uint8Array;
 }
 
@@ -134,7 +133,7 @@ export async function* readLog(
   try {
     const startNow = (): LogStart => guarded(path, () => readStart(file, path, identity));
     const start = startNow();
-    const isAttached = start.format === sharedFormat && identity.tailOf !== null;
+    const isAttached = start.isAttached && identity.tailOf !== null;
     const tail = isAttached ? await identity.tailOf?.(keyOf({ ...identity, ...start })) : undefined;
     let end = recordsOffset;
     for await (const batch of readBatches(file, path, { ...start, from: end, to: guarded(path, () => file.size()) })) {
@@ -150,7 +149,7 @@ export async function* readLog(
     const { records, bytes } = wholeRecords(Buffer.from(rest), start.salt, end);
     if (bytes.length < rest.length) throw damage(path, end, `it does not fit its records in '${sharedName}'`);
     yield records;
-    return { ...start, format: tail.format, end: end + rest.length, lacking: rest };
+    return { ...start, end: end + rest.length, lacking: rest };
   } finally {
     file.close();
   }

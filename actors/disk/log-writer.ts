@@ -12,7 +12,7 @@ import {
   encodeHead,
   encodeSyncedOffset,
   keyOf,
-  sharedFormat,
+  newestFormat,
   syncedOffsetSlots,
   recordsOffset,
 } from './format.js';
@@ -61,7 +61,7 @@ export interface FormerLog extends LogExtent {
 }
 
 /** What a log had on disk at one moment. It stays readable until `close`, whatever becomes of the file. */
-export interface PinnedLog extends Readonly<Record<'format' | 'salt' | 'bytes', number>> {
+export interface PinnedLog extends Readonly<Record<'salt' | 'bytes', number>> {
   /** Some whole records with their frames, from the offset of a record on. */
   read(offset: number): Promise<Uint8Array>;
   /** Call it once. */
@@ -71,11 +71,8 @@ export interface PinnedLog extends Readonly<Record<'format' | 'salt' | 'bytes', 
 /** Writes a new log, or appends to that of an earlier incarnation. After a failure `sync` and `publish` reject. */
 export class LogWriter {
   path: string;
-  /** The format that the head says before any further record reaches the file. */
-  format: number;
   readonly key: string;
-  #formatInHead: number;
-  /** While this is true the head says so instead of the format, and the file may lack synced records. */
+  /** While this is true the head says so, and the file may lack synced records. */
   #isAttached = false;
   #isPublished = false;
   readonly #salt: number;
@@ -100,7 +97,6 @@ export class LogWriter {
     former?: FormerLog,
   ) {
     this.path = former?.path ?? join(home.path, this.#name());
-    this.format = this.#formatInHead = former?.format ?? 1;
     this.#salt = former?.salt ?? home.files.salt();
     this.key = keyOf({ ...identity, salt: this.#salt });
     this.#incarnationInName = former?.incarnation ?? identity.incarnation;
@@ -135,8 +131,15 @@ export class LogWriter {
   }
 
   #head(): Buffer {
-    const format = this.#isAttached ? sharedFormat : this.#formatInHead;
-    return encodeHead({ ...this.identity, format, kind: 'log', salt: this.#salt });
+    const { domain, group } = this.identity;
+    return encodeHead({
+      format: newestFormat,
+      kind: 'log',
+      isAttached: this.#isAttached,
+      salt: this.#salt,
+      domain,
+      group,
+    });
   }
 
   /**
@@ -154,7 +157,7 @@ export class LogWriter {
       for await (const { bytes, offset } of readBatches(file, this.path, range)) await file.write(bytes, offset);
       // an attached log is whole on disk before its head says so
       if (lacking) await file.sync();
-      // a head that has changed may be only in the page cache too
+      // only its first sector differs, so a power loss leaves the old head or the new one
       file.writeNow(this.#head(), 0);
       file.resize(end);
       await file.sync();
@@ -208,29 +211,6 @@ export class LogWriter {
     return this.#tail.end - this.#synced;
   }
 
-  /** Makes the head say at least this format. That is on disk before any later record is written. Never throws. */
-  raiseFormat(format: number): void {
-    if (format <= this.format) return;
-    this.format = format;
-    // no earlier sync covers the head
-    this.#lastSync = undefined;
-  }
-
-  /**
-   * Writes the records that wait, and before them a head that has changed. Only its first sector differs, so a power
-   * loss leaves the old head or the new one. Nobody reads a draft, whose publication syncs the head.
-   */
-  async #writeOut(file: OpenFile, keeps = false): Promise<void> {
-    while (this.#formatInHead < this.format) {
-      if (this.#isAttached) await file.sync();
-      this.#isAttached = false;
-      this.#formatInHead = this.format;
-      file.writeNow(this.#head(), 0);
-      if (!this.#isDraft) await file.sync();
-    }
-    await this.#tail.writeTo(file, keeps);
-  }
-
   /** Appends one record that consists of both parts. Copies the bytes, and never throws. */
   append(head: Uint8Array, body?: Uint8Array): void {
     if (this.#failure || this.#closing) {
@@ -252,7 +232,7 @@ export class LogWriter {
     this.#isWriteQueued = true;
     void this.#enqueue((file) => {
       this.#isWriteQueued = false;
-      return this.#writeOut(file, this.#tail.since(this.#synced) !== undefined);
+      return this.#tail.writeTo(file, this.#tail.since(this.#synced) !== undefined);
     });
   }
 
@@ -264,7 +244,7 @@ export class LogWriter {
       reaches: Infinity,
       done: this.#enqueue((file): Promise<void> => {
         next.reaches = this.#tail.end;
-        const records = this.#isPublished && this.#formatInHead === this.format && this.#tail.since(this.#synced);
+        const records = this.#isPublished && this.#tail.since(this.#synced);
         return records && shared?.admits(this) ? this.#flushShared(file, shared, records) : this.#flush(file);
       }),
     };
@@ -278,7 +258,7 @@ export class LogWriter {
 
   /** Syncs a copy of the records. That counts only once the head on disk sends every reader to the shared log. */
   async #flushShared(file: OpenFile, shared: SyncSharing, records: Uint8Array): Promise<void> {
-    const copying = shared.sync(this, encodeCopyHead(this.key, this.format, this.#synced), records);
+    const copying = shared.sync(this, encodeCopyHead(this.key, this.#synced), records);
     await this.#tail.writeTo(file);
     if (!(await copying)) return this.#flush(file);
     if (!this.#isAttached) {
@@ -306,7 +286,7 @@ export class LogWriter {
   }
 
   async #flush(file: OpenFile): Promise<void> {
-    await this.#writeOut(file);
+    await this.#tail.writeTo(file);
     const from = this.home.files.now();
     const syncing = file.sync();
     const syncedOffset = this.#nextSyncedOffset(this.#tail.written);
@@ -351,7 +331,7 @@ export class LogWriter {
     const { files, path } = this.home;
     await this.sync();
     const aside = asidePath(files, path, this.#name());
-    await writeLog(this.home, { ...this.identity, format: this.format }, this.read(), aside);
+    await writeLog(this.home, this.identity, this.read(), aside);
     return aside;
   }
 
@@ -384,7 +364,7 @@ export class LogWriter {
       const next = await batches.next().finally(() => this.#letGo());
       return next.done ? new Uint8Array() : next.value.bytes;
     };
-    return { format: this.format, salt, bytes: to, read, close: () => this.#letGo() };
+    return { salt, bytes: to, read, close: () => this.#letGo() };
   }
 
   #letGo(): void {
@@ -403,7 +383,7 @@ export class LogWriter {
     void this.detach();
     void this.#enqueue(async (file) => {
       if (this.#isDraft) return;
-      if (this.pendingBytes > 0 || this.#formatInHead < this.format) await this.#flush(file);
+      if (this.pendingBytes > 0) await this.#flush(file);
       file.resize(this.#synced);
       await file.sync();
     });
@@ -420,13 +400,12 @@ export class LogWriter {
 /** Writes a log with these records, by default under its own name. Leaves no file if it fails. */
 export async function writeLog(
   home: Home,
-  log: LogIdentity & { readonly format: number },
+  log: LogIdentity,
   batches: AsyncIterable<readonly Uint8Array[]>,
   path?: string,
 ): Promise<void> {
   const writer = new LogWriter(home, log);
   try {
-    writer.raiseFormat(log.format);
     for await (const records of batches) {
       for (const record of records) writer.append(record);
       if (writer.pendingBytes >= pendingBytesMax) await writer.sync();

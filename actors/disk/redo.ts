@@ -3,10 +3,11 @@
  * folder to folder independently. Takes no lock and changes nothing. The log's next writer redoes these records.
  */
 import { basename, dirname } from 'node:path';
+import { plainCopy } from '../legacy/files.js';
 import { filesIn, unlessGone } from './directory.js';
 import { damage, failure } from './failures.js';
 import { withFile, type FileSystem } from './file-system.js';
-import { decodeCopy, recordsOffset } from './format.js';
+import { decodeCopy, type FileHead, recordsOffset } from './format.js';
 import { readLog, readStart, type LogIdentity, type SharedTail } from './log-reader.js';
 import { isShared, sharedName } from './names.js';
 
@@ -18,17 +19,18 @@ export function sharedIdentity(domain: string): LogIdentity {
   return { domain, group: 'shared', incarnation: 0, tailOf: null };
 }
 
-async function readShared(files: FileSystem, path: string, domain: string): Promise<Tails> {
+async function readShared(files: FileSystem, path: string, { domain, format }: FileHead): Promise<Tails> {
   const tails = new Map<string, SharedTail>();
   for await (const batch of readLog(files, path, sharedIdentity(domain))) {
-    for (const copy of batch.map(decodeCopy)) {
+    for (const record of batch) {
+      const copy = decodeCopy(plainCopy(record, format));
       if (!copy) throw damage(path, recordsOffset, 'it has a record that is no copy from a log');
-      const { key, format, offset, records } = copy;
+      const { key, offset, records } = copy;
       const last = tails.get(key);
       // a gap means that the log has synced its own file, with all that came before
       const { from, parts } = last?.to === offset ? last : { from: offset, parts: [] as Uint8Array[] };
       parts.push(records);
-      tails.set(key, { format, from, to: offset + records.length, parts });
+      tails.set(key, { from, to: offset + records.length, parts });
     }
   }
   return tails;
@@ -47,12 +49,12 @@ export class SharedReader {
   /** The tails in the shared log at this path. */
   async read(path: string): Promise<Tails> {
     const { files, domain } = this;
-    const { salt, synced } = withFile(files, path, 'read', (file) => readStart(file, path, sharedIdentity(domain)));
+    const start = withFile(files, path, 'read', (file) => readStart(file, path, sharedIdentity(domain)));
     // a writer moves the synced offset before it confirms anything
-    const version = `${salt} ${synced}`;
+    const version = `${start.salt} ${start.synced}`;
     const known = this.#known.get(version);
     if (known) return known;
-    const [reading, forget] = [readShared(files, path, domain), () => void this.#known.delete(version)];
+    const [reading, forget] = [readShared(files, path, start), () => void this.#known.delete(version)];
     this.#known.set(version, reading);
     reading.then(() => this.later?.(forget), forget);
     return reading;

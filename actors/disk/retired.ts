@@ -7,7 +7,7 @@
 import { dirname } from 'node:path';
 import { dataIn, filesIn, headOf, unlessGone } from './directory.js';
 import { failure } from './failures.js';
-import { keyOf, sharedFormat, type FileHead } from './format.js';
+import { keyOf, type FileHead } from './format.js';
 import { LogFile } from './log-file.js';
 import type { Home } from './log-writer.js';
 import { asideEnd, asidePath, logNameOf, sharedName } from './names.js';
@@ -37,7 +37,7 @@ export class Retired {
     const { files, path: folder } = this.home;
     for (const path of dataIn([{ path: folder, names: files.list(folder) }])) {
       const log = this.#logAt(path);
-      if (log && (log.format === sharedFormat || [...this.keys.values()].some((keys) => keys?.has(keyOf(log)))))
+      if (log && (log.isAttached || [...this.keys.values()].some((keys) => keys?.has(keyOf(log)))))
         await new LogFile(this.home, path, log).redo();
     }
   }
@@ -46,7 +46,7 @@ export class Retired {
   #logAt(path: string): (FileHead & { readonly incarnation: number }) | undefined {
     const name = logNameOf(path);
     const head = name && headOf(this.home.files, path);
-    return head && (head.format === sharedFormat || !asideEnd.test(path)) ? { ...head, ...name } : undefined;
+    return head && (head.isAttached || !asideEnd.test(path)) ? { ...head, ...name } : undefined;
   }
 
   async #removeIfUnused(path: string): Promise<void> {

@@ -6,7 +6,6 @@
 import { join } from 'node:path';
 import { doubled } from '../../lib/backoff.js';
 import { Semaphore } from '../common/semaphore.js';
-import { sharedFormat } from './format.js';
 import type { SharedTail } from './log-reader.js';
 import { LogWriter, type Home, type SyncSharing } from './log-writer.js';
 import { freeName, sharedName } from './names.js';
@@ -69,7 +68,6 @@ export class SharedLog implements SyncSharing {
 
   async #create(): Promise<void> {
     const writer = new LogWriter(this.home, sharedIdentity(this.domain));
-    writer.raiseFormat(sharedFormat);
     await writer.publish(this.#path);
     [this.#writer, this.#bytes] = [writer, 0];
     this.#watch(writer);

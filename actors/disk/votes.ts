@@ -111,7 +111,14 @@ export function replaceVotes(files: FileSystem, old: VotesFile, bytes: Uint8Arra
 
 /** Preallocates a file that holds no votes yet. */
 export function createVotes(files: FileSystem, path: string, domain: string): VotesFile {
-  const head: FileHead = { format: 1, kind: 'votes', salt: files.salt(), domain, group: '' };
+  const head: FileHead = {
+    format: newestFormat,
+    kind: 'votes',
+    isAttached: false,
+    salt: files.salt(),
+    domain,
+    group: '',
+  };
   return writeFile(files, { path, head, serial: 0, bytes: new Uint8Array() });
 }
 

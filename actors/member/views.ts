@@ -24,11 +24,3 @@ export function viewOf(info: ViewInfo, memberOf: (info: MemberInfo) => Member, m
     previous: info.previous === null ? null : String(info.previous),
   });
 }
-
-/** For each view from a log, the oldest release among its members: 3 for 0.3.0. Replay follows that release's rules. */
-export const loggedReleases = new WeakMap<View, number>();
-
-/** True for a view in a log that release 0.2.0, or a node beside it, has written. Replay follows that release's rules. */
-export function isLegacy(view: View): boolean {
-  return loggedReleases.get(view) === 2;
-}

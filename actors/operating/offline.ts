@@ -1,12 +1,14 @@
 /** Stand-ins for a member and for refs, so that a process without a node reads a log with a node's own code. */
 import { Nobody } from 'nact';
 import type { ViewInfo } from '../../lib/events.js';
+import type { Rules } from '../../lib/legacy/rules.js';
 import { codecOf } from '../codec/codec.js';
 import { codecName } from '../codec/values.js';
 import type { RefCodec } from '../codec/wire-format.js';
 import type { LocalMember } from '../host/host.js';
 import { Membership } from '../host/replica/membership.js';
-import { loggedReleases, viewOf } from '../member/views.js';
+import { noteRules } from '../legacy/views.js';
+import { viewOf } from '../member/views.js';
 import { anyRefs } from '../messages/references.js';
 import { sendTo, type ReplicatedContext, type SendTarget } from '../types/composing.js';
 import type { Codec } from '../types/props.js';
@@ -31,7 +33,7 @@ function targetOf(to: unknown): SendTarget<unknown> | Nobody {
   if (typeof to === 'object' && to !== null && sendTo in to) return to as SendTarget<unknown>;
   const packed = typeof to === 'object' && to !== null && shownRefs.isRef(to) ? shownRefs.pack(to) : undefined;
   const [kind, name, key] = Array.isArray(packed) ? (packed as unknown[]) : [];
-  // no state keeps a send to a single actor, but the log's release may refuse it
+  // no state keeps a send to a single actor, but the rules of an old log may refuse it
   if (kind === 'actor' || kind === 'temp' || kind === 'member' || kind === 'nobody') return new Nobody();
   const group = (kind === 'group' || kind === 'keyed') && typeof name === 'string' ? name : unknownTarget;
   return { [sendTo]: (message) => ({ group, message: kind === 'keyed' ? [key, message] : message }) };
@@ -87,8 +89,8 @@ export function memberWithoutNode(group: string, loggedCodec: string, { restore,
 }
 
 /** Puts such a member into a view of its log. */
-export function setLoggedView({ membership, group }: LocalMember, info: ViewInfo, release: number): void {
+export function setLoggedView({ membership, group }: LocalMember, info: ViewInfo, rules: Rules): void {
   membership.viewInfo = info;
   membership.view = viewOf(info, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
-  loggedReleases.set(membership.view, release);
+  noteRules(membership.view, rules);
 }

@@ -112,7 +112,6 @@ export interface AdminActions extends BrowsingActions {
       /** For `splitAt` see `Children`. `needs` is a group that has to be among them. */
       logs: {
         group: string;
-        format: number;
         salt: number;
         bytes: number;
         volumes?: Summary[];

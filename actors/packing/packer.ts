@@ -6,8 +6,6 @@
  */
 import { must } from '../../lib/assert.js';
 import { ownerOfGroup } from '../../lib/shard-names.js';
-import { storedFormat } from '../disk/format.js';
-import { versionedFormat } from '../host/journal/log-format.js';
 import { copyOf, type Layout, type NewLog, typesIn, unpacked } from '../operating/backup/layout.js';
 import type { Manifest } from '../operating/backup/manifest.js';
 import { Meter } from '../operating/backup/writing.js';
@@ -78,8 +76,7 @@ class Packer {
       if (absorbed.has(entry.group)) return [];
       if (!this.#others.has(entry.group)) return copyOf(this.from, this.manifest, entry);
       const records = (meter: Meter) => this.#join(entry.group, absorbed, meter);
-      const format = this.#stored.has(entry.group) ? storedFormat : versionedFormat;
-      return { ...entry, format, isPacked: true, records };
+      return { ...entry, isPacked: true, records };
     });
   }
 

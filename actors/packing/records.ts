@@ -1,7 +1,6 @@
 /** The log of a packed group: one snapshot, in the last view of its first shard. */
 import { must } from '../../lib/assert.js';
 import { orderAfter } from '../../lib/durable/cursor.js';
-import { releaseMark } from '../../lib/durable/records.js';
 import { type SnapshotChunk, stateEncoder } from '../codec/snapshot.js';
 import type { LocalMember } from '../host/host.js';
 import { withHeads } from '../member/state-head.js';
@@ -21,13 +20,13 @@ export async function* chunksOf(member: LocalMember): AsyncIterable<SnapshotChun
 
 /** The records of the log. */
 export async function* logOf({ member, cursor, state, systemState }: Replayed): AsyncIterable<readonly Uint8Array[]> {
-  const { codec, time, release } = cursor;
+  const { codec, time, rules } = cursor;
   const view = must(cursor.view, 'the view of a replayed log');
   // a machine may have the first shard's own log, beside those of the other shards. That must differ, and win (rule P4)
   const order = orderAfter(cursor.order, systemState.width, 1);
   const position = Math.max(view.position, cursor.position - 1);
   const within = { view, position, time, order };
-  yield [recordBytes({ kind: 'start', codec, served: [], within }, releaseMark(release))];
+  yield [recordBytes({ kind: 'start', codec, served: [], within, rules })];
   const volumes = tabletsIn(state).flatMap(({ base, version }) =>
     base ? { ...base, base: base.version, version } : [],
   );

@@ -74,7 +74,7 @@ class Playback {
       if (step.kind === 'chunk') await this.#takeChunk(step);
       else if (step.kind === 'deliveries') while (step.count > 0) await this.#takeMessage(takeOne(step));
       else {
-        setLoggedView(this.#member, step.info, step.release);
+        setLoggedView(this.#member, step.info, step.rules);
         if (step.kind === 'view') await applyView(this.#member, step.info);
       }
     }

@@ -2,17 +2,11 @@
 import type { FoundLog, ServedRequests } from '../events.js';
 import type { DomainId, Incarnation, NodeId, Position, WallTime } from '../ids.js';
 import { assertNever } from '../assert.js';
+import type { Rules } from '../legacy/rules.js';
 import type { GroupMember } from '../membership/configuration.js';
 import { Malformed } from '../wire/bytes.js';
 import type { LogPoint } from '../wire/durable-messages.js';
-import {
-  type LoggedView,
-  type LoggedVolume,
-  type LogRecord,
-  type LogRecordOf,
-  releaseIn,
-  restoredLineage,
-} from './records.js';
+import { type LoggedView, type LoggedVolume, type LogRecord, type LogRecordOf, restoredLineage } from './records.js';
 import { requestsMax } from '../limits.js';
 
 /** What a log holds up to some record. */
@@ -22,8 +16,8 @@ export class Cursor {
   codec = '';
   owner: GroupMember | null = null;
   view: LoggedView | null = null;
-  /** The oldest release among the members of that view: see `releaseIn`. */
-  release = 2;
+  /** The rules by which that view is applied. */
+  rules: Rules = 'current';
   position: Position = 0;
   time: WallTime = 0;
   /** See `LogPoint`. */
@@ -54,7 +48,7 @@ export function advance(cursor: Cursor, record: LogRecord): void {
       cursor.domain = record.domain;
       return;
     case 'start':
-      cursor.release = releaseIn(record);
+      cursor.rules = record.rules;
       return start(cursor, record);
     case 'chunk':
       cursor.snapshotBytes += record.body?.length ?? 0;
@@ -62,7 +56,7 @@ export function advance(cursor: Cursor, record: LogRecord): void {
       return;
     case 'view':
       if (cursor.view !== null) mustFollow(cursor, record.view.position);
-      cursor.release = releaseIn(record);
+      cursor.rules = record.rules;
       return enterView(cursor, record.view, record.isOwn);
     case 'messages':
       return passMessages(cursor, record);

@@ -16,6 +16,7 @@ import {
   type ViewId,
   type WallTime,
 } from '../ids.js';
+import { rulesForm } from '../legacy/rules.js';
 import { groupNameBytesMax, membersMax, recentNamesMax, shardsMax } from '../limits.js';
 import type { GroupMember } from '../membership/configuration.js';
 import { locate } from '../multicasts/record.js';
@@ -58,19 +59,15 @@ const logRecord = union({
     codec: text(groupNameBytesMax),
     /** The requests whose effects the snapshot contains. */
     served: list(struct({ client, floor: uint(), numbers: list(uint(), Infinity) }), Infinity),
-    /**
-     * Where in a view the snapshot was taken; a `releaseMark` may follow then. Null: right before the first view
-     * that follows.
-     */
+    /** Where in a view the snapshot was taken. Null: right before the first view that follows. */
     within: nullable(struct({ view, position, time, order: uint() })),
+    /** Those of that view. */
+    rules: rulesForm,
   }),
   /** The bytes of the chunk follow. */
   chunk: struct({ last: bool }),
-  /**
-   * `isOwn` is false for a view that the writer has missed, and has fetched from another member's log. A
-   * `releaseMark` may follow.
-   */
-  view: struct({ view, isOwn: bool }),
+  /** `isOwn` is false for a view that the writer has missed, and has fetched from another member's log. */
+  view: struct({ view, isOwn: bool, rules: rulesForm }),
   /** Consecutive multicasts of one sender. The first payload follows, and then the others as records of a frame. */
   messages: struct({
     rank: uint<Rank>(membersMax),
@@ -125,16 +122,6 @@ export function loggedView(info: ViewInfo, history: HistoryId): LoggedView {
   const memberOf = ({ id, joined }: MemberInfo): GroupMember => ({ node: id, joined });
   const left = info.left.map(({ member, cause }) => ({ member: memberOf(member), cause }));
   return { ...info, history, members: info.members.map(memberOf), joined: info.joined.map(memberOf), left };
-}
-
-/** Follows the record of a view, and tells its members' oldest release: 3 for 0.3.0. That one reads only the first byte. */
-export function releaseMark(release: number): Uint8Array {
-  return Uint8Array.of(1, release).subarray(0, release - 2);
-}
-
-/** That release, for the record of a view or the start of a log within one. Those up to 0.2.0 count as 2. */
-export function releaseIn({ body }: LogRecord): number {
-  return body?.[0] === 1 ? (body[1] ?? 3) : 2;
 }
 
 /** A member as users see it. */

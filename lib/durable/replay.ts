@@ -1,12 +1,13 @@
 /** Puts the records of a log into the order of a replay: first the snapshot, then the views and messages after it. */
 import { must } from '../assert.js';
 import type { Deliveries, ViewInfo } from '../events.js';
-import { deliveriesOf, releaseIn, viewInfoOf, type LoggedView, type LogRecord } from './records.js';
+import type { Rules } from '../legacy/rules.js';
+import { deliveriesOf, viewInfoOf, type LoggedView, type LogRecord } from './records.js';
 
 /** What a replay does next. `start` is the view within which the snapshot was taken. */
 export type Step =
   | { kind: 'chunk'; chunk: Uint8Array; first: boolean; last: boolean }
-  | { kind: 'view' | 'start'; view: LoggedView; info: ViewInfo; position: number; release: number }
+  | { kind: 'view' | 'start'; view: LoggedView; info: ViewInfo; position: number; rules: Rules }
   | Deliveries;
 
 /** Returns a function that takes one log's records in turn, and gives the steps that are then due. */
@@ -27,6 +28,6 @@ export function replayOf(group: string): (record: LogRecord) => Step[] {
     if (early || kind === 'blank' || kind === 'progress' || kind === 'volumes') return [];
     if (kind === 'messages') return [deliveriesOf(record, must(info, 'the view of logged messages'))];
     const at = kind === 'view' ? { view: record.view, position: record.view.position } : record.within;
-    return at ? [{ ...at, kind, info: (info = viewInfoOf(group, at.view)), release: releaseIn(record) }] : [];
+    return at ? [{ ...at, kind, info: (info = viewInfoOf(group, at.view)), rules: record.rules }] : [];
   };
 }

@@ -18,7 +18,7 @@ import type { CheckpointState } from './checkpoint-state.js';
 import type { DiskWatch } from './disk-watch.js';
 import type { Borrowing } from '../../store/row-transfers.js';
 import type { IncarnationState } from '../incarnation/incarnation-state.js';
-import { formatFor, versionAt } from './log-format.js';
+import { versionAt } from './log-versions.js';
 
 /** The open folder and journals of a node with the option `directory`. */
 export interface Disk {
@@ -94,7 +94,6 @@ export interface JournalListener {
 /** Appends a record to one log. */
 export function append(log: OpenLog, record: LogRecord): void {
   const { writer, cursor } = log;
-  writer.raiseFormat(formatFor(cursor, record, writer.format));
   log.version ??= versionAt(cursor, record);
   advance(cursor, record);
   writer.append(fieldsOf(record), record.body);
@@ -212,14 +211,6 @@ export class Journal {
     if (this.current) append(this.current, record);
     if (this.draft) append(this.draft, record);
     this.#bytes += bytes;
-    this.#syncSoon();
-  }
-
-  /** The function has made a call that no record may show, and that a release without this format would misread. */
-  raiseFormat(format: number): void {
-    const logs = [this.current, this.draft];
-    if (this.isOver || logs.every((log) => !log || log.writer.format >= format)) return;
-    for (const log of logs) log?.writer.raiseFormat(format);
     this.#syncSoon();
   }
 

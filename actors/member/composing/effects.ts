@@ -21,7 +21,6 @@ import { encodeValue } from '../../codec/values.js';
 import type { Staged, StagedEffect } from '../../host/replica/effect-state.js';
 import { followView, outboxSharesOf, SystemState, unnumbered } from '../../host/replica/system-state.js';
 import type { Host, LocalMember } from '../../host/host.js';
-import { systemStateFormat, versionedFormat } from '../../host/journal/log-format.js';
 import { checkKeys } from '../../host/options/options.js';
 import { traceContextOf } from '../../messages/payload.js';
 import { groupBehind, isActor } from '../../messages/references.js';
@@ -29,7 +28,7 @@ import { SendLog, tagOf, weightOf } from '../../queues/send-log.js';
 import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
 import { sendTo, type SendTarget, type TimerOptions } from '../../types/composing.js';
 import { BacklogFull, EffectRefused, InvalidOption, MessageTooLarge, NotEncodable } from '../../types/errors.js';
-import { isLegacy, loggedReleases } from '../views.js';
+import { predatesEffects, predatesRepeats, whyNoEffects } from '../../legacy/views.js';
 import { tellingOf } from './telling.js';
 import { traceEntered, traceSend, traceTimer } from './tracing.js';
 import { isRecorded, noteEffects } from '../comparing/recording.js';
@@ -62,31 +61,17 @@ function obstacleTo(member: LocalMember, ctx: object, isDirect: boolean): string
   if (member.merging) return "with whenCut: 'both' each side of a partition would do it again; remove that prop";
   if (isDirect) return 'onDirect runs at one replica only; multicast a message, and make the call in the function';
   if (member.membership.call !== ctx) return 'the call that got this context has ended; make it before you return';
-  // the words of the first time, which the function may have kept in its state
-  return replaysLegacy(member)
-    ? 'a member runs release 0.2.0 or an earlier one; upgrade all its members first'
-    : undefined;
+  return replaysWithoutEffects(member) ? whyNoEffects : undefined;
 }
 
-/** True while the member replays a part of its log in which release 0.2.0 ruled out sends and timers. */
-export function replaysLegacy({ membership: { systemState, view } }: LocalMember): boolean {
-  return systemState === undefined && (view === undefined || isLegacy(view));
-}
-
-/** False in the replay of a view that had release 0.3.0. The call must then throw what it threw there. */
-function allows(member: LocalMember, isUsed = true): boolean {
-  const { host, group, isDurable, membership } = member;
-  const logged = membership.view && loggedReleases.get(membership.view);
-  const isAllowed = logged === undefined || logged > 3;
-  if (isUsed && isAllowed && isDurable) host.disk?.journals.get(group)?.raiseFormat(versionedFormat);
-  return isAllowed;
+/** True while the member replays a part of an old log whose rules allowed no sends and timers. */
+export function replaysWithoutEffects({ membership: { systemState, view } }: LocalMember): boolean {
+  return systemState === undefined && (view === undefined || predatesEffects(view));
 }
 
 /** The group's system state. Creates it on first use. */
-export function systemStateOf({ membership, host, group, isDurable }: LocalMember): SystemState {
-  if (membership.systemState) return membership.systemState;
-  if (isDurable) host.disk?.journals.get(group)?.raiseFormat(systemStateFormat);
-  return (membership.systemState = new SystemState(must(membership.viewInfo, 'the view of a call')));
+export function systemStateOf({ membership }: LocalMember): SystemState {
+  return (membership.systemState ??= new SystemState(must(membership.viewInfo, 'the view of a call')));
 }
 
 /** Lets the system state, if there is one, take a view before `onView` does. */
@@ -119,7 +104,7 @@ export function cancelAll(member: LocalMember): void {
 /** Stages a `ctx.send`. `cause` is the message for which the function runs. */
 export function stageSend(member: LocalMember, staged: Staged, to: unknown, given: unknown, cause?: Delivery): void {
   const { host, group, membership } = member;
-  if (isActor(to) && allows(member))
+  if (isActor(to) && !predatesRepeats(membership.view))
     return void (staged.tellings ??= []).push(tellingOf(member, to, checked(encodeValue(given, host.refs)), cause));
   const { group: target, message: sent } = addressOf(host, to, given);
   // not in the target's codec: a replica without a member of the target does not know it
@@ -235,8 +220,7 @@ export function stageTimer(
 /** Returns the options of a `ctx.after`. Throws {@link InvalidOption}. */
 export function checkedOptions(member: LocalMember, options: TimerOptions | undefined): TimerOptions {
   if (options === undefined) return {};
-  const knowsEvery = allows(member, 'every' in Object(options));
-  checkKeys('ctx.after', options, knowsEvery ? ['name', 'every'] : ['name']);
+  checkKeys('ctx.after', options, predatesRepeats(member.membership.view) ? ['name'] : ['name', 'every']);
   const { name, every } = options;
   if (every !== undefined && !(Number.isSafeInteger(every) && every > 0 && name !== undefined))
     throw new InvalidOption(`ctx.after needs a name and whole milliseconds above 0 to repeat, not ${inspect(options)}`);

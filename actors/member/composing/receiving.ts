@@ -28,7 +28,7 @@ import { type LocalMember, tell } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer, type Timers } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
-import { systemStateOf, replaysLegacy } from './effects.js';
+import { systemStateOf, replaysWithoutEffects } from './effects.js';
 import { noteOrigin, spansFrom } from './forks.js';
 import { traceOutbox, traceReceived, traceTimer } from './tracing.js';
 import { isSilent } from './vanished.js';
@@ -105,8 +105,8 @@ function fire(member: LocalMember, timers: Timers, item: Delivery): unknown {
 
 /** Takes an internal multicast that is no message for the user's function. Throws {@link NotDecodable}. */
 export function takeBookkeeping(member: LocalMember, kind: number, item: Delivery): void {
-  if (kind === kindOpen && !replaysLegacy(member)) openBatch(systemStateOf(member), item);
-  else if (kind === kindRelayed && !replaysLegacy(member)) {
+  if (kind === kindOpen && !replaysWithoutEffects(member)) openBatch(systemStateOf(member), item);
+  else if (kind === kindRelayed && !replaysWithoutEffects(member)) {
     const told = (target: string, log: SendLog): void => traceOutbox(member, 'confirmed', target, log);
     const position = applyMarker(systemStateOf(member), bodyOf(item.payload), item.time, told);
     if (position !== undefined && member.isCompared && !member.membership.isRecovering)

@@ -2,9 +2,6 @@
  * The system state in a transfer or a snapshot. It goes in chunks of its own, *pages*, before the first chunk of the
  * user's state. A chunk begins with four bytes that no head of a state has (../state-head.ts). The next byte is 1 if the
  * page goes on in the next chunk. A page is the CBOR of `[kind, rows]`; docs/internals/disk-format.md lists the rows.
- *
- * Release 0.3.0 refuses a kind that it does not know, but ignores further cells. So a page of a later kind stands behind
- * an empty page: `[1, [], kind, rows]`.
  */
 import { decode } from '../../codec/decoder.js';
 import { encode } from '../../codec/encoder.js';
@@ -23,6 +20,7 @@ import {
   SystemState,
   type Span,
 } from '../../host/replica/system-state.js';
+import { plainPage } from '../../legacy/pages.js';
 import { SendLog, weightOf } from '../../queues/send-log.js';
 import { PendingTimer } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
@@ -37,9 +35,10 @@ const Page = {
   timers: 5,
   failed: 6,
   dropped: 7,
-  precedents: 8,
+  // 8 is the page of a version
   hold: 9,
   heldSends: 10,
+  precedents: 11,
 } as const;
 /** A page is full at about this size. One row may be larger, and then takes several chunks. */
 const pageBytes = 128 * 1024;
@@ -58,12 +57,11 @@ export function pagesOf(systemState: SystemState | undefined, failed?: FailedMes
 
 function tablesOf(systemState: SystemState): Table[] {
   const { view, epoch, timers, width, keptShares } = systemState;
-  const range = keptShares > 0 ? [width - 1, keptShares] : unlessZero(width - 1);
   const counters = [...systemState.counters.values()].flat();
   const logs = logsIn(systemState.outboxes);
   const spansOf = ({ spans }: { spans: Span[] }) => spans.map(([origin, first, sums]) => [origin, first, [...sums]]);
   return [
-    [Page.start, [[view.domain, view.groupId, view.id, epoch, timers.made, ...range]]],
+    [Page.start, [[view.domain, view.groupId, view.id, epoch, timers.made, width - 1, keptShares]]],
     [Page.numbers, [...systemState.numbers]],
     [
       Page.counters,
@@ -74,7 +72,8 @@ function tablesOf(systemState: SystemState): Table[] {
         each.last,
         each.time,
         spansOf(each),
-        ...(each.isOfBackup ? [each.part, true] : unlessZero(each.part)),
+        each.part,
+        each.isOfBackup === true,
       ]),
     ],
     [Page.cursors, [...systemState.cursors].flatMap(([id, first]) => rowsOfBatch(id, first))],
@@ -101,25 +100,19 @@ function rowsOfBatch(id: string, first: BatchCursor): Row[] {
   });
 }
 
-/** A last cell that only a group of several shards needs. */
-function unlessZero(cell: number): number[] {
-  return cell === 0 ? [] : [cell];
-}
-
 function* rowsOfSends(logs: ReturnType<typeof logsIn>): Iterable<Row> {
   for (const [target, epoch, confirmed, entries, end, tags, isOfBackup] of logs) {
     for (let from = 0, to = 0, count = 0; from < entries.length; from = to) {
       const first = count;
       for (; to < entries.length && to - from < pageBytes; count++) to += lengthBytes + lengthAt(entries, to);
       const row = [target, epoch, confirmed, entries.subarray(from, to), end?.view, end?.successor];
-      yield [...row, tags.slice(first, count), ...(isOfBackup ? [true] : [])];
+      yield [...row, tags.slice(first, count), isOfBackup];
     }
   }
 }
 
 function* rowsOfTimers(timers: readonly PendingTimer[]): Iterable<Row> {
-  // release 0.3.0 would let a repeating timer fire once. It refuses the pair in place of a name
-  for (const { at, number, name, message, every } of timers) yield [at, number, every ? [name, every] : name, message];
+  for (const { at, number, name, message, every } of timers) yield [at, number, name, message, every || undefined];
 }
 
 function* chunksOf(tables: readonly Table[]): Iterable<Uint8Array> {
@@ -142,7 +135,7 @@ function* chunksOf(tables: readonly Table[]): Iterable<Uint8Array> {
 const partBytes = 256 * 1024;
 
 function* partsOf(kind: number, rows: readonly Row[]): Iterable<Uint8Array> {
-  const page = encode(kind > Page.timers ? [Page.numbers, [], kind, rows] : [kind, rows], noRefs);
+  const page = encode([kind, rows], noRefs);
   for (let at = 0; at < page.length; at += partBytes) {
     const part = page.subarray(at, at + partBytes);
     const chunk = new Uint8Array(mark.length + 1 + part.length);
@@ -162,8 +155,8 @@ export class PageReader {
   push(chunk: Uint8Array): void {
     this.#parts.push(chunk.subarray(mark.length + 1));
     if (chunk[mark.length] === 1) return;
-    const page = decode(Buffer.concat(this.#parts.splice(0)), noRefs);
-    const [kind, rows] = Array.isArray(page) ? (page as unknown[]).slice(-2) : [];
+    const page = plainPage(decode(Buffer.concat(this.#parts.splice(0)), noRefs));
+    const [kind, rows] = Array.isArray(page) ? (page as unknown[]) : [];
     const tests = typeof kind === 'number' ? cellTests[kind] : undefined;
     if (!tests || !Array.isArray(rows) || !rows.every((row) => fits(row, tests))) throw malformed();
     for (const row of rows as never[]) {
@@ -186,6 +179,7 @@ const isText: CellTest = (cell) => typeof cell === 'string';
 const isFlag: CellTest = (cell) => typeof cell === 'boolean';
 const isBytes: CellTest = (cell) => cell instanceof Uint8Array && cell.length > 0;
 const isPeriod: CellTest = (cell) => isCount(cell) && cell !== 0;
+const isOrigin: CellTest = (cell) => isCount(cell) || isText(cell);
 const areCounts: CellTest = (cell) => Array.isArray(cell) && cell.every(isCount);
 const optional =
   (test: CellTest): CellTest =>
@@ -195,20 +189,20 @@ const { isInteger, isFinite } = Number;
 
 const sendsTests = [isText, isText, isCount, isBytes, optional(isFinite), optional(isText), optional(areCounts)];
 
-/** What the cells of a row must be, by the kind of page. */
-const cellTests: readonly (readonly CellTest[])[] = [
-  [isText, isFinite, isFinite, isText, isCount, optional(isCount), optional(isCount)],
-  [isText, isCount],
-  [isText, isText, isFlag, isInteger, isFinite, optional(areSpans), optional(isCount)],
-  [isText, isText, isText, isInteger, isInteger, optional((cell) => isCount(cell) || isText(cell)), optional(isCount)],
-  sendsTests,
-  [isFinite, isCount, optional((cell) => isText(cell) || fits(cell, [isText, isPeriod])), isText],
-  [isText, isFinite, isText, isFlag, isBytes],
-  [isCount],
-  [isText, isText, isText, isCount],
-  [optional(isCount)],
-  sendsTests,
-];
+/** What the cells of a row must be, by the kind of page. An old snapshot may lack the last cells of a row. */
+const cellTests: Readonly<Record<number, readonly CellTest[]>> = {
+  [Page.start]: [isText, isFinite, isFinite, isText, isCount, optional(isCount), optional(isCount)],
+  [Page.numbers]: [isText, isCount],
+  [Page.counters]: [isText, isText, isFlag, isInteger, isFinite, optional(areSpans), optional(isCount)],
+  [Page.cursors]: [isText, isText, isText, isInteger, isInteger, optional(isOrigin), optional(isCount)],
+  [Page.sends]: sendsTests,
+  [Page.timers]: [isFinite, isCount, optional(isText), isText, optional(isPeriod)],
+  [Page.failed]: [isText, isFinite, isText, isFlag, isBytes],
+  [Page.dropped]: [isCount],
+  [Page.hold]: [optional(isCount)],
+  [Page.heldSends]: sendsTests,
+  [Page.precedents]: [isText, isText, isText, isCount],
+};
 
 function fits(row: unknown, tests: readonly CellTest[]): boolean {
   return Array.isArray(row) && tests.every((test, i) => test(row[i]));
@@ -298,9 +292,8 @@ const loaders = {
   },
   [Page.timers](
     { timers }: SystemState,
-    [at, number, named, message]: [number, number, string | [string, number] | undefined, string],
+    [at, number, name, message, every]: [number, number, string | undefined, string, number?],
   ): void {
-    const [name, every] = Array.isArray(named) ? named : [named];
     if (name !== undefined && timers.named(name)) throw malformed();
     // text with the decoder's own layout could take two bytes for each character
     timers.add(new PendingTimer(at, number, name, Buffer.from(message, 'latin1').toString('latin1'), every));

@@ -2,7 +2,7 @@
  * Write-ahead logging: what the core delivers to a durable member goes into its journal on the way to the mailbox. So
  * the disk does not wait for the actor, and the actor does not wait for the disk.
  */
-import { loggedView, messagesOf, releaseMark } from '../../../lib/durable/records.js';
+import { loggedView, messagesOf } from '../../../lib/durable/records.js';
 import type { GroupItem } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
 import { hasState, isCurrent, isGone } from '../../../lib/member/phase.js';
@@ -92,7 +92,13 @@ function takeBeginning(member: LocalMember, journal: Journal, item: GroupItem): 
     recoverFrom(member, journal, journal.begin(old));
   } else if (item.kind === 'incoming') {
     if (refuseOtherHistory(member, journal, item.history) || refuseOlderCopy(member, journal, item)) return;
-    append(journal.begin(), { kind: 'start', codec: member.codec.name, served: item.served, within: null });
+    append(journal.begin(), {
+      kind: 'start',
+      codec: member.codec.name,
+      served: item.served,
+      within: null,
+      rules: 'current',
+    });
   } else if (item.kind === 'irreplaceable') {
     const lost = [...journal.old.values()].find(
       ({ file, damage }) => damage && item.incarnations.includes(file.incarnation),
@@ -101,20 +107,16 @@ function takeBeginning(member: LocalMember, journal: Journal, item: GroupItem): 
   }
 }
 
-/** The release by whose rules members apply their views. No later release has changed them. */
-const presentRules = 4;
-
 function takeView(member: LocalMember, journal: Journal, item: GroupItem & { kind: 'view' }): void {
   const view = loggedView(item.view, must(item.durable, 'the history of a durable group').history);
-  const body = releaseMark(presentRules);
   const { atFirstView } = journal;
   journal.atFirstView = undefined;
-  if (atFirstView !== 'snapshot') journal.write({ kind: 'view', view, isOwn: true, body });
+  if (atFirstView !== 'snapshot') journal.write({ kind: 'view', view, isOwn: true, rules: 'current' });
   member.mailbox.put(item);
   if (atFirstView === 'publish') journal.publish(journal.draft);
   else if (atFirstView === 'snapshot') {
     const within = { view, position: view.position, time: view.time, order: 0 };
-    beginSnapshot(member, journal, { served: [], within, body });
+    beginSnapshot(member, journal, { served: [], within, rules: 'current' });
   }
 }
 

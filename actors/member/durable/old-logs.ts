@@ -18,7 +18,7 @@ import { deletionOf, isDeadLog, sweepLogs } from './dead-logs.js';
 import { refuseLog, stopNode } from './failing.js';
 import { scanForLogs } from './scans.js';
 import { failedSwitchAt, switchIn } from '../../codec/version-marks.js';
-import { internalsIn, versionAt } from '../../host/journal/log-format.js';
+import { switchesIn, versionAt } from '../../host/journal/log-versions.js';
 import { lackAt, runnable } from '../versions/switching.js';
 
 /** A log that is more generations behind has missed a restore, which raises the generation to the clock (P13). */
@@ -63,7 +63,7 @@ async function readOld({ host, log, group }: LocalMember, file: LogFile): Promis
     if (record.kind === 'progress' && record.body?.length) results.push(Buffer.from(record.body).toString());
     const first = versionAt(cursor, record);
     if (first !== undefined) versions.unshift([-1, first]);
-    for (const [position, payload] of internalsIn(record)) {
+    for (const [position, payload] of switchesIn(record)) {
       const version = switchIn(payload, cursor.view?.id);
       if (version > 0) versions.push([position, version]);
     }

@@ -18,7 +18,7 @@ import { abortCall } from '../composing/effects.js';
 import { applyMessage, applyView } from '../replaying.js';
 import { abandonState, reportProgress, restoreChunk } from '../restore.js';
 import { noteReplica } from '../stepping.js';
-import { loggedReleases, viewOf } from '../views.js';
+import { viewOf } from '../views.js';
 import { refuseLog } from './failing.js';
 import { beginRejoin } from '../lifecycle.js';
 import { checksumOf, snapshotSoon } from './snapshots.js';
@@ -26,6 +26,7 @@ import { isSwitch } from '../versions/switching.js';
 import { ReplayCheck } from '../comparing/logged.js';
 import { failedSwitchAt } from '../../codec/version-marks.js';
 import { thrownHash } from '../../queues/results.js';
+import { noteRules } from '../../legacy/views.js';
 
 interface LogRecovery {
   readonly member: LocalMember;
@@ -153,7 +154,7 @@ function takeStep(recovery: LogRecovery, step: Exclude<Step, Deliveries>): Promi
   if (step.kind === 'chunk') return restoreChunk(member, { ...step, kind: 'state', token });
   member.membership.viewInfo = step.info;
   member.membership.view = viewOf(step.info, memberMaker(member.host, member.group));
-  loggedReleases.set(member.membership.view, step.release);
+  noteRules(member.membership.view, step.rules);
   return step.kind === 'view' ? skippingFaults(recovery, applyView, step.info) : undefined;
 }
 

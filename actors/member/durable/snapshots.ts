@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { servedAt, type Cursor } from '../../../lib/durable/cursor.js';
-import { releaseMark, type LogRecordOf } from '../../../lib/durable/records.js';
+import { type LogRecordOf } from '../../../lib/durable/records.js';
 import { hasState, isCurrent, isDiscarding, isLeaving } from '../../../lib/member/phase.js';
 import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../codec/snapshot.js';
 import { outlineOf } from '../../host/replica/system-state.js';
@@ -125,13 +125,13 @@ function wantsLastSnapshot(member: LocalMember, { current, isOver }: Journal): b
 }
 
 /** What a new log takes over from the point of the order at which it begins. */
-type SnapshotStart = Pick<LogRecordOf<'start'>, 'served' | 'within' | 'body'>;
+type SnapshotStart = Pick<LogRecordOf<'start'>, 'served' | 'within' | 'rules'>;
 
 function startAt(journal: Journal, cursor: Cursor): SnapshotStart {
   const { view, position, time, order } = cursor;
   // a client that is out of the domain never asks again
   const served = servedAt(cursor).filter(({ client }) => journal.incarnation.core?.addresses.has(client) ?? true);
-  return { served, within: view && { view, position, time, order }, body: releaseMark(cursor.release) };
+  return { served, within: view && { view, position, time, order }, rules: cursor.rules };
 }
 
 /** Begins a new log here, and lets the actor add its state once it has applied all that is in its mailbox now. */

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { must } from '../../../lib/assert.js';
-import { frameBytes, recordsOffset, storedFormat } from '../../disk/format.js';
+import { frameBytes, recordsOffset } from '../../disk/format.js';
 import { wholeRecords } from '../../disk/log-reader.js';
 import { writeLog } from '../../disk/log-writer.js';
 import { logName } from '../../disk/names.js';
@@ -34,18 +34,17 @@ export class PinCopy {
 
   /** After a {@link RequestFailed}, another pin of the group may work. */
   async make(): Promise<Entry> {
-    const { group, format, node } = this.pin;
+    const { group, node } = this.pin;
     const { incarnation } = node;
     const rebasing = new Rebasing(group, this.cut.id, this.cut.children);
-    const records = format < storedFormat ? this.#records() : rebasing.rewrite(this.#records());
-    const log = await this.#write(logName(group, incarnation), records);
+    const log = await this.#write(logName(group, incarnation), rebasing.rewrite(this.#records()));
     const volumes: VolumeEntry[] = [];
     for (const [i, { store, volume, version }] of rebasing.volumes.entries()) {
       const pages = livePages(this.#rows(i), must(rebasing.tablets[i], 'the tablet of a volume'));
       volumes.push({ store, volume, version, ...(await this.#write(rowFileName(group, volume), pages)) });
     }
     for (const { bytes } of this.pin.volumes?.slice(volumes.length) ?? []) this.#count(bytes);
-    return { group, incarnation, format, ...log, ...(volumes.length > 0 && { volumes }) };
+    return { group, incarnation, ...log, ...(volumes.length > 0 && { volumes }) };
   }
 
   /** Takes back its files and its progress. */
@@ -85,7 +84,7 @@ export class PinCopy {
 
   async #write(name: string, batches: AsyncIterable<readonly Uint8Array[]>): Promise<Pick<Entry, 'bytes' | 'sha256'>> {
     const { folder, domain } = this.place;
-    const { group, format, node } = this.pin;
+    const { group, node } = this.pin;
     const path = join(folder, name);
     const hash = createHash('sha256');
     let bytes = recordsOffset;
@@ -98,7 +97,7 @@ export class PinCopy {
         yield records;
       }
     }
-    await writeLog(homeAt(folder), { domain, group, format, incarnation: node.incarnation }, measured(), path);
+    await writeLog(homeAt(folder), { domain, group, incarnation: node.incarnation }, measured(), path);
     this.#paths.push(path);
     return { bytes, sha256: hash.digest('hex') };
   }

@@ -2,14 +2,13 @@
 import { advance, Cursor } from '../../../lib/durable/cursor.js';
 import { readRecord } from '../../../lib/durable/records.js';
 import { internal, kindHold } from '../../codec/internal.js';
-import { versionedFormat } from '../../host/journal/log-format.js';
 import type { NewLog } from './layout.js';
 import { recordBytes } from './rebasing.js';
 
 /** The log with a last multicast that begins the hold. Of the tools, only queues begin work: entries of maps still expire. */
 export function withHold(log: NewLog): NewLog {
   if (log.group.startsWith('tools.') && !log.group.startsWith('tools.jobs.')) return log;
-  return { ...log, format: Math.max(log.format, versionedFormat), records: (meter) => held(log.records(meter)) };
+  return { ...log, records: (meter) => held(log.records(meter)) };
 }
 
 async function* held(batches: AsyncIterable<readonly Uint8Array[]>): AsyncIterable<readonly Uint8Array[]> {

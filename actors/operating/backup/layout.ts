@@ -5,7 +5,7 @@ import { type Entry, type Manifest, recordsOf } from './manifest.js';
 import type { Meter } from './writing.js';
 
 /** One log of the new directory. */
-export interface NewLog extends Pick<Entry, 'group' | 'incarnation' | 'format'> {
+export interface NewLog extends Pick<Entry, 'group' | 'incarnation'> {
   /** True if it takes the place of several logs. */
   readonly isPacked: boolean;
   readonly records: (meter: Meter) => AsyncIterable<readonly Uint8Array[]>;

@@ -7,7 +7,7 @@ import { type LoggedVolume, readRecord } from '../../../lib/durable/records.js';
 import { isCount } from '../../codec/send-batch.js';
 import { guarded, ifPossible, lossRemedy } from '../../disk/failures.js';
 import { withFile } from '../../disk/file-system.js';
-import { storedFormat } from '../../disk/format.js';
+import { newestFormat } from '../../disk/format.js';
 import { type LogIdentity, readLog } from '../../disk/log-reader.js';
 import { backupLogs, backupManifest, escapeName, logName } from '../../disk/names.js';
 import { systemFiles as files } from '../../disk/system-files.js';
@@ -17,7 +17,7 @@ import { compareSends, type Sends, SendsReader } from './fitting.js';
 import { Meter } from './writing.js';
 
 /** One log. `sha256` covers its records without their frames. */
-export interface Entry extends Readonly<Record<'incarnation' | 'format' | 'bytes', number>> {
+export interface Entry extends Readonly<Record<'incarnation' | 'bytes', number>> {
   readonly group: string;
   readonly sha256: string;
   readonly volumes?: readonly VolumeEntry[];
@@ -36,14 +36,9 @@ export interface ListedFile extends LogIdentity, Pick<Entry, 'sha256'> {
 export interface Manifest extends Omit<Backup, 'groups' | 'bytes' | 'leftOut'>, Partial<Pick<Backup, 'leftOut'>> {
   readonly format: number;
   readonly logs: readonly Entry[];
-  /** After the switch: the ledger's marks of sharded actors (rule Z1). */
+  /** The ledger's marks of sharded actors (rule Z1). An old backup may lack them. */
   readonly marks?: readonly string[];
 }
-
-/** The format of the manifest of a domain that has switched. Release 0.4.0 refuses it. */
-export const switchedManifest = 2;
-/** The same for the second switch, and release 0.5.0. */
-export const switchedAgainManifest = 3;
 
 const remedy = 'use another backup, or another copy of this one';
 
@@ -93,7 +88,7 @@ export function readManifest(directory: string): Manifest {
     );
   const text = guarded(path, () => readFileSync(path, 'utf8'));
   const { sha256, ...manifest } = (ifPossible((): unknown => JSON.parse(text)) ?? {}) as Manifest & { sha256: string };
-  if (manifest.format > switchedAgainManifest)
+  if (manifest.format > newestFormat)
     throw new DiskFailed(path, `it has the newer format ${manifest.format}; upgrade nact-groups`);
   if (sha256 !== checksumOf(manifest)) throw new DiskFailed(path, `the file is damaged; ${remedy}`);
   checkValues(path, manifest);
@@ -118,7 +113,7 @@ function checkValues(path: string, { domain, time, logs, marks = [], leftOut = [
   for (const log of logs.map((each) => ({ ...each }))) {
     check("a further log's group", log.group, typeof log.group === 'string' && !groups.has(log.group));
     groups.add(log.group);
-    for (const key of ['incarnation', 'format', 'bytes'] as const)
+    for (const key of ['incarnation', 'bytes'] as const)
       check(`a log's ${key}`, log[key], isCount(log[key]) && log[key] > 0);
     check("a log's volumes", log.volumes, log.volumes === undefined || Array.isArray(log.volumes));
   }
@@ -153,13 +148,23 @@ export async function* recordsIn(entry: ListedFile, meter: Meter): AsyncIterable
 /** The same for a log, which must name the entry's volumes. */
 export async function* recordsOf(directory: string, entry: Entry & { domain: string }, meter: Meter) {
   const path = join(directory, backupLogs, logName(entry.group, entry.incarnation));
-  let named: readonly LoggedVolume[] | undefined = entry.format < storedFormat ? [] : undefined;
+  let named: readonly LoggedVolume[] | undefined;
   for await (const records of recordsIn({ ...entry, kind: 'log', path }, meter)) {
-    named ??= records.map(readRecord).find((record) => record.kind === 'volumes')?.volumes;
+    named ??= volumesIn(records);
     yield records;
   }
   if (volumesText(named) !== volumesText(entry.volumes))
     throw new DiskFailed(path, `it needs other files of rows than ${backupManifest} lists; ${remedy}`);
+}
+
+/** The volumes that a log names before its first chunk; undefined if these records end before that. */
+function volumesIn(records: readonly Uint8Array[]): readonly LoggedVolume[] | undefined {
+  for (const bytes of records) {
+    const record = readRecord(bytes);
+    if (record.kind === 'volumes') return record.volumes;
+    if (record.kind === 'chunk') return [];
+  }
+  return undefined;
 }
 
 function volumesText(volumes: readonly Omit<LoggedVolume, 'base'>[] = []): string {

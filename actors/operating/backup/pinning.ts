@@ -148,14 +148,13 @@ function pin(
     if (typeof pinned === 'string') unfit.push({ group, why: pinned });
     else pins.set(group, pinned);
   }
-  const logs = [...pins].map(([group, { format, salt, bytes, volumes }]) => {
+  const logs = [...pins].map(([group, { salt, bytes, volumes }]) => {
     const member = host.members.get(group);
     const splitAt = member && hasTablets(member) ? splitPositionOf(member.membership.state) : undefined;
     const needs = member && preparation?.childNeededBy(member);
     const summaries = volumes.map(({ summary }) => summary);
     return {
       group,
-      format,
       salt,
       bytes,
       volumes: summaries,

@@ -29,6 +29,8 @@ export class Rebasing {
   #decoder: SnapshotDecoder | undefined;
   #head: Uint8Array | undefined;
   #state: unknown;
+  /** True once the snapshot is rewritten, or has turned out to need no volumes. */
+  #isDone = false;
   /** The records since the list of volumes. They wait until the snapshot shows which volumes stay. */
   readonly #waiting: Uint8Array[] = [];
 
@@ -40,13 +42,20 @@ export class Rebasing {
   ) {}
 
   async *rewrite(batches: AsyncIterable<readonly Uint8Array[]>): AsyncIterable<readonly Uint8Array[]> {
-    for await (const batch of batches) for (const bytes of batch) yield* this.#take(bytes);
+    for await (const batch of batches) {
+      let taken = 0;
+      while (!this.#isDone && taken < batch.length) yield* this.#take(batch[taken++] as Uint8Array);
+      if (taken < batch.length) yield batch.slice(taken);
+    }
   }
 
   async *#take(bytes: Uint8Array): AsyncIterable<readonly Uint8Array[]> {
     const record = readRecord(bytes);
     if (record.kind === 'volumes') return this.#rename(record.volumes);
-    if (!this.#decoder) return void (yield [bytes]);
+    if (!this.#decoder) {
+      this.#isDone = record.kind === 'chunk';
+      return void (yield [bytes]);
+    }
     const { body = new Uint8Array() } = record;
     if (record.kind !== 'chunk' || (!this.#head && isPage(body))) return void this.#waiting.push(bytes);
     const rest = this.#head ? body : firstBlock(body)[1];
@@ -54,7 +63,7 @@ export class Rebasing {
     this.#state = this.#decoder.push(rest)[0] ?? this.#state;
     if (!record.last) return;
     this.#decoder.finish();
-    this.#decoder = undefined;
+    this.#isDone = true;
     yield* this.#chunks(this.#head);
   }
 

@@ -10,8 +10,9 @@ import type { Operator } from '../operator.js';
 import { RequestFailed } from '../requests.js';
 import { PinCopy, type Place } from './copying.js';
 import { bytesOf, Cut, type Pin } from './cutting.js';
-import { checkBackup, type Entry, switchedAgainManifest, summaryOf, writeManifest } from './manifest.js';
+import { checkBackup, type Entry, summaryOf, writeManifest } from './manifest.js';
 import { fillEmpty, Meter } from './writing.js';
+import { newestFormat } from '../../disk/format.js';
 
 /** How often the copying may begin, and the milliseconds before the next cut. */
 const copiesMax = 5;
@@ -43,7 +44,7 @@ export function takeBackup(
       try {
         const logs = await attempt(cut).finally(async () => (pause = Math.max(pause, await cut.close())));
         const manifest = {
-          format: switchedAgainManifest,
+          format: newestFormat,
           domain,
           time: cut.time,
           pause: Math.ceil(pause),

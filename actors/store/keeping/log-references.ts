@@ -4,7 +4,7 @@ import { readRecord } from '../../../lib/durable/records.js';
 import { headOf } from '../../disk/directory.js';
 import { failure } from '../../disk/failures.js';
 import type { Folder } from '../../disk/folder.js';
-import { keyOf, sharedFormat } from '../../disk/format.js';
+import { keyOf } from '../../disk/format.js';
 import { type LogIdentity, readLog } from '../../disk/log-reader.js';
 import { familyOfLog, logNameOf } from '../../disk/names.js';
 import type { VolumeName } from '../volume.js';
@@ -57,7 +57,7 @@ export class LogReferences {
     });
   }
 
-  #identify(path: string): (LogIdentity & { key: string; format: number }) | undefined {
+  #identify(path: string): (LogIdentity & { key: string }) | undefined {
     const head = headOf(this.folder.files, path);
     const incarnation = logNameOf(path)?.incarnation ?? 0;
     return head && { ...head, incarnation, key: keyOf({ ...head, incarnation }) };
@@ -67,7 +67,7 @@ export class LogReferences {
     const log = this.#identify(path);
     if (!log) return;
     try {
-      this.#known.set(log.key, log.format < sharedFormat ? [] : await this.#read(path, log));
+      this.#known.set(log.key, await this.#read(path, log));
     } catch (error) {
       if (failure(path, error).offset === undefined) throw error;
       this.#known.set(log.key, undefined);

@@ -163,7 +163,7 @@ secondTier('a backup that is not whole is refused, and leaves no directory', asy
   const harms: [RegExp, () => void][] = [
     [/has no backup\.json/, () => rmSync(at('bad/backup.json'))],
     [/damaged/, () => writeFileSync(at('bad/backup.json'), manifest.replace('shop', 'chop'))],
-    [/newer format 4/, () => writeFileSync(at('bad/backup.json'), '{"format":4}')],
+    [/newer format 10/, () => writeFileSync(at('bad/backup.json'), '{"format":10}')],
     [/log is missing/, () => rmSync(at('bad', log))],
     [/damaged/, () => truncateSync(at('bad', log), 4200)],
     [/not the log of this backup/, () => cpSync(at('other', log), at('bad', log))],
@@ -192,7 +192,7 @@ test('a manifest with a good checksum and a bad value is refused', async (t) => 
     [/incarnation cannot be '\/..\/x'/, { logs: [{ ...log, incarnation: '/../x' }] }],
     [/group cannot be undefined/, { logs: [null] }],
     [/group cannot be 'book'/, { logs: [log, log] }],
-    [/format cannot be 0/, { logs: [{ ...log, format: 0 }] }],
+    [/bytes cannot be 0/, { logs: [{ ...log, bytes: 0 }] }],
     [/not the log of this backup/, { logs: [{ ...log, sha256: '' }] }],
     [/logs cannot be \[\]/, { logs: [] }],
     [/time cannot be 'monday'/, { time: 'monday' }],

@@ -100,7 +100,7 @@ needing(test.serial, '0.4.0')('release 0.4.0 refuses a copy of its own backup', 
   const [staging, folder, directory] = [freshDomain(), newFolder(t), newFolder(t)];
   await library.backup(await boot(freshDomain(), newFolder(t)), folder);
   await restore(folder, directory, { domain: staging });
-  await t.throwsAsync(async () => boot(staging, directory), { message: /newer format 6/ });
+  await t.throwsAsync(async () => boot(staging, directory), { message: /newer format 9/ });
 });
 
 test.serial('the command line makes a copy beside its running original, shows the hold and releases it', async (t) => {

@@ -3,7 +3,6 @@ import test from 'ava';
 import { dispatch, Nobody } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
 import { InvalidOption, multicast, read, type ReplicatedContext, spawnReplicated } from '../../../actors/index.js';
-import { releaseMark } from '../../../lib/durable/records.js';
 import { started } from './kit.js';
 
 let isUpgraded = false;
@@ -32,7 +31,7 @@ test('every and a send to an actor end in a replay as they did at first', async 
   const ends = (): Promise<string[]> => domain.until(read(domain.node('a').actors, (all) => all));
   const journal = hostOf(domain.node('a').system).disk!.journals.get('actor')!;
   const write = journal.write.bind(journal);
-  journal.write = (record) => write(record.kind === 'view' ? { ...record, body: releaseMark(3) } : record);
+  journal.write = (record) => write(record.kind === 'view' ? { ...record, rules: '0.3.0' } : record);
   multicast(domain.node('a').actors, 'view', { order: 'barrier' });
   await domain.advance(1000);
   const expected: string[] = [];

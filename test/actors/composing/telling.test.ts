@@ -2,7 +2,6 @@
 import test from 'ava';
 import { dispatch, query, type Ref, spawnStateless, stop } from 'nact';
 import { filter, firstValueFrom } from 'rxjs';
-import { decodeHead } from '../../../actors/disk/format.js';
 import { environment, groupRef, leave, leaveDomain, multicast, views } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
@@ -99,28 +98,6 @@ test('a durable group tells only when it cannot lose the cause', async (t) => {
   domain.start('a');
   await domain.advance(5000);
   t.deepEqual(got, ['view', 'view', 'due']);
-});
-
-test('a log in which a new call has worked gets a format that release 0.3.0 refuses', async (t) => {
-  const calls: Record<string, (ctx: Ctx) => void> = {
-    once: (ctx) => ctx.after(1e6, 'tick', { name: 'beat' }),
-    every: (ctx) => ctx.after(1e6, 'tick', { name: 'beat', every: 1000 }),
-    send: (ctx) => ctx.send(ctx.sender, 1),
-  };
-  const domain = await started(t, {
-    groups: { directory: 'data' },
-    spawn: (system) =>
-      Object.entries(calls).map(([name, call]) => recorder(system, name, (_, ctx) => call(ctx), { durable: true })),
-  });
-  for (const group of domain.node('a').actors) await domain.until(multicast(group, 'go').durable);
-  await domain.advance(100);
-  domain.losePower();
-  for (const node of 'abc') {
-    const disk = domain.disk(node);
-    const heads = disk.files().flatMap((file) => decodeHead(file, Buffer.from(disk.read(file))) ?? []);
-    const formats = heads.filter(({ kind }) => kind === 'log').map(({ group, format }) => `${group} ${format}`);
-    t.deepEqual(formats.sort(), ['every 4', 'once 3', 'send 4']);
-  }
 });
 
 test('a replay of the log sends nothing to an actor', async (t) => {

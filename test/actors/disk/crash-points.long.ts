@@ -10,7 +10,7 @@ import type { LogWriter } from '../../../actors/disk/log-writer.js';
 import type { Mount, SimulatedDisk } from '../../../actors/testkit/disk.js';
 import { DiskFailed } from '../../../actors/types/disk-failed.js';
 import { integer, pick } from '../../../transport/simulation/random.js';
-import { Crowd, formatsOn } from './crowd.js';
+import { Crowd, attachedOn } from './crowd.js';
 import { newDisk, open, processOn, published, recordsOf, texts } from './folders.js';
 
 /** A node that uses every call of the store, and remembers what the store has promised. */
@@ -27,10 +27,8 @@ class Witness {
     this.#vote(folder, 1500);
     const first = await this.#resume(folder, incarnation);
     await this.#append(first);
-    first.raiseFormat(incarnation === 1 ? 2 : 3);
     await this.#append(first);
     const second = folder.createLog('stock', incarnation);
-    second.raiseFormat(first.format);
     for (const record of this.#records) second.append(Buffer.from(record));
     await second.publish();
     await first.close();
@@ -61,17 +59,16 @@ class Witness {
     assert.equal(more.length, 0);
     assert.deepEqual(found, this.#records.slice(0, Math.max(found.length, this.#confirmed)));
     const writer = log?.continueAs(incarnation) ?? folder.createLog('stock', incarnation);
-    for (const record of found) assert.ok(parseInt(record) <= writer.format, 'a record is newer than the head says');
     await writer.publish();
     this.#records = found;
     this.#confirmed = found.length;
     return writer;
   }
 
-  /** All records have one length, so a stale one would fit behind a new one. Each begins with its format. */
+  /** All records have one length, so a stale one would fit behind a new one. */
   async #append(writer: LogWriter): Promise<void> {
     for (let i = 0; i < (this.#incarnation % 2 === 0 ? 5 : 1); i += 1) {
-      const record = ''.padEnd(400, `${writer.format} ${this.#incarnation}.${this.#records.length} `);
+      const record = ''.padEnd(400, `${this.#incarnation}.${this.#records.length} `);
       this.#records.push(record);
       writer.append(Buffer.from(record));
     }
@@ -153,7 +150,7 @@ for (const [what, fault] of Object.entries(faults)) {
           await crowd.start(processOn(disk), next());
           await crowd.rest();
         }, `run ${run}`);
-        t.false(formatsOn(disk).includes(5) || disk.files().some((file) => file.includes('.wal')), `run ${run}`);
+        t.false(attachedOn(disk).includes(1) || disk.files().some((file) => file.includes('.wal')), `run ${run}`);
       }
       t.true(run > 150 * seeds, `${run} runs`);
     });

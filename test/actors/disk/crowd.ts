@@ -3,13 +3,15 @@ import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { FileSystem } from '../../../actors/disk/file-system.js';
 import { type Folder, openFolder } from '../../../actors/disk/folder.js';
+import { decodeHead } from '../../../actors/disk/format.js';
 import type { LogWriter } from '../../../actors/disk/log-writer.js';
 import type { SimulatedDisk } from '../../../actors/testkit/disk.js';
 import { recordsOf } from './folders.js';
 
-/** The format in the head of each log of a disk. */
-export function formatsOn(disk: SimulatedDisk): number[] {
-  return disk.files().flatMap((file) => (file.endsWith('.log') ? [disk.read(file)[14]!] : []));
+/** For each log of a disk, 1 if its head says that it is attached, else 0. */
+export function attachedOn(disk: SimulatedDisk): number[] {
+  const logs = disk.files().filter((file) => file.endsWith('.log'));
+  return logs.map((file) => Number(decodeHead(file, Buffer.from(disk.read(file)))?.isAttached));
 }
 
 /** One node after the other writes the same groups, and checks what the store has promised. */
@@ -28,15 +30,15 @@ export class Crowd {
     this.logs = Array.from({ length: groups }, (_, i) => ({ group: `${prefix}${i}`, records: [], confirmed: 0 }));
   }
 
-  /** Starts a node, which goes on with all logs. */
-  async start(files: FileSystem, name: string, directory = 'data'): Promise<void> {
+  /** Starts a node, which goes on with all logs. `open` may be that of another release. */
+  async start(files: FileSystem, name: string, directory = 'data', open = openFolder): Promise<void> {
     const timers: (() => void)[] = (this.#timers = []);
     const node = {
       after: (_: number, run: () => void) => void timers.push(run),
       warn: (text: string) => void this.warnings.push(text),
     };
     this.#incarnation += 1;
-    this.folder = await openFolder(files, { directory, domain: 'shop', name, ...(this.mayShare && { node }) });
+    this.folder = await open(files, { directory, domain: 'shop', name, ...(this.mayShare && { node }) });
     for (const i of this.logs.keys()) await this.resume(i);
   }
 
@@ -48,18 +50,17 @@ export class Crowd {
     assert.equal(more.length, 0);
     assert.deepEqual(found, log.records.slice(0, Math.max(found.length, log.confirmed)));
     const writer = file?.continueAs(this.#incarnation) ?? this.folder.createLog(log.group, this.#incarnation);
-    for (const record of found) assert.ok(parseInt(record) <= writer.format, 'a record is newer than the head says');
     await writer.publish();
     this.writers[i] = writer;
     Object.assign(log, { records: found, confirmed: found.length });
   }
 
-  /** Confirms a record in each of the first logs, so many times. Each record begins with its format. */
+  /** Confirms a record in each of the first logs, so many times. */
   async write(rounds: number, logs = this.logs.length, bytes = 400): Promise<void> {
     for (let round = 0; round < rounds; round++) {
       const jobs = this.logs.slice(0, logs).map(async (log, i) => {
         const writer = this.writers[i]!;
-        const record = ''.padEnd(bytes, `${writer.format} ${(this.#made += 1)} `);
+        const record = ''.padEnd(bytes, `${(this.#made += 1)} `);
         log.records.push(record);
         writer.append(Buffer.from(record));
         if (round % 2 === 1) writer.writeSoon();
@@ -90,7 +91,7 @@ export class Crowd {
     await this.rest();
     await this.share();
     await this.write(1, 1);
-    this.writers[1]!.raiseFormat(Math.min(4, this.#incarnation + 1));
+    await this.writers[1]!.detach();
     await this.write(3);
     const [old, draft] = [this.writers[2]!, this.folder.createLog('g2', this.#incarnation)];
     for (const record of this.logs[2]!.records) draft.append(Buffer.from(record));

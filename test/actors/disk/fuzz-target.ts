@@ -6,6 +6,7 @@ import {
   decodeCopy,
   encodeCopyHead,
   keyOf,
+  newestFormat,
   encodeHead,
   encodeSyncedOffset,
   syncedOffsetSlots,
@@ -18,7 +19,7 @@ import { DiskFailed } from '../../../actors/types/disk-failed.js';
 import type { Target } from '../../verification/fuzz/fuzz.js';
 import { newDisk, processOn, texts } from './folders.js';
 
-const identity = { format: 1, domain: 'shop', group: 'stock', incarnation: 1, salt: 7 };
+const identity = { format: newestFormat, isAttached: false, domain: 'shop', group: 'stock', incarnation: 1, salt: 7 };
 const records = ['one', '', 'three'];
 /** Where the parts of both kinds of file begin. */
 const parts = [0, ...syncedOffsetSlots, recordsOffset];
@@ -92,23 +93,20 @@ export const diskFiles: Target = {
   },
 };
 
-/** A record of a shared log is refused, or names a place among a log's records and a format that a head may get. */
+/** A record of a shared log is refused, or names a place among a log's records. */
 export const sharedCopies: Target = {
   name: 'copies',
   shows: 'the records of a shared log, to their decoder',
   bytesMax: 256,
   words: [],
-  seeds: () =>
-    [1, 4, 7].map((format) =>
-      Buffer.concat([encodeCopyHead(keyOf(identity), format, recordsOffset), goodLog().subarray(recordsOffset)]),
-    ),
+  seeds: () => [Buffer.concat([encodeCopyHead(keyOf(identity), recordsOffset), goodLog().subarray(recordsOffset)])],
   run(input) {
     const copy = decodeCopy(input);
     if (!copy) return;
-    ok(copy.offset >= recordsOffset && [1, 2, 3, 4, 7].includes(copy.format));
+    ok(copy.offset >= recordsOffset);
     wholeRecords(Buffer.from(copy.records), identity.salt, copy.offset);
     // such a key is not UTF-8, and so cannot be written again
     if (copy.key.includes('\ufffd')) return;
-    ok(Buffer.concat([encodeCopyHead(copy.key, copy.format, copy.offset), copy.records]).equals(input));
+    ok(Buffer.concat([encodeCopyHead(copy.key, copy.offset), copy.records]).equals(input));
   },
 };

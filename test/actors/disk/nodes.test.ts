@@ -102,14 +102,14 @@ secondTier.serial('damage to one of two logs, marks or copies of the votes loses
 test('a directory that cannot be used gives a clear error at start, and nothing changes', async (t) => {
   const { directory, copyWith } = await killedShops(t, ['a']);
   const newer = readFileSync(logIn(directory));
-  newer.writeUInt16LE(9, 14);
+  newer.writeUInt16LE(10, 14);
   newer.writeUInt32LE(crc32(newer.subarray(12, newer.readUInt16LE(12))), 8);
   const ofNewer = copyWith(logIn(directory), newer);
   const twice = `${directory}-twice`;
   for (const to of [twice, join(twice, 'data')]) cpSync(directory, to, { recursive: true });
   const before = hashesIn(join(directory, '..'));
   for (const [path, domain, message] of [
-    [ofNewer, 'shop', /newer format 9.*upgrade nact-groups/],
+    [ofNewer, 'shop', /newer format 10.*upgrade nact-groups/],
     [directory, 'bank', /domain 'shop', not to 'bank'; give each domain/],
     [logIn(directory), 'shop', /not a directory/],
     [join(logIn(directory), 'below'), 'shop', /not a directory/],

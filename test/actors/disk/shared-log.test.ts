@@ -4,10 +4,11 @@ import { setImmediate as turn } from 'node:timers/promises';
 import test from 'ava';
 import { headOf } from '../../../actors/disk/directory.js';
 import type { FileSystem } from '../../../actors/disk/file-system.js';
+import { decodeHead } from '../../../actors/disk/format.js';
 import { isShared } from '../../../actors/disk/names.js';
 import { systemFiles } from '../../../actors/disk/system-files.js';
 import { stageOf } from '../../harness/stage.js';
-import { Crowd, formatsOn } from './crowd.js';
+import { Crowd, attachedOn } from './crowd.js';
 import { newDisk, open, processOn, recordsOf } from './folders.js';
 
 const wal = 'data/a/shared.wal';
@@ -37,20 +38,20 @@ test('a log that is busy alone, or has much to write, writes once', async (t) =>
   t.is(Buffer.compare(disk.read(wal), before), 0);
 });
 
-test('an idle node and a stopped one have only the old formats', async (t) => {
+test('an idle node and a stopped one have no shared log', async (t) => {
   const { disk, crowd } = await busy();
-  const state = (): string => `${formatsOn(disk).join('')} ${disk.files().includes(wal)}`;
+  const state = (): string => `${attachedOn(disk).join('')} ${disk.files().includes(wal)}`;
   await crowd.rest();
-  t.is(state(), '111 false');
+  t.is(state(), '000 false');
   await crowd.share();
-  t.is(state(), '555 true');
+  t.is(state(), '111 true');
   await crowd.folder.close();
-  t.is(state(), '111 false');
+  t.is(state(), '000 false');
 });
 
 const steps: Record<string, (node: Awaited<ReturnType<typeof busy>>) => Promise<unknown>> = {
   'a checkpoint': ({ crowd }) => crowd.rest(),
-  'a new format': ({ crowd }) => (crowd.writers[0]!.raiseFormat(3), crowd.write(3)),
+  'the detaching of one log': ({ crowd }) => crowd.writers[0]!.detach().then(() => crowd.write(3)),
   'a sync of one log': ({ crowd }) => crowd.write(1, 1).then(() => crowd.write(2)),
   'a redo': ({ disk, files }) => {
     const next = Object.assign(processOn(disk), { beforeChange: files.beforeChange });
@@ -74,15 +75,15 @@ for (const [what, step] of Object.entries(steps)) {
 test('a shared log stays until its last log is redone, in whichever folder', async (t) => {
   const { disk, crowd, files } = await busy();
   const other = await open(processOn(disk), 'b');
-  const state = (): string => `${formatsOn(disk).join('')} ${disk.files().filter(isShared).join()}`;
-  t.deepEqual([other.inheritLogs(['g0']), state()], [[[]], `555 ${wal}`]);
+  const state = (): string => `${attachedOn(disk).join('')} ${disk.files().filter(isShared).join()}`;
+  t.deepEqual([other.inheritLogs(['g0']), state()], [[[]], `111 ${wal}`]);
   files.kill();
   t.is((await recordsOf(other.inheritLogs(['g0']).flat()[0])).length, 11);
   await other.close();
-  t.is(state(), '551 data/b/shared.1.wal');
+  t.is(state(), '110 data/b/shared.1.wal');
   await crowd.start(processOn(disk), 'c');
   await crowd.rest();
-  t.is(state(), '111 ');
+  t.is(state(), '000 ');
 });
 
 for (const when of ['after', 'without'])
@@ -215,7 +216,7 @@ test('a failed sync is final, and the next writers go on and share again', async
   }
   await crowd.rest();
   await crowd.share();
-  t.deepEqual(formatsOn(disk), [5, 5, 5]);
+  t.deepEqual(attachedOn(disk), [1, 1, 1]);
   disk.losePower();
   await crowd.start(processOn(disk), 'a');
 });
@@ -242,9 +243,9 @@ test('a running log reads, pins and copies all that is confirmed', async (t) => 
   const writer = crowd.writers[0]!;
   t.deepEqual(await recordsOf(writer), crowd.logs[0]!.records);
   const pin = writer.pin();
-  t.deepEqual([pin.format, (await pin.read(4096)).length], [1, 8 * 28 + 3 * 408]);
+  t.is((await pin.read(4096)).length, 8 * 28 + 3 * 408);
   const copy = disk.read(await writer.copyAside());
-  t.deepEqual([copy[14], copy.length], [1, pin.bytes]);
+  t.deepEqual([decodeHead('copy', Buffer.from(copy))?.isAttached, copy.length], [false, pin.bytes]);
 });
 
 test('the shared log does not grow for ever', async (t) => {
@@ -253,7 +254,7 @@ test('the shared log does not grow for ever', async (t) => {
   t.teardown(() => crowd.folder.close());
   await crowd.share();
   const saltNow = () => headOf(systemFiles, join(folder, 'a/shared.wal'))?.salt;
-  const isAttached = () => headOf(systemFiles, crowd.writers[0]!.path)?.format === 5;
+  const isAttached = () => headOf(systemFiles, crowd.writers[0]!.path)?.isAttached;
   while (!isAttached()) await crowd.write(1);
   const first = saltNow();
   let rounds = 0;

@@ -57,11 +57,12 @@ const log: readonly LogRecord[] = [
     codec: 'none',
     served: [{ client, floor: 1, numbers: [2] }],
     within: { view, position: 0, time: 0, order: 0 },
+    rules: 'current',
   },
   { kind: 'chunk', last: true, body: Uint8Array.of(1, 2) },
   { ...message, position: 1, request: null },
   { ...message, position: 2, request: { client, number: 3, lowest: 3, repeated: false } },
-  { kind: 'view', view: { ...view, id: 5, position: 2 }, isOwn: true },
+  { kind: 'view', view: { ...view, id: 5, position: 2 }, isOwn: true, rules: 'current' },
 ];
 
 /** Records, each behind a byte with its length. */

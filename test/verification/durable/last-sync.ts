@@ -3,7 +3,7 @@
  * records, and no others. It may lose them only if it restarts without an intact log of that view.
  */
 import { basename } from 'node:path';
-import { decodeHead, decodeSyncedOffset, sharedFormat, syncedOffsetSlots } from '../../../actors/disk/format.js';
+import { decodeHead, decodeSyncedOffset, syncedOffsetSlots } from '../../../actors/disk/format.js';
 import { wholeRecords } from '../../../actors/disk/log-reader.js';
 import { parseLogName } from '../../../actors/disk/names.js';
 import { GuaranteeViolated, type TestDisk } from '../../../actors/testkit/index.js';
@@ -32,7 +32,7 @@ interface HiddenCut {
 export function lastSyncOf(disk: TestDisk, file: string): number {
   const bytes = Buffer.from(disk.read(file));
   const head = decodeHead(file, bytes);
-  if (!head || head.format === sharedFormat) return Infinity;
+  if (!head || head.isAttached) return Infinity;
   const offsets = syncedOffsetSlots.flatMap((slot) => decodeSyncedOffset(bytes, head.salt, slot)?.synced ?? []);
   return offsets.length > 0 ? Math.max(...offsets) : Infinity;
 }

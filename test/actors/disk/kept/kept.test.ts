@@ -13,7 +13,7 @@ import {
   type ReplicatedContext,
   spawnReplicated,
 } from '../../../../actors/index.js';
-import { newestLog, survey } from '../../../../actors/cli/disk-survey.js';
+import { survey } from '../../../../actors/cli/disk-survey.js';
 import { root, stageOf } from '../../../harness/stage.js';
 import { system } from '../../../harness/systems.js';
 import { eventually } from '../../../harness/waiting.js';
@@ -127,7 +127,6 @@ for (const archive of ['format-1.tar.gz', 'format-2.tar.gz']) {
     await multicast(first.stock, { n: n + 1, note: 'tea' }).durable;
     cpSync(directory, killed, { recursive: true });
     await leaveDomain(first.node);
-    t.is(newestLog(await survey(killed), 'stock')?.format, 3);
 
     const { node, stock } = open(killed);
     const ledger = spawnDesk(node, 'ledger');

@@ -28,16 +28,16 @@ function statesOf(domain: TestDomain<unknown>, ...refs: GroupRef<never, string[]
   return domain.until(Promise.all(refs.map((ref) => read(ref, (list) => list, { linearizable: true }))));
 }
 
-test('each history is where its name says, and has the release mark of 0.4.0', async (t) => {
+test('each history is where its name says, and follows today’s rules', async (t) => {
   const { logs, faults } = await survey(join(unpack(t, 'periodic-3'), 'periodic'));
   t.deepEqual(faults, []);
   t.is(logs.length, 27);
   for (const { path, cursor } of logs) {
-    const { messages, position, release } = cursor;
+    const { messages, position, rules } = cursor;
     // the snapshot of a joiner may hold the group's first messages
     const place = messages === 0 ? 'snapshot' : messages > position / 2 ? 'log' : 'both';
     t.true(basename(path).includes(place === 'log' ? 'log-' : place), path);
-    t.is(release, 4, path);
+    t.is(rules, 'current', path);
   }
 });
 

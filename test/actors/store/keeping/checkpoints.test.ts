@@ -21,7 +21,7 @@ test.serial('at rest the rows are in the store alone, and no timer runs', async 
   const kit = await rested(t);
   t.false(isInLogs(kit, '<note-'));
   t.is(kit.host().tablets.dirtyBytes, 0);
-  t.is(journalOf(kit).current?.writer.format, 7);
+  t.not(journalOf(kit).current?.cursor.volumes.length, 0);
   t.deepEqual(Object.values(journalOf(kit).checkpoints!.timers).filter(Boolean), []);
   kit.domain.losePower();
   kit.domain.start('a');
