@@ -12,7 +12,6 @@ import { inside, type NactParent, outside } from '../host/nact/nact-internals.js
 import { hostOf } from '../host/registry.js';
 import { stopListenersOf } from '../host/nact/stop-listeners.js';
 import { onLeave } from '../node/finishing.js';
-import { predatesEffects } from '../legacy/views.js';
 import { extendEarlyRefs } from '../messages/references.js';
 import type { Codec } from '../types/props.js';
 import type { View } from '../types/views.js';
@@ -87,11 +86,6 @@ export interface Environment {
    * true only if that group cannot have gone on without this node's member either.
    */
   readonly hasLease: (group?: string) => boolean;
-  /**
-   * True for a view in a log that release 0.2.0, or a node beside it, has written. Only replay shows `onView` such a
-   * view.
-   */
-  readonly isMixed: (view: View) => boolean;
   /** True if the actor or one above it has stopped, or if the node leaves its domain or has left it. */
   readonly isStopped: () => boolean;
   /** Calls `run` just before `isStopped` becomes true, while members can still send. The result cancels the call. */
@@ -177,7 +171,6 @@ function create(host: Host, ref: Ref<never>): FullEnvironment {
       host.incarnation.core !== undefined && isOnlyDelayed(host.incarnation.core.membership, host.runtime.now()),
     standstill: () => stallOf(host),
     hasLease: (group) => (group === undefined ? hasLease(host) : readIndexFor(host, group) !== null),
-    isMixed: predatesEffects,
     onEarlyRef: (answer) => extendEarlyRefs(host, answer),
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),

@@ -48,7 +48,7 @@ export class Attempt extends LateSignal {
     private readonly notice: RunJob,
   ) {
     super();
-    [, , this.id, , , this.ticket = 0, this.addedAt = 0] = notice;
+    [, , this.id, , , this.ticket, this.addedAt] = notice;
     this.session = link.session;
   }
 

@@ -55,10 +55,7 @@ export interface SchedulePlan {
   readonly isHeld?: boolean;
 }
 
-/**
- * The part of a queue's state that the snapshots and logs of release 0.2.0 lack. Entries are replaced, never changed.
- * The keys of the first four maps are job ids.
- */
+/** What a queue keeps beside its jobs. Entries are replaced, never changed. The keys of the first four maps are job ids. */
 export interface JobExtras {
   readonly running: Map<string, Running>;
   readonly timeLimits: Map<string, number>;
@@ -180,9 +177,8 @@ export class JobTable {
   readonly workers = new Map<string, WorkerRecord>();
   bounds: QueueSettings = { ...boundsDefault };
   count = 0;
-  /** Absent while the queue replays a log of release 0.2.0. */
-  declare extras?: JobExtras;
-  readonly #stageIndex = new StageIndex((id) => this.extras?.suspicions.has(id) === true);
+  extras = copyOf();
+  readonly #stageIndex = new StageIndex((id) => this.extras.suspicions.has(id));
 
   get stageIndex(): StageIndex {
     return this.#stageIndex;
@@ -196,7 +192,7 @@ export class JobTable {
     const full = isAdmitted ? undefined : this.exceeded(1, bytesOf(job));
     if (full) return full;
     this.loadRow(job);
-    if (timeLimit) this.extras?.timeLimits.set(id, timeLimit);
+    if (timeLimit) this.extras.timeLimits.set(id, timeLimit);
     return true;
   }
 
@@ -243,7 +239,7 @@ export class JobTable {
     if (job.stage !== 'running') return;
     const worker = this.workers.get(job.worker);
     job.worker = '';
-    this.extras?.running.delete(job.id);
+    this.extras.running.delete(job.id);
     if (!worker) return;
     worker.running -= 1;
     this.retire(worker);
@@ -252,7 +248,7 @@ export class JobTable {
   /** Like {@link loosen}, and tells the worker of the job to stop, if it has one. */
   abort(job: JobRecord, why: 'cancelled' | 'removed' | 'taken', turn: JobTurn): void {
     const worker = this.workers.get(job.worker);
-    const ticket = this.extras?.running.get(job.id)?.ticket ?? 0;
+    const ticket = this.extras.running.get(job.id)?.ticket ?? 0;
     if (worker) turn.notify(worker.session, ['abort', worker.number, ticket, job.id, why]);
     this.loosen(job);
   }
@@ -264,22 +260,20 @@ export class JobTable {
     this.loosen(job);
     job.attempt += 1;
     this.assign(job, worker, ticket, turn.time);
-    const { extras } = this;
     const { session, number } = worker;
-    if (!extras) turn.notify(session, ['run', number, id, data, job.attempt]);
-    else turn.notify(session, ['run', number, id, data, job.attempt, ticket, addedAt, extras.timeLimits.get(id) ?? 0]);
+    turn.notify(session, ['run', number, id, data, job.attempt, ticket, addedAt, this.extras.timeLimits.get(id) ?? 0]);
   }
 
   assign(loose: JobRecord, worker: WorkerRecord, ticket: number, startedAt: number): void {
     loose.worker = worker.key;
     worker.running += 1;
-    this.extras?.running.set(loose.id, { ticket, startedAt });
+    this.extras.running.set(loose.id, { ticket, startedAt });
     this.#stageIndex.put(loose, 'running');
   }
 
   /** Queues a job again, to begin as soon as possible. */
   requeue(loose: JobRecord, time: number): void {
-    const isSuspect = this.extras?.suspicions.has(loose.id) === true;
+    const isSuspect = this.extras.suspicions.has(loose.id);
     if (isSuspect) loose.dueAt = time;
     this.#stageIndex.put(loose, isSuspect ? 'delayed' : 'waiting');
   }
@@ -306,7 +300,7 @@ export class JobTable {
 
   /** The notice for the sessions that wait for a job that has ended. */
   over({ id, stage, outcome }: JobRecord): JobNotice {
-    const details = this.extras?.details.get(id);
+    const details = this.extras.details.get(id);
     const how = stage === 'done' ? 'done' : 'failed';
     return details === undefined ? ['over', id, how, outcome] : ['over', id, how, outcome, details];
   }
@@ -317,7 +311,6 @@ export class JobTable {
     this.abort(job, 'removed', turn);
     for (const session of job.watchers) turn.notify(session, ['over', id, 'removed', 'it was removed']);
     this.jobs.delete(id);
-    if (!this.extras) return;
     this.extras.timeLimits.delete(id);
     this.extras.suspicions.delete(id);
     setDetails(this.extras, id, '');
@@ -325,13 +318,11 @@ export class JobTable {
 
   /** Tells all listeners. */
   announce(kind: Event[1], { id, attempt }: JobRecord, value: Packed, details: Packed, turn: JobTurn): void {
-    if (!this.extras?.listeners.size) return;
     for (const session of this.extras.listeners) turn.notify(session, ['event', kind, id, attempt, value, details]);
   }
 
   #conclude(loose: JobRecord, kind: Event[1], outcome: Packed, details: Packed, turn: JobTurn): void {
     loose.outcome = outcome;
-    if (!this.extras) return;
     this.extras.suspicions.delete(loose.id);
     setDetails(this.extras, loose.id, details);
     this.announce(kind, loose, outcome, details, turn);

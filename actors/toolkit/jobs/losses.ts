@@ -110,7 +110,7 @@ function jobOf({ jobs }: JobTable, [id, ticket, addedAt]: AttemptId): JobRecord 
 
 /** Strikes the chosen losses from a job's record. A job with none left is no longer a suspect. */
 function clear(queue: JobTable, job: JobRecord, isChosen: (loss: LostAttempt) => boolean, time: number): void {
-  const { suspicions } = queue.extras as JobExtras;
+  const { suspicions } = queue.extras;
   const suspicion = suspicions.get(job.id);
   const lost = suspicion?.lost.filter((loss) => !isChosen(loss)) ?? [];
   if (!suspicion || lost.length === suspicion.lost.length) return;

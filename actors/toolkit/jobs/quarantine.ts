@@ -34,7 +34,7 @@ export function processesOf({ workers }: JobTable) {
 
 /** True if a job has lost too many processes. If it last ran beside other jobs, it gets one more attempt. */
 export function isGuilty({ bounds, extras }: JobTable, { id, crashes }: JobRecord): boolean {
-  return crashes >= bounds.maxCrashes + (extras?.suspicions.get(id)?.wasAlone ? 0 : 1);
+  return crashes >= bounds.maxCrashes + (extras.suspicions.get(id)?.wasAlone ? 0 : 1);
 }
 
 /** Fails a job that has lost too many processes. */
@@ -45,7 +45,7 @@ export function convict(queue: JobTable, loose: JobRecord, turn: JobTurn): void 
 /** Starts the suspects that can begin, and drains processes for those that cannot. */
 export function runSuspects(queue: JobTable, turn: JobTurn): Readonly<typeof noQuarantine> {
   const { extras } = queue;
-  if (!extras?.suspicions.size) return noQuarantine;
+  if (extras.suspicions.size === 0) return noQuarantine;
   const { time } = turn;
   const closed = new Set<string>();
   let until = Infinity;

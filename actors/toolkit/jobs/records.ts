@@ -66,7 +66,7 @@ export const boundsDefault = {
   maxCrashes: 10,
 };
 
-/** The options of a job. A time limit of 0 is none. Logs of release 0.2.0 lack the optional fields, here and below. */
+/** The options of a job. A time limit of 0 is none. Old logs lack the optional fields, here and below. */
 export type TermList = readonly [priority: number, delay: number, attempts: number, backoff: number, limit?: number];
 
 /** Checks the given terms, and completes them by the queue's defaults. */
@@ -82,7 +82,7 @@ export function termsOf(given: JobTerms, usual: TermList = [0, 0, 1, 1000]): Ter
 
 /**
  * When a job repeats: by `every` if that is positive, or else by `cron`. With `skipStale` the unused one of the two is
- * -1 or '-', not 0 or '': replicas of release 0.3.0 pass only these fields on to the workers.
+ * -1 or '-', not 0 or ''.
  */
 export interface Timing {
   readonly every: number;
@@ -116,7 +116,7 @@ export type AddJob = readonly ['add', id: string, data: Packed, ...TermList];
  */
 export type SentJob = readonly ['sent', data: Packed, options?: SendJobOptions];
 
-/** Names one attempt. Its ticket is 0 if it was begun by the rules of release 0.2.0. */
+/** Names one attempt. Its ticket is 0 if an old log has begun it. */
 export type AttemptId = readonly [id: string, ticket: number, addedAt: number];
 
 /**
@@ -162,9 +162,9 @@ export type RunJob = readonly [
   id: string,
   data: Packed,
   attempt: number,
-  ticket?: number,
-  addedAt?: number,
-  timeLimit?: number,
+  ticket: number,
+  addedAt: number,
+  timeLimit: number,
 ];
 
 /** What listeners hear of a job. `value` is its progress, its result, or what it threw. */
@@ -177,14 +177,13 @@ export type Event = readonly [
   details: Packed,
 ];
 
-/** `abort`, `paused` and `plan` go to workers, `over` to those who wait for a job, and `upgraded` to all. */
+/** `abort`, `paused` and `plan` go to workers, and `over` to those who wait for a job. */
 export type JobNotice =
   | RunJob
   | Event
   | readonly ['abort', worker: number, ticket: number, id: string, why: 'cancelled' | 'removed' | 'taken']
   | readonly ['plan', name: string, last: number, timing: Timing]
   | readonly ['paused', worker: number]
-  | readonly ['upgraded']
   | readonly ['over', id: string, how: 'done' | 'failed' | 'removed' | 'unknown', outcome: Packed, details?: Packed];
 
 /** The context in which a queue applies a message or a view. */

@@ -19,14 +19,14 @@ import {
   termsOf,
   type WorkerRecord,
 } from './records.js';
-import { convict, processesOf, runSuspects } from './quarantine.js';
+import { processesOf, runSuspects } from './quarantine.js';
 import { addTicks, askForTicks, followSchedules, takeTick } from './schedules.js';
 import { isHeldTime, timeUnder } from '../../common/held.js';
 
 /** The answer to the operation `settings`: the settings, and the next tick of each schedule that has one. */
 export type SettingsAnswer = readonly [settings: QueueSettings, ticks: ReadonlyMap<string, number | undefined>];
 
-/** The state machine of a queue. Without `extras` it replays a log exactly as release 0.2.0 applied it. */
+/** The state machine of a queue. */
 export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   /** When a suspect or a schedule needs the next step. */
   #wakeAt = Infinity;
@@ -40,7 +40,6 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return open.length === 0 ? undefined : new Map(open.map(([id, { data }]) => [id, unpack(codec, data)]));
   }
 
-  /** The operations that release 0.2.0 lacks do nothing where a log follows that release's rules. */
   apply(op: JobOp, session: string, turn: JobTurn): unknown {
     const { extras } = this;
     switch (op[0]) {
@@ -62,24 +61,23 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
       case 'get':
       case 'list':
       case 'counts':
-        return this.query(op);
       case 'settings':
-        return extras && this.query(op);
+        return this.query(op);
       case 'cancel':
-        return extras && this.#cancel(op[1], turn);
+        return this.#cancel(op[1], turn);
       case 'discard':
-        return extras && this.#remove(op[1], turn);
+        return this.#remove(op[1], turn);
       case 'progress':
-        return extras && this.#progress(op, extras, turn);
+        return this.#progress(op, extras, turn);
       case 'pause':
-        return extras && this.#pause(op[1], turn);
+        return this.#pause(op[1], turn);
       case 'listen':
-        extras?.listeners[op[1] ? 'add' : 'delete'](session);
-        return extras && true;
+        extras.listeners[op[1] ? 'add' : 'delete'](session);
+        return true;
       case 'plan':
-        return extras && takeTick(this, extras, op);
+        return takeTick(this, extras, op);
       case 'back':
-        return extras && comeBack(this, extras, op, session, turn);
+        return comeBack(this, extras, op, session, turn);
     }
   }
 
@@ -91,7 +89,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   query(op: Query): unknown {
     if (op[0] === 'counts') return this.stageIndex.counts;
     if (op[0] === 'settings')
-      return [this.bounds, new Map([...(this.extras?.plans ?? [])].map(([name, { next }]) => [name, next?.tick]))];
+      return [this.bounds, new Map([...this.extras.plans].map(([name, { next }]) => [name, next?.tick]))];
     if (op[0] === 'get') {
       const job = this.jobs.get(op[1]);
       return job && this.#describe(job);
@@ -108,14 +106,14 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   advance(turn: JobTurn): void {
     const { extras } = this;
     const { delayed, waiting } = this.stageIndex;
-    const isPaused = extras && this.bounds.isPaused;
-    const nextTick = extras?.plans.size && !isPaused ? addTicks(this, extras, turn) : Infinity;
+    const { isPaused } = this.bounds;
+    const nextTick = extras.plans.size > 0 && !isPaused ? addTicks(this, extras, turn) : Infinity;
     for (let count = 0; count < dueMax && delayed.first && delayed.first.dueAt <= turn.time; count++) {
       const job = delayed.first;
       this.loosen(job);
       this.requeue(job, turn.time);
     }
-    if (extras?.suspicions.size && !turn.isView) timeLosses(this, extras, turn.time);
+    if (extras.suspicions.size > 0 && !turn.isView) timeLosses(this, extras, turn.time);
     const { closed, until } = runSuspects(this, turn);
     this.#wakeAt = Math.min(nextTick, until);
     for (let job = waiting.first; job && !isPaused; job = waiting.first) {
@@ -131,17 +129,11 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   }
 
   drop(sessions: ReadonlySet<string>, turn: JobTurn): void {
-    if (this.extras) takeBack(this, this.extras, sessions, turn.time);
-    for (const session of sessions) this.extras?.listeners.delete(session);
+    takeBack(this, this.extras, sessions, turn.time);
+    for (const session of sessions) this.extras.listeners.delete(session);
     for (const { key, session } of this.workers.values()) if (sessions.has(session)) this.workers.delete(key);
     const stays = (session: string) => !sessions.has(session);
-    for (const job of this.jobs.values()) {
-      if (!job.watchers.every(stays)) job.watchers = job.watchers.filter(stays);
-      if (job.stage !== 'running' || this.workers.has(job.worker)) continue;
-      this.loosen(job);
-      if (++job.crashes < this.bounds.maxCrashes) this.requeue(job, turn.time);
-      else convict(this, job, turn);
-    }
+    for (const job of this.jobs.values()) if (!job.watchers.every(stays)) job.watchers = job.watchers.filter(stays);
   }
 
   hold(isHeld: boolean): void {
@@ -149,26 +141,12 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     for (const job of this.jobs.values()) {
       if (job.stage === 'done' || job.stage === 'failed' || isHeldTime(job.dueAt) === isHeld) continue;
       this.loosen(job);
-      extras?.suspicions.delete(job.id);
+      extras.suspicions.delete(job.id);
       job.dueAt = timeUnder(isHeld, job.dueAt);
       this.stageIndex.put(job, 'delayed');
     }
-    for (const [name, plan] of extras?.plans ?? []) extras?.plans.set(name, { ...plan, isHeld });
+    for (const [name, plan] of extras.plans) extras.plans.set(name, { ...plan, isHeld });
     this.#wakeAt = 0;
-  }
-
-  changeRules(turn: JobTurn, sessions: Iterable<string>): void {
-    if (turn.isLegacy) {
-      const suspects = this.stageIndex.suspects.firsts(Infinity);
-      for (const job of suspects) this.loosen(job);
-      delete this.extras;
-      for (const job of suspects) this.stageIndex.put(job, 'delayed');
-      return;
-    }
-    this.extras = copyOf();
-    followSchedules(this, this.extras, {});
-    for (const session of sessions) turn.notify(session, ['upgraded']);
-    askForTicks(this, this.extras, processesOf(this).keys(), turn);
   }
 
   save(): Saved {
@@ -176,7 +154,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     const head = structuredClone({ workers, bounds, count });
     // `rowOf` is too slow for all jobs at once
     const copies = [...this.jobs.values()].map((job) => ({ ...job }));
-    return { head, rows: rowsOf(copies, rowOf), ...(extras && { extras: copyOf(extras) }) };
+    return { head, rows: rowsOf(copies, rowOf), extras: copyOf(extras) };
   }
 
   loadHead(head: Pick<JobState, 'workers' | 'bounds' | 'count'>, extras: JobExtras | undefined): void {
@@ -207,7 +185,6 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   }
 
   #describe(job: JobRecord): Described {
-    if (!this.extras) return rowOf(job);
     const { details, running } = this.extras;
     return {
       ...rowOf(job),
@@ -217,11 +194,10 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     };
   }
 
-  /** Nobody reads the result. But a client's results are replicated state, which must equal that of release 0.4.0. */
-  #set(settings: Partial<QueueSettings>, session: string, turn: JobTurn): true | undefined {
+  /** Nobody reads the result. But a client's results are replicated state, so a replay must give the same. */
+  #set(settings: Partial<QueueSettings>, session: string, turn: JobTurn): true {
     const before = this.bounds;
     this.bounds = { ...before, ...settings };
-    if (!this.extras) return undefined;
     followSchedules(this, this.extras, before);
     askForTicks(this, this.extras, [session, ...processesOf(this).keys()], turn);
     return true;
@@ -239,14 +215,11 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     const { extras } = this;
     const job = this.jobs.get(id);
     const worker = job && this.workers.get(job.worker);
-    if (!extras && kind === 'late') return;
-    if (extras) {
-      // the group may have taken the job from the worker while the report was on its way
-      const known = extras.running.get(id)?.ticket;
-      const isOwn = worker?.session === session && (known === undefined ? kind === 'end' : !ticket || known === ticket);
-      if (!isOwn) return endLate(this, extras, op, turn);
-    }
-    if (!job || !worker) return;
+    // the group may have taken the job from the worker while the report was on its way. An attempt in an old log has no ticket
+    const known = extras.running.get(id)?.ticket;
+    const isOwn = worker?.session === session && (known === undefined ? kind === 'end' : !ticket || known === ticket);
+    if (!isOwn) return endLate(this, extras, op, turn);
+    if (!job) return;
     this.loosen(job);
     if (how === 'interrupted') return this.requeue(job, turn.time);
     if (how === 'done') return this.finish(job, 'done', outcome, details, turn);
@@ -292,7 +265,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     const worker = this.employ(session, number);
     worker.concurrency = concurrency;
     this.retire(worker);
-    if (this.extras) askForTicks(this, this.extras, [session], turn);
+    askForTicks(this, this.extras, [session], turn);
   }
 
   /** The worker that uses the smallest share of its concurrency. Equals take turns. */

@@ -273,7 +273,7 @@ class Estimates {
   /** The count as far as this process knows. With `isAsStored`, an open window keeps the length that it has. */
   count(name: string, key: string, window: number, isAsStored: boolean, now = this.#now()): WindowCount {
     this.#alone.advance({ time: now });
-    const agreed = this.link.machine?.look(name, key, window, { time: now, isLegacy: isAsStored });
+    const agreed = this.link.machine?.look(name, key, isAsStored ? undefined : window, now);
     const alone = this.#alone.find(name, key, now);
     const used = (agreed?.[0] ?? 0) + (alone?.used ?? 0) + (this.#underWay.get(idOf(name, key)) ?? 0);
     return [used, agreed?.[1] ?? alone?.resetAt ?? (used > 0 ? now + window : now)];
@@ -295,7 +295,7 @@ class Estimates {
       const arrived = this.track(op);
       call.settler = { resolve: arrived, reject: arrived };
     } else {
-      const result = this.#alone.take(['take', name, key, cost, Infinity, resetAt - now, maxKeys], unmoved(now));
+      const result = this.#alone.takeAsStored(['take', name, key, cost, Infinity, resetAt - now, maxKeys], now);
       if ('option' in result) return result;
     }
     return [used + cost, resetAt, true];
@@ -321,13 +321,8 @@ class Estimates {
 
   /** Forgets what this process has allowed alone: for one key, or for all. */
   forget(name: string, key?: string): void {
-    this.#alone.apply(key === undefined ? ['clear', name] : ['reset', name, key], '', unmoved(0));
+    this.#alone.apply(key === undefined ? ['clear', name] : ['reset', name, key], '', { time: 0 });
   }
-}
-
-/** A turn under release 0.2.0's rules: an open window keeps its end, whatever length a later take gives. */
-function unmoved(time: number): { readonly time: number; readonly isLegacy: true } {
-  return { time, isLegacy: true };
 }
 
 function idOf(name: string, key: string): string {

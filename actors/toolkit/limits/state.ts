@@ -14,7 +14,7 @@ export type Take = readonly [
   maxKeys: number,
 ];
 
-/** Under the rules of release 0.2.0, `lower` and `prolong` count as refunds. So they begin with a refund's fields. */
+/** An operation. `lower` and `prolong` refund their `cost` too. */
 export type LimitOp =
   | Take
   | readonly ['refund', name: string, key: string, cost: number]
@@ -31,7 +31,7 @@ interface Counter {
   readonly key: string;
   used: number;
   resetAt: number;
-  /** The length of the window that ends at `resetAt`. 0 if it stems from release 0.2.0. */
+  /** The length of the window that ends at `resetAt`. 0 if it is unknown. */
   window: number;
   /** Orders counters that end at the same time. */
   readonly number: number;
@@ -40,7 +40,7 @@ interface Counter {
 
 type CounterRow = readonly [name: string, key: string, used: number, resetAt: number, number: number, window?: number];
 
-type LimitMoment = Pick<Turn<never>, 'time' | 'isLegacy'>;
+type LimitMoment = Pick<Turn<never>, 'time'>;
 
 /** Counters that have ended are only garbage, so an idle group sweeps them this much later, in milliseconds. */
 const sweepMillis = 1000;
@@ -58,15 +58,14 @@ export class LimitState implements Machine<LimitOp, never> {
     return this.opened > 0;
   }
 
-  apply(op: LimitOp, _session: string, turn: LimitMoment): WindowCount | Full | undefined {
-    const { time, isLegacy } = turn;
-    if (op[0] === 'take') return this.take(op, turn);
+  apply(op: LimitOp, _session: string, { time }: LimitMoment): WindowCount | Full | undefined {
+    if (op[0] === 'take') return this.#take(op, time);
     if (op[0] === 'clear') return void this.limits.get(op[1])?.forEach((counter) => this.#remove(counter));
     const counter = this.find(op[1], op[2], time);
     if (!counter) return [0, time];
     if (op[0] === 'reset') return void this.#remove(counter);
     counter.used = Math.max(0, counter.used - op[3]);
-    if (op[0] === 'refund' || isLegacy) return [counter.used, counter.resetAt];
+    if (op[0] === 'refund') return [counter.used, counter.resetAt];
     const end = endOf(counter, op[4], time);
     if (end <= time) return [0, time];
     if (op[0] === 'lower') return [counter.used, end];
@@ -74,17 +73,11 @@ export class LimitState implements Machine<LimitOp, never> {
     return [counter.used, counter.resetAt];
   }
 
-  /** Release 0.2.0 stored no window lengths, so a group dropped them when such a replica joined. */
-  changeRules({ isLegacy }: LimitMoment): void {
-    if (!isLegacy) return;
-    for (const counters of this.limits.values()) for (const counter of counters.values()) counter.window = 0;
-  }
-
-  /** What a take with this window would find; undefined if it would open a window. */
-  look(name: string, key: string, window: number, { time, isLegacy }: LimitMoment): WindowCount | undefined {
+  /** What a take with this window would find; undefined if it would open a window. Without a window, an open one keeps its end. */
+  look(name: string, key: string, window: number | undefined, time: number): WindowCount | undefined {
     const counter = this.find(name, key, time);
     if (!counter) return undefined;
-    const end = isLegacy ? counter.resetAt : endOf(counter, window, time);
+    const end = window === undefined ? counter.resetAt : endOf(counter, window, time);
     return end > time ? [counter.used, end] : undefined;
   }
 
@@ -94,11 +87,21 @@ export class LimitState implements Machine<LimitOp, never> {
     return counter && counter.resetAt > time ? counter : undefined;
   }
 
-  take([, name, key, cost, limit, window, maxKeys]: Take, { time, isLegacy }: LimitMoment): WindowCount | Full {
+  #take(op: Take, time: number): WindowCount | Full {
+    const [, name, key, , , window] = op;
     const counter = this.find(name, key, time);
-    if (counter && !isLegacy && counter.window !== window) {
+    if (counter && counter.window !== window)
       this.#move(counter, endOf(counter, window, time), counter.window && window);
-    }
+    return this.#count(op, counter, time, window);
+  }
+
+  /** A take after which an open window keeps its end, whatever length the take gives. A new one gets no known length. */
+  takeAsStored(op: Take, time: number): WindowCount | Full {
+    return this.#count(op, this.find(op[1], op[2], time), time, 0);
+  }
+
+  #count(op: Take, counter: Counter | undefined, time: number, knownWindow: number): WindowCount | Full {
+    const [, name, key, cost, limit, window, maxKeys] = op;
     if (counter && counter.resetAt > time) {
       const allowed = counter.used + cost <= limit;
       if (allowed) counter.used += cost;
@@ -110,7 +113,7 @@ export class LimitState implements Machine<LimitOp, never> {
     if (ended) this.#remove(ended);
     if (counters && counters.size >= maxKeys) this.advance({ time });
     if (counters && counters.size >= maxKeys) return { option: 'maxKeys', limit: maxKeys };
-    this.loadRow([name, key, cost, time + window, ++this.opened, isLegacy ? 0 : window]);
+    this.loadRow([name, key, cost, time + window, ++this.opened, knownWindow]);
     return [cost, time + window, true];
   }
 

@@ -5,11 +5,11 @@
  * names it wins. If no claim names it, the default applies. A claim ends with its session, and keeps its age when its
  * process rejoins. A group without claims keeps its limits until a process makes one.
  *
- * Claims are stored as extra keys of the bounds. In a log of release 0.2.0, the last process to give a limit sets it.
+ * Claims are stored as extra keys of the bounds.
  */
 import { onePer } from '../base/one-per.js';
 import type { ToolLink } from './link.js';
-import { nextStamp, timeOf, type Turn } from './machine.js';
+import { nextStamp, timeOf } from './machine.js';
 
 interface BoundsClaim {
   readonly given: object;
@@ -18,8 +18,6 @@ interface BoundsClaim {
   /** Asks the group to make this claim the newest, whatever the clocks say. */
   readonly isNew?: boolean;
 }
-
-type BoundsRules = Pick<Turn<never>, 'isLegacy'>;
 
 const prefix = 'claim of ';
 
@@ -50,13 +48,12 @@ export class BoundsClaims<Bounds extends object> {
   constructor(private readonly defaults: Partial<Bounds>) {}
 
   /** For the operation `bound`. The second value is the operation's result. */
-  bind(bounds: Bounds, told: Partial<Bounds>, session: string, turn: BoundsRules): [Bounds, number | undefined] {
+  bind(bounds: Bounds, told: Partial<Bounds>, session: string): [Bounds, number | undefined] {
     const next = { ...bounds, ...told };
-    if (turn.isLegacy) return [next, undefined];
     const claims = claimsIn(bounds);
     let claim = claimsIn(told).get(session);
     if (!claim) {
-      // a log may hold this from a client of release 0.2.0, which sent only its limits
+      // an old log may hold limits without a claim
       const given = this.#limitsIn(told);
       if (Object.keys(given).length === 0) return [next, undefined];
       claim = { given: { ...claims.get(session)?.given, ...given }, since: 0, isNew: true };
@@ -66,15 +63,13 @@ export class BoundsClaims<Bounds extends object> {
   }
 
   /** For `Machine.drop`. */
-  drop(bounds: Bounds, sessions: ReadonlySet<string>, turn: BoundsRules): Bounds {
-    if (turn.isLegacy) return bounds;
+  drop(bounds: Bounds, sessions: ReadonlySet<string>): Bounds {
     const claims = claimsIn(bounds);
     return [...sessions].filter((session) => claims.delete(session)).length > 0 ? this.#with(bounds, claims) : bounds;
   }
 
-  /** For `Machine.changeRules`. A session without a claim may have set the present limits, so it claims them. */
-  changeRules(bounds: Bounds, sessions: Iterable<string>, turn: BoundsRules): Bounds {
-    if (turn.isLegacy) return bounds;
+  /** Lets each of these sessions that has no claim claim the present limits. All other claims end. */
+  grant(bounds: Bounds, sessions: Iterable<string>): Bounds {
     const claims = claimsIn(bounds);
     const assumed = { given: this.#limitsIn(bounds), since: 0 };
     return this.#with(bounds, new Map([...sessions].map((session) => [session, claims.get(session) ?? assumed])));

@@ -18,11 +18,6 @@ export interface Turn<Notice> {
   readonly time: number;
   /** True for a view. Its time is that of the last message, which may be long ago. A message follows each view. */
   readonly isView?: boolean;
-  /**
-   * True in the parts of a log that release 0.2.0, or a node beside it, has written. A durable machine must replay them
-   * by the rules of that release. Such a part may begin and end at any view.
-   */
-  readonly isLegacy: boolean;
   /** Sends a notice to a session. It arrives once, in order with the session's results. Do not change it afterwards. */
   notify(session: string, notice: Notice): void;
   /** Gives a notice to this replica's own process. Undefined if nothing listens there. */
@@ -45,8 +40,6 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   hold?(isHeld: boolean): void;
   /** Releases what belonged to sessions that have ended. */
   drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
-  /** Called at a view that changes `isLegacy`, before anything else. */
-  changeRules?(turn: Turn<Notice>, sessions: Iterable<string>): void;
   /** True if this replica has applied an operation whose effect outlasts its session. Locks have none. */
   readonly isWritten?: boolean;
   /** What users have stored, in a form that they can read; undefined if there is nothing. */
@@ -61,11 +54,17 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   summary(now: number, title?: string): SummaryTable[];
 }
 
+/** The methods by which a message or a view changes a machine. */
+export type Steps<Op extends Operation = Operation, Notice = unknown> = Pick<
+  Machine<Op, Notice>,
+  'apply' | 'takeSent' | 'advance' | 'drop'
+>;
+
 /** A copy of a machine's state. */
 export interface Saved {
   readonly head: unknown;
   readonly rows: Iterable<unknown>;
-  /** Goes with the head. Snapshots of release 0.2.0 lack it. */
+  /** Goes with the head. An old snapshot may lack it. */
   readonly extras?: unknown;
 }
 

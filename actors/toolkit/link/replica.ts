@@ -39,6 +39,7 @@ import {
   type ToolState,
 } from './sessions.js';
 import { onHold } from '../../common/held.js';
+import { followRules, stepsOf } from '../../legacy/tools/rules.js';
 
 const lossText = 'has lost its earlier state, confirmed writes included: the domain has gone on without it';
 const uniformly = { uniform: true };
@@ -90,7 +91,8 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
       initialStateFunc: () => emptyState(create()),
       onView: (state, view, { time }) => {
         if (view.previous === null) this.close('this process has joined the group anew');
-        this.#step(state, time).view(view, env.isMixed(view));
+        followRules(state, view, () => this.#step(state, time));
+        this.#step(state, time).view(view);
         return state;
       },
       deadline: (state) => this.#deadline(state),
@@ -209,7 +211,7 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
     this.time = Math.max(0, time - this.clockOffset);
     if (!this.#isReleasing) this.env.beforeSend(this.#release);
     this.#isReleasing = true;
-    return new ToolReducer(state, this, time);
+    return new ToolReducer(state, stepsOf(state), this, time);
   }
 
   /** Releases the results and notices of the last steps: in a durable group, once those steps are on the disks. */

@@ -9,7 +9,7 @@
  */
 import type { Ref } from 'nact';
 import type { View } from '../../api/index.js';
-import { type Machine, nodeOf, type Saved, type SentMessage, type Turn } from './machine.js';
+import { type Machine, nodeOf, type Saved, type SentMessage, type Steps, type Turn } from './machine.js';
 import { type EncodedOperations, forEachOperation } from './operations.js';
 
 /** The reply to a session's next operation, or a notice. */
@@ -85,7 +85,7 @@ export interface ToolState<M extends Machine = Machine> {
    * How far the group's time was ahead of the oldest replica's clock at the last tick, if it was. No machine reads it.
    */
   lead?: number;
-  /** Absent before the first view, and while a log replays by the rules of release 0.2.0. */
+  /** Absent while an old log replays by other rules: see legacy/tools/rules.ts. */
   isUpToDate?: true;
 }
 
@@ -106,14 +106,11 @@ export class ToolReducer implements Turn<unknown> {
 
   constructor(
     private readonly state: ToolState,
+    private readonly machine: Steps,
     private readonly sink: EffectSink,
     readonly time: number,
   ) {
     this.emit = sink.emit;
-  }
-
-  get isLegacy(): boolean {
-    return this.state.isUpToDate !== true;
   }
 
   notify(session: string, notice: unknown): void {
@@ -125,13 +122,13 @@ export class ToolReducer implements Turn<unknown> {
     else if (message[0] === 'hello') this.#hello(message[1], message[2], message[3]);
     else if (message[0] === 'begin') this.#begin(message[1]);
     else if (message[0] === 'end') this.#end(message[1]);
-    else if (message[0] === 'sent') this.state.machine.takeSent?.(message, this);
+    else if (message[0] === 'sent') this.machine.takeSent?.(message, this);
     else if (message[1]) this.state.lead = message[1];
     else delete this.state.lead;
     for (const [session, { ref, weight, confirmedWeight }] of this.state.clients) {
       if (weight - confirmedWeight > backlogWeightMax) this.dismiss(session, ref);
     }
-    this.state.machine.advance?.(this);
+    this.machine.advance?.(this);
   }
 
   /** Ends the session of a client, and tells the client. */
@@ -141,14 +138,9 @@ export class ToolReducer implements Turn<unknown> {
   }
 
   /** Ends the sessions of members that are gone, and begins one for each new member. */
-  view({ id, members, joined }: View, isLegacy: boolean): void {
-    const { sessions, clients, machine } = this.state;
+  view({ id, members, joined }: View): void {
+    const { sessions, clients } = this.state;
     this.isView = true;
-    if (isLegacy !== this.isLegacy) {
-      if (isLegacy) delete this.state.isUpToDate;
-      else this.state.isUpToDate = true;
-      machine.changeRules?.(this, sessions.keys());
-    }
     const stayed = new Set(members.map((member) => member.id));
     for (const member of joined) stayed.delete(member.id);
     const ofMembers = [...sessions.keys()].filter((session) => !clients.has(session));
@@ -158,11 +150,11 @@ export class ToolReducer implements Turn<unknown> {
     const served = new Set(ofMembers.filter((session) => sessions.has(session)).map(nodeOf));
     for (const member of members) if (!served.has(member.id)) sessions.set(`${member.id}@${id}`, 0);
     this.state.origin ??= [...sessions.keys()][0];
-    machine.advance?.(this);
+    this.machine.advance?.(this);
   }
 
   #batch([, session, number, ops, confirmed = 0, ref]: OperationBatch): void {
-    const { sessions, clients, machine } = this.state;
+    const { sessions, clients } = this.state;
     // results are matched to calls by their order, so nothing may follow a batch that was lost
     if (sessions.get(session) !== number - 1) {
       this.#end([session]);
@@ -177,7 +169,7 @@ export class ToolReducer implements Turn<unknown> {
     }
     const receive = this.#receiverFor(session);
     forEachOperation(ops, (op) => {
-      const result = op && machine.apply(op, session, this);
+      const result = op && this.machine.apply(op, session, this);
       receive?.(result === undefined ? emptyReply : [true, result]);
     });
   }
@@ -197,10 +189,10 @@ export class ToolReducer implements Turn<unknown> {
   }
 
   #end(ended: readonly string[]): void {
-    const { sessions, clients, machine } = this.state;
+    const { sessions, clients } = this.state;
     const known = ended.filter((session) => sessions.delete(session));
     for (const session of known) clients.delete(session);
-    if (known.length > 0) machine.drop?.(new Set(known), this);
+    if (known.length > 0) this.machine.drop?.(new Set(known), this);
   }
 
   #receiverFor(session: string): ((result: SessionResult) => void) | undefined {
@@ -237,7 +229,7 @@ function* pagesOf(head: SnapshotHead, rows: Iterable<unknown>): Iterable<unknown
 
 /** The state of a new group. */
 export function emptyState<M extends Machine>(machine: M): ToolState<M> {
-  return { machine, origin: undefined, sessions: new Map(), clients: new Map() };
+  return { machine, origin: undefined, sessions: new Map(), clients: new Map(), isUpToDate: true };
 }
 
 /** Reads a snapshot into an empty machine. */

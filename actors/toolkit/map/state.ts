@@ -14,8 +14,7 @@ export type MapBounds = Readonly<typeof unbounded>;
 export type Pairs = readonly (readonly [key: string, data: Packed])[];
 
 /**
- * A `ttl` of 0 means for ever, and null keeps the entry's expiry. `end` is an exact expiry time, which the rules of
- * release 0.2.0 ignore in favour of `ttl`.
+ * A `ttl` of 0 means for ever, and null keeps the entry's expiry. `end` is an exact expiry time.
  */
 export type MapOp =
   | readonly ['set', key: string, data: Packed, ttl: number, end?: number]
@@ -38,7 +37,8 @@ export type KeyChange = readonly [
 export type MapTurn = Turn<KeyChange>;
 
 const unbounded = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' as 'refuse' | 'evict' };
-const claims = new BoundsClaims<MapBounds>(unbounded);
+/** Decides a map's bounds. */
+export const claims = new BoundsClaims<MapBounds>(unbounded);
 
 /** After a merge two entries may have the same version. */
 const isOlder = (one: StoredEntry, other: StoredEntry) =>
@@ -78,7 +78,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   apply(op: MapOp, session: string, turn: MapTurn): unknown {
     switch (op[0]) {
       case 'set': {
-        const end = op[4] === undefined || turn.isLegacy ? endOf(op[3], turn) : op[4];
+        const end = op[4] ?? endOf(op[3], turn);
         return this.#write(op[1], op[2], end, this.#find(op[1], turn), turn);
       }
       case 'yield':
@@ -114,9 +114,9 @@ export class MapState implements Machine<MapOp, KeyChange> {
       case 'clear':
         return this.#clear(turn);
       case 'bound': {
-        const [bounds, result] = claims.bind(this.bounds, op[1], session, turn);
-        this.#bound(bounds);
-        if (!turn.isLegacy) this.evict(turn);
+        const [bounds, result] = claims.bind(this.bounds, op[1], session);
+        this.setBounds(bounds);
+        this.evict(turn);
         return result;
       }
     }
@@ -137,11 +137,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   drop(sessions: ReadonlySet<string>, turn: MapTurn): void {
     const { contests } = this;
     for (const key of contests.keys()) for (const session of sessions) stepOut(contests, key, session, turn.time);
-    this.#bound(claims.drop(this.bounds, sessions, turn));
-  }
-
-  changeRules(turn: MapTurn, sessions: Iterable<string>): void {
-    this.#bound(claims.changeRules(this.bounds, sessions, turn));
+    this.setBounds(claims.drop(this.bounds, sessions));
   }
 
   save(): Saved {
@@ -157,7 +153,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     this.contests = head.contests;
     this.version = this.#given = head.version;
     this.isSeeded = head.isSeeded;
-    this.#bound(head.bounds);
+    this.setBounds(head.bounds);
   }
 
   loadRow(row: EntryMessage): void {
@@ -291,7 +287,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     this.#byAge &&= byAge();
   }
 
-  #bound(bounds: MapBounds): void {
+  setBounds(bounds: MapBounds): void {
     this.bounds = bounds;
     if (bounds.whenFull === 'refuse') this.#byAge = undefined;
     else if (!this.#byAge) {

@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import { start } from 'nact';
 import { withFile } from '../../../actors/disk/file-system.js';
 import type { openFolder } from '../../../actors/disk/folder.js';
-import { decodeHead } from '../../../actors/disk/format.js';
+import { decodeHead, encodeHead } from '../../../actors/disk/format.js';
 import { hostOf } from '../../../actors/host/registry.js';
 import * as core from '../../../actors/index.js';
 import { sealName } from '../../../actors/legacy/sealing.js';
@@ -164,12 +164,22 @@ for (const fault of ['a kill', 'a power loss'] as const) {
   }
 }
 
+/** The bytes of a file, with the test kit's name of the domain in its heads. That name is as long as the other. */
+function ofTestDomain(path: string): Buffer {
+  const bytes = readFileSync(path);
+  for (const half of [bytes, bytes.subarray(bytes.length / 2)]) {
+    const head = decodeHead(path, half);
+    if (head) half.set(encodeHead({ ...head, domain: 'test' }));
+  }
+  return bytes;
+}
+
 /** Starts the node `z` on the files of release 0.2.0 and 0.6.0, and strikes before one of its changes. False if none came. */
 async function crashesAt(t: ExecutionContext, folder: string, step: number, isPowerLoss: boolean): Promise<boolean> {
   const domain = await testDomain({
     nodes: [],
     seed: step,
-    groups: { domain: 'kept', directory: 'data' },
+    groups: { directory: 'data' },
     spawn: (node) => ({ ...spawnTools(library, node), ledger: spawnDesk(library, node, 'ledger') }),
   });
   domain.simulation.incarnations = 2 ** 51;
@@ -178,7 +188,7 @@ async function crashesAt(t: ExecutionContext, folder: string, step: number, isPo
   for (const path of ['data', 'data/a']) copier.makeDirectory(path);
   for (const name of readdirSync(join(folder, 'data/a'))) {
     withFile(copier, `data/a/${name}`, 'create', (file) => {
-      file.writeNow(readFileSync(join(folder, 'data/a', name)), 0);
+      file.writeNow(ofTestDomain(join(folder, 'data/a', name)), 0);
       file.syncNow();
     });
   }

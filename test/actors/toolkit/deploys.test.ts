@@ -114,15 +114,12 @@ secondTier.serial(
 
 test.serial('in a log, the limits of a client of 0.2.0 last while it does, and other keys stay', (t) => {
   const claims = new BoundsClaims<{ max: number; paused?: boolean }>({ max: 9 });
-  const [mixed, unmixed] = [{ isLegacy: true }, { isLegacy: false }];
   const none = { 'claim of new': { given: {}, since: 1 } } as object;
-  let [bounds] = claims.bind({ max: 9 }, { max: 2, paused: true }, 'old', mixed);
-  [bounds] = claims.bind(bounds, none, 'new', mixed);
-  bounds = claims.changeRules(bounds, ['old', 'new'], unmixed);
+  let bounds = claims.grant({ max: 2, paused: true, ...none }, ['old', 'new']);
   t.like(bounds, { max: 2, paused: true });
-  [bounds] = claims.bind(bounds, { max: 3 }, 'later', unmixed);
-  t.like((bounds = claims.drop(bounds, new Set(['old']), unmixed)), { max: 3 });
-  t.deepEqual(claims.drop(bounds, new Set(['later']), unmixed), { max: 9, paused: true, ...none });
+  [bounds] = claims.bind(bounds, { max: 3 }, 'later');
+  t.like((bounds = claims.drop(bounds, new Set(['old']))), { max: 3 });
+  t.deepEqual(claims.drop(bounds, new Set(['later'])), { max: 9, paused: true, ...none });
 });
 
 test.serial('a changed ttl holds for later writes, and touch gives it to the others', async (t) => {

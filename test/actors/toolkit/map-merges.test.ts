@@ -7,7 +7,7 @@ import { times } from './trio.js';
 
 type Write = readonly [session: string, time: number, ...MapOp];
 
-const turnAt = (time: number) => ({ time, isLegacy: false, notify: () => undefined, emit: undefined });
+const turnAt = (time: number) => ({ time, notify: () => undefined, emit: undefined });
 const set = (session: string, time: number, key: string, ttl = 0): Write => [session, time, 'set', key, session, ttl];
 const touch = (session: string, time: number): Write => [session, time, 'touch', 'x', 500];
 const joined: Combine = (last, other) => [last, other].map(String).sort().join('+');

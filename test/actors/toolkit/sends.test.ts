@@ -180,7 +180,7 @@ for (const [limit, held] of [
 
 test('the state machine takes a send beyond the limits, under an id that no job has', (t) => {
   const state = new JobState();
-  const turn = { time: 50, isLegacy: false, notify: () => t.fail('nobody waits'), emit: undefined };
+  const turn = { time: 50, notify: () => t.fail('nobody waits'), emit: undefined };
   state.apply(['add', 'sent.50.1', 'added', 0, 0, 1, 0], 'a session', turn);
   state.apply(['bound', { maxBacklog: 1 }], 'a session', turn);
   t.false(state.hasRoom(1, 0));

@@ -188,7 +188,7 @@ layer.attach?.(port);
 layer.coordinate(term);
 const env: Environment = double<
   | 'system' | 'codec' | 'messageBytesMax' | 'reload' | 'now' | 'elapsed' | 'leadOf' | 'restoreLead' | 'after' | 'soon'
-  | 'inRealTime' | 'beforeSend' | 'warn' | 'error' | 'isCutOff' | 'isOnlyDelayed' | 'standstill' | 'hasLease' | 'isMixed'
+  | 'inRealTime' | 'beforeSend' | 'warn' | 'error' | 'isCutOff' | 'isOnlyDelayed' | 'standstill' | 'hasLease'
   | 'isStopped' | 'onStop' | 'onLeave' | 'onReadiness' | 'isLeaving' | 'isApplying'
 >();
 const rules: WatchRules<number, number> = { watch: (n) => n };
