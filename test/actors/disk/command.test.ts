@@ -50,8 +50,8 @@ test('the report names the domain, its last view and each log', async (t) => {
 test("one node's folder gives a snapshot and what followed, and with the function the state", async (t) => {
   const args = [join(directory, 'a'), '--group', 'stock'];
   const lines = await linesOf(...args);
-  t.regex(lines.map(({ event }) => event).join(' '), /^snapshot( message)+ view( message){5}$/);
-  t.like(lines.at(-1), { from: 'b', value: { n: state.sales, note: 'tea for b ☕' } });
+  t.regex(lines.map(({ event }) => event).join(' '), /^snapshot( message)+ view( message){5} unknown$/);
+  t.like(lines.at(-2), { from: 'b', value: { n: state.sales, note: 'tea for b ☕' } });
   const [last] = await linesOf(...args, '--module', moduleOf('shop'));
   t.deepEqual(last?.value, { ...state, notes: { $Map: [...state.notes] } });
 });
@@ -62,8 +62,8 @@ test('a running group with a codec and a snapshot in parts is printed too', asyn
   await multicast(spawnReplicated(system(t, memoryHub(), 'a', { directory: folder }), words, 'words', props), 'abc')
     .durable;
   t.deepEqual(
-    (await linesOf(folder, '--group', 'words')).map(({ value }) => value),
-    ['one', 'two', { $Uint8Array: 'YWJj' }],
+    (await linesOf(folder, '--group', 'words')).map(({ event, value }) => value ?? event),
+    ['one', 'two', { $Uint8Array: 'YWJj' }, 'unknown'],
   );
   t.like(await linesOf(folder, '--group', 'words', '--module', moduleOf('words')), [{ value: ['one', 'two', 'abc'] }]);
 });

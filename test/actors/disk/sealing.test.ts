@@ -94,6 +94,7 @@ withLast('release 0.6.0 refuses a backup of this one', async (t) => {
 test('all files that a node writes in an old directory have the newest format', async (t) => {
   const directory = join(unpack(t, 'app-inherited'), 'data');
   const node = system(t, core.memoryHub(), 'z', { domain: 'kept', directory, detector });
+  await core.ready(node);
   for (const group of ['desk', 'ledger', 'fresh']) await core.flush(spawnDesk(library, node, group));
   await core.leaveDomain(node);
   const paths = readdirSync(join(directory, 'z')).map((name) => join(directory, 'z', name));
