@@ -139,7 +139,6 @@ export class Operator {
       throw new RequestFailed('uncertain', `${error.message}; ${advice}`);
     });
     const answer = decodeShown(bytes) as AdminAnswer | null;
-    // a later release may know more codes
     if (answer?.ok !== true)
       throw new RequestFailed(failures.find((code) => code === answer?.code) ?? 'failed', String(answer?.why));
     this.#last = node.incarnation;

@@ -102,7 +102,10 @@ export interface AdminActions extends BrowsingActions {
   /** The durable groups that a node knows of, also those without members. It needs no group. For marks see `storedShard`. */
   'groups.stored': { args: { readonly withMarks: true } | null; answer: readonly string[] };
 
-  /** The steps of a backup: see `backup/cutting.ts`. Use `sendTo`. A hold answers with its configuration's number. */
+  /**
+   * The steps of a backup: see `backup/cutting.ts`. Use `sendTo`. A hold answers with its configuration's number. With
+   * `prepares` it holds nothing yet, and answers as does `Preparation.advance`.
+   */
   'backup.hold': { args: { id: string; prepares?: true }; answer: number };
   'backup.pin': {
     args: { id: string; least: number };
@@ -128,11 +131,8 @@ export interface AdminActions extends BrowsingActions {
     args: { id: string } & ({ offset: number } | { volume: number; from: Uint8Array });
     answer: Uint8Array;
   };
-  /**
-   * Answers with the milliseconds of the hold. With `prepares` it comes before a cut, and answers as does
-   * `Preparation.advance`. An `authorize` that lists the actions of a backup would refuse a new one for that.
-   */
-  'backup.end': { args: { id: string; prepares?: true }; answer: number };
+  /** Answers with the milliseconds of the hold. */
+  'backup.end': { args: { id: string }; answer: number };
 
   /** Both answer whether the group had the hold of a restored copy. */
   'hold.show': { args: null; answer: boolean };

@@ -9,7 +9,7 @@ import { InvalidOption, MulticastFailed } from '../types/errors.js';
 import type { OperatorAction } from '../types/operating.js';
 import { type Action, type AdminActions, type AdminAnswer, type AdminRequest, RequestFailed } from './requests.js';
 
-/** `authorize` must also grant the older actions that show or do the same. It may refuse those by their names. */
+/** `authorize` must also grant the simpler actions that show or do the same. It may refuse those by their names. */
 const impliedActions: ReadonlyMap<string, readonly string[]> = new Map([
   ['browse.index', ['actor.keys', 'actor.get']],
   ['browse.keys', ['actor.keys', 'actor.get']],
@@ -54,7 +54,7 @@ export async function serve(
   try {
     // the node's turn has to end first
     await Promise.resolve();
-    const value = await carryOut(host, own, operator, asMeant(requestIn(decodeValue(bytes, host.refs))));
+    const value = await carryOut(host, own, operator, requestIn(decodeValue(bytes, host.refs)));
     return encodeValue({ ok: true, value } satisfies AdminAnswer, host.refs);
   } catch (error) {
     const code =
@@ -68,14 +68,6 @@ function requestIn(value: unknown): AdminRequest {
   const { group, action, args } = (value ?? {}) as Partial<AdminRequest>;
   if (typeof action === 'string' && (group === null || typeof group === 'string')) return { group, action, args };
   throw new RequestFailed('failed', 'the request is malformed');
-}
-
-/**
- * Preparing a backup needs the right to take one. It travels as `backup.end`, as in release 0.5.0.
- */
-function asMeant(request: AdminRequest): AdminRequest {
-  const { prepares } = (request.args ?? {}) as { prepares?: unknown };
-  return request.action === 'backup.end' && prepares ? { ...request, action: 'backup.hold' } : request;
 }
 
 function actionFor(host: Host, own: NodeActions, { group, action }: AdminRequest): OperatorAction {

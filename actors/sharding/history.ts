@@ -23,7 +23,7 @@ export interface History extends Range {
   readonly origin: string;
   /** Its last epochs, oldest first; never empty. */
   readonly points: readonly Point[];
-  /** Set from a purge until the next joiner (rule Z8). It is here because release 0.3.0 too drops it at a view. */
+  /** Set from a purge until the next joiner (rule Z8). A view makes a new history, which drops it. */
   readonly isPurging?: true;
 }
 

@@ -90,8 +90,8 @@ export function spawnSharded<State, Msg, Answer = unknown>(
   const apply: typeof applyToPlacement = (state, message, ctx) => {
     applyToPlacement(state, message, ctx);
     if (message.kind === 'report') sharding.reports += 1;
-    if (message.kind === 'tick' && ctx.from.id !== host.incarnation.id)
-      message.slow?.forEach((call) => takeSlowCall(sharding, call));
+    if (message.kind === 'slow' && ctx.from.id !== host.incarnation.id)
+      message.calls.forEach((call) => takeSlowCall(sharding, call));
     return state;
   };
   const onView: typeof placementProps.onView = (state, view, ctx) => {

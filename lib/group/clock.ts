@@ -3,8 +3,8 @@
  *
  * A group's time never goes back. So it would stop for as long as all wall clocks are behind it: after a clock was set
  * back, or when the member whose clock was ahead has gone. Instead, a member adds a *clock offset* to its wall clock, and the
- * group's time runs on from where it is. Only the stamps change. The rule that turns stamps into the agreed time is the
- * same in all releases, and so are the replicas.
+ * group's time runs on from where it is. Only the stamps change. The rule that turns stamps into the agreed time
+ * stays the same.
  *
  * In doubt a clock offset is too small, never too large: what waits for a time then happens late, never early.
  */

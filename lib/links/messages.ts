@@ -67,7 +67,7 @@ export const linkMessage = union({
   'out-of-band': struct({ group: groupName, view: viewId }),
   /** Nor this: the calls and answers of one turn, for all groups. */
   batches: struct({ batches: list(batch, batchesMax) }),
-  /** As `remote`, but it waits for no multicast and no earlier message. Only after the switch. */
+  /** As `remote`, but it waits for no multicast and no earlier message. */
   unordered: struct({}),
 });
 export type LinkMessage = Of<typeof linkMessage>;

@@ -2,9 +2,9 @@
  * Processes of one domain name whose packets have another version (V1 to V4). A node reads only the header of such a
  * packet, and never shares a domain with its sender.
  *
- * The newcomer is refused. A node *was there first* if it is a member of a domain, or if both are outside and it has the
- * smaller incarnation. So of two processes that start together one goes on, and nodes that wait for their missing
- * voters stay.
+ * The newcomer is refused. A node *was there first* if it is a member of a domain. Of two nodes that are outside, it is
+ * the one that has waited for a timeout, as for its missing voters. If both have, or neither, it is the one with the
+ * smaller incarnation. A node never ceases to have waited, so two nodes never both give way.
  *
  * A member's header shows that it is one. But a header cannot tell a node that is outside from the command line. So a
  * node answers each outsider with a *notice*: a packet whose first section has the kind `Section.notice`.
@@ -28,8 +28,7 @@ const remedy =
 /** Takes in a packet of another version that has come from this address. True if its sender has to get a notice. */
 export function hearOtherVersion(m: Control, packet: OtherVersion, address: string, now: Millis): boolean {
   const { phase } = m;
-  const wasFirst = packet.isOfMember || (packet.isNotice && packet.source < m.options.incarnation);
-  if (phase.kind === 'discovering' && wasFirst) {
+  if (phase.kind === 'discovering' && wasFirst(m, packet, now)) {
     phase.otherVersion ??= { version: packet.version, heardAt: now };
     // no recovery round brings this node's own lineage back beside the other
     holdUntil(m, now + m.options.timeout);
@@ -40,6 +39,16 @@ export function hearOtherVersion(m: Control, packet: OtherVersion, address: stri
   if (standsBack || packet.isNotice || phase.kind === 'over') return false;
   tell(m, packet, address, now);
   return !packet.isOfMember;
+}
+
+function wasFirst(m: Control, other: OtherVersion, now: Millis): boolean {
+  if (other.isOfMember || !other.isNotice) return other.isOfMember;
+  return other.hasWaited === hasWaited(m, now) ? other.source < m.options.incarnation : other.hasWaited;
+}
+
+/** True if this node is no newcomer any more. Its notices say so. */
+export function hasWaited({ phase, options }: Control, now: Millis): boolean {
+  return phase.kind !== 'discovering' || now >= phase.begunAt + options.timeout;
 }
 
 /** Logs it, but not for each packet. */

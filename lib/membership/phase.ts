@@ -22,6 +22,8 @@ export type Phase = Discovering | Joining | InDomain | Departing | Over;
 /** The node says hello, and listens for a domain. */
 export class Discovering {
   readonly kind = 'discovering';
+  /** When the node began to listen. */
+  readonly begunAt: Millis;
   /** When the node began to listen, plus the time for which its process has stalled. */
   since: Millis;
   /** When this node last heard of a domain, or began to listen. */
@@ -36,7 +38,7 @@ export class Discovering {
   declare otherVersion?: { readonly version: number; readonly heardAt: Millis };
 
   constructor(now: Millis) {
-    this.since = this.domainHeardAt = this.lookAt = this.helloAt = now;
+    this.begunAt = this.since = this.domainHeardAt = this.lookAt = this.helloAt = now;
     this.localProbe = { found: 'silence', since: now, isTold: false };
   }
 }

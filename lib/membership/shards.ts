@@ -36,8 +36,8 @@ export function isShardMark(entry: string): boolean {
 }
 
 /**
- * The shard that a durable group is, by the entries of a ledger. Its actors have a mark there. Before the switch they have
- * none, but then all their shards are groups, which begin together.
+ * The shard that a durable group is, by the entries of a ledger. Its actors have a mark there. Actors without a mark
+ * have a group for each shard, and these begin together.
  */
 export function storedShard(entries: { has(entry: string): boolean }, group: string): ShardName | undefined {
   if (!entries.has(group) || group.startsWith('^') || !isAddress(group)) return undefined;

@@ -16,7 +16,7 @@ import { carryOutOrder, takeAdminRpc } from './force-orders.js';
 import { receiveOver, takeLinkAck } from '../links/link.js';
 import { controlMessage, heard, isWelcome, receive as receiveControl } from '../membership/membership.js';
 import { addSection, toNode } from '../links/outbox.js';
-import { hearOtherVersion } from '../membership/other-versions.js';
+import { hasWaited, hearOtherVersion } from '../membership/other-versions.js';
 import type { Node } from '../state/node.js';
 import { show } from '../inspection/node-reports.js';
 import { Malformed, Reader, countMalformed } from '../wire/bytes.js';
@@ -73,12 +73,14 @@ export function receivePacket(node: Node, bytes: Uint8Array, from: string, now: 
   }
 }
 
-/** A notice is no larger than any packet, so nobody can use it to flood another's address. */
+/** A notice is as small as the smallest packets, so nobody can use it to flood another's address. */
 function receiveOtherVersion(node: Node, bytes: Uint8Array, from: string, now: Millis): void {
   const packet = readOtherVersion(bytes);
   node.dropped.foreign++;
-  if (hearOtherVersion(node.membership, packet, from, now))
-    addSection(node.out, toNode(node.out, packet.source, from), Section.notice, new Uint8Array());
+  if (hearOtherVersion(node.membership, packet, from, now)) {
+    const body = Uint8Array.of(Number(hasWaited(node.membership, now)));
+    addSection(node.out, toNode(node.out, packet.source, from), Section.notice, body);
+  }
   carryOut(node);
 }
 

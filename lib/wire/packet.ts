@@ -9,7 +9,7 @@
  *
  * Section: kind (1 byte), length (3 bytes, little-endian), body.
  *
- * The header and the kind of a notice are the same in every packet version. So any two versions recognise each other:
+ * The header and the section of a notice are the same in every packet version. So any two versions recognise each other:
  * see `membership/other-versions.ts`.
  */
 import type { ConfigNumber, Incarnation } from '../ids.js';
@@ -20,7 +20,7 @@ export const packetVersion = 2;
 
 /** Section kinds on the wire. */
 export const Section = {
-  /** Answers a packet of another version: a node with this version is here. It has no body. */
+  /** Answers a packet of another version: a node with this version is here. Its body is one byte: `hasWaited`. */
   notice: 0,
   control: 1,
   data: 2,
@@ -151,6 +151,8 @@ export interface OtherVersion {
   /** True if its sender is in a domain. */
   readonly isOfMember: boolean;
   readonly isNotice: boolean;
+  /** True for a notice whose sender is no newcomer: it has looked for its domain for a timeout, or has found it. */
+  readonly hasWaited: boolean;
 }
 
 /** Reads a packet that {@link whose} has found to be of another version. Throws {@link Malformed}. */
@@ -159,7 +161,8 @@ export function readOtherVersion(packet: Uint8Array): OtherVersion {
   const version = r.u8();
   const { source, lineage } = readAfterVersion(r);
   if (source === 0) throw new Malformed('a packet from nobody');
-  return { version, source, isOfMember: lineage !== 0, isNotice: readSection(r).kind === Section.notice };
+  const isNotice = readSection(r).kind === Section.notice;
+  return { version, source, isOfMember: lineage !== 0, isNotice, hasWaited: isNotice && r.u8() === 1 };
 }
 
 /** Opens a section; returns what {@link endSection} needs. */

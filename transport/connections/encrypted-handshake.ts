@@ -28,7 +28,6 @@ import type { DomainKey, Keyring } from '../keyring.js';
 import { RecordReader, RecordWriter, type RecordsOptions } from '../encryption/records.js';
 
 const nonceBytes = 16;
-const markBytes = 4;
 const proofBytes = 32;
 const at = { version: 4, keyId: 5, tag: 9, nonce: 17, share: 33, length: 65 };
 const fixedBytes = 66;
@@ -48,18 +47,8 @@ function handshakeOf(own: HandshakeOptions, key: DomainKey, role: Role, share: S
   const text = Buffer.from(address, 'latin1');
   const start = Buffer.from([...magic, encryptedVersion, 0, 0, 0, 0]);
   start.writeUInt32BE(key.id, at.keyId);
-  const body = Buffer.concat([start, tag, drawNonce(), share.bytes, Buffer.from([text.length]), text]);
+  const body = Buffer.concat([start, tag, randomBytes(nonceBytes), share.bytes, Buffer.from([text.length]), text]);
   return Buffer.concat([body, proofOf(tag, key, role, before, body)]);
-}
-
-/**
- * Draws the nonce of a connection. Its last four bytes are a hash of the others. Release 0.3.0 renews the key of a
- * connection only if it sees that mark.
- */
-function drawNonce(): Buffer {
-  const drawn = randomBytes(nonceBytes - markBytes);
-  const mark = createHash('sha256').update('nact-groups renews keys\0').update(drawn).digest();
-  return Buffer.concat([drawn, mark], nonceBytes);
 }
 
 function proofOf(tag: Uint8Array, key: DomainKey, role: Role, before: Uint8Array, body: Uint8Array): Buffer {

@@ -23,7 +23,7 @@ interface Era {
   readonly range: number;
 }
 
-/** The time at which the numbers of correct clocks begin. It puts them above the numbers of nodes that run an earlier release. */
+/** The time at which the numbers of correct clocks begin. Stored votes and logs compare incarnations, so it never changes. */
 const epoch = Date.UTC(2020, 0, 1);
 const perMilli = 2 ** 14;
 /** The time when this code was written. A clock that shows an earlier time is wrong. */

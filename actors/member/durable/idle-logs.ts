@@ -123,7 +123,7 @@ function tell(host: Host, name: string, logs: IdleLogs['logs'], misfit: string |
     domain: config.id,
     logs,
   };
-  const message = { kind: 'tick', idle };
+  const message = { kind: 'idle', idle };
   const member = host.members.get(name);
   // it fails at a node that is wedged or has left, and the next look tells again
   ifPossible(() => {

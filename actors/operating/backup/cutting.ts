@@ -52,7 +52,7 @@ export class Cut {
   async take(without: readonly string[], signal?: AbortSignal): Promise<Pin[][]> {
     const [id, config] = [this.id, await this.operator.domain(this.wait)];
     this.#nodes = config.nodes.filter(hasFolder);
-    // nobody is held for the sake of a node that is dead or too old, or of a group that is not there
+    // nobody is held for the sake of a node that is dead, or of a group that is not there
     await this.#prepare(signal);
     const known = (await this.#askAll('groups.stored', null)).flat();
     // groups may have begun during the checkpoints
@@ -89,7 +89,7 @@ export class Cut {
     let before = '';
     for (let waited = 0; waited < this.wait + answerMillis; waited += preparingMillis) {
       signal?.throwIfAborted();
-      const progress = await this.#askAll('backup.end', { id: this.id, prepares: true });
+      const progress = await this.#askAll('backup.hold', { id: this.id, prepares: true });
       if (progress.every((each) => each === 0)) return;
       if (progress.join() === before) continue;
       waited = 0;

@@ -87,7 +87,7 @@ function poll(sharding: Sharding): void {
   }
   const runs = shards.flatMap(({ number }) => sharding.settings.layer?.monitor?.oldestRun(number) ?? []);
   for (const run of runs) noteRun(sharding, run, true);
-  if (unreported.size > 0) tellPlacement(sharding, { kind: 'tick', slow: [...unreported.values()] });
+  if (unreported.size > 0) tellPlacement(sharding, { kind: 'slow', calls: [...unreported.values()] });
   unreported.clear();
   sharding.slowPoll = undefined;
   if ((runs.length > 0 || shards.some(({ running }) => running)) && !sharding.end) pollSoon(sharding);

@@ -32,6 +32,8 @@ const kinds: readonly unknown[] = [
   'report',
   'busy',
   'tick',
+  'slow',
+  'idle',
   'give-up',
   'cleared',
   'recall',
@@ -71,8 +73,12 @@ export function applyToPlacement(
     case 'busy':
       state.busy = withReport(state, ctx.from.id, message);
       return state;
+    case 'idle':
+      takeSighting(state, message.idle);
+      break;
+    // slow calls are no part of the state: each node notes them by itself
+    case 'slow':
     case 'tick':
-      if (message.idle) takeSighting(state, message.idle);
       break;
     default:
       assertNever(message);

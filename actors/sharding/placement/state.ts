@@ -131,12 +131,14 @@ export interface SlowCall extends Omit<BusyKey, 'rate'> {
   readonly method?: string;
 }
 
-/** A message of the placement's group. Slow calls travel in a tick, where release 0.3.0 ignores them. */
+/** A message of the placement's group. */
 export type PlacementMessage =
   | Report
   | BusyReport
   | { readonly kind: 'recall'; readonly name: string; readonly value: string }
-  | { readonly kind: 'tick'; readonly slow?: readonly SlowCall[]; readonly idle?: IdleLogs }
+  | { readonly kind: 'tick' }
+  | { readonly kind: 'slow'; readonly calls: readonly SlowCall[] }
+  | { readonly kind: 'idle'; readonly idle: IdleLogs }
   | { readonly kind: 'cleared'; readonly shard: number; readonly node: string }
   | { readonly kind: 'give-up'; readonly shard: number };
 

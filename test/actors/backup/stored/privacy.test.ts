@@ -20,7 +20,7 @@ test.serial('preparing needs the right to take a backup, and pinning needs a hol
   const { system, actors } = domain.node('a');
   await domain.until(actors.of('hall').say('hello', 1));
   const operator = operatorWithin(hostOf(system));
-  const prepare = () => domain.until(operator.ask(null, 'backup.end', { id: 'x', prepares: true }));
+  const prepare = () => domain.until(operator.ask(null, 'backup.hold', { id: 'x', prepares: true }));
   const pin = () => domain.until(operator.ask(null, 'backup.pin', { id: 'x', least: 0 }));
   await t.throwsAsync(prepare, { message: /authorize refuses backup\.hold/ });
   await t.throwsAsync(pin, { message: /has given the backup up/ });
