@@ -52,7 +52,9 @@ async function open({ contender, point, index, domain, address, port }: Assignme
     ? tcp({ listen: index === 0 ? `127.0.0.1:${port}` : '127.0.0.1:0', seeds })
     : udpMulticast({ address, port });
   const { keyed } = contender;
-  const key = keyed ? { key: createHash('sha256').update(domain).digest(), rekey: keyed === 'rekey' } : {};
+  const key = keyed
+    ? { key: createHash('sha256').update(domain).digest(), rekey: keyed === 'rekey' }
+    : { insecure: true };
   // on a busy machine, a sender's first burst can outlast the default timeout
   const detector = { timeout: 20_000 };
   const system = start(

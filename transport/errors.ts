@@ -9,7 +9,7 @@
  * @example
  * ```ts
  * try {
- *   await ready(start(groups({ domain: 'shop', transport: tcp({ listen: '127.0.0.1:7000' }) })));
+ *   await ready(start(groups({ domain: 'shop', key, transport: tcp({ listen: '127.0.0.1:7000' }) })));
  * } catch (error) {
  *   if (error instanceof TransportError) console.error(error.message); // such as a port in use, and what to do
  * }

@@ -59,7 +59,7 @@ export interface TransportHandlers {
 export interface Transport {
   /** Where others reach this node by unicast datagrams and by streams. */
   readonly address: string;
-  /** True if what it carries stays on this machine, and nobody else can send to it. */
+  /** True if what it carries stays on this machine, and no other machine can send to it. */
   readonly isLocal: boolean;
   /** True if only nodes with a key of the domain can read what it carries, or send to it. Default: false. */
   readonly isProtected?: boolean;
@@ -128,8 +128,8 @@ export interface Transport {
  * Opens a transport for a domain. Under keys it must encrypt and authenticate everything that leaves the process, and say so by
  * `isProtected`. Rejects with an error that says what to do: port in use, no such interface.
  *
- * `insecure`: the network is trusted. Without that and without keys, a transport that reaches beyond this machine must reject with an
- * `ExposedError` before it opens a socket.
+ * `insecure`: all who can reach the transport are trusted. Without that and without keys, a transport that other machines or
+ * other users could reach must reject with an `ExposedError` before it opens a socket.
  *
  * `isScript`: a server on this machine may have the same options, so the transport must take no fixed port.
  *
@@ -137,7 +137,7 @@ export interface Transport {
  *
  * @example
  * ```ts
- * const byStage: TransportFactory = process.env['STAGE'] === 'live' ? tcp({ dns: 'shop.internal:7000' }) : udpMulticast();
+ * const byStage: TransportFactory = process.env['STAGE'] === 'live' ? tcp({ dns: 'shop.internal:7000' }) : local();
  * start(groups({ domain: 'shop', key, voters: 3, directory: '/var/lib/shop', transport: byStage }));
  * ```
  */

@@ -54,5 +54,6 @@ export type { TcpOptions } from '../../transport/tcp/tcp-options.js';
 export type { DnsOptions } from '../../transport/discovery/dns-records.js';
 export type { DomainKey, Keyring } from '../../transport/keyring.js';
 export type { Transport, TransportFactory, TransportHandlers } from '../../transport/transport.js';
+export { local } from '../../transport/local/local.js';
 export { udpMulticast } from '../../transport/udp/udp-multicast.js';
 export type { UdpMulticastOptions } from '../../transport/udp/multicast-options.js';

@@ -12,12 +12,13 @@ import { transportOf, type TransportFlags } from './transport-flags.js';
 /** Holds the network as JSON. Unlike an argument, a variable is hidden from other users. */
 const variable = 'NACT_GROUPS_DEMO_NETWORK';
 
-/** The environment for the processes of one run. Over NATS the run gets a key of its own. */
+/** The environment for the processes of one run. Each run gets a key of its own. */
 export function demoEnvironment(flags: TransportFlags): NodeJS.ProcessEnv {
   const run = `demo-${randomBytes(6).toString('hex')}`;
-  const nats = { subject: `${flags.subject ?? subjectDefault}.${run}`, key: randomBytes(keyBytes).toString('base64') };
+  const nats = { subject: `${flags.subject ?? subjectDefault}.${run}` };
   const udp = { multicast: domainMulticast(`demo-${process.pid}`) };
-  const network = { ...flags, ...(flags.transport === 'nats' ? nats : udp) };
+  const key = randomBytes(keyBytes).toString('base64');
+  const network = { ...flags, key, ...(flags.transport === 'nats' ? nats : udp) };
   return { ...process.env, [variable]: JSON.stringify(network) };
 }
 

@@ -18,6 +18,8 @@ export interface NodeFlags extends TransportFlags, Pick<GroupsOptions, Passed> {
 }
 
 const list = (text: string): string[] => text.split(',');
+/** The flags of UDP multicast choose that transport, unless `--transport` is given. */
+const overUdp = { transport: 'udp' };
 
 /** Adds the flags of all commands that reach a domain. */
 export function addNodeFlags(
@@ -27,17 +29,28 @@ export function addNodeFlags(
   command
     .option('--name <NAME>', nameHelp)
     .addOption(
-      new Option('--transport <KIND>', 'how nodes reach each other: UDP multicast, a mesh of TCP connections, or NATS')
-        .choices(['udp', 'tcp', 'nats'])
-        .default('udp'),
+      new Option(
+        '--transport <KIND>',
+        'how nodes reach each other: within this machine, by UDP multicast, by TCP, or by NATS',
+      )
+        .choices(['local', 'udp', 'tcp', 'nats'])
+        .default('local'),
     )
     .option(
       '--key-file <FILE>',
       'keys of the domain, one a line; nodes encrypt with the first (default: NACT_GROUPS_KEY_FILE)',
     )
-    .option('--insecure', 'run without a key on an interface other than loopback: trust everybody on the network')
-    .option('--interface <IP>', 'udp: address or name of the network interface (default: loopback)')
-    .option('--multicast <ADDR:PORT>', "udp: multicast address (default: derived from the domain's name)", endpoint)
+    .option('--insecure', 'use UDP, TCP or NATS without a key: trust everybody on this machine and on the network')
+    .addOption(
+      new Option('--interface <IP>', 'udp: address or name of the network interface (default: loopback)').implies(
+        overUdp,
+      ),
+    )
+    .addOption(
+      new Option('--multicast <ADDR:PORT>', "udp: multicast address (default: derived from the domain's name)")
+        .argParser(endpoint)
+        .implies(overUdp),
+    )
     .option(
       '--listen <HOST:PORT>',
       'tcp: address to listen on (default: a free port of 127.0.0.1; with a key, a command that joins no domain listens on all interfaces)',
@@ -78,7 +91,7 @@ export function addMemberFlags(command: Command): Command {
     .addOption(
       new Option(
         '--quorum <RULE>',
-        'when the remaining nodes may go on (default: verified-deaths on loopback without --voters, else majority)',
+        'when the remaining nodes may go on (default: verified-deaths on one machine without --voters, else majority)',
       ).choices(['majority', 'verified-deaths']),
     )
     .option('--minimum-weight <W>', 'groups go on only while their nodes weigh more than this in total', weight, 0)

@@ -1,4 +1,5 @@
 /** Chooses the transport by the flags. */
+import { local } from '../../transport/local/local.js';
 import { subjectDefault, type NatsOptions } from '../../transport/nats/nats-options.js';
 import type { TcpOptions } from '../../transport/tcp/tcp-options.js';
 import { tcp } from '../../transport/tcp/tcp.js';
@@ -7,7 +8,7 @@ import { udpMulticast } from '../../transport/udp/udp-multicast.js';
 
 /** Values of the flags, under commander's names. */
 export interface TransportFlags extends Pick<TcpOptions, 'listen' | 'advertise' | 'seeds' | 'dns'> {
-  readonly transport: 'udp' | 'tcp' | 'nats';
+  readonly transport: 'local' | 'udp' | 'tcp' | 'nats';
   readonly interface?: string;
   readonly multicast?: { readonly address: string; readonly port: number };
   readonly seedsFile?: string;
@@ -21,6 +22,7 @@ export interface TransportFlags extends Pick<TcpOptions, 'listen' | 'advertise' 
 
 /** The transport for these flags. Opening it reports wrong values. */
 export function transportOf(flags: TransportFlags): TransportFactory {
+  if (flags.transport === 'local') return local();
   if (flags.transport === 'nats')
     return async (...args) => (await import('../nats.js')).nats(natsOptions(flags))(...args);
   if (flags.transport === 'udp') return udpMulticast({ interface: flags.interface, ...flags.multicast });

@@ -5,7 +5,7 @@
 import { shownKeptFor } from '../../lib/limits.js';
 import { addressesOf, ask, adminRpcTo, overhearPacket, Observer } from '../../lib/inspection/observer.js';
 import { hearsNode, versionFault } from '../../lib/inspection/operator.js';
-import type { Transport } from '../../transport/transport.js';
+import type { Transport, TransportHandlers } from '../../transport/transport.js';
 import { type HeldKeys, holdKeys } from '../host/options/keys.js';
 import { resolveOptions } from '../host/options/options.js';
 import { systemRuntime } from '../host/runtime/runtime.js';
@@ -84,7 +84,7 @@ export class ObserverRunner {
   async #open(options: ReturnType<typeof resolveOptions>): Promise<void> {
     const { keys, logger } = options;
     if (keys !== undefined) this.#keys = await holdKeys(keys, (why) => void logger.warn(why));
-    this.#transport = await openTransport(options, this.#keys?.ring, {
+    const handlers: TransportHandlers = {
       datagram: this.#take,
       stream: this.#take,
       streamDown: () => undefined,
@@ -94,7 +94,8 @@ export class ObserverRunner {
       },
       tooLarge: () => undefined,
       moved: (why) => void logger.warn(`${why}: the domain cannot be observed any more`),
-    });
+    };
+    this.#transport = await openTransport(options, this.#keys?.ring, handlers, true);
     if (this.phase === 'left') return this.#transport.close();
     this.phase = 'running';
     this.#timer = setInterval(() => this.#tick(), tickMillis);

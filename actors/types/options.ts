@@ -166,7 +166,7 @@ export interface GroupsOptions {
   readonly script?: boolean | undefined;
   /** The name of this node, unique in the domain while the node lives. Default: host name and process id. */
   readonly name?: string | undefined;
-  /** How nodes reach each other. Default: `udpMulticast()` on the loopback interface. */
+  /** How nodes reach each other. Default: `local()`, which joins the processes of one user on one machine. */
   readonly transport?: TransportFactory | undefined;
   /**
    * The domain's key. The node encrypts and authenticates everything that leaves the process, and ignores nodes that
@@ -177,9 +177,9 @@ export interface GroupsOptions {
    */
   readonly key?: KeyOption | undefined;
   /**
-   * Set this to true to let a domain without a key reach beyond this machine. Anyone on the network can then read
-   * messages and forge them. Default false: without a key, `ready` rejects with {@link InvalidOption} on any interface
-   * but loopback.
+   * Set this to true to use `udpMulticast()`, `tcp()` or `nats()` without a key. Anyone on the network, and any user of
+   * this machine, can then read messages and forge them. Default false: without a key, `ready` rejects with
+   * {@link InvalidOption} on these transports, on loopback too.
    */
   readonly insecure?: boolean | undefined;
   /**
@@ -249,8 +249,8 @@ export interface GroupsOptions {
    * - `verified-deaths`: any remaining nodes, once the operating system has confirmed that all others are dead. So the
    *   last node goes on even if all others are killed. Only for domains whose nodes are all processes of one machine.
    *
-   * Default: `verified-deaths` for `udpMulticast` on the loopback interface, else `majority`. See
-   * docs/reference/guarantees.md.
+   * Default: `verified-deaths` for the default transport and for `udpMulticast` on the loopback interface, else
+   * `majority`. See docs/reference/guarantees.md.
    */
   readonly quorum?: 'majority' | 'verified-deaths' | undefined;
   /** Default: writes warnings and errors to the console. */

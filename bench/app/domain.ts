@@ -13,7 +13,7 @@ export const pollMillis = 50;
 export function joinDomain({ domain, index, seeds, directory }: Place, durable = true): Ref<never> {
   const transport = tcp({ listen: seeds[index], seeds });
   const options = { domain, name: `server-${index}`, voters: seeds.length, transport };
-  return start(groups({ ...options, ...(durable && { directory }) }));
+  return start(groups({ ...options, insecure: true, ...(durable && { directory }) }));
 }
 
 /**

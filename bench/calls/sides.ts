@@ -32,7 +32,7 @@ export async function openGroups({ domain: name, address, port }: Network): Prom
   const { lock, sharedMap } = await import('../../actors/toolkit/index.js');
   // the load may keep a process from the processor for long
   const detector = { timeout: 10_000 };
-  const system = start(groups({ domain: name, detector, transport: udpMulticast({ address, port }) }));
+  const system = start(groups({ domain: name, detector, transport: udpMulticast({ address, port }), insecure: true }));
   const map = sharedMap<string>(system, 'bench');
   const mutex = lock(system, 'bench');
   await Promise.all([map.ready(), mutex.ready()]);

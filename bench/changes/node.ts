@@ -48,7 +48,7 @@ const initialState: State = new Map(
   Array.from({ length: Math.ceil(stateBytes / entryBytes) }, (_, key) => [key, new Uint8Array(entryBytes).fill(key)]),
 );
 const startedAt = millis();
-const system = start({ name }, groups({ domain, name, transport: udpMulticast({ address, port }) }));
+const system = start({ name }, groups({ domain, name, transport: udpMulticast({ address, port }), insecure: true }));
 await ready(system);
 
 let seen: SeenView[] = [];

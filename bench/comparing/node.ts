@@ -9,7 +9,13 @@ import { serve } from '../remote.js';
 const keys = 100_000;
 const { domain, address, port, directory, compare } = assignmentOf<Network & { directory: string; compare: boolean }>();
 const system = start(
-  groups({ domain, directory, detector: { timeout: 20_000 }, transport: udpMulticast({ address, port }) }),
+  groups({
+    domain,
+    directory,
+    detector: { timeout: 20_000 },
+    transport: udpMulticast({ address, port }),
+    insecure: true,
+  }),
 );
 let next = 0;
 const key = (): string => `key-${(next = (next + 7919) % keys)}`;

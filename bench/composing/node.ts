@@ -27,7 +27,9 @@ const dayMillis = 86_400_000;
 
 const { domain, address, port } = assignmentOf<Network>();
 // the load may keep a process from the processor for long
-const system = start(groups({ domain, detector: { timeout: 20_000 }, transport: udpMulticast({ address, port }) }));
+const system = start(
+  groups({ domain, detector: { timeout: 20_000 }, transport: udpMulticast({ address, port }), insecure: true }),
+);
 const changeOf = createChanges(0);
 const sent = { single: 0, chain: 0 };
 const arrived = { single: 0, chain: 0 };

@@ -30,7 +30,10 @@ export interface Memory {
 
 const { index, groups: groupCount, domain, address, port } = assignmentOf<NodeAssignment>();
 const transport = udpMulticast({ address, port });
-const system = start({ name: `bench-${index}` }, groups({ domain, name: `member-${index}`, transport }));
+const system = start(
+  { name: `bench-${index}` },
+  groups({ domain, name: `member-${index}`, transport, insecure: true }),
+);
 await ready(system);
 
 /** Number of members by group. */

@@ -33,7 +33,9 @@ const replica = index !== setup.caller;
 const transport = tcp({ listen: seeds[index] ?? `${loopback}:0`, seeds });
 const limits = cacheBytesMax === undefined ? {} : { cacheBytesMax };
 const votes = { voters: seeds.length, weights: index < seeds.length ? 1 : 0 };
-const system = start(groups({ domain, name: `server-${index}`, ...votes, transport, directory, limits }));
+const system = start(
+  groups({ domain, name: `server-${index}`, ...votes, transport, insecure: true, directory, limits }),
+);
 const objects = spawnObjects(system, defineDocument(setup), 'documents', { durable, replica });
 const layout = () => firstValueFrom(objects.placement);
 /** Small objects need more calls under way to fill a round of commits. */

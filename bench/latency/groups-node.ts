@@ -38,7 +38,10 @@ export interface AskTimes {
 
 const { index, members, domain, address, port } = assignmentOf<NodeAssignment>();
 const transport = udpMulticast({ address, port });
-const system = start({ name: `bench-${index}` }, groups({ domain, name: `member-${index}`, transport }));
+const system = start(
+  { name: `bench-${index}` },
+  groups({ domain, name: `member-${index}`, transport, insecure: true }),
+);
 await ready(system);
 
 const options: Readonly<Record<Contender['order'], MulticastOptions>> = {

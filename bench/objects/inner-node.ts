@@ -37,7 +37,7 @@ const account = defineObject({
 });
 
 const transport = udpMulticast({ address, port });
-const system = start(groups({ domain, detector: { timeout: 20_000 }, transport, ...options }));
+const system = start(groups({ domain, detector: { timeout: 20_000 }, transport, insecure: true, ...options }));
 const accounts = spawnObjects(system, account, 'accounts', { shards, durable: options.directory !== undefined });
 const callerOf = (method: Method): Caller => new Caller((key) => accounts.of(`${method} ${key}`)[method](), keys);
 const callers = { add: callerOf('add'), transfer: callerOf('transfer') };

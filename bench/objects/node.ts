@@ -34,7 +34,9 @@ const counter = defineObject({
 });
 
 // the load may keep a process from the processor for long
-const system = start(groups({ domain, detector: { timeout: 20_000 }, transport: udpMulticast({ address, port }) }));
+const system = start(
+  groups({ domain, detector: { timeout: 20_000 }, transport: udpMulticast({ address, port }), insecure: true }),
+);
 // by default the shards would settle only half a minute after a kill
 const counters = spawnObjects(system, counter, 'counters', { shards, replica, timeLimit: 60_000, rebalanceAfter: 0 });
 let checked: typeof counters | undefined;

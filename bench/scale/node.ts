@@ -71,7 +71,10 @@ const served = {
       level: 'error',
       transports: [new winston.transports.Console({ stderrLevels: ['error'] })],
     });
-    system = start({ name }, groups({ domain, name, detector, logger, transport: udpMulticast({ address, port }) }));
+    system = start(
+      { name },
+      groups({ domain, name, detector, logger, transport: udpMulticast({ address, port }), insecure: true }),
+    );
     await Promise.all([served.spawn(1), ready(system)]);
   },
   /** Spawns members of so many more groups. */

@@ -30,7 +30,7 @@ const transport: TransportFactory = (name, handlers, ...rest) => {
 };
 
 // the load may keep a process from the processor for long
-const system = start(groups({ domain, detector: { timeout: 20_000 }, transport }));
+const system = start(groups({ domain, detector: { timeout: 20_000 }, transport, insecure: true }));
 const values = spawnSharded(system, (_: unknown, value: unknown) => value, 'values', { shards, replica });
 const write = (key: string, value: unknown): Promise<unknown> => multicast(values.of(key), value).delivered;
 const until = (holds: (placement: Placement) => boolean): Promise<Placement> =>

@@ -8,7 +8,9 @@ import { concurrency, type Side, type Sides } from './work.js';
 /** Joins the domain. Calls `handle` for each message and each job that this process gets. */
 export async function openToolkit({ domain, address, port }: Network, handle: () => void): Promise<Sides> {
   // the load may keep a process from the processor for long
-  const system = start(groups({ domain, detector: { timeout: 10_000 }, transport: udpMulticast({ address, port }) }));
+  const system = start(
+    groups({ domain, detector: { timeout: 10_000 }, transport: udpMulticast({ address, port }), insecure: true }),
+  );
   const map = sharedMap(system, 'bench');
   // Redis keeps no messages either
   const news = topic<string>(system, 'bench', { keep: 0 });

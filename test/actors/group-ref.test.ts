@@ -40,7 +40,7 @@ import { memberOf } from '../../actors/host/registry.js';
 import { Marker } from '../../actors/codec/wire-format.js';
 import { append, cuttable, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { secondTier } from '../harness/tiers.js';
-import { udpMulticast } from '../../transport/udp/udp-multicast.js';
+import { local } from '../../transport/local/local.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
 
 type Numbers = readonly number[];
@@ -468,7 +468,7 @@ test.serial(
 );
 
 test.serial('a client over sockets goes on with another contact when the first leaves', async (t) => {
-  const options = { domain: freshDomain(), transport: udpMulticast() };
+  const options = { domain: freshDomain(), transport: local() };
   const members = ['a', 'b', 'c'].map((name) =>
     spawnReplicated(system(t, memoryHub(), name, options), count, 'g', { initialState: [] }),
   );

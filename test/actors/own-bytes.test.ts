@@ -36,7 +36,7 @@ function careless(sums: readonly string[], bytes: Uint8Array): readonly string[]
 }
 
 async function theyAreOnesOwn(t: ExecutionContext, transportOf: (i: number) => TransportFactory): Promise<void> {
-  const options = { domain: freshDomain(), detector };
+  const options = { domain: freshDomain(), detector, insecure: true };
   const refs = ['a', 'b', 'c'].map((name, i) =>
     spawnReplicated(system(t, memoryHub(), name, { ...options, transport: transportOf(i) }), careless, 'g', {
       initialState: [],

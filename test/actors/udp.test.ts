@@ -29,7 +29,7 @@ import { eventually, freshDomain } from '../harness/waiting.js';
 test.serial('two systems form a group over UDP multicast', async (t) => {
   // nobody dies here: a machine that is busy must not look like it
   const detector = { heartbeat: 100, timeout: 10_000, discovery: 200 };
-  const options = { domain: freshDomain(), transport: udpMulticast(), detector };
+  const options = { domain: freshDomain(), transport: udpMulticast(), insecure: true, detector };
   const refs = ['a', 'b'].map((name) =>
     spawnReplicated(system(t, memoryHub(), name, options), append, 'g', { initialState: [] }),
   );
@@ -45,7 +45,7 @@ test.serial('two systems form a group over UDP multicast', async (t) => {
 
 test.serial('the library sends small datagrams if the operating system refuses large ones', async (t) => {
   const detector = { heartbeat: 100, timeout: 10_000, discovery: 200 };
-  const options = { domain: freshDomain(), transport: udpMulticast(), detector };
+  const options = { domain: freshDomain(), transport: udpMulticast(), insecure: true, detector };
   const systems = ['a', 'b'].map((name) => system(t, memoryHub(), name, options));
   const count = (sum: number, text: string): number => sum + text.length;
   const [a, b] = systems.map((each) => spawnReplicated(each, count, 'g', { initialState: 0 })) as [
@@ -98,6 +98,18 @@ test.serial('a transport that reaches beyond the machine needs the option insecu
   t.is(closed, 1);
   await ready(system(t, hub, 'b', { transport, insecure: true }));
   t.throws(() => system(t, hub, 'c', { transport, insecure: 'yes' as never }), { instanceOf: InvalidOption });
+});
+
+test.serial('on loopback too, UDP multicast and TCP need a key or the option insecure', async (t) => {
+  for (const transport of [udpMulticast(), tcp()]) {
+    const open = (options: object) =>
+      ready(system(t, memoryHub(), 'a', { domain: freshDomain(), transport, ...options }));
+    await t.throwsAsync(open({}), {
+      instanceOf: InvalidOption,
+      message: /open to all users of this machine.*key.*insecure: true/,
+    });
+    await Promise.all([open({ insecure: true }), open({ key: 'ab'.repeat(32) })]);
+  }
 });
 
 const outward = outwardAddress('an interface but loopback');

@@ -109,7 +109,7 @@ async function play(
 }
 
 test.serial('UDP: only members get a group’s packets, and a busy sender sends each once', async (t) => {
-  await play(t, 'once', () => udpMulticast());
+  await play(t, 'once', () => udpMulticast(), { insecure: true });
 });
 
 secondTier.serial('UDP: the same holds under a key and with rekey', async (t) => {

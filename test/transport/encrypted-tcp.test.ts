@@ -94,7 +94,7 @@ test('tcp under a key: a node does not answer a peer without the key or of anoth
   }
   t.true((a.transport.statistics()['connectionsRefused'] ?? 0) > handshakeMessage.length / 2);
   const others = [ringOf('b'), undefined].map((keyring) =>
-    listen((name, handlers) => tcp({ seeds: [a.address] })(name, handlers, keyring), domain),
+    listen((name, handlers) => tcp({ seeds: [a.address] })(name, handlers, keyring, true), domain),
   );
   for (const other of await Promise.all(others)) {
     t.teardown(() => other.transport.close());

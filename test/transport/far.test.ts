@@ -33,7 +33,10 @@ test('a mesh tells of a message that is still arriving', async (t) => {
   const proxy = await openProxy(t, at, () => 100);
   const parts = new Set<string>();
   const open = tcp({ listen: at, advertise: proxy.address });
-  const a = await listen((name, handlers) => open(name, { ...handlers, arriving: (from) => parts.add(from) }), domain);
+  const a = await listen(
+    (name, handlers, ...rest) => open(name, { ...handlers, arriving: (from) => parts.add(from) }, ...rest),
+    domain,
+  );
   t.teardown(() => a.transport.close());
   const b = await listen(tcp({ seeds: [proxy.address] }), domain);
   t.teardown(() => b.transport.close());

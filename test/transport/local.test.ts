@@ -168,7 +168,7 @@ test('local: a connection for whose key no beacon vouches gets no answer', async
 });
 
 test('local: takes no options', async (t) => {
-  const open = local({ port: 7000 } as never);
+  const open = (local as (options: object) => TransportFactory)({ port: 7000 });
   await t.throwsAsync(listen(open, freshDomain()), { message: 'local() takes no options, not { port: 7000 }' });
 });
 

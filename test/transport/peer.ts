@@ -1,6 +1,7 @@
 /**
  * A node in a process of its own, for tests that kill it. It obeys its parent's commands and reports what it hears.
  */
+import type { TransportHandlers } from '../../transport/transport.js';
 import { udpMulticast } from '../../transport/udp/udp-multicast.js';
 
 /** From the parent. */
@@ -20,14 +21,15 @@ const report = (message: Report): void => {
 };
 
 const decoder = new TextDecoder();
-const transport = await udpMulticast()(process.argv[2] ?? '', {
+const handlers: TransportHandlers = {
   datagram: (bytes, from) => report({ kind: 'datagram', from, text: decoder.decode(bytes) }),
   stream: (bytes, from) => report({ kind: 'stream', from, text: decoder.decode(bytes) }),
   streamDown: (to, why) => report({ kind: 'down', to, why }),
   error: (error) => report({ kind: 'error', message: error.message }),
   tooLarge: () => {},
   moved: () => {},
-});
+};
+const transport = await udpMulticast()(process.argv[2] ?? '', handlers, undefined, true);
 
 process.on('message', (command: Command) => {
   const bytes = new TextEncoder().encode(command.text);

@@ -27,7 +27,7 @@ import { eventually } from '../harness/waiting.js';
 function network(options: TcpOptions = {}): TransportFactory {
   const seeds: string[] = [];
   return async (domain, handlers) => {
-    const transport = await tcp({ ...options, seeds: [...seeds] })(domain, handlers);
+    const transport = await tcp({ ...options, seeds: [...seeds] })(domain, handlers, undefined, true);
     seeds.push(transport.address);
     return transport;
   };
@@ -558,7 +558,7 @@ for (const [what, options, words] of [
 
 test('tcp: the error for a port that is taken names the remedy', async (t) => {
   const a = await node(t, freshDomain());
-  await t.throwsAsync(tcp({ listen: a.address })(freshDomain(), nowhere), {
+  await t.throwsAsync(tcp({ listen: a.address })(freshDomain(), nowhere, undefined, true), {
     instanceOf: TransportError,
     message: /EADDRINUSE.*choose another port/,
   });

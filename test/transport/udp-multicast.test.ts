@@ -302,7 +302,10 @@ for (const [what, options, words] of [
   ['a bad datagram size', { datagramBytesMax: 70_000 }, /datagramBytesMax: 70000.*508 to 65507/],
 ] as const satisfies readonly (readonly [string, UdpMulticastOptions, RegExp])[]) {
   test(`udp: the error for ${what} names the remedy`, async (t) => {
-    await t.throwsAsync(udpMulticast(options)(freshDomain(), nowhere), { instanceOf: TransportError, message: words });
+    await t.throwsAsync(udpMulticast(options)(freshDomain(), nowhere, undefined, true), {
+      instanceOf: TransportError,
+      message: words,
+    });
   });
 }
 
@@ -315,7 +318,7 @@ if (process.platform !== 'linux') console.log('udp: ::1 is not tried: only on Li
       t.pass();
       return;
     }
-    await t.throwsAsync(udpMulticast({ interface: '::1' })(freshDomain(), nowhere), {
+    await t.throwsAsync(udpMulticast({ interface: '::1' })(freshDomain(), nowhere, undefined, true), {
       instanceOf: TransportError,
       message: /::1.*use 127\.0\.0\.1/,
     });
@@ -329,7 +332,7 @@ test('udp: the error for a multicast port that another program holds names the r
   other.bind(0, '0.0.0.0');
   await once(other, 'listening');
   const { port } = other.address();
-  await t.throwsAsync(udpMulticast({ port })(freshDomain(), nowhere), {
+  await t.throwsAsync(udpMulticast({ port })(freshDomain(), nowhere, undefined, true), {
     instanceOf: TransportError,
     message: new RegExp(`${port}.*EADDRINUSE.*choose another port`),
   });
@@ -344,7 +347,7 @@ test('udp: a node can have a fixed port, and the error for a port that is taken 
   b.transport.unicast(a.address, bytesOf('datagram'));
   b.transport.stream(a.address, bytesOf('message'));
   await a.until(() => a.datagrams.length === 1 && a.messages.length === 1);
-  await t.throwsAsync(udpMulticast({ unicastPort })(domain, nowhere), {
+  await t.throwsAsync(udpMulticast({ unicastPort })(domain, nowhere, undefined, true), {
     instanceOf: TransportError,
     message: new RegExp(`port ${unicastPort} on 127.*EADDRINUSE.*another unicastPort`),
   });

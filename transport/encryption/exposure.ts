@@ -1,12 +1,12 @@
 /**
- * Refuses to open a transport that would leave this machine unencrypted, unless the user has set `insecure`. The check
- * comes before any socket is opened, so a refused node has neither listened nor sent anything.
+ * Refuses to open a transport that others could read or write, unless the user has set `insecure`. The check comes
+ * before any socket is opened, so a refused node has neither listened nor sent anything.
  */
 import { TransportError } from '../errors.js';
 import type { Keyring } from '../keyring.js';
 
 /**
- * A transport was not opened, because what it carries would leave this machine unencrypted. The message says which transport, and where.
+ * A transport was not opened, because others could read and forge what it carries. The message says which transport, and where.
  *
  * @example
  * ```ts
@@ -24,9 +24,10 @@ export class ExposedError extends TransportError {
 
 /**
  * Throws an {@link ExposedError} if anybody could read along. `what`: the transport and where it would be reached, in
- * words. `isLocal`: what it carries stays on this machine. `insecure`: the user trusts the network.
+ * words. `isLocal`: what it carries stays on this machine. `insecure`: the user trusts all who can reach it.
  */
 export function refuseExposure(what: string, isLocal: boolean, keyring: Keyring | undefined, insecure: boolean): void {
-  if (isLocal || keyring !== undefined || insecure) return;
-  throw new ExposedError(`${what} reaches beyond this machine, and nothing protects what it carries`);
+  if (keyring !== undefined || insecure) return;
+  const reach = isLocal ? 'is open to all users of this machine' : 'reaches beyond this machine';
+  throw new ExposedError(`${what} ${reach}, and nothing protects what it carries`);
 }

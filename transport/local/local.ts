@@ -46,7 +46,8 @@ const scanMillis = { node: 5000, observer: 100 };
  * start(groups({ domain: 'shop', key, voters: 3, directory: '/var/lib/shop', transport }));
  * ```
  */
-export function local(...options: readonly never[]): TransportFactory {
+export function local(): TransportFactory;
+export function local(...options: readonly unknown[]): TransportFactory {
   return async (domain, handlers, keyring, _insecure, isScript, isObserver = false): Promise<Transport> => {
     if (options.length > 0) throw new TransportError(`local() takes no options, not ${inspect(options[0])}`);
     if (process.platform !== 'linux') return udpMulticast()(domain, handlers, keyring, true, isScript, isObserver);

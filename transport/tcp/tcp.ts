@@ -29,9 +29,11 @@ import { besideServer, checkTcpOptions, type TcpOptions } from './tcp-options.js
  * A mesh of TCP connections.
  *
  * The factory rejects with a `TransportError` if it cannot listen there, if an address is not valid, or if it cannot
- * tell which address to advertise. It rejects with an `ExposedError`, before it listens, if traffic would leave this
- * machine unencrypted. Seeds that are not there are no error: they are tried again and again, and logged once.
- * Addresses that cannot work together are no error either: the log names them, with the remedy.
+ * tell which address to advertise. It rejects with an `ExposedError`, before it listens, if the domain has neither a
+ * `key` nor `insecure`. That holds on loopback too, which all users of a machine share.
+ *
+ * Seeds that are not there are no error: they are tried again and again, and logged once. Addresses that cannot work
+ * together are no error either: the log names them, with the remedy.
  *
  * @example
  * ```ts

@@ -46,7 +46,7 @@ const introductionMillis = 20;
  *
  * The factory rejects with a `TransportError` if there is no such interface, the address or the port cannot
  * be used, or an option makes no sense. It rejects with an `ExposedError`, before it has
- * opened a socket, if it would carry in the clear what leaves this machine.
+ * opened a socket, if the domain has neither a `key` nor `insecure`. That holds on loopback too, which all users of a machine share.
  *
  * `receiveBufferBytes` is what the smaller of the two sockets was granted. Linux charges at least 832 bytes per datagram
  * against twice that (measured, kernel 6.18): datagrams from 1 KB up fit to about nine tenths of it or more, but of 100 byte ones

@@ -92,7 +92,7 @@ function openNew(target: string): [file: string, descriptor: number] {
   for (let number = 1; ; number++) {
     const file = number === 1 ? target : path.join(dir, `${name}.${number}${ext}`);
     try {
-      return [file, openSync(file, 'wx')];
+      return [file, openSync(file, 'wx', 0o600)];
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     }

@@ -10,7 +10,7 @@ import { multicastBytesMax, nameBytesMax, nodesMax, queueBytesMax, votersMax, we
 import { defaults } from '../../../lib/state/options.js';
 import { encodeUtf8 } from '../../../lib/wire/utf8.js';
 import { optionMillisMax, optionsFault } from '../../../transport/options.js';
-import { udpMulticast } from '../../../transport/udp/udp-multicast.js';
+import { local } from '../../../transport/local/local.js';
 import { synchronous } from '../../common/unawaited.js';
 import { claimsOption } from './claims.js';
 import { cacheBytesDefault } from '../../store/tablets/tablets.js';
@@ -93,8 +93,7 @@ export function resolveOptions(options: GroupsOptions) {
     domain: nameOption('domain', options.domain),
     isScript,
     name,
-    transport:
-      optional('transport', options.transport, isFunction, 'one like udpMulticast() or tcp()') ?? udpMulticast(),
+    transport: optional('transport', options.transport, isFunction, 'one like udpMulticast() or tcp()') ?? local(),
     keys: keySource(options.key, process.env),
     insecure: checkedFlag('insecure', options.insecure ?? false),
     reload: checkedFlag('reload', options.reload ?? false),

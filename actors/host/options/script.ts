@@ -18,6 +18,7 @@ export function asScript({ trace, transport }: Own, name: string): Own {
     directory: undefined,
     weight: 0,
     trace: typeof trace === 'string' ? undefined : trace,
-    transport: (domain, handlers, keyring, insecure) => transport(domain, handlers, keyring, insecure, true),
+    transport: (domain, handlers, keyring, insecure, _isScript, isObserver) =>
+      transport(domain, handlers, keyring, insecure, true, isObserver),
   };
 }

@@ -40,7 +40,7 @@ function takePing(state: State, { buffer, byteOffset }: Uint8Array): State {
 
 async function join(megabytes: number): Promise<GroupRef<Uint8Array, State>> {
   const initialState: State = Array.from({ length: megabytes }, () => randomBytes(1e6));
-  const system = start(groups({ domain, transport: udpMulticast({ address, port }) }));
+  const system = start(groups({ domain, transport: udpMulticast({ address, port }), insecure: true }));
   const ref = spawnReplicated(system, takePing, 'bench', { initialState, order, immutable: true });
   views(ref).subscribe(({ members }) => console.log(`view-${members.length} ${millis()}`));
   const bytes = await read(ref, (state) => sum(state.map(({ length }) => length)));

@@ -52,7 +52,9 @@ export async function openGroups(assignment: Assignment): Promise<Counters> {
   // the nodes of one machine share a directory, in which each has its own files
   const directory = path.join(assignment.directory, '..', 'nodes');
   const transport = udpMulticast({ address, port });
-  const system = start(groups({ domain, transport, detector: { timeout: 20_000 }, ...(durable && { directory }) }));
+  const system = start(
+    groups({ domain, transport, insecure: true, detector: { timeout: 20_000 }, ...(durable && { directory }) }),
+  );
   const options = { durable, replica: index < hosts };
   const isPlaced = (now: Placement): boolean =>
     now.isSettled && now.nodes.length === hosts && now.shards.every(({ status }) => status === 'ok');

@@ -10,7 +10,7 @@ test('the error names a seeds file without an address', async (t) => {
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const file = path.join(folder, 'seeds');
   writeFileSync(file, '# none yet\n\n');
-  const flags = ['--domain', 'shop', '--transport', 'tcp', '--seeds-file', file, '--wait', '1'];
+  const flags = ['--domain', 'shop', '--transport', 'tcp', '--insecure', '--seeds-file', file, '--wait', '1'];
   const { stderr } = await runCli('failed', 'list', 'orders', ...flags);
   t.regex(stderr, /^error: no node .*seeds: it has no address/m);
 });

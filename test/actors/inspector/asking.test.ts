@@ -1,6 +1,6 @@
 /** Who gets users' data from the inspector's server, and who may change it. */
 import test from 'ava';
-import { inspector, InvalidOption, serveOperators, udpMulticast } from '../../../actors/index.js';
+import { inspector, InvalidOption, serveOperators, local } from '../../../actors/index.js';
 import { chooseToken } from '../../../actors/inspector/asking.js';
 import { indented, labelOf } from '../../../actors/inspector/page/spelling.js';
 import { runWatch } from '../../../actors/cli/watch.js';
@@ -132,7 +132,7 @@ test('the token is given, or from the environment, or random; a weak one is refu
 secondTier('watch changes data only with --allow-changes, under its own name and metadata', async (t) => {
   const authorize = ({ operation, node }: { operation?: unknown; node: { metadata: Record<string, string> } }) =>
     !operation || node.metadata['role'] === 'operator';
-  const { domain, carts: map, logged } = await shop(t, {}, { transport: udpMulticast(), authorize });
+  const { domain, carts: map, logged } = await shop(t, {}, { transport: local(), authorize });
   const stage = stageOf(t);
   const setThrough = async (...flags: string[]) => {
     const args = [cli, 'watch', '--domain', domain, '--web', '--json', '--name', 'eve', ...flags];

@@ -6,7 +6,7 @@ import { plain } from '../../../actors/cli/terminal.js';
 import { pendingChanges } from '../../../actors/cli/watch-changes.js';
 import { watchScreen } from '../../../actors/cli/watch-screen.js';
 import { readSummaries } from '../../../actors/host/reports/summaries.js';
-import { groupRef, memory, memoryHub, type MemoryHub, multicast, udpMulticast } from '../../../actors/index.js';
+import { groupRef, memory, memoryHub, type MemoryHub, multicast, local } from '../../../actors/index.js';
 import { spellDue } from '../../../lib/inspection/due.js';
 import { openInspector } from '../../../actors/inspector/inspector.js';
 import { Monitor } from '../../../actors/inspector/monitor.js';
@@ -114,7 +114,7 @@ test('the time of a timer has a unit that fits', (t) => {
 
 secondTier('watch --json prints the timers and sends of another process', async (t) => {
   const domain = freshDomain();
-  await ordersIn(system(t, memoryHub(), 'a', { domain, transport: udpMulticast() }), ['stock']);
+  await ordersIn(system(t, memoryHub(), 'a', { domain, transport: local() }), ['stock']);
   const cli = fileURLToPath(new URL('../../../package/actors/cli/cli.js', import.meta.url));
   const watch = startEventProcess(stageOf(t), 'watch', process.execPath, [cli, 'watch', '--domain', domain, '--json']);
   t.like(await watch.event(({ event }) => event === 'pending', 'pending'), {

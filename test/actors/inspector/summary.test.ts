@@ -13,7 +13,7 @@ import {
   read,
   spawnReplicated,
   type SummaryTable,
-  udpMulticast,
+  local,
 } from '../../../actors/index.js';
 import { openInspector } from '../../../actors/inspector/inspector.js';
 import { Monitor } from '../../../actors/inspector/monitor.js';
@@ -105,7 +105,7 @@ test('an observer sees only groups that it may enter, and a large summary hides 
 
 test('with rekey an observer gets no summary, although it has the key of the domain', async (t) => {
   const hub = memoryHub();
-  const options = { domain: freshDomain(), transport: udpMulticast(), key: crypto.getRandomValues(new Uint8Array(32)) };
+  const options = { domain: freshDomain(), transport: local(), key: crypto.getRandomValues(new Uint8Array(32)) };
   let calls = 0;
   await stockIn(system(t, hub, 'a', { ...options, rekey: true }), 'stock', () => inStock((calls += 1)));
   const { vantage } = observer(t, hub, options);
@@ -131,7 +131,7 @@ test('the terminal shows the tables, without control characters', async (t) => {
 
 secondTier('watch --json prints the tables of another process', async (t) => {
   const domain = freshDomain();
-  await stockIn(system(t, memoryHub(), 'a', { domain, transport: udpMulticast() }));
+  await stockIn(system(t, memoryHub(), 'a', { domain, transport: local() }));
   const cli = fileURLToPath(new URL('../../../package/actors/cli/cli.js', import.meta.url));
   const watch = startEventProcess(stageOf(t), 'watch', process.execPath, [cli, 'watch', '--domain', domain, '--json']);
   t.like(await watch.event(({ event }) => event === 'summary', 'summary'), { group: 'stock', tables: inStock(0) });

@@ -37,8 +37,8 @@ function youngGeneration(isLong = false): string[] {
   ];
 }
 
-/** How members on hosts reach each other: UDP multicast over IPv4 or IPv6, or a mesh of TCP connections. */
-export type Way = 'udp' | 'udp6' | 'tcp';
+/** How members reach each other: UDP multicast over IPv4 or IPv6, a mesh of TCP connections, or the default transport. */
+export type Way = 'udp' | 'udp6' | 'tcp' | 'local';
 
 /** Members of one group. */
 export interface Ground {
@@ -100,6 +100,7 @@ export async function openGround(stage: Stage, names: readonly string[], where: 
     const server = where.servers?.[Math.max(0, names.indexOf(name)) % where.servers.length];
     if (server) flags.push(...natsFlags(stage, server));
     else if (host) flags.push('--insecure', ...transportFlags(host, where));
+    else if (where.over !== 'local') flags.push('--insecure', '--transport', 'udp');
     const before = [...(host?.prefix ?? []), ...(where.prefix ?? []), ...prefix];
     const member = startMember(stage, name, domain, flags, {
       prefix: before,

@@ -12,7 +12,7 @@ export interface Scenario {
   readonly members: number;
   /** Whether each has a host of its own; else they share this machine's loopback. */
   readonly onHosts: boolean;
-  /** How hosts reach each other; UDP multicast over IPv4 if nothing is said. */
+  /** How members reach each other; UDP multicast over IPv4 if nothing is said. */
   readonly over?: Way;
   /** Over NATS: how many servers form the cluster. On hosts, each of the first hosts has one. */
   readonly servers?: number;

@@ -1,5 +1,6 @@
 /** All scenarios, in the order of the table. */
 import { domainScenarios } from './domain-scenarios.js';
+import { localScenarios } from './local-scenarios.js';
 import { natsScenarios } from './nats-scenarios.js';
 import { networkScenarios } from './network-scenarios.js';
 import { pathScenarios } from './path-scenarios.js';
@@ -12,6 +13,7 @@ export const scenarios: readonly Scenario[] = [
   ...domainScenarios,
   ...networkScenarios,
   ...pathScenarios,
+  ...localScenarios,
   ...tcpScenarios,
   ...natsScenarios,
 ];

@@ -71,7 +71,7 @@ test("the library knows the errors of Node.js in Jest's realm", async () => {
   const taken = createSocket('udp4').bind(0, '127.0.0.1');
   await once(taken, 'listening');
   const transport = udpMulticast({ unicastPort: taken.address().port });
-  const system = start(groups({ ...options('taken'), transport }));
+  const system = start(groups({ ...options('taken'), transport, insecure: true }));
   const error = await ready(system).catch((thrown) => thrown);
   await leaveDomain(system);
   taken.close();

@@ -45,7 +45,7 @@ function marketWithScript(t: ExecutionContext): string {
     "import { groups } from 'nact-groups';",
     `import { groups, tcp } from 'nact-groups';
     const { tcp: wire, ...plain } = JSON.parse(process.env.OPTIONS);
-    const options = { ...plain, transport: wire && tcp(wire) };`,
+    const options = { ...plain, transport: wire && tcp(wire), insecure: true };`,
   );
   edit(copy, 'market.js', 'directory: path.resolve(DIRECTORY)', '...options');
   return copy;

@@ -11,7 +11,8 @@ import { spawnSharded } from '../../../actors/sharding/index.js';
 import { jobs, lock, sharedMap } from '../../../actors/toolkit/index.js';
 
 const [name = '', domain = '', directory = '', listen, ...seeds] = process.argv.slice(2);
-const transport = listen === undefined ? {} : { transport: tcp({ listen, seeds }), voters: seeds.length };
+const transport =
+  listen === undefined ? {} : { transport: tcp({ listen, seeds }), insecure: true, voters: seeds.length };
 // on a busy machine nobody may be excluded for being slow
 const system = start(groups({ domain, name, directory, detector: { timeout: 20_000, discovery: 100 }, ...transport }));
 

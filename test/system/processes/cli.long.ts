@@ -52,7 +52,7 @@ test.serial('a command refuses unknown words and options with status 2 and the r
     [['dance'], /unknown command 'dance'/],
     [['member', '--domain', 'd', '--group', 'g', '--colour'], /unknown option '--colour'/],
     [['member', '--group', 'g'], /--domain/],
-    [['member', '--domain', 'd', '--group', 'g', '--transport', 'pigeon'], /pigeon.*Allowed choices are udp/],
+    [['member', '--domain', 'd', '--group', 'g', '--transport', 'pigeon'], /pigeon.*Allowed choices are local/],
     [['member', '--domain', 'd', '--group', 'g', '--multicast', 'nowhere'], /ADDR:PORT/],
     [['member', '--domain', 'd', '--group', 'g', '--voters', '0'], /--voters.*whole number from 1 to 255/],
     [['demo', '--nodes', '2'], /whole number from 3/],
@@ -172,8 +172,9 @@ test.serial('check: the command reports violations, incomplete traces, bad files
 test.serial('a member survives bad commands, messages that are too large and garbage datagrams', async (t) => {
   const stage = stageOf(t);
   const domain = freshDomain();
-  const a = startMember(stage, 'a', domain);
-  const b = startMember(stage, 'b', domain);
+  const overUdp = ['--transport', 'udp', '--insecure'];
+  const a = startMember(stage, 'a', domain, overUdp);
+  const b = startMember(stage, 'b', domain, overUdp);
   await Promise.all([a.view(['a', 'b']), b.view(['a', 'b'])]);
   for (const line of ['frobnicate', 'send', 'send 5 --order sideways', 'send 5 --batch 2', 'slow fast', 'set x']) {
     t.false((await a.run(line))['ok'], line);
@@ -244,6 +245,7 @@ test.serial('a member refuses transport flags that do not fit together or make n
   for (const [flags, status, words] of [
     [['--seeds', '127.0.0.1:7000'], 2, /--seeds works only with --transport tcp/],
     [['--transport', 'tcp', '--interface', '127.0.0.1'], 2, /--interface works only with --transport udp/],
+    [['--transport', 'udp'], 1, /open to all users of this machine.*--insecure/],
     [['--transport', 'sctp'], 2, /udp, tcp/],
     [['--transport', 'tcp', '--listen', '7000'], 1, /'7000' is not an address: write host:port/],
     [['--transport', 'tcp', '--seeds', '127.0.0.1:1,10.0.0.1'], 1, /'10\.0\.0\.1' is not an address/],

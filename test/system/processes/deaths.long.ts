@@ -158,12 +158,14 @@ test.serial('the younger of two processes waits when the older is killed, with q
   t.regex(other.log.join('\n'), /quorum is 'majority'/);
 });
 
+/** As the default transport is on such a system. */
+const overUdp = ['--transport', 'udp', '--insecure'];
 const withoutProc = { execArgv: ['--import', new URL('../../harness/without-proc.js', import.meta.url).href] };
 
 test.serial('without /proc, a stopped process that seems to have no id is waited for until it is killed', async (t) => {
   const stage = stageOf(t);
   const domain = freshDomain();
-  const start = (name: string) => startMember(stage, name, domain, [], withoutProc);
+  const start = (name: string) => startMember(stage, name, domain, overUdp, withoutProc);
   const [a, b] = (await startInOrder(['a', 'b'], start)) as [MemberProcess, MemberProcess];
   const mark = b.events.length;
   a.child.kill('SIGSTOP');
@@ -178,8 +180,8 @@ test.serial('without /proc, a stopped process that seems to have no id is waited
 test.serial("without /proc, a process takes on the quorum 'majority' of a running domain", async (t) => {
   const stage = stageOf(t);
   const domain = freshDomain();
-  await startMember(stage, 'a', domain, ['--quorum', 'majority']).view(['a']);
-  const b = startMember(stage, 'b', domain, [], withoutProc);
+  await startMember(stage, 'a', domain, [...overUdp, '--quorum', 'majority']).view(['a']);
+  const b = startMember(stage, 'b', domain, overUdp, withoutProc);
   await b.view(['a', 'b']);
   t.true((await b.run('set k 1'))['ok']);
 });

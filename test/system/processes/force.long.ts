@@ -34,7 +34,7 @@ test('force: shows what is given up, and acts only with the key and a confirmati
   t.timeout(90_000);
   const [stage, domain] = [stageOf(t), freshDomain()];
   const listen: Record<string, string> = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
-  const way = ['--transport', 'tcp', '--seeds', Object.values(listen).join()];
+  const way = ['--transport', 'tcp', '--insecure', '--seeds', Object.values(listen).join()];
   const key = keyFlags(stage, 'keys');
   const b = await leaveAlone((name) =>
     startMember(stage, name, domain, [

@@ -29,7 +29,7 @@ async function has(member: MemberProcess, ids: readonly string[]): Promise<void>
   }
 }
 
-for (const transport of ['udp', 'tcp'] as const) {
+for (const transport of ['local', 'udp', 'tcp'] as const) {
   test.serial(
     `operators change the key of a domain over ${transport} under load without a view change or a loss`,
     async (t) => {
@@ -45,15 +45,9 @@ for (const transport of ['udp', 'tcp'] as const) {
       const members: MemberProcess[] = [];
       for (const [i, name] of names.entries()) {
         const flags = ['--key-file', file, '--trace', path.join(stage.folder, `${name}.jsonl`)];
+        flags.push('--transport', transport);
         if (transport === 'tcp') {
-          flags.push(
-            '--transport',
-            'tcp',
-            '--listen',
-            `127.0.0.1:${i === 0 ? port : 0}`,
-            '--seeds',
-            `127.0.0.1:${port}`,
-          );
+          flags.push('--listen', `127.0.0.1:${i === 0 ? port : 0}`, '--seeds', `127.0.0.1:${port}`);
         }
         const member = startMember(stage, name, domain, flags);
         members.push(member);

@@ -52,7 +52,7 @@ type Ctx = ReplicatedContext<Step>;
 
 const { label, options, network, expiry, snapshotEvery } = JSON.parse(process.argv[2] ?? '') as Setup;
 const durable = options.directory !== undefined;
-const system = start(groups({ ...options, ...(network && { transport: tcp(network) }) }));
+const system = start(groups({ ...options, ...(network && { transport: tcp(network), insecure: true }) }));
 const tell = (event: string, fields: object = {}): void => console.log(JSON.stringify({ event, ...fields }));
 
 function spawnBook(name: Name, rule: Rule): GroupRef<Step, Book> {

@@ -10,7 +10,7 @@ import { jobs } from '../../../actors/toolkit/index.js';
 
 const [domain = '', directory, port = '0', role] = process.argv.slice(2);
 const transport = port === '0' ? undefined : tcp({ listen: `127.0.0.1:${port}` });
-const system = start(groups({ domain, directory, transport, name: 'web', script: role === 'script' }));
+const system = start(groups({ domain, directory, transport, insecure: true, name: 'web', script: role === 'script' }));
 const counter = defineObject({ state: () => 0, methods: { add: (ctx) => ++ctx.state } });
 const counters = spawnObjects(system, counter, 'counters', { durable: true });
 const queue = jobs(system, 'pids', () => process.pid, { durable: true });

@@ -18,7 +18,7 @@ const core = (await load('index.js')) as typeof Core;
 const { hostOf } = (await load('host/registry.js')) as typeof Registry;
 const tell = (event: string, fields: object): void => console.log(JSON.stringify({ event, ...fields }));
 
-const system = start(core.groups({ ...options, transport: core.tcp({ listen, seeds: [...seeds] }) }));
+const system = start(core.groups({ ...options, transport: core.tcp({ listen, seeds: [...seeds] }), insecure: true }));
 const append = (state: readonly string[], write: string) => [...state, write];
 const list = core.spawnReplicated(system, append, 'list', { initialState: [], durable });
 

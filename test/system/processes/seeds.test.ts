@@ -9,7 +9,7 @@ test('a killed node that is no seed comes back at its address, beside another th
   const [seed, second, third] = [await freePort(), await freePort(), await freePort()];
   const start = (name: string, port: number) =>
     startMember(stage, name, `seeds-${process.pid}`, [
-      ...['--transport', 'tcp', '--listen', `127.0.0.1:${port}`, '--seeds', `127.0.0.1:${seed}`],
+      ...['--transport', 'tcp', '--insecure', '--listen', `127.0.0.1:${port}`, '--seeds', `127.0.0.1:${seed}`],
       ...['--timeout', '5000'],
     ]);
   const a = start('a', seed);

@@ -64,7 +64,15 @@ test.serial('tcp: four members that start at once violate no property when one i
   const seeds = ports.slice(0, 4).map((port) => `127.0.0.1:${port}`);
   const start = (name: string, port = 0, ...flags: string[]) =>
     startMember(stage, name, domain, [
-      ...['--transport', 'tcp', '--listen', `127.0.0.1:${port}`, '--trace', path.join(stage.folder, `${name}.jsonl`)],
+      ...[
+        '--transport',
+        'tcp',
+        '--insecure',
+        '--listen',
+        `127.0.0.1:${port}`,
+        '--trace',
+        path.join(stage.folder, `${name}.jsonl`),
+      ],
       ...flags,
     ]);
   const members = names.map((name, i) => start(name, ports[i], '--seeds', seeds.join()));
@@ -113,6 +121,7 @@ test.serial('tcp: members lose and double nothing when connections are reset or 
       return startMember(stage, name, domain, [
         '--transport',
         'tcp',
+        '--insecure',
         ...addresses,
         '--trace',
         path.join(stage.folder, `${name}.jsonl`),
@@ -157,6 +166,7 @@ test.serial('tcp: a node that accepts no connections stays in the domain when it
     startMember(stage, name, domain, [
       '--transport',
       'tcp',
+      '--insecure',
       '--listen',
       listen,
       '--advertise',
@@ -199,7 +209,15 @@ test.serial('tcp: two domains of one name become one when they hear of each othe
   });
   const members = names.map((name, i) =>
     startMember(stage, name, domain, [
-      ...['--transport', 'tcp', '--listen', addresses[i] as string, '--seeds-file', files[i >> 1] as string],
+      ...[
+        '--transport',
+        'tcp',
+        '--insecure',
+        '--listen',
+        addresses[i] as string,
+        '--seeds-file',
+        files[i >> 1] as string,
+      ],
       ...['--trace', path.join(stage.folder, `${name}.jsonl`)],
     ]),
   );

@@ -41,7 +41,7 @@ const tools = (await load('toolkit/index.js')) as typeof Tools;
 const { spawnSharded } = (await load('sharding/index.js')) as typeof Sharding;
 const tell = (event: string, fields: object = {}): void => console.log(JSON.stringify({ event, ...fields }));
 
-const system = start(core.groups({ ...options, transport: core.tcp({ listen, seeds: [...seeds] }) }));
+const system = start(core.groups({ ...options, transport: core.tcp({ listen, seeds: [...seeds] }), insecure: true }));
 await core.ready(system);
 const map = tools.sharedMap<number>(system, 'map', { durable });
 const queue = tools.jobs(system, 'queue', { durable });

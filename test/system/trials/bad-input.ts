@@ -54,7 +54,7 @@ async function badCommands(stage: Stage, report: Report): Promise<void> {
     { what: 'unknown option', args: [...member, '--colour'], code: 2, says: /unknown option '--colour'/ },
     {
       what: 'port in use',
-      args: [...member, '--multicast', `${address}:${port}`],
+      args: [...member, '--insecure', '--multicast', `${address}:${port}`],
       code: 1,
       says: /EADDRINUSE.*choose another port/,
     },

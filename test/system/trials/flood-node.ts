@@ -3,7 +3,17 @@ import { Session } from 'node:inspector/promises';
 import { Writable } from 'node:stream';
 import { start } from 'nact';
 import { createLogger, transports } from 'winston';
-import { GroupFull, domain, groups, multicast, read, ready, spawnReplicated, views } from '../../../actors/index.js';
+import {
+  GroupFull,
+  domain,
+  groups,
+  multicast,
+  read,
+  ready,
+  spawnReplicated,
+  views,
+  udpMulticast,
+} from '../../../actors/index.js';
 import { startMeter } from './meter.js';
 import { assignmentOf } from '../../../bench/processes.js';
 import { serve } from '../../../bench/remote.js';
@@ -50,7 +60,8 @@ const system = start(
   groups({
     domain: name,
     name: self,
-    ...(key === null ? {} : { key }),
+    transport: udpMulticast(),
+    ...(key === null ? { insecure: true } : { key }),
     logger: createLogger({ level: 'warn', transports: [new transports.Stream({ stream: told })] }),
   }),
 );

@@ -13,6 +13,7 @@ import {
   views,
   type GroupRef,
   type Receipt,
+  udpMulticast,
 } from '../../../actors/index.js';
 import { startMeter } from './meter.js';
 import { assignmentOf } from '../../../bench/processes.js';
@@ -95,6 +96,8 @@ const told = new Writable({
 const system = start(
   { name: self },
   groups({
+    transport: udpMulticast(),
+    insecure: true,
     domain: name,
     name: self,
     // not traced: digests of all that is sent take their time

@@ -43,7 +43,13 @@ const transport =
 // only the first may bootstrap the domain: on a busy machine the others can take longer than that to hear it
 const discovery = name === 'a' ? 50 : 60_000;
 const system = start(
-  groups({ domain: domainName, name, transport, detector: { heartbeat: 1000, timeout: 60_000, discovery } }),
+  groups({
+    domain: domainName,
+    name,
+    transport,
+    insecure: true,
+    detector: { heartbeat: 1000, timeout: 60_000, discovery },
+  }),
 );
 const ref = spawnReplicated(system, apply, 'numbers', { initialState: { counts: {}, faults: 0, hash: 0 } });
 let [members, sent, stable, isSending] = [0, 0, 0, false];

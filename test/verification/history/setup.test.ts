@@ -33,7 +33,9 @@ async function logOfBootstrapper(otherSeeds: number, options: Partial<GroupsOpti
   const [listen, others] = [await address(), await Promise.all(Array.from({ length: otherSeeds }, address))];
   const { logger, lines } = rememberingLogger();
   const transport = tcp({ listen, seeds: [listen, ...others] });
-  const system = start(groups({ domain: freshDomain(), transport, logger, detector: { discovery: 50 }, ...options }));
+  const system = start(
+    groups({ domain: freshDomain(), transport, insecure: true, logger, detector: { discovery: 50 }, ...options }),
+  );
   await ready(system);
   await leaveDomain(system);
   return lines.join('\n');

@@ -25,7 +25,9 @@ const transport: TransportFactory = async (...[domainName, handlers, ...rest]) =
   return real;
 };
 
-const system = start(groups({ domain, name, transport, quorum: 'majority', directory: path.join(folder, name) }));
+const system = start(
+  groups({ domain, name, transport, insecure: true, quorum: 'majority', directory: path.join(folder, name) }),
+);
 const file = openSync(path.join(folder, `${seed}.jsonl`), 'a');
 const workload = new Workload(system, {
   seed: Number(seed),

@@ -81,7 +81,7 @@ const logger = createLogger({
   format: format.combine(format.timestamp(), format.simple()),
   transports: new transports.Stream({ stream: process.stderr }),
 });
-const system = start(groups({ ...options, logger, transport: mesh && tcp(mesh) }));
+const system = start(groups({ ...options, logger, transport: mesh && tcp(mesh), insecure: true }));
 let hasBegun = false;
 const counter = spawnReplicated(
   system,
