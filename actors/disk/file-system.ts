@@ -33,6 +33,8 @@ export interface FileSystem {
   lock(path: string, patience?: number): FileLock | undefined;
   /** A cheap test of a lock: true if somebody holds it, false if only `lock` can tell. */
   seemsLocked(path: string): boolean;
+  /** The size of the file system that has this path, and what this user can still write to it, in bytes. */
+  space(path: string): { readonly size: number; readonly free: number };
   sleep(millis: number): Promise<void>;
   /** The monotonic clock, in milliseconds. */
   now(): number;

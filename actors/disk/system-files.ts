@@ -163,6 +163,10 @@ export const systemFiles: FileSystem = {
   remove,
   lock,
   seemsLocked,
+  space(path) {
+    const { bsize, blocks, bavail } = fs.statfsSync(path);
+    return { size: bsize * blocks, free: bsize * bavail };
+  },
   sleep: (millis) => sleep(millis),
   now: () => performance.now(),
   salt: () => randomInt(2 ** 32),

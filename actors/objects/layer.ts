@@ -60,6 +60,7 @@ import { Eraser } from './serving/eraser.js';
 import { Feed } from './serving/feed.js';
 import { KeyedCalls } from './serving/keyed-calls.js';
 import { Memos } from './serving/memos.js';
+import { LastingBudget } from './serving/lasting-budget.js';
 import { ReceiptBudget } from './serving/receipt-budget.js';
 import { Receipts } from './serving/receipts.js';
 import { Scheduler } from './serving/scheduler.js';
@@ -96,7 +97,9 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
   /** By method: the keys that are in memory for their due letters. */
   readonly admitted = new Map<string, number>();
   readonly quota: Quota;
+  readonly lastingQuota: Quota;
   readonly receiptBudget: ReceiptBudget;
+  readonly lastingBudget: LastingBudget;
   readonly notices: Notices;
   readonly pauses: TypeRuntime['pauses'];
   readonly report: TransactionReport;
@@ -135,7 +138,9 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     );
     this.slots = new Slots(type);
     this.quota = new Quota(type);
+    this.lastingQuota = new Quota(type);
     this.receiptBudget = new ReceiptBudget(this, registry.layers);
+    this.lastingBudget = new LastingBudget(this, registry.layers);
     this.notices = new Notices(type);
     this.pauses = checkpointPausesOf(env.system);
     type.onUnreadable = (key, why) => this.notices.warnOfObject('upgrade', key, why);
@@ -325,7 +330,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     const backpressure = new Backpressure(this.type, term, rows);
     const executor = new Executor(messenger, backpressure, indexer, new RecentTranscripts(this));
     const transactions = new TransactionServer(executor.transactionContext);
-    const receipts = new Receipts(coordinator, this.receiptBudget);
+    const receipts = new Receipts(coordinator, this.receiptBudget, this.lastingBudget);
     const delivery = new Delivery(executor, receipts);
     const memos = new Memos(executor);
     const keyedCalls = new KeyedCalls(executor, receipts);

@@ -170,6 +170,8 @@ export interface LayerPort {
 export interface FullPort extends LayerPort {
   /** True if the shards are kept on disk. A process that holds none learns that from the others. */
   isDurable(): boolean;
+  /** This process's part of its disk, in bytes: the holders on one machine have equal parts. Infinite if the disk does not tell. */
+  diskSpace(): { readonly size: number; readonly free: number };
   /** Begins the term of a blank shard, if this process coordinates its group. */
   wake(shard: number): void;
   /** `ctx.shared` of this process's replica of the shard, if it has one. Do not change it. */

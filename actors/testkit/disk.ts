@@ -328,6 +328,11 @@ export class Mount implements FileSystem {
     return entry instanceof FileContents && this.disk.locks.has(entry);
   }
 
+  space(): { size: number; free: number } {
+    const { capacity, usedBytes } = this.disk;
+    return { size: capacity, free: Math.max(0, capacity - usedBytes) };
+  }
+
   sleep(millis: number): Promise<void> {
     return sleep({ after: this.after }, millis);
   }

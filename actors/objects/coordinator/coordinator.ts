@@ -59,6 +59,8 @@ export class Coordinator implements Runner {
   /** No file has objects that live in memory, so only durable ones need these. */
   readonly #backReferences: BackReferences | undefined;
   #lister: Lister | undefined;
+  /** Gives an effect that has to commit before any other that is staged from now on. */
+  overdue: (() => Effect | undefined) | undefined;
   #round: Round = { number: 1, changed: [], bytes: 0, waiting: [] };
   #unconfirmedBytes = 0;
   /** When each round that is not confirmed yet was sealed. */
@@ -254,6 +256,8 @@ export class Coordinator implements Runner {
   stage(activation: Activation, effects: readonly Effect[]): void {
     if (this.#isOver || effects.length === 0) return;
     if (this.#round.bytes > this.type.bytesMax) this.#seal();
+    const overdue = this.overdue?.();
+    if (overdue) this.#stage(activation, [overdue]);
     const before = activation.stored;
     this.#stage(activation, this.#backReferences?.attachTo(activation.key, effects) ?? effects);
     if (before !== activation.stored) this.#followState(activation, before, effects);

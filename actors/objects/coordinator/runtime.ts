@@ -19,6 +19,8 @@ export interface TypeRuntime {
   readonly port: FullPort;
   readonly store: RowStore;
   readonly quota: Quota;
+  /** The same for calls with lasting keys, which the room for those bounds. */
+  readonly lastingQuota: Quota;
   readonly notices: Notices;
   readonly pauses: Runner['pauses'];
   readonly turns: Turns;

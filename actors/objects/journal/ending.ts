@@ -16,6 +16,7 @@ import {
   unseenAmong,
   type Verdict,
 } from '../replica/records/journals.js';
+import { isLasting } from '../model/lasting.js';
 import { type Effect, ticksFor } from '../replica/records/shard.js';
 import type { Ending, Outcome } from '../run/outcome.js';
 import type { JournaledCalls } from './journaled-calls.js';
@@ -145,7 +146,9 @@ function keepForRetry({ journal }: JournaledCalls, failure: Failure): Effect[] {
   const { owner = '' } = causeOf(journal.origin);
   if (journal.outer.source.kind !== 'key') return [{ kind: 'journal-fail', id, failure }];
   // the memos at its targets stay too
-  journal.coordinator.runtime.quota.charge(owner, keep, 2 * Math.max(0, journal.bytes - journal.chargedBytes));
+  const { runtime, type } = journal.coordinator;
+  const quota = isLasting(type, journal.origin) ? runtime.lastingQuota : runtime.quota;
+  quota.charge(owner, keep, 2 * Math.max(0, journal.bytes - journal.chargedBytes));
   return [{ kind: 'journal-fail', id, failure, ticks: ticksFor(keep) }];
 }
 

@@ -9,6 +9,7 @@ import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Invocation } from '../coordinator/invocation.js';
 import { assert } from '../model/assert.js';
+import { rememberedFor } from '../model/lasting.js';
 import { type Cause, digestOf, type Origin, packOrigin, seriesId } from '../model/origin.js';
 import {
   bytesOf,
@@ -72,7 +73,7 @@ export class Journal {
   ) {
     const { origin, source, generation = 0, call } = outer;
     const from = coordinator.env.now();
-    const until = from + coordinator.type.limits.rememberFor;
+    const until = from + rememberedFor(coordinator.type, origin);
     this.origin = source.kind === 'key' && origin.kind === 'keyed' ? { ...origin, keyUse: { from, until } } : origin;
     this.generation = generation;
     this.bytes = sizeOf(call);

@@ -12,6 +12,7 @@ import { type Answer, errorAnswer, errorIn, resultAnswer, unwrap } from '../mode
 import { assert } from '../model/assert.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed, failedAfter, listed } from '../model/errors.js';
+import { isLasting } from '../model/lasting.js';
 import { addressOf, causeOf, isOfLetter, packOrigin } from '../model/origin.js';
 import { type Entry, isEffective, type Straggler, type Subject } from '../replica/records/journals.js';
 import type { InnerCall, InnerCalls, InnerStep } from '../run/inner-calls.js';
@@ -273,6 +274,7 @@ export class JournaledCalls implements InnerCalls {
     } else if (
       !journal.isStored &&
       journal.outer.source.kind === 'key' &&
+      !isLasting(type, journal.origin) &&
       runtime.quota.isSpentFor(causeOf(run.origin).owner ?? '', journal.coordinator.rows)
     ) {
       const remedy = 'try again later, lower rememberFor, or raise rememberBytesMax and --max-old-space-size';

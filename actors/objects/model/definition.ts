@@ -8,6 +8,7 @@ import type { Code } from './code.js';
 import { checkCollections } from './collection.js';
 import { checkDefaults } from './defaults.js';
 import { checkErrors, ErrorCodec } from './error-codec.js';
+import { lastingLimitsIn } from './lasting.js';
 import { CallFailed } from './errors.js';
 import { checkIndexes, IndexFunctions, offerOf } from './index-functions.js';
 import { upgradeOfferOf } from './readability.js';
@@ -123,6 +124,7 @@ export class ObjectType {
   onMisfit: ((topic: string, why: string) => void) | undefined;
   limits = limitsIn({});
   shards = 1;
+  lasting = lastingLimitsIn({});
   /** The keyed actors below the objects decide that. Objects without any, as in a unit test, are in memory. */
   shardsAreDurable = (): boolean => false;
   hasCollections = false;
@@ -149,6 +151,7 @@ export class ObjectType {
   load(code: Code, props: ObjectProps): this {
     checkCode(code);
     this.limits = limitsIn(props);
+    this.lasting = lastingLimitsIn(props);
     this.shards = props.shards ?? 64;
     const from = (each?: Code): Code[] => (each ? [each, ...from(each.previous)] : []);
     for (const each of from(code)) this.#checkEncodable(each);

@@ -359,9 +359,15 @@ export interface ObjectProps extends Omit<
   readonly concurrency?: number | undefined;
   /** The size of one call's journal, with the answers of its inner calls, reads and steps. Default 64 MiB. */
   readonly journalBytesMax?: number | undefined;
-  /** A call with an idempotency key is remembered for at least so many milliseconds. Default 300,000. */
+  /**
+   * A call with an idempotency key is remembered for at least so many milliseconds. Default: a day for a caller's own keys
+   * at durable objects, and 300,000 for the keys that the client makes and for objects in memory.
+   */
   readonly rememberFor?: number | undefined;
-  /** The memory for those calls, in all shards of a process. Default 256 MiB. All types get at most a quarter of the heap. */
+  /**
+   * The room for those calls, in all shards of a process. Callers' own keys at durable objects have a room of their own, and
+   * get at most a tenth of the disk. Default: no further limit for those, and 256 MiB for the others.
+   */
   readonly rememberBytesMax?: number | undefined;
 }
 

@@ -10,6 +10,7 @@ import { keepEvent } from './events.js';
 import { applyIndexing } from './index-entries.js';
 import { applyErasing, endDraft, removeItems, writeItems } from './items.js';
 import { applyToJournals, dropFailedJournal, expireJournals, hasJournal } from './journals.js';
+import { addLastingReceipt, dropLastingReceipt, expireLastingReceipts, isLastingHolder } from './lasting-receipts.js';
 import { applyAtomic } from './locks.js';
 import { discardFailed, endLetter, failLetter, hasLetter, removeTimers, retryFailed, setTimer } from './mailboxes.js';
 import { applyAll } from './outliving.js';
@@ -148,14 +149,17 @@ function apply(codec: Codec, rows: Rows, effect: Effect, ctx: KeyedContext): voi
     case 'count':
       return rows.states?.count(effect.more);
     case 'expire':
-      return expire(rows, rows.counters.tick - 1);
+      return expire(codec, rows, rows.counters.tick - 1);
     case 'receipt':
     case 'new-receipt':
-      return keepReceipt(rows, effect);
+      return keepReceipt(codec, rows, effect);
     case 'serial':
       return noteSerial(rows, effect);
     case 'tick':
-      return sweep(rows, effect.absent);
+      return sweep(codec, rows, effect.absent);
+    case 'rested':
+      rows.counters.tick += effect.ticks;
+      return;
     case 'journal-open':
     case 'journal-fail':
     case 'journal-entry':
@@ -187,7 +191,7 @@ function forgetAnswers({ sessions, answers }: Rows, client: string, lowest: numb
   if (answers.sizeOf(client) === 0) sessions.delete(client);
 }
 
-function keepReceipt(rows: Rows, effect: EffectOf<'receipt' | 'new-receipt'>): void {
+function keepReceipt(codec: Codec, rows: Rows, effect: EffectOf<'receipt' | 'new-receipt'>): void {
   const { user, id, receipt } = effect;
   const kept = {
     digest: receipt.digest,
@@ -195,7 +199,10 @@ function keepReceipt(rows: Rows, effect: EffectOf<'receipt' | 'new-receipt'>): v
     until: rows.counters.tick + receipt.until,
     ...(receipt.lead !== undefined && { lead: receipt.lead }),
   };
-  if (effect.kind === 'receipt') putReceipt(rows, user, id, kept);
+  if (isLastingHolder(user)) {
+    if (effect.kind === 'receipt') dropLastingReceipt(codec, rows, id);
+    addLastingReceipt(codec, rows, user, id, kept);
+  } else if (effect.kind === 'receipt') putReceipt(rows, user, id, kept);
   else addReceipt(rows, user, id, kept, effect.isPaged);
 }
 
@@ -213,17 +220,18 @@ function dropMemo(rows: Rows, id: string): boolean {
   return memo !== undefined;
 }
 
-function sweep(rows: Rows, absent: readonly string[]): void {
+function sweep(codec: Codec, rows: Rows, absent: readonly string[]): void {
   const { tick } = rows.counters;
   for (const client of absent)
     if ((rows.sessions.get(client)?.tick ?? tick) < tick - 1) forgetAnswers(rows, client, Infinity);
-  expire(rows, tick);
+  expire(codec, rows, tick);
   rows.counters.tick += 1;
 }
 
-function expire(rows: Rows, tick: number): void {
+function expire(codec: Codec, rows: Rows, tick: number): void {
   for (const { name } of rows.derived.indexes.memos.upTo(tick, undefined, rows.sweepMax)) dropMemo(rows, name);
   expireReceipts(rows, tick);
+  expireLastingReceipts(codec, rows, tick);
   expireClients(rows, tick);
   expireJournals(rows, tick);
 }

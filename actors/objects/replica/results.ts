@@ -5,6 +5,7 @@
  */
 import type { Codec } from '../../api/index.js';
 import { erasedAnswer, hasContents } from '../model/answer.js';
+import { eraseLastingReceipt, isLastingHolder } from './lasting-receipts.js';
 import { discardFailed } from './mailboxes.js';
 import { bytesOf } from './receipts.js';
 import type { JournalRow } from './records/journals.js';
@@ -17,7 +18,7 @@ import { isWithheld, withholdJournal, withholdReceipt } from './withheld.js';
 /** Erases the row of a back reference that has been deleted, and returns about its size. A dry run goes on without the row. */
 export function followLead(codec: Codec, rows: Rows, lead: string, value: string): number {
   const { table, id } = targetOf(lead);
-  if (table === 'r') return eraseReceipt(rows, value.slice(1), id);
+  if (table === 'r') return eraseReceipt(codec, rows, value.slice(1), id);
   if (table === 'f') return eraseLetter(codec, rows, Number(value.slice(1)), Number(id));
   if (table === 'm') {
     const memo = rows.memos.get(id);
@@ -57,7 +58,8 @@ function eraseJournal(codec: Codec, rows: Rows, id: string, journal: JournalRow)
   return weightOf(journal);
 }
 
-function eraseReceipt(rows: Rows, holder: string, id: string): number {
+function eraseReceipt(codec: Codec, rows: Rows, holder: string, id: string): number {
+  if (isLastingHolder(holder)) return eraseLastingReceipt(codec, rows, id);
   const receipt = rows.receipts.get(holder, id);
   if (!receipt) return 0;
   rows.receipts.put(holder, id, withholdReceipt(rows, holder, id, receipt));

@@ -4,6 +4,7 @@ import type { Packed } from '../../common/packing.js';
 import type { KeyedContext, LayerStore } from '../../sharding/index.js';
 import { commit, receive } from './apply.js';
 import { type Commit, decodeEffect } from './codec.js';
+import { isLastingHolder } from './lasting-receipts.js';
 import type { Effect } from './records/shard.js';
 import type { Later, Rows, RowStore, States } from './rows/rows.js';
 import { isStored } from './stored/data.js';
@@ -80,7 +81,9 @@ class RowsAsStore implements LayerStore<Packed> {
 
 function readsNothing(form: unknown): boolean {
   if (!Array.isArray(form)) return blindKinds.has((form as Partial<Effect> | null)?.kind);
-  return blindKinds.has(form[0]) || form[0] === 'new-receipt' || form[0] === 'paged-receipt';
+  // a lasting receipt may need its user's account
+  if (form[0] === 'new-receipt') return !isLastingHolder(form[1]);
+  return blindKinds.has(form[0]) || form[0] === 'paged-receipt';
 }
 
 /** A context without effects. As real ones do, its stamps come after those of all rows. */

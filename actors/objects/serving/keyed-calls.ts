@@ -147,7 +147,7 @@ export class KeyedCalls {
     }
     const barred = this.receipts.barred(activation.key, origin);
     if (barred) return this.#answer(activation, flight, barred);
-    const full = journal ? undefined : this.receipts.budget.whyFull(origin.owner);
+    const full = journal ? undefined : this.receipts.whyFull(origin);
     if (full === undefined) return this.#runUnlessShed(activation, flight, whyShed, journal !== undefined);
     return this.#answer(activation, flight, this.receipts.refusal(activation.key, origin, full));
   }

@@ -1,5 +1,6 @@
 /**
- * The room for receipts in one process. The shards of a type share `rememberBytesMax`, and all types share a part of the
+ * The room for receipts in one process, but for lasting ones: see lasting-budget.ts.
+ * The shards of a type share `rememberBytesMax`, and all types share a part of the
  * heap for those that are not stored. Each replica here counts, whoever coordinates it.
  * A user gets no more than is still free, so none can take it all.
  */
@@ -19,13 +20,18 @@ const shareOfHeap = 1 / 4;
 /** Node.js counts so much for young objects into the heap's limit. Receipts cannot stay there. */
 const youngBytes = 96 * 1024 * 1024;
 /** While the room is nearly empty, a count holds for so long, and for so many new bytes. */
-const recount = { millis: 50, bytes: 128 * 1024 };
+export const recount = { millis: 50, bytes: 128 * 1024 };
 
 function heapLimit(): number {
   // Bun's heap has no limit of its own
   if (process.versions['bun']) return Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2;
   const limit = getHeapStatistics().heap_size_limit;
   return Math.max(limit / 4, limit - youngBytes);
+}
+
+/** The most that the receipts of all types may take of the heap. */
+export function heapBytesForReceipts(): number {
+  return shareOfHeap * heapLimit();
 }
 
 /** What receipts count, and the most that they take of the heap. */
@@ -39,7 +45,7 @@ export class ReceiptBudget {
   /** Those of receipts whose commits are not confirmed yet. */
   #draftedBytes = 0;
   #credit = { bytes: 0, until: 0 };
-  readonly #heapBytesMax = shareOfHeap * heapLimit();
+  readonly #heapBytesMax = heapBytesForReceipts();
 
   /** `runtimes` has all types of the system, this one too. */
   constructor(

@@ -1,27 +1,29 @@
 /**
  * What a coordinator remembers of calls with an idempotency key (rule B7). The commit of such a call holds a *receipt*,
  * which answers each repetition from any process. A receipt stays until its client has closed the call, or else for its
- * whole time. So where there is no room, calls are refused.
+ * whole time. So where there is no room, calls are refused. The receipts of lasting keys have a room of their own.
  */
 import type { Packed } from '../../common/packing.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { StagedRows } from '../coordinator/staged-rows.js';
 import { isError } from '../model/answer.js';
 import { CallFailed } from '../model/errors.js';
+import { isLasting } from '../model/lasting.js';
 import { digestOf, type KeyedOrigin } from '../model/origin.js';
 import { isClosed } from '../model/serial.js';
 import { callName, closedBy, recordId } from '../replica/client-records.js';
+import { lastingBytesOf, lastingHolderOf, lastingReceiptIn } from '../replica/lasting-receipts.js';
 import { bytesOf, receiptIn, uncommittedPrefix } from '../replica/receipts.js';
 import type { Receipt } from '../replica/records/receipts.js';
 import { type Effect, tickMillis } from '../replica/records/shard.js';
 import { failure, type Outcome } from '../run/outcome.js';
+import type { LastingBudget } from './lasting-budget.js';
 import type { ReceiptBudget } from './receipt-budget.js';
+
+type Room = ReceiptBudget | LastingBudget;
 
 /** The receipts of calls that have not committed get only so much of the room. */
 const uncommittedShare = 1 / 8;
-
-/** A receipt that counts more has a row of its own. */
-const pagedBytesMax = 1200;
 
 /** The failure of a repetition that must not run as its user. A gateway knows it by its cause. */
 function ofOtherUser(title: string): CallFailed {
@@ -38,23 +40,26 @@ export function fingerprintOf(call: Packed, origin: KeyedOrigin): string {
 export class Receipts {
   /** Those whose commits are not confirmed yet. */
   readonly #drafted = new Map<string, Receipt>();
-  #draftedBytes = 0;
+  /** Their bytes, by the room that counts them. */
+  readonly #draftedBytes = new Map<Room, number>();
   /** See `Tables.authors`. */
   readonly #authors: StagedRows<string>;
 
   constructor(
     private readonly coordinator: Coordinator,
-    readonly budget: ReceiptBudget,
+    private readonly budget: ReceiptBudget,
+    private readonly lastingBudget: LastingBudget,
   ) {
     const { rows } = coordinator;
     this.#authors = new StagedRows(coordinator, (name) => rows.authors.get(name));
-    coordinator.onEnd(() => this.#draft(-this.#draftedBytes));
+    coordinator.onEnd(() => this.#draftedBytes.forEach((bytes, room) => room.draft(-bytes)));
   }
 
   /** Reads all rows that the other methods may need for a call: see `Rows.load`. */
-  readFor({ id, owner, serial }: KeyedOrigin): void {
+  readFor(origin: KeyedOrigin): void {
     const { rows } = this.coordinator;
-    receiptIn(rows, owner, id);
+    const { owner, serial } = origin;
+    this.#applied(origin);
     if (!serial) return;
     rows.authors.get(callName(serial, serial.number));
     rows.clients.get(recordId(owner, serial));
@@ -62,8 +67,15 @@ export class Receipts {
   }
 
   /** The receipt of an earlier try. */
-  find({ id, owner }: KeyedOrigin): Receipt | undefined {
-    return this.#drafted.get(id) ?? receiptIn(this.coordinator.rows, owner, id);
+  find(origin: KeyedOrigin): Receipt | undefined {
+    return this.#drafted.get(origin.id) ?? this.#applied(origin);
+  }
+
+  /** Why there is no room for a new call. A client's call with a lasting key also needs some for its serial. */
+  whyFull(origin: KeyedOrigin): string | undefined {
+    const { owner, serial } = origin;
+    if (!isLasting(this.coordinator.type, origin)) return this.budget.whyFull(owner);
+    return this.lastingBudget.whyFull(owner) ?? (serial && this.budget.whyFull(owner));
   }
 
   /** The outcome of a try without a receipt that must never run: a late duplicate, or the call of another user. */
@@ -114,27 +126,39 @@ export class Receipts {
   ): void {
     const { coordinator } = this;
     const { id, owner, serial, isKeyChosen } = origin;
-    const until = Math.ceil(coordinator.type.limits.rememberFor / tickMillis);
+    const { type } = coordinator;
+    // one that has not committed only has to bar a delayed earlier try
+    const lasts = hasCommitted && isLasting(type, origin);
+    const ticks = Math.ceil(type.limits.rememberFor / tickMillis);
+    const until = lasts ? Math.ceil(type.lasting.millis / tickMillis) : ticks;
     const receipt = { digest: fingerprintOf(call, origin), answer, until };
     // for an error the replicas look at the call's journal, which needs a load
     const kind = isNew && !isError(answer) && coordinator.rows.expiry ? 'new-receipt' : 'receipt';
-    const kept = { user: hasCommitted ? owner : uncommittedPrefix + owner, id, receipt };
-    const isPaged = kind === 'new-receipt' && (!serial || isKeyChosen) && bytesOf(receipt) <= pagedBytesMax;
-    const all: Effect[] = [...effects, isPaged ? { kind, ...kept, isPaged } : { kind, ...kept }];
-    if (serial) all.push({ kind: 'serial', user: owner, serial, kept: { id: isKeyChosen ? null : id, ticks: until } });
+    const holder = hasCommitted ? owner : uncommittedPrefix + owner;
+    const all: Effect[] = [...effects, { kind, user: lasts ? lastingHolderOf(owner) : holder, id, receipt }];
+    if (serial) all.push({ kind: 'serial', user: owner, serial, kept: { id: isKeyChosen ? null : id, ticks } });
     stage(all);
     if (coordinator.isOver) return;
     if (serial) this.#authors.set(callName(serial, serial.number), owner);
     this.#drafted.set(id, receipt);
-    this.#draft(bytesOf(receipt));
+    const room = lasts ? this.lastingBudget : this.budget;
+    const bytes = lasts ? lastingBytesOf(receipt) : bytesOf(receipt);
+    this.#draft(room, bytes);
     coordinator.whenConfirmed(() => {
       this.#drafted.delete(id);
-      if (!coordinator.isOver) this.#draft(-bytesOf(receipt));
+      if (!coordinator.isOver) this.#draft(room, -bytes);
     });
   }
 
-  #draft(bytes: number): void {
-    this.#draftedBytes += bytes;
-    this.budget.draft(bytes);
+  /** The receipt that this replica has. A lasting key may have one of the others: see `stageWithReceipt`. */
+  #applied(origin: KeyedOrigin): Receipt | undefined {
+    const { env, rows, type } = this.coordinator;
+    const lasting = isLasting(type, origin) ? lastingReceiptIn(env.codec, rows, origin.id) : undefined;
+    return lasting ?? receiptIn(rows, origin.owner, origin.id);
+  }
+
+  #draft(room: Room, bytes: number): void {
+    this.#draftedBytes.set(room, (this.#draftedBytes.get(room) ?? 0) + bytes);
+    room.draft(bytes);
   }
 }

@@ -14,6 +14,7 @@ import { adoptionOf } from '../journal/ending.js';
 import { type Answer, errorAnswer } from '../model/answer.js';
 import { forUser, methodOf, titleOfMethod } from '../model/describing.js';
 import { CallFailed } from '../model/errors.js';
+import { isLasting } from '../model/lasting.js';
 import { type InnerOrigin, type KeyedOrigin, type Origin, type OriginFields, originIn } from '../model/origin.js';
 import type { Effect } from '../replica/records/shard.js';
 import type { Ending, Outcome } from '../run/outcome.js';
@@ -149,7 +150,10 @@ export class Session {
     const isFirst = timesSent === 1;
     const own = { id: `${this.connection.client}:${number}`, keep: 2 * timeout, isFirst, trace };
     if (given?.id === undefined) return originIn(Object.assign(own, given));
-    return originIn(Object.assign(own, given, { isFirst: given.isFirst && isFirst, trace }));
+    const whole = originIn(Object.assign(own, given, { isFirst: given.isFirst && isFirst, trace }));
+    const { type } = this.#coordinator;
+    // a caller may not know that the objects are durable
+    return isLasting(type, whole) ? { ...whole, keep: Math.max(whole.keep, type.lasting.millis + 2 * timeout) } : whole;
   }
 
   #run(activation: Activation, message: CallMessage, origin: Origin, deadline: Deadline): Promise<void> | void {

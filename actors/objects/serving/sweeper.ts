@@ -1,21 +1,37 @@
-/** Removes the answers that nobody can ask for any more (rule B5). A shard without such answers runs no timer. */
+/**
+ * Removes the answers that nobody can ask for any more (rule B5). A shard without such answers runs no timer.
+ *
+ * A shard's time is its count of ticks, which no wrong clock can move. While nothing ends soon, the sweeper *rests*: it commits
+ * no ticks, and the next commit counts them all. A term that ends during a rest loses them, so answers only stay longer.
+ *
+ * Invariant: the count has caught up before any effect reads it, and never runs ahead of the timer.
+ */
 import { ask, type GroupRef } from '../../api/index.js';
 import type { Packed } from '../../common/packing.js';
 import { stackOf, thrownOf } from '../../common/thrown.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { dependentsIn } from '../replica/codec.js';
-import { type Control, type KeptMemo, tickMillis } from '../replica/records/shard.js';
+import { firstLastingEnd } from '../replica/lasting-receipts.js';
+import { type Control, type Effect, type KeptMemo, tickMillis } from '../replica/records/shard.js';
 import { type Mark, markAfter } from '../replica/rows/rows.js';
 
 /** So many questions about dependents are under way at a time. */
 const questionsMax = 64;
+/** It begins a rest only if more ticks than these are left until something ends. */
+const restTicksMin = 20;
+/** A rest is counted after so many ticks, an hour, or after as many as its term has had before, if those are more. */
+const patienceTicksMin = 120;
 
 /** The sweeps of one term. */
 export class Sweeper {
   #cancel: (() => void) | undefined;
   #nodes: readonly string[] = [];
+  /** The ticks of this term, and those of the present rest, which no commit has counted yet. */
+  #age = 0;
+  #rested = 0;
 
   constructor(private readonly coordinator: Coordinator) {
+    coordinator.overdue = () => this.#endRest();
     const following = coordinator.runtime.nodes.subscribe((nodes) => {
       this.#nodes = nodes;
       this.wake();
@@ -30,9 +46,8 @@ export class Sweeper {
   wake(): void {
     const { env, rows, isOver } = this.coordinator;
     if (this.#cancel || isOver) return;
-    const { memos, accounts, journals, expiry } = rows;
-    if (memos.size + accounts.size + journals.size + this.absent.length === 0 && (expiry?.isEmpty ?? true)) return;
-    this.#cancel = env.after(tickMillis, () => void this.#sweep());
+    if (rows.memos.size + rows.journals.size === 0 && !rows.counters.lasting && !this.#needsEachTick) return;
+    this.#cancel = env.after(tickMillis, () => this.#ring());
   }
 
   /** The nodes that have a session and have left. */
@@ -43,9 +58,41 @@ export class Sweeper {
     return absent;
   }
 
-  async #sweep(): Promise<void> {
+  /** True if the shard has rows that end within minutes, or whose end no index tells. */
+  get #needsEachTick(): boolean {
+    const { accounts, expiry } = this.coordinator.rows;
+    return accounts.size + this.absent.length > 0 || expiry?.isEmpty === false;
+  }
+
+  /** The tick whose sweep is the first to end something. It is the present one if that is not known. */
+  #firstEnd(): number {
+    const { rows } = this.coordinator;
+    const { memos, neededMemos, journals } = rows.derived.indexes;
+    if (this.#needsEachTick) return rows.counters.tick;
+    const first = Math.min(firstLastingEnd(rows), ...[memos, neededMemos, journals].map(({ firstAt }) => firstAt ?? 0));
+    return first === Infinity ? rows.counters.tick : first;
+  }
+
+  /** Sweeps, or rests for another tick. */
+  #ring(): void {
+    const { env, rows } = this.coordinator;
+    const tick = rows.counters.tick + this.#rested;
+    const isEarly = this.#firstEnd() - tick > (this.#rested > 0 ? 0 : restTicksMin);
+    const patience = Math.max(patienceTicksMin, this.#age++ - this.#rested);
+    if (!isEarly || this.#rested >= patience) return void this.#sweep(tick);
+    this.#rested += 1;
+    this.#cancel = env.after(tickMillis, () => this.#ring());
+  }
+
+  /** Gives the effect that counts the ticks of a rest, if there is one. */
+  #endRest(): Effect | undefined {
+    const ticks = this.#rested;
+    this.#rested = 0;
+    return ticks > 0 ? { kind: 'rested', ticks } : undefined;
+  }
+
+  async #sweep(tick: number): Promise<void> {
     const { coordinator } = this;
-    const { tick } = coordinator.rows.counters;
     coordinator.stageForShard({ kind: 'tick', absent: this.absent });
     await Promise.all([this.#releaseUpTo(tick), this.#expireRest(tick)]);
     this.#cancel = undefined;
@@ -59,7 +106,9 @@ export class Sweeper {
     if (!expiry) return;
     const { memos, clients, journals } = derived.indexes;
     const isBehind = (): boolean =>
-      expiry.isBehind(tick) || [memos, clients, journals].some((index) => index.upTo(tick, undefined, 1).length > 0);
+      firstLastingEnd(coordinator.rows) <= tick ||
+      expiry.isBehind(tick) ||
+      [memos, clients, journals].some((index) => index.upTo(tick, undefined, 1).length > 0);
     while ((await coordinator.confirmed()) && (await coordinator.load(isBehind, isBehind)))
       coordinator.stageForShard({ kind: 'expire' });
   }

@@ -1,8 +1,9 @@
 /** Whether shards are kept on disk. Their hosts decide that, and a process that holds none of them follows. */
 import { rangesOf } from '../../../lib/shard-names.js';
+import { ifPossible } from '../../disk/failures.js';
 import { storedGroups } from '../../operating/deleting.js';
 import type { PlacementState } from '../placement/state.js';
-import type { Sharding } from './sharding.js';
+import { knownPlacement, type Sharding } from './sharding.js';
 
 /** What the hosts have agreed on, or else what the domain has stored. Undefined for actors that are new. */
 export function keptOnDisk({ host, settings }: Sharding, { terms }: PlacementState): boolean | undefined {
@@ -23,4 +24,16 @@ export function followHosts(sharding: Sharding, state: PlacementState): void {
     placement.log.info(`'${settings.name}' is durable, and this process has no directory: it calls, and holds nothing`);
   }
   if (!settings.isHost) settings.isDurable = isOnDisk ?? settings.isDurable;
+}
+
+/** See `FullPort.diskSpace`. */
+export function diskSpaceOf(sharding: Sharding): { size: number; free: number } {
+  const { host, settings } = sharding;
+  const path = host.disk?.folder.path;
+  const space = path === undefined ? undefined : ifPossible(() => host.runtime.files.space(path));
+  // some network file systems report no size
+  if (!space || space.size === 0) return { size: Infinity, free: Infinity };
+  const hosts = [...(knownPlacement(sharding)?.hosts.values() ?? [])];
+  const sharers = Math.max(1, hosts.filter(({ machine }) => machine === settings.machine).length);
+  return { size: space.size / sharers, free: space.free / sharers };
 }

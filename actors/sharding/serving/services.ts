@@ -5,6 +5,7 @@ import { decodeValue } from '../../codec/values.js';
 import { NotAMember } from '../../types/errors.js';
 import type { FullPort } from '../layer.js';
 import { partAt, type ShardState } from '../shard/state.js';
+import { diskSpaceOf } from '../node/keeping.js';
 import { agreementReader } from '../node/offering.js';
 import { lacksCode, type LocalShard, partOf, shardFor, type Sharding } from '../node/sharding.js';
 import { timeRun } from '../node/slow-keys.js';
@@ -60,6 +61,10 @@ export class Services implements FullPort {
 
   isDurable(): boolean {
     return this.sharding.settings.isDurable;
+  }
+
+  diskSpace(): ReturnType<FullPort['diskSpace']> {
+    return diskSpaceOf(this.sharding);
   }
 
   wake(shard: number): void {

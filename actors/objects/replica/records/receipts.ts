@@ -13,6 +13,15 @@ export interface Receipt {
   readonly withheld?: { readonly isError: boolean; readonly bytes: number };
 }
 
+/** What stays in memory of a shard's lasting receipts: see replica/lasting-receipts.ts. */
+export interface LastingTotals {
+  readonly bytes: number;
+  /** The largest accounts. The others are rows. */
+  readonly largest: readonly (readonly [holder: string, bytes: number])[];
+  /** No mark has a lower key. */
+  readonly firstMark: string;
+}
+
 /** One user at one client. */
 export interface ClientRecord {
   readonly client: string;

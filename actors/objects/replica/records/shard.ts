@@ -7,7 +7,7 @@ import type { Answer } from '../../model/answer.js';
 import type { KeyUse } from '../../model/origin.js';
 import type { ClaimEffect } from './claims.js';
 import type { JournalEffect, JournalRecord, Straggler, Verdict } from './journals.js';
-import type { Receipt, ReceiptTable, SerialEffect } from './receipts.js';
+import type { LastingTotals, Receipt, ReceiptTable, SerialEffect } from './receipts.js';
 import type { Attempt, Decision, Tip } from './transactions.js';
 
 /** The least time between two ticks, in milliseconds. */
@@ -119,6 +119,7 @@ export interface Shared {
   locks?: Map<string, LockRow>;
   decisions?: Map<string, Decision>;
   receipts?: ReceiptTable;
+  lasting?: LastingTotals | undefined;
   items?: SortedPage<Packed>[];
   tick: number;
   readonly events: { readonly last: KeptEvent[]; bytes: number; count: number };
@@ -174,7 +175,7 @@ type StoredEffect =
       readonly user: string;
       readonly id: string;
       readonly receipt: Receipt;
-      /** Only after the second switch: see replica/stored/receipt-pages.ts. */
+      /** Only in old logs: see replica/stored/receipt-pages.ts. */
       readonly isPaged?: true;
     }
   | { readonly kind: 'expire' };
@@ -200,6 +201,8 @@ export type Effect =
   | { readonly kind: 'receipt'; readonly user: string; readonly id: string; readonly receipt: Receipt }
   | StoredEffect
   | { readonly kind: 'tick'; readonly absent: readonly string[] }
+  /** Counts the ticks for which the sweeper has rested. */
+  | { readonly kind: 'rested'; readonly ticks: number }
   | { readonly kind: 'items'; readonly revision: string; readonly writes: readonly Write[] }
   /** These two belong to imports: see executor/importing.ts. */
   | { readonly kind: 'draft-items'; readonly revision: string; readonly writes: readonly Write[] }

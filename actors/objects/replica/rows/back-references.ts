@@ -90,9 +90,9 @@ export class BackReferences {
     if ((effect.kind === 'receipt' || effect.kind === 'new-receipt') && hasContents(effect.receipt.answer))
       return { ...effect, receipt: { ...effect.receipt, lead: this.#next(key, 'r', effect.id) } };
     if (effect.kind === 'journal-orphan' || (effect.kind === 'fail' && effect.retryAt === undefined)) {
-      const { rememberFor, timeout } = this.type.limits;
+      const { lasting, limits } = this.type;
       // only the replica knows the id; in its place stand the ticks within which an orphan's caller may come back
-      return { ...effect, lead: this.#next(key, 'f', String(ticksFor(rememberFor + 2 * timeout))) };
+      return { ...effect, lead: this.#next(key, 'f', String(ticksFor(lasting.millis + 2 * limits.timeout))) };
     }
     if (effect.kind !== 'memo') return effect;
     const { memo, id } = effect;

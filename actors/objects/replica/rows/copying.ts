@@ -17,12 +17,13 @@ const owned = ['answers', 'inboxes', 'timers', 'named', 'entries', 'receipts', '
 
 /** Copies all but the states into empty rows, and yields after each row. Neither side may need a load. */
 export function* copyRows(from: Rows, to: Rows): Generator<void> {
-  const { tick, lastLetter, eventCount, eventBytes, receiptBytes } = from.counters;
+  const { tick, lastLetter, eventCount, eventBytes, receiptBytes, lasting } = from.counters;
   for (const [count, event] of from.events.range()) {
     to.counters.eventCount = count;
     to.events.put(count, event);
   }
   Object.assign(to.counters, { tick, lastLetter, eventCount, eventBytes }, receiptBytes > 0 && { receiptBytes });
+  if (lasting) to.counters.lasting = lasting;
   for (const name of owning) {
     const table: Table<unknown, unknown> = to[name];
     for (const [id, row] of from[name].range()) yield table.put(id, withoutOwned(row));

@@ -178,4 +178,12 @@ class SharedCounters implements Counters {
   set receiptBytes(bytes: number) {
     receiptsOf(this.shared).bytes = bytes;
   }
+
+  get lasting(): Counters['lasting'] {
+    return this.shared.lasting;
+  }
+
+  set lasting(totals: Counters['lasting']) {
+    this.shared.lasting = totals;
+  }
 }

@@ -8,7 +8,7 @@ import type { Packed } from '../../../common/packing.js';
 import type { ShardLayer } from '../../../sharding/index.js';
 import type { Answer } from '../../model/answer.js';
 import type { Entry, JournalRow, Straggler } from '../records/journals.js';
-import type { ClientRecord, Receipt } from '../records/receipts.js';
+import type { ClientRecord, LastingTotals, Receipt } from '../records/receipts.js';
 import type { BoxName, FailedLetter, KeptEvent, KeptMemo, Letter, LockRow, Slot } from '../records/shard.js';
 import type { Decision } from '../records/transactions.js';
 
@@ -118,6 +118,8 @@ export interface Counters {
   eventBytes: number;
   /** The sum of all accounts. */
   receiptBytes: number;
+  /** Undefined without any lasting receipt. */
+  lasting?: LastingTotals | undefined;
 }
 
 /** A place in an index: a time or a tick, and the id or the owner of the rows that have it. */

@@ -13,4 +13,6 @@ test('paged receipts answer the repetitions of their calls', async (t) => {
   const { system, actors } = domain.node('b');
   t.true(pagesAt(system) >= 8);
   t.deepEqual(await domain.until(actors.drawAll(0, keptCount + 10)), resultsUpTo(keptCount + 10));
+  await domain.advance(400_000);
+  t.is(pagesAt(system), 0);
 });

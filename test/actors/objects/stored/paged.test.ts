@@ -1,8 +1,5 @@
-/** Receipts in pages keep each promise of those with rows, and cost less. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import test, { type ExecutionContext } from 'ava';
-import type { GroupsOptions } from '../../../../actors/index.js';
+/** Receipts in pages, which old logs and snapshots hold, keep each promise of those with rows. */
+import test from 'ava';
 import { defaultCodec } from '../../../../actors/codec/codec.js';
 import { noRefs } from '../../../../actors/codec/wire-format.js';
 import { digestOf } from '../../../../actors/objects/model/origin.js';
@@ -21,14 +18,10 @@ import { TabletStore } from '../../../../actors/objects/replica/stored/store.js'
 import { StoredRows } from '../../../../actors/objects/replica/stored/stored-rows.js';
 import { Tablets } from '../../../../actors/store/tablets/tablets.js';
 import { chance, createRandom, pick } from '../../../../transport/simulation/random.js';
-import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
 import { ColdTablet } from '../cold/tablet.js';
-import { domainOf } from '../scripted.js';
-import { callCount, pagesAt, resultsUpTo, spawnTickets } from './paged.js';
 
 const codec = defaultCodec(noRefs);
 const store = new TabletStore(codec, new Tablets());
-const more = callCount + 200;
 
 test('any work gives the same receipts with pages and without, on cold rows and after restarts', async (t) => {
   const random = createRandom(1);
@@ -119,45 +112,4 @@ test('a new call seldom finds its print among those of others', (t) => {
   t.false(filter.add(prints.slice(10_000, 20_000).join('')));
   t.true(prints.slice(0, 20_000).every((print) => filter.mayHave(print)));
   t.true(prints.slice(20_000).filter((print) => filter.mayHave(print)).length < 20_000 / 50);
-});
-
-/** A domain that has made its calls, with pages unless its options hold those back. */
-async function busy(t: ExecutionContext, groups: Partial<GroupsOptions> = {}) {
-  const domain = await domainOf(t, {
-    groups: { directory: 'data', ...groups },
-    spawn: (system) => spawnTickets(system),
-  });
-  await domain.until(domain.node('a').actors.drawAll());
-  await domain.advance(1000);
-  await domain.until(domain.node('b').actors.drawAll(callCount, more));
-  return domain;
-}
-
-test('pages answer repetitions after a crash of all and a split, and go when their time is up', async (t) => {
-  const domain = await busy(t);
-  t.true(pagesAt(domain.node('c').system) >= 4);
-  for (const name of 'abc') domain.crash(name);
-  for (const name of 'abc') domain.start(name);
-  await domain.expectConverged();
-  t.deepEqual(await domain.until(domain.node('c').actors.drawAll(0, more)), resultsUpTo(more));
-  await domain.until(domain.node('a').actors.desks.split(0));
-  await domain.expectConverged();
-  t.deepEqual(await domain.until(domain.node('b').actors.drawAll(0, more)), resultsUpTo(more));
-  await domain.advance(400_000);
-  t.is(pagesAt(domain.node('c').system), 0);
-  t.is(await domain.until(domain.node('a').actors.draw(more - 1)), more / 10 + 1);
-});
-
-test('a backup has the pages, without the results of a removed object', async (t) => {
-  const domain = await busy(t);
-  await domain.until(domain.node('a').actors.desks.of('desk 7').close());
-  t.deepEqual(await domain.until(domain.node('b').actors.draw(777)), resultsUpTo(more)[777]);
-  const backup = await lastBackup(t, domain);
-  const files = readdirSync(backup, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  const bytes = Buffer.concat(files.map(({ parentPath, name }) => readFileSync(join(parentPath, name))));
-  t.deepEqual([bytes.includes('secret of desk 4'), bytes.includes('secret of desk 7')], [true, false]);
-  const restored = await startRestored(t, [(await restoreAnew(t, backup)).directory], (system) => spawnTickets(system));
-  const { draw } = restored.node('a').actors;
-  t.deepEqual(await restored.until(Promise.all([draw(784), draw(785)])), resultsUpTo(786).slice(784));
-  await t.throwsAsync(restored.until(draw(777)), { code: 'conflict' });
 });
