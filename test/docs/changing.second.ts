@@ -42,7 +42,7 @@ function load<Exports>(code: string): Promise<Exports> {
 }
 
 function spawnIssues(system: Ref<unknown>, issue: Issue) {
-  return spawnObjects(system, issue, 'issues', { durable: true });
+  return spawnObjects(system, issue, 'issues');
 }
 
 /** The program of the release whose issue.ts has this text. */

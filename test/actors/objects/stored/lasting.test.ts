@@ -127,7 +127,7 @@ test('beyond a tenth of the disk only new own keys are refused, and one user get
   const fill = async (user: string): Promise<number> => {
     for (let count = 0; count < 100; count++) {
       const error = await domain.until(
-        as(`${count}`, user, `k${count}`)
+        as(`${count}`, user, user + count)
           .add(100_000)
           .then(
             () => undefined,
@@ -144,8 +144,8 @@ test('beyond a tenth of the disk only new own keys are refused, and one user get
   t.deepEqual([await fill('ann'), await fill('bob'), await fill('cat')], [20, 10, 5]);
   await t.throwsAsync(domain.until(byClient(1, 'chosen')), { code: 'busy' });
   t.deepEqual(await domain.until(Promise.all([byClient(2), wallets.of('k').add()])), [1, 2]);
-  await domain.until(as('0', 'ann', 'k0').add(100_000));
-  t.is(await domain.until(read(wallets.of('k0'), Number)), 1);
+  await domain.until(as('0', 'ann', 'ann0').add(100_000));
+  t.is(await domain.until(read(wallets.of('ann0'), Number)), 1);
   await domain.advance(25 * hour);
   t.is(await domain.until(as('new').add()), 3);
 });
