@@ -83,7 +83,7 @@ export interface InnerOrigin extends Identity, Cause {
   readonly chain: Chain;
   /** Stands for its arguments. */
   readonly digest: string;
-  /** Rises whenever the caller's journal wants the call to run anew. */
+  /** Rises whenever the caller's journal wants the call to run anew. The journal adds it before the call leaves. */
   readonly ticket?: number | undefined;
   /** An earlier ticket, whose outcome still counts. A fence with that ticket may be under way, and must not bar this call. */
   readonly since?: number | undefined;
@@ -93,8 +93,6 @@ export interface InnerOrigin extends Identity, Cause {
    */
   readonly mode?: 'probe' | 'fence' | undefined;
   readonly dependents?: readonly Dependent[] | undefined;
-  /** Only without a ticket: the number of the last call in its series whose retry it may be. */
-  readonly follows?: number | undefined;
 }
 
 /** A call within a transaction. It has the `mode` of the run that makes it. */

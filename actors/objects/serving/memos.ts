@@ -5,20 +5,19 @@
  * Invariants: a call runs at most once with each ticket, and never with a lower one than its memo has. One that has
  * returned with effects never runs again.
  */
-import { type Packed, sizeOf } from '../../common/packing.js';
+import type { Packed } from '../../common/packing.js';
 import type { Reply } from '../client/wire.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
-import { tooManyRemembered } from '../coordinator/quota.js';
 import type { Deadline } from '../coordinator/shedding.js';
 import { StagedRows } from '../coordinator/staged-rows.js';
 import type { Executor } from '../executor/executor.js';
-import { dataIn, errorAnswer, isError } from '../model/answer.js';
+import { errorAnswer, isError } from '../model/answer.js';
 import { assert, assertNever } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';
 import { type InnerOrigin, isOfEarlierUse, partsOf } from '../model/origin.js';
 import { packDependents } from '../replica/codec.js';
-import { hadEffects, ruleOn, type Ruling, seriesAfter } from '../replica/records/former-memos.js';
+import { hadEffects, ruleOn, type Ruling, seriesAfterConflict } from '../../legacy/memos.js';
 import { isEffective, type Verdict } from '../replica/records/journals.js';
 import { type Effect, type EffectOf, type Memo, ticksFor } from '../replica/records/shard.js';
 import type { Later } from '../replica/rows/rows.js';
@@ -79,7 +78,7 @@ export class Memos {
     const read = (): void => {
       const { series } = partsOf(origin.id);
       // the end of the run needs these, when no staged row may stand for them any more
-      for (const id of [origin.id, series, `${series}.1`]) this.#coordinator.rows.memos.get(id);
+      for (const id of [origin.id, series]) this.#coordinator.rows.memos.get(id);
       this.executor.journals.get(origin.id);
       this.#ruleOn(origin, this.#memoFor(origin));
     };
@@ -100,7 +99,7 @@ export class Memos {
       case 'overtaken':
         return end(this.#refusal(overtaken(title()), 'none'), []);
       case 'conflict':
-        return this.#commit(incoming, this.#refusal(conflict(title()), 'misnamed'), this.#series('conflict', origin));
+        return this.#commit(incoming, this.#refusal(conflict(title()), 'misnamed'), this.#breakSeries(origin));
       case 'run':
         break;
       default:
@@ -115,15 +114,6 @@ export class Memos {
       const reply = this.#refusal(incoming.refusal(isEffective({ verdict })), verdict);
       // without a memo, the caller's next run could make it behind a later call
       return this.#commit(incoming, reply, known && known.verdict !== 'held' ? [] : [this.#memo(origin, reply)]);
-    }
-    if (
-      origin.ticket === undefined &&
-      origin.owner !== undefined &&
-      this.#coordinator.runtime.quota.isSpentFor(origin.owner, this.#coordinator.rows)
-    ) {
-      // the call of an earlier run may have had effects, or may still
-      const busy = new CallFailed('busy', `${title()} is busy: ${tooManyRemembered}`, true);
-      return end(this.#refusal(busy, verdictIn(known)), []);
     }
     return this.#run(activation, incoming);
   }
@@ -163,30 +153,25 @@ export class Memos {
   }
 
   #ruleOn(origin: InnerOrigin, known: Memo | undefined): Ruling | 'fenced' {
-    if (known?.ticket === undefined || origin.ticket === undefined)
-      return ruleOn(origin, (id) => (id === origin.id ? known : this.#memos.get(id)));
+    if (known?.ticket === undefined) return ruleOn(origin, (id) => (id === origin.id ? known : this.#memos.get(id)));
     const isSame = known.digest === origin.digest;
     // the caller's shard was lost with its journal
     if (!isSame && known.hasEffects) return 'conflict';
     if (known.verdict === 'done') return 'repeat';
     const isOwnOutcome = !known.isFence && origin.since !== undefined && known.ticket >= origin.since;
-    if (origin.ticket > known.ticket && !isOwnOutcome) return 'run';
+    if (ticketOf(origin) > known.ticket && !isOwnOutcome) return 'run';
     return isSame && !known.isFence ? 'repeat' : 'fenced';
   }
 
   #ended(incoming: Incoming, { answer, effects, verdict: own, release, isFinal }: Ending): void {
     const { origin } = incoming;
-    const { id, ticket, keep, owner } = origin;
+    const { id, ticket, keep } = origin;
     const known = this.#memoFor(origin);
     // only a journal knows what has become of the effects of earlier runs
     const hasOldEffects = own === 'none' && known?.ticket === undefined && hadEffects(known);
     const verdict = hasOldEffects ? (isError(answer) ? 'partial' : 'done') : own;
     const reply = { answer, verdict, isFinal };
-    const series = ticket === undefined && isEffective(reply) ? this.#series('effects', origin) : [];
-    this.#commit(incoming, reply, [...effects, this.#memo(origin, reply), ...series]);
-    // such a memo is never released
-    if (ticket === undefined && owner !== undefined)
-      this.#coordinator.runtime.quota.charge(owner, keep, 200 + sizeOf(dataIn(answer)));
+    this.#commit(incoming, reply, [...effects, this.#memo(origin, reply)]);
     if (release) this.#keepBelow(id, { ticket, release, until: this.#coordinator.env.elapsed() + keep });
   }
 
@@ -196,24 +181,21 @@ export class Memos {
   }
 
   #memo(origin: InnerOrigin, { answer, verdict = 'none', fence, isFinal }: Reply): EffectOf<'memo'> {
-    const { id, ticket, keyUse, attempt = 0 } = origin;
+    const { id, keyUse } = origin;
     const memo = { ...this.#lifeOf(origin), answer, hasEffects: isEffective({ verdict }) };
-    if (ticket === undefined)
-      return { kind: 'memo', id, memo: { ...memo, attempt: verdict === 'done' ? undefined : attempt } };
     const isFence = fence !== undefined;
     const lastTicks = ticksFor(2 * this.#coordinator.type.limits.timeout);
     return {
       kind: 'memo',
       id,
-      memo: { ...memo, attempt: undefined, ticket, lastTicks, verdict, isFence, isFinal, keyUse },
+      memo: { ...memo, attempt: undefined, ticket: ticketOf(origin), lastTicks, verdict, isFence, isFinal, keyUse },
     };
   }
 
-  #series(event: 'conflict' | 'effects', origin: InnerOrigin): Effect[] {
+  /** After a conflict, no more calls of the series run in this attempt. */
+  #breakSeries(origin: InnerOrigin): Effect[] {
     const { series } = partsOf(origin.id);
-    // a run that a journal has replaced must not stop that journal's calls
-    if (origin.ticket === undefined && this.#memos.get(`${series}.1`)?.ticket !== undefined) return [];
-    const fields = seriesAfter(event, origin, this.#memos.get);
+    const fields = seriesAfterConflict(origin, this.#memos.get);
     return fields ? [{ kind: 'memo', id: series, memo: { ...this.#lifeOf(origin), ...fields } }] : [];
   }
 
@@ -236,6 +218,11 @@ export class Memos {
     this.#below.delete(id);
     this.#below.set(id, below);
   }
+}
+
+function ticketOf({ ticket }: InnerOrigin): number {
+  assert(ticket !== undefined, 'a journal gives each call a ticket');
+  return ticket;
 }
 
 function verdictIn(memo: Memo | undefined): Verdict {

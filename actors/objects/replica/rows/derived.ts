@@ -1,6 +1,6 @@
 /** How the indexes and totals follow from the rows. Every implementation of rows reports its changes here. */
 import { sizeOf } from '../../../common/packing.js';
-import { numberedCallsMark } from '../records/former-memos.js';
+import { numberedCallsMark } from '../../../legacy/memos.js';
 import type { JournalRow } from '../records/journals.js';
 import type { BoxName, KeptMemo, Letter, Slot } from '../records/shard.js';
 import type { Derived, IndexName, Retry, TimeIndex, Totals } from './rows.js';

@@ -1,14 +1,14 @@
 /**
- * The rules for memos without a ticket, which releases up to 0.5.0 have written before the switch. The first run with
+ * The rules for memos without a ticket, which releases up to 0.5.0 have written before there were journals. The first run with
  * a journal gives its calls the same ids, so these memos answer it too.
  *
  * A call that has returned with effects never runs again. Nor does one whose retry may have had effects. Any other call
  * runs anew in the next attempt. After a conflict the numbers of a series mean nothing, so no more of it runs in that
  * attempt.
  */
-import { dataIn, isError } from '../../model/answer.js';
-import { type InnerOrigin, partsOf } from '../../model/origin.js';
-import type { Memo } from './shard.js';
+import { dataIn, isError } from '../objects/model/answer.js';
+import { type InnerOrigin, partsOf } from '../objects/model/origin.js';
+import type { Memo } from '../objects/replica/records/shard.js';
 
 /** What becomes of a call. One that is `overtaken` was never made, and its retry has committed. */
 export type Ruling = 'run' | 'repeat' | 'overtaken' | 'conflict';
@@ -21,7 +21,7 @@ interface Series {
   readonly brokenIn: number;
 }
 
-/** A shard has a memo of this id while a run without a journal may still be calling others. */
+/** A shard has a memo of this id while the calls of a run without a journal may still be repeated. */
 export const numberedCallsMark = '\0numbered';
 
 /** A series lacks a number only where a call has timed out. A search ends after so many in a row. */
@@ -36,9 +36,9 @@ export function hadEffects(memo: Memo | undefined): boolean {
   return memo !== undefined && (memo.hasEffects ?? memo.attempt === undefined);
 }
 
-/** Decides about a call that has no ticket, or whose memo has none. */
+/** Decides about a call that has no memo with a ticket. */
 export function ruleOn(origin: InnerOrigin, memoOf: Lookup): Ruling {
-  const { id, digest, attempt = 0, isRepetition, ticket } = origin;
+  const { id, digest, attempt = 0, isRepetition } = origin;
   const { series, number } = partsOf(id);
   const { retried, brokenIn } = seriesIn(memoOf(series));
   const known = memoOf(id);
@@ -50,8 +50,7 @@ export function ruleOn(origin: InnerOrigin, memoOf: Lookup): Ruling {
   } else if (hasCommittedAsLater(origin, memoOf)) return 'conflict';
   if (attempt <= brokenIn) return 'conflict';
   if (attempt < holdsUntil) return known ? 'conflict' : 'overtaken';
-  const isReplaced = ticket === undefined && memoOf(`${series}.1`)?.ticket !== undefined;
-  return isReplaced ? 'conflict' : 'run';
+  return 'run';
 }
 
 /** True if an earlier run has made this call under a higher number, in place of another, and with effects. */
@@ -66,13 +65,11 @@ function hasCommittedAsLater({ id, digest }: InnerOrigin, memoOf: Lookup): boole
   return false;
 }
 
-/** The new fields of the series' memo after a conflict, or after a call with effects. Undefined if they stay. */
-export function seriesAfter(
-  event: 'conflict' | 'effects',
-  { id, attempt = 0, follows = 0 }: InnerOrigin,
+/** The new fields of the series' memo after a conflict. Undefined if they stay. */
+export function seriesAfterConflict(
+  { id, attempt = 0 }: InnerOrigin,
   memoOf: Lookup,
 ): Pick<Memo, 'answer' | 'attempt'> | undefined {
   const { retried, brokenIn } = seriesIn(memoOf(partsOf(id).series));
-  if (event === 'conflict') return attempt > brokenIn ? { answer: ['result', retried], attempt } : undefined;
-  return follows > retried ? { answer: ['result', follows], attempt: brokenIn } : undefined;
+  return attempt > brokenIn ? { answer: ['result', retried], attempt } : undefined;
 }
