@@ -8,6 +8,7 @@ import { nextRound } from '../../host/runtime/run-loop.js';
 import { isInEpoch } from '../history.js';
 import type { PlacementState, Slot } from '../placement/state.js';
 import { firstOf, nextOf, parentOf } from '../placement/table.js';
+import { withStores } from '../shard/converting.js';
 import { childOf } from '../shard/splitting.js';
 import { emptyPart, emptyShard, type Parting, partsOf, type ShardState } from '../shard/state.js';
 import { currentPlacement, historyOf, knownPlacement, type LocalShard, type Sharding, until } from './sharding.js';
@@ -21,7 +22,8 @@ export function foundingState(sharding: Sharding, shard: LocalShard): ShardState
   const state = knownPlacement(sharding);
   // a member may outlast its placement, and the next has no table until a host has reported
   const isKnown = state?.terms !== undefined || !sharding.settings.isPacked;
-  return state && isKnown && state.name === undefined ? emptyShard() : foundInTable(sharding, shard);
+  if (state && isKnown && state.name === undefined) return withStores(sharding.settings, emptyShard());
+  return foundInTable(sharding, shard);
 }
 
 async function foundInTable(sharding: Sharding, shard: LocalShard): Promise<ShardState> {
@@ -38,7 +40,7 @@ async function foundInTable(sharding: Sharding, shard: LocalShard): Promise<Shar
   };
   await until(sharding, isDecided);
   if (!member || source === undefined || source === 'none') throw new Error(`another process has to begin '${group}'`);
-  if (!('version' in source)) return source;
+  if (!('version' in source)) return withStores(sharding.settings, source);
   adoptVersion(member, source.version);
   const child = await childOf(source.parting, () => nextRound(host.runtime.scheduler));
   if (!source.isGivenUp) return child;

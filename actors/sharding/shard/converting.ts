@@ -1,6 +1,7 @@
 /**
- * Moves the states of durable shards into their layer's store. A claim does that, so it has one position in the log, no
- * term spans it, and a new type pays no message for it. A parting stays as it is: its child's first claim converts it.
+ * Gives durable shards their layer's store. A new shard begins with it. One from an old log replays without it, and then a
+ * claim moves its states there, so that has one position in the log and no term spans it. A parting stays as it is: its
+ * child's first claim converts it.
  */
 import type { LocalMember } from '../../host/host.js';
 import { nextRound } from '../../host/runtime/run-loop.js';
@@ -10,6 +11,16 @@ import { storeOf } from './store.js';
 
 /** After so many rows the event loop goes on. All groups of a process may convert at once. */
 const stepsMax = 256;
+
+/** The state with which a new group of empty shards begins. */
+export function withStores({ isDurable, layer }: Settings, empty: ShardState): ShardState {
+  for (const part of isDurable ? partsOf(empty) : []) {
+    // without rows this takes a single step
+    const step = layer?.convert?.(layer.shared(), part.actors)?.next();
+    if (step?.done) part.shared = step.value;
+  }
+  return empty;
+}
 
 /** True if the next claim of this member should convert. The member must have a state. */
 export function isToConvert({ isDurable, membership }: LocalMember, settings: Settings): boolean {

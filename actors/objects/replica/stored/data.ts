@@ -65,7 +65,7 @@ export interface StoredShared extends Bystanders {
   readonly frontBytesMax: number;
   readonly sections: Readonly<Record<SectionName, SectionData>>;
   readonly expiry: ExpiryData;
-  /** Only after the second switch, and while it has such receipts. */
+  /** Only while it has such receipts. */
   paged?: PagedData;
   /** The sizes of all long inboxes, and of a bounded number of short ones. */
   readonly inboxSizes: Map<string, number>;

@@ -16,7 +16,7 @@ export class TabletStore implements RowStore {
   readonly #memory = new MemoryStore();
   /** A replica's data is replaced or dropped without notice. */
   readonly #opened = new WeakMap<object, StoredRows>();
-  /** Every shard begins in memory, since old logs must replay as they were written. */
+  /** A new durable shard does not begin with this, but one in an old log does. */
   readonly empty: RowStore['empty'] = emptyShared;
   /** Only shards that are not durable need it, and those stay in memory. */
   readonly snapshot: RowStore['snapshot'] = this.#memory.snapshot;

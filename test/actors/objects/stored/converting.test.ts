@@ -1,4 +1,4 @@
-/** Durable objects become stored at one position, after the switch. */
+/** New durable objects begin in the stored form, and those of an old log get it at one position. */
 import test from 'ava';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { callAs } from '../../../../actors/objects/index.js';
@@ -7,7 +7,7 @@ import { partsOf, type ShardState } from '../../../../actors/sharding/shard/stat
 import type { TestDomain } from '../../../../actors/testkit/index.js';
 import { needing } from '../../../system/processes/release.js';
 import { type Program, ranUnswitched, resume } from '../../deploying/last-release.js';
-import { type Lists, nodes, script, spawnLists, started, upTo } from '../scripted.js';
+import { domainOf, type Lists, nodes, script, spawnLists, started, upTo } from '../scripted.js';
 
 /** The forms that any replica of any shard has. */
 function formsIn(domain: TestDomain<Lists>): string[] {
@@ -19,9 +19,13 @@ function formsIn(domain: TestDomain<Lists>): string[] {
   ];
 }
 
-test('a new durable type is stored from its first term on, and one in memory never', async (t) => {
-  const { domain, replica } = await started(t, { durable: true });
-  t.deepEqual([formsIn(domain), replica().term?.id], [['stored'], 1]);
+test('a new durable type is stored before its first call, and one in memory never', async (t) => {
+  const domain = await domainOf(t, {
+    groups: { directory: 'data' },
+    spawn: (system, node) => spawnLists(system, node, { shards: 4 }),
+  });
+  await domain.expectConverged();
+  t.deepEqual(formsIn(domain), ['stored']);
   t.deepEqual(formsIn((await started(t)).domain), ['memory']);
 });
 
