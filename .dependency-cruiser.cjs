@@ -32,6 +32,19 @@ const within = (folder, layer) => (layer === '.' ? `^${folder}/[^/]+$` : `^${fol
 /** Arithmetic and containers that know nothing of nodes. What is built on the public API alone may use them too. */
 const plainHelpers = '^lib/(backoff|heap|sorted-list)\\.ts$';
 
+/** The readers and rules of old formats, each with the only files outside their folders that may import it. */
+const legacyDoors = {
+  'actors/legacy/files': 'actors/disk/(format|redo)',
+  'actors/legacy/sealing': 'actors/disk/folder',
+  'actors/legacy/views': 'actors/(member/composing/effects|member/durable/recovering|operating/offline)',
+  'actors/legacy/pages': 'actors/member/composing/system-pages',
+  'actors/legacy/tools/rules': 'actors/toolkit/link/replica',
+  'actors/legacy/memos': 'actors/objects/(serving/memos|replica/rows/derived)',
+  'actors/legacy/limiter-names': 'actors/adapters/express-rate-limit',
+  'lib/legacy/rules': '(lib/durable/(records|cursor|replay)|actors/operating/offline)',
+  'lib/legacy/votes': '(actors/cli/disk-survey|lib/node/node)',
+};
+
 module.exports = {
   forbidden: [
     ...upwards('actors', [
@@ -62,6 +75,20 @@ module.exports = {
       ...['member', 'wire', 'membership', 'legacy', 'keying', 'trace', 'links', 'multicasts'],
       ...['state', 'p2p', 'requests', 'durable', 'group', 'inspection', 'node', 'partitions'],
     ]),
+    ...Object.entries(legacyDoors).map(([file, importers]) => ({
+      name: 'legacy-stays-apart',
+      comment: 'only the place that meets an old format imports its reader',
+      severity: 'error',
+      from: { path: '^(lib|transport|actors)/', pathNot: ['^(lib|actors)/legacy/', `^${importers}\\.ts$`] },
+      to: { path: `^${file}\\.ts$` },
+    })),
+    {
+      name: 'legacy-has-listed-doors',
+      comment: 'a further reader of an old format goes into the list `legacyDoors`',
+      severity: 'error',
+      from: { path: '^(lib|transport|actors)/', pathNot: '^(lib|actors)/legacy/' },
+      to: { path: '^(lib|actors)/legacy/', pathNot: Object.keys(legacyDoors).map((file) => `^${file}\\.ts$`) },
+    },
     {
       name: 'lib-words-below-layers',
       comment:
@@ -132,7 +159,11 @@ module.exports = {
       ...only(
         'toolkit',
         { path: '^actors/toolkit/' },
-        ['^actors/(toolkit/|common/|(api|sharding)/index)', plainHelpers, packages('nact', 'rxjs', 'croner')],
+        [
+          '^actors/(toolkit/|common/|legacy/tools/|(api|sharding)/index)',
+          plainHelpers,
+          packages('nact', 'rxjs', 'croner'),
+        ],
         {
           builtins: true,
         },
@@ -143,7 +174,10 @@ module.exports = {
       ...only(
         'adapters',
         { path: '^actors/adapters/' },
-        ['^actors/(adapters/|(toolkit/)?index)', packages('nact', 'express-session', 'socket.io-adapter')],
+        [
+          '^actors/(adapters/|legacy/limiter-names|(toolkit/)?index)',
+          packages('nact', 'express-session', 'socket.io-adapter'),
+        ],
         { builtins: true },
       ),
       comment: 'adapters use the public API, and the packages whose classes they extend',
@@ -153,7 +187,7 @@ module.exports = {
         'objects',
         { path: '^actors/(objects|common)/' },
         [
-          '^actors/(objects/|common/|(api|sharding)/index|api/tablets|store/tablet-types)',
+          '^actors/(objects/|common/|legacy/memos|(api|sharding)/index|api/tablets|store/tablet-types)',
           plainHelpers,
           packages('nact', 'rxjs', '@standard-schema/spec'),
         ],
@@ -196,7 +230,10 @@ module.exports = {
       name: 'nodes-do-not-use-objects',
       comment: 'a process without objects loads nothing of them',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(objects/|gateway/|testkit/|packing/|cli/disk-objects)' },
+      from: {
+        path: '^actors/',
+        pathNot: '^actors/(objects/|gateway/|testkit/|packing/|cli/disk-objects|legacy/memos)',
+      },
       to: { path: '^actors/objects/' },
     },
     {
@@ -210,7 +247,10 @@ module.exports = {
       name: 'nodes-do-not-use-the-toolkit',
       comment: 'a process that uses no tool loads none',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(toolkit|adapters|gateway|packing)/' },
+      from: {
+        path: '^actors/',
+        pathNot: '^actors/(toolkit/|adapters/|gateway/|packing/|legacy/(tools/|limiter-names))',
+      },
       to: { path: '^actors/(toolkit|adapters)/' },
     },
     {

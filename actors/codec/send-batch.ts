@@ -34,7 +34,7 @@ export interface BatchHeader {
   readonly count: number;
   /**
    * The source's view in which the batch leaves, or the successor of an ended epoch; and the last send that was made
-   * before that. Release 0.3.0 gives neither. See member/composing/forks.ts.
+   * before that. An old log may have neither. See member/composing/forks.ts.
    */
   readonly origin?: number | string;
   readonly inherited?: number;

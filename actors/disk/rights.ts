@@ -21,7 +21,7 @@ export function createPrivately<T>(path: string, kind: 'file' | 'folder', create
   return created;
 }
 
-/** Takes the rights from a file that a new one would not get. Releases before 0.5.0 left them to the umask. */
+/** Takes the rights from a file that a new one would not get. An old file may have those that the umask gave. */
 export function restrictRights(path: string): void {
   const mode = modeOf(path) & 0o777;
   const isShared = (mode & groupWrites) !== 0 && (modeOf(dirname(path)) & shared) === shared;

@@ -26,7 +26,7 @@ export function weightOf(bytes: Uint8Array, start = 0, end = bytes.length): numb
 
 const hashes = 2 ** 16;
 
-/** Identifies a send by the position that has caused it, and by its message. A send from release 0.3.0 has the tag 0. */
+/** Identifies a send by the position that has caused it, and by its message. A send in an old snapshot may have the tag 0. */
 export function tagOf(cause: number, hash: number): number {
   return cause * hashes + (hash & (hashes - 1));
 }

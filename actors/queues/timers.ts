@@ -35,7 +35,7 @@ export class Timers {
   made = 0;
   /** The sum of {@link weightOfTimer}. */
   weight = 0;
-  /** A sum over deadlines, numbers and periods, for digests. Without a period it is that of release 0.3.0. */
+  /** A sum over deadlines, numbers and periods, for digests. */
   checksum = 0;
   readonly #heap = heapByTime<PendingTimer>();
   readonly #named = new Map<string, PendingTimer>();

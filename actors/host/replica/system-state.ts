@@ -79,7 +79,7 @@ export interface Counter {
   last: number;
   /** The group's time at the last batch. */
   time: number;
-  /** Where the sends came from, oldest first. Release 0.3.0 keeps none, so digests leave them out. */
+  /** Where the sends came from, oldest first. Digests leave them out, since an old snapshot has none. */
   readonly spans: Span[];
   /** True for an epoch from the backup of a restored copy. Its sends may come after any number of later epochs. */
   isOfBackup?: boolean;

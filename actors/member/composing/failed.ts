@@ -1,7 +1,7 @@
 /**
  * Keeps the messages that `BacklogFull` has stopped, until an operator retries or removes them (rule M12).
  *
- * Replicas of release 0.3.0 keep none. So digests leave the list out, and no call of the user's function depends on it:
+ * An old snapshot may lack them. So digests leave the list out, and no call of the user's function depends on it:
  * a retry brings its message along, as a batch of one send whose epoch is the message's id.
  */
 import type { Delivery } from '../../../lib/events.js';

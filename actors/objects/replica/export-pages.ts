@@ -98,7 +98,7 @@ function workOf(codec: Codec, rows: Rows, key: string): Pick<ObjectRecord, 'time
   const timers = timersOf(rows, key);
   const sends = [...sendsOf(rows, key)];
   const callOf = ([, { call }]: readonly [Slot, Letter]): Uint8Array => bytesOf(codec, call);
-  // before the switch, a run that has failed after its inner calls leaves no journal
+  // in an old log, a run that has failed after its inner calls has left no journal
   const unfinished = [...timers, ...sends].filter(([, { journal, failures }]) => journal !== undefined || failures > 0);
   return {
     timers: timers.map(([slot, timer]) => timerOf(codec, slot, timer)),

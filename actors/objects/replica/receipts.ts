@@ -69,7 +69,7 @@ export function dropReceipt(rows: Rows, user: string, id: string): void {
   remove(rows, uncommittedPrefix + user, id);
 }
 
-/** Removes the receipts whose time is up. In memory, as in release 0.4.0, none goes before an older one of its account. */
+/** Removes the receipts whose time is up. In memory, none goes before an older one of its account. */
 export function expireReceipts(rows: Rows, tick: number): void {
   for (const [holder, id] of rows.expiry?.take(tick, rows.sweepMax ?? Infinity, rows.counters.receiptBytes) ?? [])
     if ((heldBy(rows, holder, id)?.until ?? Infinity) <= tick) remove(rows, holder, id);

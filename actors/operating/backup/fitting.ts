@@ -34,7 +34,7 @@ export interface Sends {
   /** By target: the last send that is known to be made, and to be confirmed. */
   readonly made: Map<string, number>;
   readonly confirmed: Map<string, number>;
-  /** False if a marker has released sends without listing them, as those of release 0.3.0 do. */
+  /** False if a marker has released sends without listing them, as those in old logs do. */
   isListed: boolean;
 }
 

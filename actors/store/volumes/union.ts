@@ -2,7 +2,7 @@
  * The *union* of a store has a copy of the index entries of all its volumes, in one order. So a page of an index takes one
  * range, however many shards there are. Each copy has the *tag* of its volume, and is written in the batch of its row.
  *
- * Release 0.5.0 writes rows without copies. So a tag counts only while its head has the digest of the present rows.
+ * An old store may have rows that were written without copies. So a tag counts only while its head has the digest of the present rows.
  */
 import { unionPrefix, type Packed } from '../volume.js';
 import type { Head } from './head.js';

@@ -54,7 +54,7 @@ export class Upkeep {
     this.#timers.add(timer);
   }
 
-  /** The volumes that release 0.5.0 has written last. */
+  /** The volumes of an old store whose copies are missing or stale. */
   get #outsiders(): StoredVolume[] {
     return [...this.volumes.values()].filter(({ isInUnion }) => !isInUnion);
   }
