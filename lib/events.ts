@@ -196,9 +196,9 @@ export type GroupItem =
   /**
    * This member bootstraps the group: its initial state becomes the state of the group. `loud`: other members had a
    * state, which is lost with them. `resumes`: the state from the node's earlier incarnation becomes that of the group
-   * instead.
+   * instead. `isOutdated`: the group went on without that state, so the actor must not resume from it.
    */
-  | { readonly kind: 'found'; readonly loud: boolean; readonly resumes?: true }
+  | { readonly kind: 'found'; readonly loud: boolean; readonly resumes?: true; readonly isOutdated?: true }
   /**
    * The node's incarnation ends, and this member has received these multicasts without delivering them. Some may be
    * confirmed. The actor applies them only if the group resumes from its state.
@@ -451,6 +451,10 @@ export type NodeEvent =
   | { readonly kind: 'clock'; readonly wall: WallTime }
   /** The operating system says that this node's process is dead, in answer to `confirm` or unasked. */
   | { readonly kind: 'death'; readonly who: NodeId }
+  /** The answer to a `post`. `fault` says why the letterbox does not have the bytes. */
+  | { readonly kind: 'posted'; readonly to: NodeId; readonly serial: number; readonly fault?: string }
+  /** Another node has left these bytes in this node's letterbox, perhaps for an earlier incarnation. */
+  | { readonly kind: 'letter'; readonly bytes: Uint8Array }
   /**
    * An operator says that the nodes with these names go on without the others. They must be exactly the nodes that can
    * be heard.
@@ -471,8 +475,8 @@ export type Effect =
   | { readonly kind: 'tapped'; readonly bytes: Uint8Array }
   | { readonly kind: 'unicast'; readonly to: string; readonly bytes: Uint8Array }
   | { readonly kind: 'stream'; readonly to: string; readonly bytes: Uint8Array }
-  /** The control plane's questions. The events `probed`, `looked` and `death` answer them. */
-  | Extract<ControlOutput, { kind: 'probe' | 'look' | 'confirm' }>
+  /** The control plane's questions. The events `probed`, `looked`, `death` and `posted` answer them. */
+  | Extract<ControlOutput, { kind: 'probe' | 'look' | 'confirm' | 'post' }>
   /** Its other outputs that the core passes on. */
   | Extract<ControlOutput, { kind: 'tether' | 'log' | 'joined' | 'left' | 'restart' }>
   | Extract<ControlOutput, { kind: 'refused' | 'group-refused' | 'force-refused' }>

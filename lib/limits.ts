@@ -596,6 +596,8 @@ export const restartToldEvery = 30_000;
 export const resumeToldAfter = 2000;
 /** A node gives up after so many timeouts without a word from a living process that shares its directory. */
 export const timeoutsToHearNeighbour = 8;
+/** The most bytes of a directory's identity, and of its path. Two paths and a remedy fit into a refusal. */
+export const directoryBytesMax = 140;
 /** A node that waits polls this often for folders of processes that have died, in milliseconds. */
 export const inheritEvery = 300;
 

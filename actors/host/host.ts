@@ -19,6 +19,7 @@ import type { Transport } from '../../transport/transport.js';
 import type { Contents } from '../codec/contents.js';
 import type { SnapshotEncoder } from '../codec/snapshot.js';
 import type { RefCodec } from '../codec/wire-format.js';
+import type { FileLock } from '../disk/file-system.js';
 import { type Deferred, unwatched } from '../queues/deferred.js';
 import { Mailbox, type Undelivered } from '../queues/mailbox.js';
 import type { Outbox } from '../queues/receipts.js';
@@ -34,6 +35,7 @@ import type { Membership } from './replica/membership.js';
 import type { NactActor, NactParent, NactRef, NactSystem } from './nact/nact-internals.js';
 import { GroupStream } from './replica/observables.js';
 import type { ResolvedOptions } from './options/options.js';
+import type { Letterbox } from './runtime/letterbox.js';
 import type { RunLoop } from './runtime/run-loop.js';
 import type { Runtime, Timer } from './runtime/runtime.js';
 import type { ShardLane, ShardRoute } from './shard-route.js';
@@ -121,11 +123,15 @@ export interface Host {
   keys: HeldKeys | undefined;
   /** Set once the node has opened its folder, if it has a directory. */
   disk: Disk | undefined;
+  /** The directory's lock, while the node bootstraps a domain and has not written that yet. */
+  directoryClaim?: FileLock | undefined;
   readonly role: Role;
   /** Set if the node stops because its disk has failed. All its members end with this error. */
   diskFailure?: Error;
   /** Why the node stops, unless its program has asked for that: see {@link noteFailure}. */
   failure?: Error;
+  /** Where others leave a notice before they exclude this node. Only with verified deaths. */
+  letterbox?: Letterbox;
   transport: Transport | undefined;
   /**
    * The transport at a new address of this node. Set after the old address has gone, until the node knows that the others go on without its

@@ -2,6 +2,7 @@
  * The state with which a group begins if no member has one: the state from an earlier incarnation of this node, or the
  * initial state.
  */
+import type { GroupItem } from '../../lib/events.js';
 import { hasState } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
 import { isPromise } from '../host/callbacks/calls.js';
@@ -19,15 +20,18 @@ import { adoptVersion } from './versions/switching.js';
 
 /**
  * Gives the bootstrapper of a group its state. That is the initial state, or the state from this member's earlier
- * incarnation in these cases:
+ * incarnation in these cases, unless the group has gone on without that state (D24):
  * - The group `resumes` from it.
  * - Nobody else can have gone on from it.
  * - An operator has continued the domain without a quorum.
  */
-export function bootstrapState(member: LocalMember, resumes: boolean): Promise<void> | undefined {
+export function bootstrapState(
+  member: LocalMember,
+  { resumes, isOutdated }: Extract<GroupItem, { kind: 'found' }>,
+): Promise<void> | undefined {
   const { former, group } = member;
   member.former = undefined;
-  if (former?.hadState && (resumes || former.forced || former.wasAlone)) {
+  if (former?.hadState && !isOutdated && (resumes || former.forced || former.wasAlone)) {
     // on one machine a node that has outlived all others forces itself on
     const isSoleSurvivor = former.forced && member.host.incarnation.core?.options.quorum === 'verified-deaths';
     const why = former.forced

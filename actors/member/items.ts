@@ -256,7 +256,7 @@ export function apply(
           `no member with the state of '${member.group}' is left, if there ever was one; it starts from the initial state`,
         );
       }
-      return bootstrapState(member, item.resumes === true);
+      return bootstrapState(member, item);
     case 'rest':
       member.membership.rest = item.deliveries;
       return undefined;

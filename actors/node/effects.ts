@@ -22,10 +22,11 @@ import { CannotForce, DomainRefused, GroupRefused } from '../types/errors.js';
 import { endForcing } from './forcing.js';
 import { endHost } from './leave-domain.js';
 import { conclude } from './ending.js';
+import { post } from './notices.js';
 import { restart } from './restart.js';
 import { followsRefusal } from './starting.js';
 import { warnOfSetup } from './setup-warnings.js';
-import { keepVotes } from './folder.js';
+import { dropBlankVotes, keepVotes } from './folder.js';
 import { isWritten } from '../host/logging/logging.js';
 import { watchUnspawned } from '../host/shards/unspawned.js';
 import { isOfClosedShard } from '../common/closed-shards.js';
@@ -123,6 +124,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'refused':
         if (followsRefusal(host, effect.why)) return restart(host, "it takes on the domain's quorum 'majority'");
         host.log.error(`${host.incarnation.id} is not let into domain '${host.options.domain}': ${effect.why}`);
+        dropBlankVotes(host);
         endHost(host, new DomainRefused(host.options.domain, effect.why));
         return;
       case 'group-refused':
@@ -146,6 +148,9 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         break;
       case 'confirm':
         if (host.runtime.isDead(effect.process)) tell(host, { kind: 'death', who: effect.who });
+        break;
+      case 'post':
+        void post(host, effect);
         break;
       case 'forced':
         endForcing(host, undefined);

@@ -5,10 +5,16 @@
  * directory, with one folder each. A starting node takes over the vote files of the dead nodes there, and answers as
  * their acceptor (P6). So the domain recovers after a restart (P5). The rules are in docs/internals/protocol.md.
  */
-import { inheritEvery } from '../../lib/limits.js';
+import { dirname, join } from 'node:path';
+import { readStoredVotes } from '../../lib/legacy/votes.js';
+import type { DataDirectory } from '../../lib/membership/configuration.js';
+import { directoryBytesMax, inheritEvery } from '../../lib/limits.js';
 import { isOutside } from '../../lib/membership/phase.js';
 import { step } from '../../lib/node/node.js';
-import { staysDown } from '../disk/failures.js';
+import { nodeFolders, votesIn } from '../disk/directory.js';
+import { directoryLock } from '../disk/names.js';
+import { readVotes } from '../disk/votes.js';
+import { failure, ifPossible, staysDown } from '../disk/failures.js';
 import { openFolder } from '../disk/folder.js';
 import type { Host } from '../host/host.js';
 import type { Disk } from '../host/journal/journal.js';
@@ -63,6 +69,63 @@ export function inheritVotes(host: Host): void {
   poll(disk.votes ? [disk.votes] : []);
 }
 
+/** The node's directory as it tells the others of it; null if it has none, or if the directory has vanished. */
+export function dataDirectoryOf({ disk, runtime }: Host): DataDirectory | null {
+  if (!disk) return null;
+  const directory = dirname(disk.folder.path);
+  const id = ifPossible(() => runtime.identify(directory));
+  let path = directory;
+  for (let cut = 1; Buffer.byteLength(path) > directoryBytesMax; cut++)
+    path = `…${directory.slice(cut).toWellFormed()}`;
+  return id === undefined ? null : { id, path };
+}
+
+/**
+ * True if the node may bootstrap a domain, since no other folder of its directory knows one. It then holds the directory's
+ * lock until it has written its votes. So of two nodes that cannot hear each other, only one bootstraps (P6).
+ */
+export function claimDirectory(host: Host): boolean {
+  if (!host.disk) return true;
+  const { files, path: home } = host.disk.folder;
+  const knowsDomain = (path: string): boolean => {
+    // the regular scan reports damaged votes, and goes on without them too
+    const votes = ifPossible(() => readVotes(files, path));
+    return votes !== undefined && votes.serial > 0 && readStoredVotes(votes.bytes).config !== null;
+  };
+  const isClear = (): boolean => !votesIn(nodeFolders(files, dirname(home), (path) => path !== home)).some(knowsDomain);
+  try {
+    host.directoryClaim ??= files.lock(join(dirname(home), directoryLock));
+    if (host.directoryClaim && isClear()) return true;
+  } catch (error) {
+    // the core is in the middle of a step
+    queueMicrotask(() => stopForDisk(host, failure(dirname(home), error)));
+  }
+  releaseDirectory(host);
+  return false;
+}
+
+function releaseDirectory(host: Host): void {
+  host.directoryClaim?.release('remove');
+  host.directoryClaim = undefined;
+}
+
+/**
+ * Removes the votes of a node that is refused before it has asked to join, unless they hold anything of another
+ * incarnation. Nobody can need them, and its folder then goes too.
+ */
+export function dropBlankVotes({ disk, incarnation }: Host): void {
+  const m = incarnation.core?.membership;
+  if (!disk || !m?.recovered || m.options.former || m.detector.offeredAt > -Infinity) return;
+  if (m.recovered.config !== null || m.recovered.hasTaken) return;
+  const { files, path } = disk.folder;
+  ifPossible(() => {
+    const names = files.list(path);
+    // a file that the node could not read may hold anything
+    const [own, ...others] = votesIn([{ path, names }]);
+    if (own !== undefined && others.length === 0) files.remove(own);
+  });
+}
+
 /** Writes and fsyncs the votes. False if that has failed, and the node has ended. */
 export function keepVotes(host: Host, disk: Disk, bytes: Uint8Array): boolean {
   try {
@@ -72,6 +135,8 @@ export function keepVotes(host: Host, disk: Disk, bytes: Uint8Array): boolean {
   } catch (error) {
     stopForDisk(host, error as Error);
     return false;
+  } finally {
+    releaseDirectory(host);
   }
 }
 

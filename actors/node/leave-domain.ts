@@ -81,4 +81,5 @@ export function endHost(host: Host, error: Error | undefined): void {
     .then(() => host.left.resolve());
   host.transport = undefined;
   host.keys?.close();
+  host.letterbox?.close();
 }

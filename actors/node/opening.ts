@@ -11,7 +11,8 @@ import { endHost } from './leave-domain.js';
 import { restart } from './restart.js';
 import { keepPidFile } from './pid-files.js';
 import { watchScript } from './script-warnings.js';
-import { startCore } from './starting.js';
+import { openLetterbox } from './notices.js';
+import { quorumOf, startCore } from './starting.js';
 import { openTransport } from './transport-opening.js';
 import { inheritVotes, openDisk } from './folder.js';
 
@@ -28,8 +29,14 @@ export async function openHost(host: Host): Promise<void> {
       told();
     }
     const transport = await openTransport(host.options, host.keys?.ring, handlers(host));
+    if (quorumOf(host, transport) === 'verified-deaths')
+      await openLetterbox(host).catch(async (error: unknown) => {
+        await transport.close();
+        throw error;
+      });
     if (host.phase !== 'opening') {
       host.keys?.close();
+      host.letterbox?.close();
       await transport.close();
       return;
     }

@@ -1,8 +1,6 @@
 /** Warnings about set-ups that work, but may lose writes one day. */
-import { dirname, join } from 'node:path';
-import { type Config, hasFolder } from '../../lib/membership/configuration.js';
+import type { Config } from '../../lib/membership/configuration.js';
 import { votingIn, votersOf } from '../../lib/membership/quorum.js';
-import { escapeName } from '../disk/names.js';
 import type { Host } from '../host/host.js';
 import { watchForVotingCaller } from './voting-caller.js';
 
@@ -11,7 +9,6 @@ export function warnOfSetup(host: Host, config: Config, before: Config | undefin
   if (before === undefined && config.number === 1) warnOfSilentSeeds(host);
   if (before === undefined) watchForVotingCaller(host, config);
   if (config.nodes !== before?.nodes) warnOfVoters(host, config, before);
-  if (config.rules.quorum === 'verified-deaths') warnOfOtherDirectories(host, config, before);
 }
 
 /** Says which number of voters is in force, and whether this node's number and the domain's size fit it. */
@@ -37,23 +34,5 @@ function warnOfSilentSeeds({ options, transport, incarnation, log }: Host): void
   log.warn(
     `this node founds domain '${options.domain}' while its seeds are silent. If they run behind a bad network, there ` +
       'are two domains, and one loses its writes. Give all nodes the option voters, such as voters: 3',
-  );
-}
-
-/**
- * The processes of one machine share a directory as a rule. If they do not, two unrelated programs probably use one
- * domain name.
- */
-function warnOfOtherDirectories({ disk, runtime, options, log }: Host, config: Config, before?: Config): void {
-  if (!disk || config.nodes === before?.nodes) return;
-  const directory = dirname(disk.folder.path);
-  const strangers = config.nodes
-    .filter((node) => hasFolder(node) && !before?.nodes.some(({ id }) => id === node.id))
-    .filter(({ name }) => !runtime.files.exists(join(directory, escapeName(name))));
-  if (strangers.length === 0) return;
-  log.warn(
-    `two directories have met: this node uses '${directory}', and ${strangers.map(({ name }) => name).join(', ')} ` +
-      `another. They now share the state of domain '${options.domain}'. If they belong to different projects or to a ` +
-      'test, give each a domain name of its own; otherwise give them one directory',
   );
 }

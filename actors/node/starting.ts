@@ -16,6 +16,7 @@ import type { IncarnationState } from '../host/incarnation/incarnation-state.js'
 import { noticesStalls } from '../host/options/options.js';
 import { openTrace } from '../host/incarnation/trace-writer.js';
 import { createRequests } from '../queues/requests.js';
+import { claimDirectory, dataDirectoryOf } from './folder.js';
 import { streamDown, take } from './input.js';
 
 /** The share of a socket's receive buffer that multicasts may fill. The rest is for other packets. */
@@ -69,6 +70,9 @@ export function startCore(host: Host, former?: FormerNode): void {
       trace: incarnation.trace !== undefined,
       bootstraps: incarnation.forced === 'found',
       process: runtime.process,
+      letterbox: host.letterbox?.address ?? '',
+      dataDirectory: transport.isLocal ? dataDirectoryOf(host) : null,
+      claimsDirectory: () => claimDirectory(host),
       isLocal: transport.isLocal,
       hasFolder: options.directory !== undefined && !options.isScript,
       isReturning: former !== undefined,
@@ -95,7 +99,7 @@ export function startCore(host: Host, former?: FormerNode): void {
  * The quorum rule from the options. By default it is `verified-deaths` if all nodes are processes of this machine,
  * because then the operating system can tell which of them are dead.
  */
-function quorumOf(host: Host, transport: Transport): 'majority' | 'verified-deaths' {
+export function quorumOf(host: Host, transport: Transport): 'majority' | 'verified-deaths' {
   const { quorum, heartbeat, timeout } = host.options;
   const isFit = transport.isLoopback && !amongEarlier.has(host) && noticesStalls(heartbeat, timeout);
   return quorum ?? (isFit ? 'verified-deaths' : 'majority');

@@ -69,6 +69,8 @@ export class SimulatedProcess implements Station {
   /** The milliseconds that its clocks have lost. In a sleep, only the monotonic one stands still. */
   readonly lost = { monotonic: 0, wall: 0 };
   handlers: TransportHandlers | undefined;
+  /** Takes the letters in its letterbox, while that is open. */
+  takeLetter: ((letter: Uint8Array) => void) | undefined;
   /** Timers and turns that came due during a pause. */
   overdue: (() => void)[] = [];
   /** Callbacks for the results of connection attempts, by address. */
@@ -108,6 +110,7 @@ export class SimulatedProcess implements Station {
     this.inbox = [];
     this.overdue = [];
     this.handlers = undefined;
+    this.takeLetter = undefined;
     this.probes.clear();
     dropStreams(this.world, this);
     for (const run of this.onEnd.splice(0)) run();
@@ -239,6 +242,17 @@ export function runtimeOf(process: SimulatedProcess, files: FileSystem, isOneMac
     random: (limit) => integer(random, 0, limit - 1),
     incarnation: () => (medium.incarnations += 1),
     files,
+    async openLetterbox(take) {
+      process.takeLetter = take;
+      return { address: process.identity, close: () => undefined };
+    },
+    // a letterbox is no part of the network, so no fault of that touches it
+    async postLetter(address, letter) {
+      const owner = medium.processes.find(({ identity }) => identity === address);
+      owner?.whenRunning(() => owner.takeLetter?.(letter));
+    },
+    // the machines of a test stand for one directory, whether they share a disk or not
+    identify: (directory) => directory,
     process: process.identity,
     isDead: (identity) =>
       process.isApart

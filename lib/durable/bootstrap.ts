@@ -17,7 +17,8 @@ export function bootstrapItem(
 ): GroupItem {
   if (durable === undefined) {
     const kept = node.copies.get(group.name);
-    resumeServed(group, kept?.served ?? [], target.nodes);
+    resumeServed(group, kept && !kept.isOutdated ? kept.served : [], target.nodes);
+    if (kept?.isOutdated) return { kind: 'found', loud, isOutdated: true };
     return { kind: 'found', loud, ...(kept && { resumes: true }) };
   }
   const { resumed: copy, history } = durable;

@@ -24,7 +24,7 @@ import type { InstallRecord, MemoryCopy, FlushReport } from '../wire/flush-messa
 /** The copy that this member tells the coordinator of. */
 export function copyToReport(node: Node, group: Group): Pick<FlushReport, 'copy'> {
   const copy = node.copies.size > 0 ? node.copies.get(group.name) : undefined;
-  return copy ? { copy } : {};
+  return copy && !copy.isOutdated ? { copy } : {};
 }
 
 /**

@@ -248,6 +248,8 @@ function profileOf(old: Of<typeof profile>, unstated: Times): Profile {
     hasFolder: metadata.endsWith(folderMark),
     isScript: scriptPattern.test(json),
     isReturning: (traits & 1) === 1,
+    letterbox: '',
+    dataDirectory: null,
     ...(heartbeat && timeout ? { heartbeat: binary(heartbeat), timeout: binary(timeout) } : unstated),
   };
 }

@@ -17,6 +17,7 @@ import {
 import { reasonOf } from './authorizing.js';
 import { log, unicast, memberOf, isMember, signalsOf, wake, type Control } from './control.js';
 import { covers, hasJoined } from './config-change-log.js';
+import { directoriesOf, directoryFault } from './directories.js';
 import { believedProposer } from './suspicion.js';
 import { messageBytes, type ControlMessageOf } from './messages.js';
 import type { JoinOffer } from './peers.js';
@@ -50,7 +51,16 @@ export function onHello(m: Control, from: Sender, message: ControlMessageOf<'hel
 /** The answer to a hello. */
 export function invitationOf(m: Control, config: Config): ControlMessageOf<'invitation'> {
   const { id: proposer, address } = believedProposer(m, config);
-  return { kind: 'invitation', domain: config.id, number: config.number, size: runningSizeOf(m), proposer, address };
+  const directories = directoriesOf(m, config);
+  return {
+    kind: 'invitation',
+    domain: config.id,
+    number: config.number,
+    size: runningSizeOf(m),
+    proposer,
+    address,
+    directories,
+  };
 }
 
 /** A node may be about to join. */
@@ -113,7 +123,11 @@ export function onOffer(m: Control, from: Sender, message: Offer, now: Millis): 
       warn('a node is back, and waits: a living node of this name exists. Stop or rename one of them');
   }
   if (proposer.id !== m.id) return unicast(m, proposer, message);
-  const refusal = whyNot(config, message) ?? whyTaken(m, config, message, known?.firstAt ?? now) ?? whyFull(m, config);
+  const refusal =
+    whyNot(config, message) ??
+    directoryFault(message, directoriesOf(m, config)) ??
+    whyTaken(m, config, message, known?.firstAt ?? now) ??
+    whyFull(m, config);
   if (!isNew(m, config, message)) {
     admission.offers.delete(message.incarnation);
     unicast(m, joiner, { kind: 'expired', domain: config.id });
@@ -243,6 +257,10 @@ export function ripeJoins(m: Control, config: Config, now: Millis): readonly Cha
     .filter((offer) => mayJoin(m, config, offer, now))
     .sort((a, b) => (config.rules.minimumWeight > 0 ? b.weight - a.weight : 0))
     .slice(0, room)
+    // a domain without a directory takes on that of the first
+    .filter(
+      (offer, _, all) => directoryFault(offer, all.flatMap((one) => one.dataDirectory ?? []).slice(0, 1)) === null,
+    )
     .map((offer) => ({ kind: 'join', ...profileOf(offer) }));
 }
 
@@ -257,6 +275,7 @@ function roomForJoins(m: Control, now: Millis): number {
 function mayJoin(m: Control, config: Config, offer: JoinOffer, now: Millis): boolean {
   // another proposer may have refused this node for its keys, while this proposer still holds the offer
   if (hasPublicKeys(config) !== (offer.publicKey !== '') || !isRenewed(m, offer, now)) return false;
+  if (directoryFault(offer, directoriesOf(m, config)) !== null) return false;
   const namesake = namesakeOf(config, offer);
   // it would only take the room of other joiners
   if (namesake !== undefined && !m.suspects.has(namesake.id)) return false;

@@ -24,6 +24,7 @@ import {
 } from './last-copy.js';
 import { awaitsLeases } from './lease.js';
 import type { ControlMessageOf } from './messages.js';
+import { awaitsNotices } from './notices.js';
 import type { ChangeRequest } from './peers.js';
 import type { Sender } from './outputs.js';
 import { canGoOn, confirmsDeaths, keepsQuorum, keepsWeight, roomForJoiners } from './quorum.js';
@@ -78,7 +79,9 @@ export function gather(m: Control, config: Config, now: Millis): ConfigChange | 
     const isAllowed = keepsQuorum(config, configChange) && keepsWeight(config, nodes);
     const stay = nodes.filter(({ joined }) => joined < configChange.number);
     if (isAllowed && leavesVoters(m, config, stay) && leavesTheLiving(m, config, stay, configChange, now)) {
-      return configChange.changes.length > 0 && !awaitsLeases(m, config, configChange, now) ? configChange : null;
+      if (configChange.changes.length === 0 || awaitsLeases(m, config, configChange, now)) return null;
+      // last, since a notice that no exclusion follows may cost a sole survivor its states
+      return awaitsNotices(m, config, configChange, now) ? null : configChange;
     }
   }
   return null;

@@ -23,6 +23,7 @@ import {
 import { strangersHeard, invitationOf } from './admitting.js';
 import { log, unicast, jittered, multicast, wake, type Control } from './control.js';
 import { noteFirstOffer } from './detector.js';
+import { invitationFault } from './directories.js';
 import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
 import { endWithGoodbye } from './goodbye.js';
@@ -71,8 +72,15 @@ export function discover(m: Control, phase: Discovering, now: Millis): void {
   const foundAt = Math.max(phase.since, heardAt) + discovery;
   const elderUntil = elderCandidateUntil(m, phase);
   // a node that knows of a domain waits for that one (J13, P8)
-  const isBound = m.recovered !== null && (m.recovered.config !== null || m.recovered.heldElsewhereSince !== null);
-  if (!isBound && !phase.otherVersion && now >= foundAt && now >= elderUntil && !isSomebodyThere(m, phase, now)) {
+  const isBound = Boolean(m.recovered?.config);
+  if (
+    !isBound &&
+    !phase.otherVersion &&
+    now >= foundAt &&
+    now >= elderUntil &&
+    !isSomebodyThere(m, phase, now) &&
+    mayFoundInDirectory(m)
+  ) {
     bootstrapDomain(m, now);
     inviteMassStart(m, now);
     return;
@@ -124,6 +132,12 @@ function isSomebodyThere({ options }: Control, { localProbe }: Discovering, now:
   if (localProbe.found === 'somebody') return true;
   // a process that read one hello and then stalled has not read the next
   return localProbe.found === 'nobody' && now < localProbe.since + options.heartbeat;
+}
+
+/** P6: false if another process of this node's directory knows a domain, or is just bootstrapping one. */
+function mayFoundInDirectory({ options, recovered }: Control): boolean {
+  if (!recovered?.isOnDisk) return true;
+  return recovered.heldElsewhereSince === null && (options.claimsDirectory?.() ?? true);
 }
 
 /** Bootstraps a domain whose only node is this one. */
@@ -208,6 +222,8 @@ export function noteLocalProbe(m: Control, phase: Discovering, found: Found, now
 export function onInvitation(m: Control, message: ControlMessageOf<'invitation'>, now: Millis): void {
   const discoveredDomain = isOutside(m) ? noteDomain(m, message, now) : null;
   if (discoveredDomain === null) return;
+  const why = m.phase.kind === 'discovering' ? invitationFault(m, message.domain, message.directories) : null;
+  if (why !== null) return endOrLeave(m, { kind: 'refused', why });
   discoveredDomain.contact = { id: message.proposer, address: message.address };
   // leaves others a moment to answer: there may be a domain of higher precedence
   wake(m, now + m.options.heartbeat / 4);

@@ -16,6 +16,14 @@ export interface Times {
   readonly timeout: Millis;
 }
 
+/** A directory of the machine. */
+export interface DataDirectory {
+  /** The same for every path that leads to the directory, and another for a copy. */
+  readonly id: string;
+  /** For messages only. A long one is cut. */
+  readonly path: string;
+}
+
 /** What a node says of itself when it joins. `address` is where its transport takes unicast datagrams and streams. */
 export interface Profile extends Times {
   /** Unique among the living of the domain. */
@@ -26,6 +34,10 @@ export interface Profile extends Times {
   readonly weight: number;
   /** Identifies the node's process on its machine, so that the system can say whether it lives; '' if nothing does. */
   readonly process: string;
+  /** Where others leave a notice before they exclude the node (`notices.ts`); '' without verified deaths. A secret. */
+  readonly letterbox: string;
+  /** The node's data directory, if all nodes are on one machine (`directories.ts`). */
+  readonly dataDirectory: DataDirectory | null;
   /** What the node says of itself, for `authorize`. */
   readonly metadata: string;
   /**
@@ -253,10 +265,10 @@ export function isInGroup({ groups }: Config, id: NodeId): boolean {
 
 /** The profile in a larger record, without the other fields. */
 export function profileOf(node: Profile): Profile {
-  const { name, incarnation, address, weight, process, metadata, publicKey } = node;
+  const { name, incarnation, address, weight, process, letterbox, dataDirectory, metadata, publicKey } = node;
   const { voters, hasFolder, isScript, isReturning, heartbeat, timeout } = node;
   return {
-    ...{ name, incarnation, address, weight, process, metadata, publicKey },
+    ...{ name, incarnation, address, weight, process, letterbox, dataDirectory, metadata, publicKey },
     ...{ voters, hasFolder, isScript, isReturning, heartbeat, timeout },
   };
 }

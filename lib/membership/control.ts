@@ -19,6 +19,7 @@ import {
   type Learner,
   Admission,
   LastCopy,
+  Notices,
   Leasing,
   PendingChanges,
   Probing,
@@ -69,6 +70,7 @@ export class Control {
   readonly requests = new Map<NodeId, ChangeRequest>();
   readonly admission: Admission;
   readonly lastCopy = new LastCopy();
+  readonly notices = new Notices();
 
   // who is there
   readonly peers = new Map<Incarnation, Peer>();

@@ -17,6 +17,7 @@ import { log, unicast, isMember, wake, type Control } from './control.js';
 import { refusalOfDeparting, refusalOfJoiner } from './force-advice.js';
 import { isQuorate } from './suspicion.js';
 import type { ControlMessageOf } from './messages.js';
+import { postFinalNotices } from './notices.js';
 import type { Forced, Sender } from './outputs.js';
 import { type DiscoveredDomain, scoreOf } from './peers.js';
 import { isOutside } from './phase.js';
@@ -72,6 +73,11 @@ function carryOutOrder(m: Control, config: Config, nodes: readonly string[], for
       : config.nodes.filter(({ name }) => !nodes.includes(name));
   const why = `an operator has forced ${nodes.join(', ')} on, without ${missing.map(({ id }) => id).join(', ')}`;
   log(m, 'error', why, { founding: config.id, number: config.number });
+  postFinalNotices(
+    m,
+    config,
+    config.nodes.filter(({ id }) => missing.some((one) => one.id === id)),
+  );
   const here = [m.profile, ...(m.config?.nodes ?? []).filter(({ name }) => nodes.includes(name)), ...outsidersOf(m)];
   const goesOn = ({ address }: Seat): boolean => here.some((one) => one.address === address);
   const sequel = { holders: holdersAtEnd(m, config).filter(goesOn), bootstraps: false };

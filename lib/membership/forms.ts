@@ -8,6 +8,7 @@ import {
   addressBytesMax,
   changesPerProposalMax,
   configChangesPerMessageMax,
+  directoryBytesMax,
   endedDomainsMax,
   formerMembersMax,
   groupNameBytesMax,
@@ -99,8 +100,12 @@ const halves: WireCodec<number> = {
   write: (w, value) => uint(2 * weightMax * nodesMax).write(w, 2 * value),
   read: (r) => uint(2 * weightMax * nodesMax).read(r) / 2,
 };
+/** The form of a data directory. */
+export const dataDirectory = struct({ id: text(directoryBytesMax), path: text(directoryBytesMax) });
 const profileFields = {
   ...{ name, incarnation, address, weight, process, metadata, publicKey },
+  letterbox: text(addressBytesMax),
+  dataDirectory: nullable(dataDirectory),
   voters: uint(nodesMax),
   hasFolder: bool,
   isScript: bool,

@@ -14,7 +14,8 @@
  * 3. **The group begins anew without it.** So an excluded node stays in the roster as a *holder*, and its groups wait
  *    for it (H1, `roster.ts`) until it is back or has ended (H2). A new lineage first hears all that may have copies (H5).
  *
- * If all other nodes of a machine die, the survivor goes on with its copy: see `sole-survivor.ts`.
+ * If all other nodes of a machine die, the survivor goes on with its copy, unless they had gone on without it: see
+ * `sole-survivor.ts` and `notices.ts`.
  */
 import { incarnationOf, type ConfigNumber, type Millis, type NodeId } from '../ids.js';
 import { heartbeatsHeardFor, heartbeatsToAsk } from '../limits.js';
@@ -28,6 +29,7 @@ import { canGoOn, votersOf } from './quorum.js';
 import { membershipIn } from './configuration.js';
 import type { Change, Config, Exclusion, GroupState, Holder } from './configuration.js';
 import { hasEnded, isSuccessor } from './fates.js';
+import { isVolatile } from './roster.js';
 
 // 1. Leaving ------------------------------------------------------------------------------------------------------
 
@@ -239,6 +241,14 @@ function hasStateOf(m: Control, group: GroupState, id: NodeId, silent: NodeId): 
   if (id === m.id) return !m.lastCopy.lacking.has(group.name);
   const joined = membershipIn(group, id)?.joined ?? Infinity;
   return m.suspicion.reports.get(id)?.has(silent) === true || joined < (membershipIn(group, silent)?.joined ?? 0);
+}
+
+/** D24: true if a group in memory can go on without this member, when these nodes are excluded. */
+export function goesOnWithout(m: Control, group: GroupState, id: NodeId, going: ReadonlySet<NodeId>): boolean {
+  if (!isVolatile(group.settings)) return false;
+  // a suspect that stays reports nothing, whatever it has
+  const mayHaveState = (other: NodeId): boolean => m.suspects.has(other) || hasStateOf(m, group, other, id);
+  return group.members.some(({ node }) => !going.has(node) && mayHaveState(node));
 }
 
 // 3. Beginning anew -----------------------------------------------------------------------------------------------

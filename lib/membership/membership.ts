@@ -13,6 +13,8 @@
  * | agreeing on a change | `consensus.ts`, `proposing.ts`, `learning.ts`, `catching-up.ts` |
  * | what goes into a change | `requesting.ts`, `batch.ts`, `excluding.ts`, `seating.ts` |
  * | the last copy of a state survives | `last-copy.ts` |
+ * | a stalled process learns that the others went on | `notices.ts` |
+ * | one directory for the nodes of a machine | `directories.ts` |
  * | a missing process has ended | `fates.ts`, `inquiring.ts`, `goodbye.ts` |
  * | a node knows that it is still in | `lease.ts` |
  * | failure detection | `detector.ts`, `suspicion.ts`, `heartbeat.ts`, `liveness-connections.ts`, `relaying.ts` |

@@ -7,7 +7,7 @@
 import { fatesPerMessageMax, helloPaddingBytes, lagMax, nodesMax } from '../limits.js';
 import type { Reader } from '../wire/bytes.js';
 import { blob, bool, list, nullable, oneOf, struct, uint, union, type WireCodec, type Tagged } from '../wire/schema.js';
-import { bytesOf, forms } from './forms.js';
+import { dataDirectory, bytesOf, forms } from './forms.js';
 
 const { name, address, groupName, reason, number, incarnation, id, domain, rules } = forms;
 const { profileFields, changes, configChange, configChanges, config, ballot, vote, ledger } = forms;
@@ -21,7 +21,14 @@ const outward = {
   /** To all: I look for a domain. The message is padded if an answer may not be larger than what it answers. */
   hello: struct({ name, address, padding: blob(helloPaddingBytes) }),
   /** To a discovering node: here is a domain; `size` as in a heartbeat. Offer yourself to its proposer. */
-  invitation: struct({ domain, number, size: uint(nodesMax), proposer: id, address }),
+  invitation: struct({
+    domain,
+    number,
+    size: uint(nodesMax),
+    proposer: id,
+    address,
+    directories: list(dataDirectory, nodesMax),
+  }),
   /** To a joiner: this domain refuses you for good, and why. */
   refusal: struct({ domain, why: reason }),
   /** To a joiner: this incarnation may have been in the domain already. Come back as another one. */

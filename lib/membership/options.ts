@@ -33,6 +33,11 @@ export interface ControlOptions
   readonly minimumNodes: number;
   /** True if the transport reaches only this machine. */
   readonly isLocal?: boolean;
+  /**
+   * Called just before a node with a folder bootstraps a domain. True if no other folder of its directory knows a
+   * configuration. The runner then keeps other nodes from getting that answer until it has written this batch's votes.
+   */
+  readonly claimsDirectory?: () => boolean;
   /** Decides which nodes may join. */
   readonly authorize: Authorize;
   /**

@@ -59,6 +59,14 @@ export type ControlOutput =
   | { readonly kind: 'quorate' }
   /** Ask the system whether the node's process is dead. `noteDeath` takes the answer if it is. */
   | { readonly kind: 'confirm'; readonly who: NodeId; readonly process: string }
+  /** Leave this letter in a node's letterbox. `notePosted` takes the answer. */
+  | {
+      readonly kind: 'post';
+      readonly to: NodeId;
+      readonly letterbox: string;
+      readonly serial: number;
+      readonly letter: Uint8Array;
+    }
   /** Keep liveness connections to these addresses only; a crash breaks them. */
   | { readonly kind: 'tether'; readonly to: readonly string[] }
   /** Find out whether a process listens at this address. `noteProbe` takes the answer. `isKnown`: a node has been there. */

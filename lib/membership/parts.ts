@@ -1,6 +1,7 @@
 /** The parts of the control plane's record (`control.ts`), as plain data. Each names the file that assigns it. */
 import type { ConfigNumber, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
 import type { Found } from './found.js';
+import type { Notice, Posting } from './notices.js';
 import type { JoinOffer, LivenessPoll } from './peers.js';
 import type { GroupSettings } from './configuration.js';
 import { leaseMillis } from '../limits.js';
@@ -193,4 +194,16 @@ export class Leasing {
     this.askAt = now;
     this.blindUntil = now + leaseMillis;
   }
+}
+
+/** The notices of exclusion that this node leaves and finds: `notices.ts`. */
+export class Notices {
+  /** The notices for the nodes that this one is about to exclude. */
+  readonly postings = new Map<NodeId, Posting>();
+  /** The number of the last of them. */
+  serial = 0;
+  /** What others have left for this incarnation. */
+  found: Notice | null = null;
+  /** True if this incarnation ends because all others have died (`sole-survivor.ts`). */
+  isAlone = false;
 }

@@ -2,7 +2,7 @@
  * The sole survivor: on one machine, a node goes on after deaths that do not count for its quorum.
  *
  * A death does not count at a node that has stalled, since the dead may have gone on without it (`deaths.ts`). Such a
- * node must decide nothing more in its lineage. But it has the last copy of its states (`last-copy.ts`). So it forces a
+ * node must decide nothing more in its lineage. But it may have the last copy of its states (`last-copy.ts`). So it forces a
  * new lineage, as an operator could (`forcing.ts`), once no other process can go on with the old one:
  *
  * - All nodes that it misses are confirmed dead, and none has a disk from which it could come back with more.
@@ -11,7 +11,8 @@
  * - Where the machine shows nothing, no packet may have come from such a node. Otherwise this node only restarts as a
  *   new incarnation, as after any exclusion.
  *
- * So a write that the dead confirmed without this node is lost, but only with every process that held it.
+ * If the dead went on without this node, it has found their notice (`notices.ts`). The groups then begin anew without its
+ * copies, which may lack confirmed writes.
  */
 import type { Millis } from '../ids.js';
 import { log, type Control } from './control.js';
@@ -19,6 +20,7 @@ import { isExplained, lookSoon } from './deaths.js';
 import { domainTag } from './domain-ids.js';
 import { force } from './forcing.js';
 import { believedProposer, lagsBehind } from './suspicion.js';
+import { noticeIn } from './notices.js';
 import type { Peer } from './peers.js';
 import { end } from './phase.js';
 import { confirmsDeaths, isHeavy, isQuorum } from './quorum.js';
@@ -37,11 +39,15 @@ export function surviveAlone(m: Control, now: Millis): void {
   const waitedUntil = Math.max(diedAt, detector.awakeSince) + options.timeout;
   if (deaths.lastLook === null || deaths.lastLook.at < waitedUntil || mayOthersLive(m, config, now)) return;
   const why = `${missing.map(({ id }) => id).join(', ')} died around a time when this process stood still`;
+  m.notices.isAlone = true;
   if (mayInherit(m, missing) || mayNewcomerHide(m, config)) {
     m.outputs.push({ kind: 'excluded', why, config });
     return end(m, { kind: 'restart', why });
   }
-  log(m, 'warn', `${why}: it goes on with what it has; what they did without it is lost`, { number: config.number });
+  const outcome = noticeIn(m, config)
+    ? 'they had gone on without it, so it drops the states in memory that it shared with them'
+    : 'they had not gone on without it, so it goes on with what it has';
+  log(m, 'warn', `${why}: ${outcome}`, { number: config.number });
   const names = config.nodes.filter((node) => !missing.includes(node)).map(({ name }) => name);
   const before = m.outputs.length;
   force(m, names, now);
@@ -90,7 +96,7 @@ function mayNewcomerHide({ deaths, peers }: Control, config: Config): boolean {
 
 /**
  * True if this configuration change excludes this node, and may have waited in its socket while its process stalled.
- * The node ignores it: a node that lives will tell it again. If none does, this node has the newest state that is left.
+ * The node ignores it: a node that lives will tell it again. If none does, this node goes on as the sole survivor.
  */
 export function isOldExclusion(
   { detector, id, options, config }: Control,

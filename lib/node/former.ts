@@ -4,6 +4,7 @@ import { timeOriginOf } from '../group/clock.js';
 import { deliverRest } from '../group/delivery.js';
 import { pass } from '../group/replica.js';
 import { bootstrapperOf } from '../membership/domain-ids.js';
+import { keepNotice, noticeIn, readNotice } from '../membership/notices.js';
 import { formerIncarnationOf } from '../membership/restart/votes.js';
 import { holdersOf, isVolatile, keepsRoster } from '../membership/roster.js';
 import { isSuccessor } from '../membership/fates.js';
@@ -37,8 +38,31 @@ export function keepCopy(node: Node, group: Group): void {
     last: number,
     position: group.position,
     served: servedNumbers(group),
+    owner: { incarnation: node.options.incarnation, group: group.id },
+    isOutdated: wentOnWithout(node, node.domain, group),
   };
   node.copies.set(group.name, { ...copy, timeOrigin: timeOriginOf(group), isWritten: node.membership.isWritten });
+}
+
+/** D24: true if a notice of exclusion shows that the group may have confirmed writes without this member. */
+function wentOnWithout({ membership }: Node, config: Config, { id, name, waitsForHolders }: Group): boolean {
+  const notice = noticeIn(membership, config);
+  if (notice === null) return false;
+  // the notice leaves out a group if the proposer could not tell that another member has the state
+  const hadOthers = (config.groups.get(name)?.members.length ?? 0) > 1;
+  return notice.groups.includes(id) || (membership.notices.isAlone && (hadOthers || !waitsForHolders));
+}
+
+/** Takes in a notice of exclusion. The news of the exclusion may have overtaken it, so copies may exist already. */
+export function takeLetter({ membership, copies, options }: Node, bytes: Uint8Array): void {
+  const notice = readNotice(bytes);
+  if (notice === null) return;
+  if (notice.incarnation === options.incarnation) keepNotice(membership, notice);
+  const groups = new Set<number>(notice.groups);
+  for (const [name, copy] of copies) {
+    const isMeant = copy.owner.incarnation === notice.incarnation && copy.last <= notice.number;
+    if (isMeant && groups.has(copy.owner.group)) copies.set(name, { ...copy, isOutdated: true });
+  }
 }
 
 /** What the member would deliver as the last one of its view. It is held back as at a joiner, so nobody sees it. */

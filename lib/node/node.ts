@@ -32,6 +32,8 @@ import {
 import { sendUnsent, tickAsks } from '../requests/asking.js';
 import { setClock } from '../group/clock.js';
 import { forgetPieces } from '../wire/pieces.js';
+import { notePosted } from '../membership/notices.js';
+import { takeLetter } from './former.js';
 import { stepGroup } from './group-events.js';
 import { receivePacket } from './inbound.js';
 import type { NodeOptions } from '../state/options.js';
@@ -102,6 +104,12 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       return useChannels(node);
     case 'death':
       noteDeath(node.membership, event.who, now);
+      return carryOut(node);
+    case 'posted':
+      notePosted(node.membership, event.to, event.serial, event.fault, now);
+      return carryOut(node);
+    case 'letter':
+      takeLetter(node, event.bytes);
       return carryOut(node);
     case 'force':
       forceNode(node, event.nodes);

@@ -99,6 +99,7 @@ function carryOutOne(node: Node, output: ControlOutput): void {
     case 'probe':
     case 'look':
     case 'confirm':
+    case 'post':
       node.effects.push(output);
       return;
     default:

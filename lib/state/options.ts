@@ -17,6 +17,10 @@ export interface KeptCopy extends MemoryCopy {
   readonly isWritten: boolean;
   /** The bootstrapper of the last lineage that has taken this process in as a continuation of the copy's own. */
   readonly heir?: number | undefined;
+  /** The incarnation that had the state, and the group's id then. */
+  readonly owner: { readonly incarnation: number; readonly group: number };
+  /** True if the group went on without the owner (D24). It never resumes from this copy. */
+  readonly isOutdated: boolean;
   /** The requests whose effects it contains. */
   readonly served: readonly ServedRequests[];
 }
@@ -71,6 +75,8 @@ export const defaults = {
   hasFolder: false,
   isScript: false,
   isReturning: false,
+  letterbox: '',
+  dataDirectory: null,
   publicKey: '',
   authorize: letIn,
   challenge: null,

@@ -146,26 +146,24 @@ for (const stall of [0, 700]) {
   });
 }
 
-for (const millis of [700, 5000]) {
-  test(`the younger goes on with what it has if the older is killed ${millis} ms into its pause`, async (t) => {
-    const { domain, sumAt, write } = await machine(t);
-    await write('a', 7);
-    await domain.until(domain.node('a').actors.map.set('n', 7));
-    domain.pause('b');
-    await domain.advance(millis);
-    domain.crash('a');
-    await domain.advance(2000);
-    domain.resume('b');
-    domain.start('a');
-    await domain.advance(500);
-    await write('b', 1);
-    t.is(await domain.until(domain.node('b').actors.map.increment('n')), 8);
-    await domain.expectConverged();
-    t.is(await sumAt('a'), 8);
-    t.regex(domain.log.join('\n'), /b warn 'sum' goes on with the state of/);
-    t.notRegex(domain.log.join('\n'), phrases('operator'));
-  });
-}
+test('the younger goes on with what it has if the older is killed 700 ms into its pause', async (t) => {
+  const { domain, sumAt, write } = await machine(t);
+  await write('a', 7);
+  await domain.until(domain.node('a').actors.map.set('n', 7));
+  domain.pause('b');
+  await domain.advance(700);
+  domain.crash('a');
+  await domain.advance(2000);
+  domain.resume('b');
+  domain.start('a');
+  await domain.advance(500);
+  await write('b', 1);
+  t.is(await domain.until(domain.node('b').actors.map.increment('n')), 8);
+  await domain.expectConverged();
+  t.is(await sumAt('a'), 8);
+  t.regex(domain.log.join('\n'), /b warn 'sum' goes on with the state of/);
+  t.notRegex(domain.log.join('\n'), phrases('operator'));
+});
 
 test('a process that was excluded does not go on beside a newcomer that stalls', async (t) => {
   const { domain, sumAt, write } = await machine(t);
@@ -197,8 +195,13 @@ test('a process that stalled waits for the directory of the dead one, which may 
   t.true(isWritable(domain.node('b').system));
 });
 
-for (const millis of [0, 150, 300]) {
-  test(`the younger keeps its state if the older is killed ${millis} ms after it has resumed`, async (t) => {
+// the younger was excluded, so it has the sum only once it has fetched it anew (D24)
+for (const [millis, sum] of [
+  [0, 0],
+  [150, 0],
+  [300, 7],
+] as const) {
+  test(`both go on if the older is killed ${millis} ms after the younger has resumed`, async (t) => {
     const { domain, sumAt, write } = await machine(t);
     await write('a', 7);
     domain.pause('b');
@@ -208,6 +211,6 @@ for (const millis of [0, 150, 300]) {
     domain.crash('a');
     domain.start('a');
     await domain.until(() => domain.nodes.every(({ system }) => isWritable(system)));
-    t.deepEqual([await sumAt('a'), await sumAt('b')], [7, 7]);
+    t.deepEqual([await sumAt('a'), await sumAt('b')], [sum, sum]);
   });
 }

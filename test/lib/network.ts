@@ -379,6 +379,7 @@ function carryOut(net: Network, member: Member, effect: Effect, answers: NodeEve
     case 'force-refused':
     case 'admin-rpc':
     case 'confirm':
+    case 'post':
     case 'left':
     case 'restart':
     case 'answer':

@@ -4,6 +4,8 @@ export const ordinary = {
   hasFolder: false,
   isScript: false,
   isReturning: false,
+  letterbox: '',
+  dataDirectory: null,
   heartbeat: 100,
   timeout: 1000,
 } as const;

@@ -6,10 +6,12 @@
  * nact's own timers (for `shutdownAfter`, and for a `query` within one system).
  */
 import { randomInt } from 'node:crypto';
+import { statSync } from 'node:fs';
 import { uptime } from 'node:os';
 import type { FileSystem } from '../../disk/file-system.js';
 import { systemFiles } from '../../disk/system-files.js';
 import { createIncarnations } from './incarnations.js';
+import { type Letterbox, openLetterbox, postLetter } from './letterbox.js';
 import { isDead, ownProcess } from './process-identity.js';
 import { afterCallback, type Scheduler } from './run-loop.js';
 
@@ -56,6 +58,11 @@ export interface Runtime {
   readonly process: string;
   /** True if the process with this identity is certainly dead. */
   isDead(process: string): boolean;
+  /** Opens a letterbox for this process, and leaves a letter in that of another: see letterbox.ts. */
+  openLetterbox(take: (letter: Uint8Array) => void): Promise<Letterbox>;
+  postLetter(address: string, letter: Uint8Array): Promise<void>;
+  /** The same text for all paths that lead to this directory, and another for a copy of it. */
+  identify(directory: string): string;
   /** The files of the node's machine. */
   readonly files: FileSystem;
 }
@@ -87,6 +94,12 @@ export function systemRuntime(): Runtime {
     incarnation: newIncarnation,
     process: own,
     isDead: (identity) => isDead(identity, own),
+    openLetterbox,
+    postLetter,
+    identify(directory) {
+      const { dev, ino } = statSync(directory, { bigint: true });
+      return `${dev}:${ino}`;
+    },
     files: systemFiles,
   };
 }

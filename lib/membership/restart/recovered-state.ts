@@ -6,7 +6,7 @@
  * taken over (P6). A process without a folder is one too, for its own incarnations (J13). The promise and the vote
  * themselves are in the control plane's `instance`, before and after the node is in the domain.
  */
-import type { Incarnation, Millis, NodeId } from '../../ids.js';
+import type { DomainId, Incarnation, Millis, NodeId } from '../../ids.js';
 import type { Acceptor, Ballot } from '../consensus.js';
 import type { Voice } from '../quorum.js';
 import type { ConfigChange, Config, Profile, Rules } from '../configuration.js';
@@ -27,6 +27,8 @@ export interface Presence extends Voice, Readonly<Acceptor> {
 export class RecoveredState {
   /** True if a folder keeps the votes. */
   isOnDisk = false;
+  /** True if this incarnation has taken over any votes from a folder. */
+  hasTaken = false;
   /** The dead incarnations for which this node votes, oldest first. */
   incarnations: readonly Incarnation[] = [];
   /** The newest configuration that this node knows while it is in no domain, and the changes that led to it. */
@@ -46,6 +48,8 @@ export class RecoveredState {
   overSince: Millis | null = null;
   /** Since when a living process of the same directory is known to hold a configuration; null if none does. */
   heldElsewhereSince: Millis | null = null;
+  /** The lineages of those configurations. */
+  lineagesHeldElsewhere: readonly DomainId[] = [];
   /** True if votes are damaged, and nothing else tells which durable groups there have been. */
   hasLostVotes = false;
   /** True if the folder says that a domain of voters had writes. Those in memory may be gone. */

@@ -15,6 +15,7 @@ import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot 
 import { log, unicast, jittered, multicast, wake, type Control } from '../control.js';
 import { hasJoined, tail } from '../config-change-log.js';
 import { applyChange, applyConfigChange, Draft } from '../config-change.js';
+import { unheardNeighbour } from '../directories.js';
 import { isQuorate } from '../suspicion.js';
 import { awaitsLeases, noteProposal } from '../lease.js';
 import { isRunning } from '../meeting.js';
@@ -36,7 +37,9 @@ export function runRecoveryRound(m: Control, now: Millis): void {
   const { recovered } = m;
   const config = knownConfig(m);
   if (recovered === null || m.leavingSince !== null) return;
-  if (config === null) return refuseUnheardNeighbour(m, recovered, now);
+  // a process that has been in its domain keeps its states, and waits
+  if (config === null || (!m.options.former && m.peers.size === 0)) refuseUnheardNeighbour(m, recovered, now);
+  if (config === null || m.phase.kind === 'over') return;
   if (!isOutside(m) && votersOf(config) === 0 && !isForming(m, config)) return stepOutToCall(m, recovered, now);
   if (isQuorate(m)) return rest(recovered, now);
   if (!isCalling(m)) return;
@@ -79,9 +82,7 @@ function stepOutToCall(m: Control, recovered: RecoveredState, now: Millis): void
 function refuseUnheardNeighbour(m: Control, { heldElsewhereSince }: RecoveredState, now: Millis): void {
   if (heldElsewhereSince === null || m.phase.kind !== 'discovering' || m.phase.localProbe.found === 'somebody') return;
   if (now - Math.max(heldElsewhereSince, m.phase.domainHeardAt) < timeoutsToHearNeighbour * m.options.timeout) return;
-  const why =
-    'its directory is in use by a process that it cannot hear: give both the same transport and key, or a directory each';
-  end(m, { kind: 'refused', why });
+  end(m, { kind: 'refused', why: unheardNeighbour });
 }
 
 function call(m: Control, recovered: RecoveredState, config: Config, now: Millis): void {

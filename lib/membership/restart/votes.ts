@@ -94,12 +94,14 @@ export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, n
   recovered.heldElsewhereSince = others.some(({ config }) => config !== null)
     ? (recovered.heldElsewhereSince ?? now)
     : null;
+  recovered.lineagesHeldElsewhere = others.flatMap(({ config }) => config?.id ?? []);
   for (const { config, ledger } of others) {
     if (config !== null) closeLedger(ledger, config, false);
     addUnknown(m.ledger, ledger);
   }
   recovered.hasLostVotes ||= isDamaged && [m, ...taken].every(({ ledger }) => ledger.groupRecords.size === 0);
   if (taken.length === 0) return;
+  recovered.hasTaken = true;
   merge(m, recovered, [votesOf(m, recovered), ...taken], now);
   noteNewVote(m, now);
   recovered.hadWrites ||= taken.some(({ config, isUnwritten }) => config && votersOf(config) > 0 && !isUnwritten);

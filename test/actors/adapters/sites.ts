@@ -97,12 +97,11 @@ export async function usersOf(t: ExecutionContext, { store }: Site): Promise<unk
 export function testSessions(name: string, open: OpenSite, canRegenerate = true, spread: ShardOptions = {}): void {
   async function twoSites(t: ExecutionContext, durable: boolean) {
     const hub = memoryHub();
-    const optionsOf = (name: string): Partial<GroupsOptions> =>
-      durable ? { ...patient, directory: `${stageOf(t).folder}/${name}` } : patient;
-    const node = system(t, hub, 'a', optionsOf('a'));
+    const options: Partial<GroupsOptions> = durable ? { ...patient, directory: `${stageOf(t).folder}/data` } : patient;
+    const node = system(t, hub, 'a', options);
     const here = await open(t, node, { durable, ...spread });
     await here.store.ready();
-    const there = await open(t, system(t, hub, 'b', optionsOf('b')), { durable, ...spread });
+    const there = await open(t, system(t, hub, 'b', options), { durable, ...spread });
     await there.store.ready();
     const map = sharedMap<string>(node, 'sessions', { durable, ...spread }) as StoreMap<string>['map'];
     return { here, there, node, map, ids: () => Readable.from(map.keys()).toArray() as Promise<string[]> };

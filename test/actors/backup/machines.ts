@@ -38,7 +38,7 @@ let backups = 0;
 export async function restored(t: ExecutionContext): Promise<string> {
   const [folder, hub] = [join(stageOf(t).folder, String((backups += 1))), memoryHub()];
   const systems = ['p', 'q'].map((name) => {
-    const own = { name, directory: join(folder, name), transport: memory(hub) };
+    const own = { name, directory: join(folder, 'data'), transport: memory(hub) };
     return start({ name: name + backups }, groups({ ...own, domain: 'test', logger: rememberingLogger().logger }));
   });
   for (const [i, system] of systems.entries()) await multicast(bookIn(system), i).durable;

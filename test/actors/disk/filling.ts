@@ -9,10 +9,10 @@ const [small = '', ...large] = process.argv.slice(2);
 const ballast = join(small, 'ballast');
 writeFileSync(ballast, Buffer.alloc(600_000));
 const hub = memoryHub();
-const cramped = startShop(small, 'a', { hub });
-await cramped.state();
-const others = large.map((directory, i) => startShop(directory, `other${i}`, { hub }));
-for (const node of others) await node.state();
+const voters = large.length > 0 ? 1 + large.length : undefined;
+const cramped = startShop(small, 'a', { hub, voters });
+const others = large.map((directory, i) => startShop(directory, `other${i}`, { hub, voters }));
+for (const node of [cramped, ...others]) await node.state();
 
 let confirmed = 0;
 let error = null;

@@ -52,9 +52,9 @@ function open(t: ExecutionContext, hub: MemoryHub, name: string, directory: stri
 secondTier('after a restore each send and timer commits once, and disk shows the same objects', async (t) => {
   t.timeout(300_000);
   const [at, hub] = [join.bind(undefined, stageOf(t).folder), memoryHub()];
-  const { system, accounts } = open(t, hub, 'a', at('a'));
+  const { system, accounts } = open(t, hub, 'a', at('data'));
   await accounts.ready();
-  const other = open(t, hub, 'b', at('b'));
+  const other = open(t, hub, 'b', at('data'));
   await other.accounts.ready();
   await multicast(accounts.of('ann'), ['fail']).delivered;
   let [confirmed, isOver] = [0, false];

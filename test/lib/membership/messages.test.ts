@@ -85,7 +85,15 @@ const short: ConfigChange = { number: 9, changes: [{ kind: 'leave', node: a }] }
 /** One of each kind. */
 const samples: readonly ControlMessage[] = [
   { kind: 'hello', name: 'a', address: 'x', padding: new Uint8Array(3) },
-  { kind: 'invitation', domain, number: 8, size: 2, proposer: a, address: 'x' },
+  {
+    kind: 'invitation',
+    domain,
+    number: 8,
+    size: 2,
+    proposer: a,
+    address: 'x',
+    directories: [{ id: '1:2', path: '/data' }],
+  },
   { kind: 'challenge', domain, number: 2 ** 40 },
   { kind: 'refusal', domain, why: 'taken' },
   { kind: 'expired', domain },

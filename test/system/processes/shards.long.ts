@@ -1,5 +1,5 @@
 /** `nact-groups shards` and `watch`, with holders in real processes. */
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { fileURLToPath } from 'node:url';
@@ -18,15 +18,15 @@ for (const durable of [false, true]) {
   test.serial(`an operator finds a lost shard and gives it up, ${durable ? 'on disk' : 'in memory'}`, async (t) => {
     t.timeout(300_000);
     const [stage, domain, { logger, lines }] = [stageOf(t), freshDomain(), rememberingLogger()];
-    const directory = (name: string) => (durable ? [path.join(stage.folder, name)] : []);
-    const system = start({ name: domain }, groups({ domain, name: 'a', logger, directory: directory('a')[0] }));
+    const directory = durable ? [path.join(stage.folder, 'data')] : [];
+    const system = start({ name: domain }, groups({ domain, name: 'a', logger, directory: directory[0] }));
     t.teardown(() => leaveDomain(system));
     const command = (...args: string[]) => runCli(...args, '--domain', domain);
     await ready(system);
     t.is((await command('shards', 'list')).stdout, `Domain '${domain}' has no sharded actors.\n`);
     const actors = lists(system, { shards: 4, replicas: 1, durable });
     const startNode = (name: string) =>
-      startEventProcess(stage, name, process.execPath, [program, domain, name, ...directory(name)]);
+      startEventProcess(stage, name, process.execPath, [program, domain, name, ...directory]);
     const [, c] = [startNode('b'), startNode('c')];
     const settled = () =>
       eventually(
@@ -43,6 +43,9 @@ for (const durable of [false, true]) {
       stderr: `error: shard ${shard} of 'lists' is not lost: it is on c\n`,
     });
 
+    // a stopped process keeps its folder locked, so nobody takes the logs over before they are gone
+    c.child.kill('SIGSTOP');
+    for (const folder of directory) rmSync(path.join(folder, 'c'), { recursive: true });
     c.child.kill('SIGKILL');
     await c.exited;
     const { message } = await t.throwsAsync(async () => multicast(ref, 'lost').delivered, { instanceOf: ShardLost });

@@ -10,20 +10,22 @@ import { play } from './run.js';
 import { World } from './world.js';
 
 /** Confirms two lines, cuts the power, and damages the last sync at a. Returns the lines after the restart. */
-async function linesAfterDamage(t: ExecutionContext, nodes: readonly string[]): Promise<unknown> {
+async function linesAfterDamage(t: ExecutionContext, nodes: readonly string[], seed = 1): Promise<unknown> {
   const append = (lines: readonly string[], line: string): readonly string[] => [...lines, line];
   const domain = await testDomain({
-    // with this seed, the power loss drops the write of the synced offset
-    ...{ nodes, seed: 6, groups: { directory: 'data' } },
+    ...{ nodes, seed, groups: { directory: 'data' } },
     spawn: (system) => spawnReplicated(system, append, 'lines', { initialState: [], durable: true }),
   });
-  t.teardown(() => nodes.forEach((node) => domain.crash(node)));
   for (const line of ['first', 'last']) await domain.until(multicast(domain.node('a').actors, line).durable);
   domain.losePower();
   const disk = domain.disk('a');
   const file = disk.files().find((path) => path.endsWith('.log')) ?? '';
   const offset = lastSyncOf(disk, file);
-  t.true(Buffer.from(disk.read(file)).includes('last', offset), 'the power loss has left the synced offset behind');
+  // only with some seeds does the power loss drop the write of the synced offset
+  const isBehind = Buffer.from(disk.read(file)).includes('last', offset);
+  if (!isBehind && seed < 30) return linesAfterDamage(t, nodes, seed + 1);
+  t.true(isBehind, 'the power loss has left the synced offset behind');
+  t.teardown(() => nodes.forEach((node) => domain.crash(node)));
   disk.damage(file, offset);
   for (const node of nodes) domain.start(node);
   return domain.until(read(domain.node('a').actors, (lines) => [...lines], { linearizable: true }));

@@ -15,6 +15,7 @@ import { flushMessage } from '../../../lib/wire/flush-messages.js';
 import { routingMessage } from '../../../lib/wire/routing-messages.js';
 import { linkContext, linkMessage } from '../../../lib/links/messages.js';
 import { nodeId, type DomainId } from '../../../lib/ids.js';
+import { noticeForm } from '../../../lib/membership/notices.js';
 import { controlMessage } from '../../../lib/membership/messages.js';
 import type { Config, NodeInfo } from '../../../lib/membership/configuration.js';
 import { overhearPacket, Observer } from '../../../lib/inspection/observer.js';
@@ -128,7 +129,16 @@ function rewritten<T>(codec: WireCodec<T>, bytes: Uint8Array): void {
   else deepStrictEqual(w.take(), read);
 }
 
-const codecs = [controlMessage, flushMessage, linkContext, linkMessage, question, answer, routingMessage] as const;
+const codecs = [
+  controlMessage,
+  flushMessage,
+  linkContext,
+  linkMessage,
+  question,
+  answer,
+  routingMessage,
+  noticeForm,
+] as const;
 
 /** The messages of both planes. */
 const messages: Target = {

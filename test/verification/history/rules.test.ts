@@ -244,11 +244,12 @@ async function exclude(site: Site): Promise<void> {
   await site.domain.until(() => site.domain.node('c').id !== id);
 }
 
-test('J14: on one machine, an excluded node goes on with its state when all others have ended', async (t) => {
+test('J14: on one machine, an excluded node goes on when all others have ended', async (t) => {
   const site = await Site.written('abc', { quorum: 'verified-deaths' });
   await exclude(site);
   site.kill('ab');
-  t.deepEqual(await site.list('c'), ['first']);
+  // they went on without its state (D24)
+  t.deepEqual(await site.list('c'), []);
 });
 
 test('J14: across machines, an excluded node waits although all nodes that it knew have ended', async (t) => {

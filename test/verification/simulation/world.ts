@@ -350,6 +350,7 @@ export function start(world: World, process: Process, bootstraps = false, config
     name: process.name,
     incarnation: world.incarnations,
     address: process.address,
+    letterbox: world.options.node.quorum === 'verified-deaths' ? process.id : '',
     seed: integer(world.random, 1, 0x7fff_ffff),
     trace: true,
     weight: world.options.weighing?.weights[process.name] ?? 1,
@@ -584,6 +585,8 @@ function carryOut(world: World, process: Process, effect: Effect): void {
       return dropStreams(world, process);
     case 'confirm':
       return confirmDeath(world, process, effect.who);
+    case 'post':
+      return postLetter(world, process, effect);
     case 'admin-rpc':
     case 'votes':
     case 'forced':
@@ -671,6 +674,13 @@ function confirmDeath(world: World, process: Process, who: NodeId): void {
   after(world, between(world.random, 0, 1), () => {
     if (process.incarnation === incarnation) post(world, process, { kind: 'death', who });
   });
+}
+
+/** A letterbox belongs to a process, and holds its letters while that is paused. No fault of the network touches it. */
+function postLetter(world: World, process: Process, { to, serial, letter }: Effect & { kind: 'post' }): void {
+  const owner = world.processes.find(({ ids, node }) => ids.includes(to) && node !== null);
+  if (owner) post(world, owner, { kind: 'letter', bytes: letter });
+  post(world, process, { kind: 'posted', to, serial });
 }
 
 /** An incarnation is over that may have ended by a configuration change; one that did not knows no state without itself. */

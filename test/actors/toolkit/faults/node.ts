@@ -26,7 +26,7 @@ const transport: TransportFactory = async (...[domainName, handlers, ...rest]) =
 };
 
 const system = start(
-  groups({ domain, name, transport, insecure: true, quorum: 'majority', directory: path.join(folder, name) }),
+  groups({ domain, name, transport, insecure: true, quorum: 'majority', directory: path.join(folder, 'data') }),
 );
 const file = openSync(path.join(folder, `${seed}.jsonl`), 'a');
 const workload = new Workload(system, {

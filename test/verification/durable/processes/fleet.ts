@@ -91,7 +91,7 @@ export class Fleet {
       name,
       directory,
       trace: path.join(stage.folder, `${name}.jsonl`),
-      ...(setup.isApart ? { quorum: 'majority' } : {}),
+      ...(setup.isApart ? { voters: this.seats.length } : {}),
       ...(setup.hasKey ? { key: this.#key, rekey: true } : {}),
     };
     const assignment: Assignment = { serial, options, mesh };

@@ -9,7 +9,7 @@ import { freshDomain } from '../../../harness/waiting.js';
 test.serial('a restarted member names the node that it waits for, and force brings its state back', async (t) => {
   const stage = stageOf(t);
   const domain = freshDomain();
-  const start = (name: string) => startMember(stage, name, domain, ['--directory', path.join(stage.folder, name)]);
+  const start = (name: string) => startMember(stage, name, domain, ['--directory', path.join(stage.folder, 'data')]);
   const a = start('a');
   await a.view(['a']);
   const b = start('b');
@@ -18,6 +18,7 @@ test.serial('a restarted member names the node that it waits for, and force brin
   const { digest } = await a.run('digest');
   for (const signal of ['SIGSTOP', 'SIGKILL'] as const) for (const { child } of [a, b]) child.kill(signal);
   await Promise.all([a.exited, b.exited]);
+  rmSync(path.join(stage.folder, 'data', 'a'), { recursive: true });
 
   const again = start('b');
   await again.event(({ waiting }) => /'force b' would give up .* missing: a#/.test(String(waiting)), 'wait for a');

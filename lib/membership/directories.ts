@@ -1,0 +1,45 @@
+/**
+ * One domain, one directory (D25). On one machine, two unrelated programs may use the same domain name. Their data
+ * directories tell them apart. So a node without stated voters joins only a domain that uses its directory, or none.
+ *
+ * A node without a directory, such as a script, gets in anywhere. Stated voters have a directory each, also if they
+ * imitate several machines on one.
+ */
+import type { DomainId } from '../ids.js';
+import type { Config, DataDirectory, Profile } from './configuration.js';
+import type { Control } from './control.js';
+import { isSurelyGone } from './suspicion.js';
+
+/** The directories of the domain's nodes, each once. None if all nodes with a directory have crashed. */
+export function directoriesOf(m: Control, { nodes }: Config): DataDirectory[] {
+  if (nodes.every(({ id, dataDirectory }) => dataDirectory === null || isSurelyGone(m, id))) return [];
+  const all = nodes.flatMap(({ dataDirectory }) => dataDirectory ?? []);
+  return [...new Map(all.map((directory) => [directory.id, directory])).values()];
+}
+
+/** Why a node must not join a domain that uses these directories; null if it may. */
+export function directoryFault({ voters, dataDirectory: own }: Profile, used: readonly DataDirectory[]): string | null {
+  const [other] = used;
+  if (voters > 0 || own === null || other === undefined || used.some(({ id }) => id === own.id)) return null;
+  const where = other.path === own.path ? 'another directory with that path' : `'${other.path}'`;
+  return (
+    `this node has the directory '${own.path}', and the running domain has ${where}. If they belong to different ` +
+    'projects, give each a domain name of its own. Otherwise give all processes one directory'
+  );
+}
+
+/**
+ * Why this node must not join a domain that has invited it; null if it may. The node asks itself before it makes an
+ * offer, because it would otherwise recover its directory's own lineage beside the running one.
+ */
+export function invitationFault(m: Control, domain: DomainId, used: readonly DataDirectory[]): string | null {
+  const fault = directoryFault(m.profile, used);
+  if (fault !== null || used.length > 0 || m.profile.dataDirectory === null || m.options.former) return fault;
+  const neighbours = m.recovered?.lineagesHeldElsewhere ?? [];
+  return neighbours.length === 0 || neighbours.includes(domain) ? null : unheardNeighbour;
+}
+
+/** Why a node stops whose directory belongs to a running domain that it cannot join. */
+export const unheardNeighbour =
+  'its directory is in use by a process that it cannot hear: give both the same transport, key, user and network ' +
+  'namespace, or a directory each';

@@ -1,0 +1,44 @@
+/** On one machine, a domain has one directory, and a directory has one domain. */
+import test, { type ExecutionContext } from 'ava';
+import { ready } from '../../actors/index.js';
+import { testDomain } from '../../actors/testkit/index.js';
+
+/** One machine, on which `a` runs with this directory. */
+async function machine(t: ExecutionContext, directory: string | undefined) {
+  const groups = { quorum: 'verified-deaths' as const, directory };
+  const domain = await testDomain({ nodes: 1, spawn: () => undefined, groups, machine: () => 'one' });
+  t.teardown(() => domain.stop());
+  /** Resolves with `in`, or with the message of the refusal. */
+  function start(name: string, own: string | undefined): Promise<string> {
+    groups.directory = own;
+    return ready(domain.start(name).system).then(
+      () => 'in',
+      (error: Error) => `${error.name}: ${error.message}`,
+    );
+  }
+  return { domain, start };
+}
+
+test('D25: only a node with the directory of the domain gets in, or one without any', async (t) => {
+  const { domain, start } = await machine(t, 'books');
+  t.regex(await domain.until(start('b', 'teas')), /^DomainRefused: .*directory '.*teas', .* has '.*books'/);
+  t.is(await domain.until(start('c', 'books')), 'in');
+  t.is(await domain.until(start('d', undefined)), 'in');
+});
+
+test('D25: a domain without a directory takes on that of one of two newcomers', async (t) => {
+  const { domain, start } = await machine(t, undefined);
+  const outcomes = await domain.until(Promise.all([start('b', 'books'), start('c', 'teas')]));
+  t.deepEqual(outcomes.map((outcome) => outcome.split(':')[0]).sort(), ['DomainRefused', 'in']);
+});
+
+test('P6: of two nodes that start together on one directory and are not heard, one bootstraps', async (t) => {
+  const { domain, start } = await machine(t, undefined);
+  domain.crash('a');
+  const both = Promise.all([start('b', 'books'), start('c', 'books')]);
+  domain.partition(['b'], ['c']);
+  const [refused, admitted] = (await domain.until(both)).sort();
+  t.regex(String(refused), /^DomainRefused: .*in use by a process that it cannot hear/);
+  t.is(admitted, 'in');
+  domain.heal();
+});
