@@ -1,7 +1,7 @@
 /** `gateway`: checks the options, and gives a server to each mount. */
 import type { IncomingMessage } from 'node:http';
 import type { Ref } from 'nact';
-import { environment } from '../index.js';
+import { environment, InvalidOption } from '../index.js';
 import { checkName, checkOptions, invalid } from '../common/checks.js';
 import { limitsIn } from './budget.js';
 import { Exposure } from './exposing.js';
@@ -61,8 +61,18 @@ function settingsOf(options: GatewayOptions<object, unknown>): Settings {
     if (!/^[a-z][\w-]*$/i.test(each) || reserved.includes(each))
       throw invalid('a name in expose', `a word of letters, digits, - and _, and none of ${reserved.join(', ')}`, each);
     if (!(exposure instanceof Exposure)) throw invalid(`expose.${each}`, 'a result of expose(target, rules)', exposure);
+    if (authenticate !== 'public' && !exposure.rules.allow) throw lackOfAllow(each, exposure);
   }
   checkOrigins(origins);
   if (name !== undefined) checkName('name', name);
   return { authenticate, exposures, origins, name, limits: limitsIn(limits) };
+}
+
+/** Signing in says who a user is, not what the user may reach. So no name is open to all users by omission. */
+function lackOfAllow(name: string, { source }: Exposure): InvalidOption {
+  const rule = source.hasKeys ? '(user, key) => key === user.id' : "(user) => user.id === 'ann'";
+  return new InvalidOption(
+    `expose.${name} needs the rule allow, since this gateway signs users in: say who may use it, as in allow: ${rule}, ` +
+      'or open it to every user with allow: () => true',
+  );
 }

@@ -11,7 +11,10 @@ import type { ArgsOf, ProgressOf, Results, RowOf, User } from '../objects/index.
  * ```
  */
 export interface WatchRules<State, View> {
-  /** Says whether a user may use a key at all. Default: each user that `authenticate` has let in. */
+  /**
+   * Says whether a user may use a key at all. A gateway that signs users in demands it: `() => true` lets every user in.
+   * Only a public gateway needs none.
+   */
   readonly allow?: ((user: User, key: string) => boolean | Promise<boolean>) | undefined;
   /**
    * Picks what a user may read and watch. It must neither change the state nor await anything. Default: nothing.

@@ -46,7 +46,7 @@ export interface GatewayOptions<Api, Request = IncomingMessage> {
   readonly authenticate:
     | 'public'
     | ((request: Request, ...context: never[]) => User | null | undefined | Promise<User | null | undefined>);
-  /** What clients can reach, by the names that they use. */
+  /** What clients can reach, by the names that they use. Unless the gateway is public, each needs the rule `allow`. */
   readonly expose: Api;
   /** The path of the gateway, unless the framework mounts it at another. Default `'/api'`. */
   readonly base?: string | undefined;

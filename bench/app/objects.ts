@@ -56,7 +56,7 @@ export function openApp({ types, durable, iterations }: ObjectsSetup, place: Pla
     gateway: () =>
       gateway(system, {
         authenticate: ({ headers }) => (headers.authorization ? { id: headers.authorization } : undefined),
-        expose: { counters: expose(first, { methods: { add: { input } } }) },
+        expose: { counters: expose(first, { allow: () => true, methods: { add: { input } } }) },
       }),
     sweep: async () => Math.min(...(await Promise.all(Array.from({ length: sweptKeys }, (_, n) => insist(n))))),
     settled: () => untilWhole(system, place, all),

@@ -75,8 +75,8 @@ function joinDomain() {
   const counters = spawnObjects(system, counter, 'counters', { shards, replica, timeLimit: 60_000 });
   const methods = { add: { input }, set: { input }, emit: { input } };
   const exposed = {
-    counters: expose(counters, { watch: ({ count }) => ({ count }), events: () => true, methods }),
-    pages: expose(counters, { watch: ({ count }) => pageAt(count) }),
+    counters: expose(counters, { allow: () => true, watch: ({ count }) => ({ count }), events: () => true, methods }),
+    pages: expose(counters, { allow: () => true, watch: ({ count }) => pageAt(count) }),
   };
   // no stream is renewed within a measurement
   const limits = { streamMillis: 3_600_000, ...(!hasDefaults && { heartbeatMillis: 3_600_000 }) };

@@ -15,6 +15,7 @@ const uuid = z.uuid();
 const errors = [Refused, TooLittleMoney];
 const nameOf = (user: User) => user.account ?? null;
 const isOwn = (user: User, key: string) => key === user.account;
+const isListing = (_user: User, key: string) => uuid.safeParse(key).success;
 
 /** The gateway of this server. */
 export const api = gateway(system, {
@@ -29,7 +30,7 @@ export const api = gateway(system, {
       methods: { addMoney: { input: [price], errors } },
     }),
     listings: expose(market.listings, {
-      allow: (_user, key) => uuid.safeParse(key).success,
+      allow: isListing,
       watch: (listing) => listing,
       methods: {
         open: { input: [z.object({ title, description: text(1000), price })], errors },
@@ -38,6 +39,8 @@ export const api = gateway(system, {
       queries: { forSale: { index: 'forSale', range: () => ({ all: true, reverse: true }), limitMax: 24 } },
     }),
     orders: expose(market.orders, {
+      // an order has the key of its listing. Anybody may place it, and only its buyer and its seller see it
+      allow: isListing,
       watch: (order, { id }) => (order?.buyer === id || order?.seller === id ? order : null),
       methods: { place: { input: [price], errors } },
       queries: {
@@ -47,6 +50,7 @@ export const api = gateway(system, {
     }),
     wallets: expose(market.wallets, { allow: isOwn, watch: ({ dollars }) => dollars }),
     chats: expose(market.chats, {
+      allow: isListing,
       events: maySee,
       presence: { input: z.object({ isTyping: z.boolean() }), user: nameOf },
       methods: {

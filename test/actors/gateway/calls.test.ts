@@ -143,6 +143,7 @@ test('a page may call a renamed method by either name, under the same rules', as
   const [{ system }] = await startSite(t);
   const thing = defineObject({ state: () => 0, formerly: { raise: 'up' }, methods: { raise: (ctx) => ++ctx.state } });
   const things = expose(spawnObjects(system, thing, 'things', { shards: 1 }), {
+    allow: () => true,
     methods: { raise: { input: [], allow: (_user, key) => key === 'k' } },
   });
   const url = await listening(

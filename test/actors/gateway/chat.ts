@@ -36,11 +36,14 @@ function spawnChat(system: Ref<never>, name: string, limits: GatewayLimits, hook
       presence: { input: z.string(), user: ({ id }) => hooks.nameOf(id) },
       methods: { say: { input: [z.string()] } },
     }),
-    whispers: expose(rooms, { events: ({ to }, { id }) => to === id }),
-    greetings: expose(rooms, { events: ({ text }, { id }) => `${text} ${id}` }),
-    kinds: expose(rooms, { events: ({ text, to }): { text: string } | { to: string } => (to ? { to } : { text }) }),
-    marked: expose(rooms, { events: (event, { id }) => Object.assign(event, { [id]: 'secret' }) }),
-    broken: expose(rooms, { events: async () => false }),
+    whispers: expose(rooms, { allow: () => true, events: ({ to }, { id }) => to === id }),
+    greetings: expose(rooms, { allow: () => true, events: ({ text }, { id }) => `${text} ${id}` }),
+    kinds: expose(rooms, {
+      allow: () => true,
+      events: ({ text, to }): { text: string } | { to: string } => (to ? { to } : { text }),
+    }),
+    marked: expose(rooms, { allow: () => true, events: (event, { id }) => Object.assign(event, { [id]: 'secret' }) }),
+    broken: expose(rooms, { allow: () => true, events: async () => false }),
   };
   return { rooms, api: gateway(system, { authenticate: userOf, expose: exposed, name, limits }) };
 }

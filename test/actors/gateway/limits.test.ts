@@ -19,7 +19,10 @@ const echo = 'POST /api/lists/echo?key=k';
 /** A gateway that shows a sum. Ann sees it with so many spaces behind it. */
 async function startPadded(t: ExecutionContext, spaces: number, limits: GatewayLimits) {
   const [{ system, total }] = await startSite(t);
-  const padded = expose(total, { watch: (sum, { id }) => (id === 'ann' ? `${sum}${' '.repeat(spaces)}` : sum) });
+  const padded = expose(total, {
+    allow: () => true,
+    watch: (sum, { id }) => (id === 'ann' ? `${sum}${' '.repeat(spaces)}` : sum),
+  });
   const server = createServer(gateway(system, { authenticate: userOf, expose: { padded }, limits }));
   const url = `${await listening(t, server)}/api`;
   const bob = await watching(url, ['padded'], { user: 'bob' });
@@ -244,7 +247,7 @@ test('all is given back if a connection closes with requests that wait behind a 
 test('a stream that is cut off while it begins leaves no subscription behind', async (t) => {
   const [{ system, total }] = await startSite(t);
   const shownTo = new Set<string>();
-  const sum = expose(total, { watch: (state, { id }) => (shownTo.add(id), state) });
+  const sum = expose(total, { allow: () => true, watch: (state, { id }) => (shownTo.add(id), state) });
   const server = createServer(
     // only what exceeds this counts as a backlog
     { highWaterMark: 16 * kib },

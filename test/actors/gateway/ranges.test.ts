@@ -35,8 +35,11 @@ async function startRooms(t: ExecutionContext) {
         days: { watch: () => true, key: z.coerce.date() },
       },
     }),
-    hasty: expose(rooms, { collections: { lines: { watch: () => Promise.reject(new Error('down')) as never } } }),
-    plain: expose(rooms, { watch: (count) => count }),
+    hasty: expose(rooms, {
+      allow: () => true,
+      collections: { lines: { watch: () => Promise.reject(new Error('down')) as never } },
+    }),
+    plain: expose(rooms, { allow: () => true, watch: (count) => count }),
   };
   const api = gateway(system, { authenticate: userOf, expose: exposed });
   const server = createServer(api);
@@ -105,7 +108,7 @@ test('nothing is exposed unless it is listed, allowed and within the limit', asy
     refusals.map((each) => each[3]),
   );
   for (const collections of [{ lnes: { watch: () => true } }, { lines: {} }, { lines: true }, ['lines']])
-    t.throws(() => expose(rooms, { collections: collections as never }), { name: 'InvalidOption' });
+    t.throws(() => expose(rooms, { allow: () => true, collections: collections as never }), { name: 'InvalidOption' });
   // @ts-expect-error -- dates need a schema
-  void (() => expose(rooms, { collections: { days: { watch: () => true } } }));
+  void (() => expose(rooms, { allow: () => true, collections: { days: { watch: () => true } } }));
 });

@@ -54,9 +54,9 @@ export function spawnSite(system: Ref<never>, { props, ...options }: SiteOptions
           clear: { input: [], allow: (user) => user.id === 'ann' },
         },
       }),
-      total: expose(total, { watch: (sum) => sum }),
-      prices: expose(prices, { watch: (price) => price }),
-      carts: expose(carts, { watch: (skus) => skus?.length }),
+      total: expose(total, { allow: () => true, watch: (sum) => sum }),
+      prices: expose(prices, { allow: () => true, watch: (price) => price }),
+      carts: expose(carts, { allow: () => true, watch: (skus) => skus?.length }),
     },
     ...options,
   });

@@ -20,7 +20,13 @@ async function startPage(t: ExecutionContext, by: (typeof means)[number], gatewa
       const session = headers.authorization ?? headers.cookie ?? '';
       return session === page.expired ? undefined : { id: session.slice(0, 3) };
     },
-    expose: { lists: expose(lists, { watch: (_, user) => user.id, methods: { add: { input: [z.string()] } } }) },
+    expose: {
+      lists: expose(lists, {
+        allow: () => true,
+        watch: (_, user) => user.id,
+        methods: { add: { input: [z.string()] } },
+      }),
+    },
   });
   let loss: { what: 'request' | 'answer'; change: Partial<typeof page> } | undefined;
   const server = createServer((request, response) => {

@@ -20,7 +20,7 @@ async function watchCounter(t: ExecutionContext) {
     onCrash: (_message, _error, ctx) => ctx.resume,
   });
   const calls = { count: 0 };
-  const counter = expose(actor, { watch: ({ sum }) => ((calls.count += 1), sum) });
+  const counter = expose(actor, { allow: () => true, watch: ({ sum }) => ((calls.count += 1), sum) });
   const server = createServer(gateway(system, { authenticate: userOf, expose: { counter } }));
   const stream = await watching(`${await listening(t, server)}/api`, ['counter']);
   await stream.untilValues(1);

@@ -33,6 +33,7 @@ async function serve(t: ExecutionContext, lost = 0): Promise<string> {
     authenticate: ({ headers }) => (headers.authorization ? { id: headers.authorization } : undefined),
     expose: {
       auctions: expose(auctions, {
+        allow: () => true,
         watch: ({ price, leader }, user) => ({ price, isMine: leader === user.id }),
         methods: { bid: { input: [z.number().int().positive()], errors: ['RangeError'] } },
       }),

@@ -39,7 +39,7 @@ function spawnShop(system: Ref<never>, props: ObjectProps) {
   const buyers = spawnObjects(system, buyer, 'buyers', { shards: 1, durable: false, ...props });
   const api = gateway(system, {
     authenticate: (request: Request) => ({ id: request.headers.get('x-user') ?? '' }),
-    expose: { stocks: expose(stocks, { methods: { take: { input: [] } } }) },
+    expose: { stocks: expose(stocks, { allow: () => true, methods: { take: { input: [] } } }) },
   });
   return { stocks, buyers, api };
 }

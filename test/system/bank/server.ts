@@ -49,6 +49,7 @@ const api = gateway(system, {
   authenticate: ({ headers: { customer } }) => (typeof customer === 'string' ? { id: customer } : undefined),
   expose: {
     tellers: expose(tellers, {
+      allow: () => true,
       methods: {
         transfer: rule,
         viaBranch: rule,
@@ -61,7 +62,7 @@ const api = gateway(system, {
         refunding: rule,
       },
     }),
-    tills: expose(tills, { methods: { checkout: rule, checkoutLater: rule } }),
+    tills: expose(tills, { allow: () => true, methods: { checkout: rule, checkoutLater: rule } }),
   },
 });
 createServer(api).listen(gatewayPort, '127.0.0.1');

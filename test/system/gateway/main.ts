@@ -30,10 +30,11 @@ const api = gateway(system, {
   authenticate: ({ headers: { bidder } }) => (typeof bidder === 'string' ? { id: bidder } : undefined),
   expose: {
     lots: expose(lots, {
+      allow: () => true,
       watch: ({ price, bids }) => ({ price, last: bids.at(-1) }),
       methods: { bid: { input: [z.number()] } },
     }),
-    ledgers: expose(lots, { watch: ({ bids }) => bids }),
+    ledgers: expose(lots, { allow: () => true, watch: ({ bids }) => bids }),
   },
 });
 

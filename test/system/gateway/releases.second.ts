@@ -27,7 +27,9 @@ for (const old of ['client', 'gateway']) {
       const api = library.gateway(system, {
         authenticate: () => ({ id: 'ann' }),
         origins: [origin],
-        expose: { counters: library.expose(counters, { watch: (n) => n, methods: { up: { input: [] } } }) },
+        expose: {
+          counters: library.expose(counters, { allow: () => true, watch: (n) => n, methods: { up: { input: [] } } }),
+        },
       });
       const sent = new Set<string>();
       const exposed = new Set<unknown>();

@@ -151,7 +151,7 @@ test('fetch takes the host from the header, and without one from the URL', async
   const [{ system, total }] = await startSite(t);
   const { fetch } = gateway(system, {
     authenticate: (request: Request) => ({ id: request.headers.get('x-user') ?? 'guest' }),
-    expose: { total: expose(total, { watch: (sum) => sum }) },
+    expose: { total: expose(total, { allow: () => true, watch: (sum) => sum }) },
   });
   const statusWith = async (headers: Record<string, string>) =>
     (await fetch(new Request(`${base}/total`, { headers }))).status;

@@ -51,7 +51,7 @@ function spawnShop(system: Ref<never>, hooks: Hooks, limits: GatewayLimits) {
           hooked: { index: 'byNote', range: () => hooks.range() as false },
         },
       }),
-      plain: expose(orders, { watch: () => 0 }),
+      plain: expose(orders, { allow: () => true, watch: () => 0 }),
     },
   });
   return { orders, api };

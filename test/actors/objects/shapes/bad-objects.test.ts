@@ -85,7 +85,7 @@ test("a gateway's page says that it lacks an object, and does not name it", asyn
   const rules = { watch: () => 'shown', queries: { all: { index: 'byOwner', range: () => ({ all: true }) } } } as const;
   const api = gateway(domain.node('a').system as Ref<never>, {
     authenticate: () => ({ id: 'ann' }),
-    expose: { issues: expose(issues(), rules) },
+    expose: { issues: expose(issues(), { ...rules, allow: () => true }) },
   });
   const request = new Request('http://localhost/api/issues/:query', {
     method: 'POST',

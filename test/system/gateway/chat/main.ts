@@ -52,11 +52,17 @@ const api = gateway(system, {
   name: port,
   authenticate: ({ headers }) => ({ id: headers.authorization ?? 'guest' }),
   expose: {
-    rooms: expose(rooms, { watch: ({ count }, { id }) => ({ count, user: id }), methods: { say: { input: [] } } }),
+    rooms: expose(rooms, {
+      allow: () => true,
+      watch: ({ count }, { id }) => ({ count, user: id }),
+      methods: { say: { input: [] } },
+    }),
     poets: expose(spawnObjects(system, poet, 'poets', { shards: 3, timeLimit: 600_000 }), {
+      allow: () => true,
       methods: { recite: { input: [] }, hum: { input: [] } },
     }),
     talk: expose(rooms, {
+      allow: () => true,
       events: (event, { id }) => ('count' in event || event.secretOf === id ? { ...event, user: id } : undefined),
       presence: { input: z.string(), user: ({ id }) => id },
     }),
