@@ -145,7 +145,7 @@ function addWatch(cli: Command): void {
     .option('--shard <GROUP>', 'also show this one shard of sharded actors, such as carts+7of64')
     .option('--web', 'serve a page for the browser and print its address')
     .option('--port <N>', 'web: port to listen on; 0 takes a free one', wholeNumber(0, 65_535), 0)
-    .option('--host <ADDR>', 'web: address to listen on; only keys, jobs and locks need the token', '127.0.0.1')
+    .option('--host <ADDR>', 'web: address to listen on; data, metadata and summaries need the token', '127.0.0.1')
     .option('--show-objects', 'web: let whoever has the token read objects and keyed actors')
     .option('--allow-changes', 'web: let whoever has the token change keys and jobs, and release locks')
     .addOption(metadataOption());

@@ -1,9 +1,10 @@
 /**
- * `POST /ask`: the only way to users' data, for reading and for changing.
+ * The inspector's token, and `POST /ask`, by which a page reads and changes users' data.
  *
- * It needs the inspector's token, on every address. Loopback proves nothing: other users of the machine reach it, and
+ * Users' data needs the token, on every address. Loopback proves nothing: other users of the machine reach it, and
  * so does everybody behind a proxy or a tunnel. The token travels in a header of its own. Unlike a cookie, no browser
- * adds that by itself, or shows it to another port. Unlike `Authorization`, it leaves room for a proxy's login.
+ * adds that by itself, or shows it to another port. Unlike `Authorization`, it leaves room for a proxy's login. A
+ * page cannot add a header to a WebSocket, so it names the token there as a subprotocol, in hexadecimal digits.
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -48,9 +49,15 @@ export function chooseToken(given: unknown, env: NodeJS.ProcessEnv): string {
   );
 }
 
+/** True if the request shows this token. */
+export function hasToken({ headers }: IncomingMessage, token: string): boolean {
+  const digits = /^token\.([\da-f]+)$/.exec(headers['sec-websocket-protocol'] ?? '')?.[1] ?? '';
+  return isSame(String(headers['x-inspector-token'] ?? Buffer.from(digits, 'hex')), token);
+}
+
 /** The JSON for a request from one of the server's own pages, or from a program. Rejects with a {@link Refusal}. */
 export async function replyTo(request: IncomingMessage, { token, tokenAdvice, answer }: Data): Promise<string> {
-  if (!isSame(String(request.headers['x-inspector-token'] ?? ''), token))
+  if (!hasToken(request, token))
     throw new Refusal(401, `Objects, keys, jobs and locks need the inspector's token. ${tokenAdvice}`);
   const asked = await requestIn(request);
   try {

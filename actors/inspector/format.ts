@@ -155,6 +155,8 @@ export interface DomainSnapshot {
   readonly groupsOmitted: number;
   /** The matrix of the selected group; null if nothing is known. */
   readonly matrix: MatrixSeen | null;
+  /** Set for a page without the inspector's token. It gets no keys, metadata, summaries or causes of failures. */
+  readonly lacksToken?: true;
 }
 
 /** Activity during about a second. */

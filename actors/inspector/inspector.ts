@@ -27,14 +27,14 @@ export interface InspectorOptions {
   /** Port to listen on; default 0: a free port, see `url`. A cluster's worker takes a free one if this is in use. */
   readonly port?: number | undefined;
   /**
-   * Address to listen on; default 127.0.0.1. Whoever reaches it sees the names of nodes and groups, their metadata and
-   * summaries, and who waits for whom. Keys, values and jobs need the `token`.
+   * Address to listen on; default 127.0.0.1. Whoever reaches it sees the names of nodes and groups, their health,
+   * and who waits for whom. Keys, values, jobs, metadata and summaries need the `token`.
    */
   readonly host?: string | undefined;
   /** Names by which browsers may call the server, besides `localhost` and addresses; needed behind a proxy. */
   readonly names?: readonly string[] | undefined;
   /**
-   * The secret with which the page shows keys, values, jobs and locks: 16 to 512 ASCII characters without spaces.
+   * The secret with which the page shows users' data, metadata and summaries: 16 to 512 ASCII characters without spaces.
    * Default: the variable `NACT_GROUPS_INSPECTOR_TOKEN`, or else a random one, see `privateUrl`.
    */
   readonly token?: string | undefined;
@@ -61,7 +61,7 @@ export interface Inspector extends Plugin {
    * cannot be used.
    */
   readonly url: Promise<string>;
-  /** The same address with the token. There the page also shows keys, values, jobs and locks. Keep it secret. */
+  /** The same address with the token. There the page also shows users' data, metadata and summaries. Keep it secret. */
   readonly privateUrl: Promise<string>;
   /** Closes the page. This happens by itself when all its systems have left their domains. */
   readonly close: () => void;
@@ -81,7 +81,7 @@ const known = [
  * messages each member has received, who waits for whom, rates and latencies. If several systems of a process get the
  * same inspector, the page shows all of them.
  *
- * At `privateUrl` it also shows the keys of maps, jobs and locks. It changes them only with `allowChanges`. With
+ * At `privateUrl` it also shows metadata, summaries, the keys of maps, jobs and locks. It changes data only with `allowChanges`. With
  * `showObjects` it shows objects there too.
  *
  * The page costs nothing while nobody has it open. Throws {@link InvalidOption}; `start` throws it

@@ -1,6 +1,7 @@
 /**
  * The inspector's server: the page, and a stream of events for each open page. It answers GET and HEAD, and sets no
- * cookie. Users' data has one address of its own, which takes only POST with a token: see `asking.ts`.
+ * cookie. Users' data has one address of its own, which takes only POST with a token: see `asking.ts`. A stream without
+ * the token has only what `without-token.ts` lets pass.
  *
  * The stream is a WebSocket. A browser opens only six HTTP/1.1 connections to a server, for all its tabs together. If
  * streams used them, the seventh tab would not load. Where a proxy does not let WebSockets through, the same events are
@@ -19,9 +20,10 @@ import type { Writable } from 'node:stream';
 import type { WebSocketServer } from 'ws';
 import { messageOf } from '../../transport/errors.js';
 import { InvalidOption } from '../types/errors.js';
-import { type Data, Refusal, replyTo } from './asking.js';
+import { type Data, hasToken, Refusal, replyTo } from './asking.js';
 import { fileAt } from './files.js';
 import type { Spectator } from './watching.js';
+import { publicRecords, publicSnapshot } from './without-token.js';
 
 /** Where to listen. */
 export interface ServerOptions {
@@ -44,6 +46,9 @@ interface ServerContents {
 
 /** What all requests to one server share. `streams` are the connections of the open pages. */
 type Site = ServerOptions & ServerContents & { readonly streams: Set<Writable>; readonly sockets: WebSocketServer };
+
+/** What a page asks to see. `isTrusted` is true if it has shown the token. */
+type Visitor = Pick<Spectator, 'node' | 'group'> & { readonly isTrusted: boolean };
 
 /** Most pages open at a time: more than anybody has tabs for one program. */
 export const viewersMax = 100;
@@ -144,20 +149,27 @@ function openStream(site: Site, url: URL, response: ServerResponse, isSocket: bo
   if (isSocket && !isOwnPage(request)) throw new Refusal(403, 'Only pages of this inspector can open its stream.');
   if (site.streams.size >= viewersMax) throw new Refusal(503, `${viewersMax} pages are open already; close one first.`);
   if (request.method === 'HEAD') throw new Refusal(405, 'A stream of events answers only GET.');
+  const isTrusted = site.data !== undefined && hasToken(request, site.data.token);
+  const visitor = { node: url.searchParams.get('node'), group: url.searchParams.get('group'), isTrusted };
   if (isSocket) {
     return site.sockets.handleUpgrade(request, request.socket, Buffer.alloc(0), (socket) => {
       socket.on('error', () => socket.terminate());
       // a peer that has closed only its half would keep its seat
       request.socket.on('end', () => socket.terminate());
-      feed(site, url, request.socket, (event, data) => socket.send(JSON.stringify([event, data])));
+      feed(site, visitor, request.socket, (event, data) => socket.send(JSON.stringify([event, data])));
     });
   }
   response.writeHead(200, { 'content-type': 'text/event-stream' }).write('retry: 1000\n\n');
-  feed(site, url, response, (event, data) => response.write(`event: ${event}\ndata: ${JSON.stringify(data)}\n\n`));
+  feed(site, visitor, response, (event, data) => response.write(`event: ${event}\ndata: ${JSON.stringify(data)}\n\n`));
 }
 
 /** Sends all events to a page from now on, as far as it takes them. `write` puts an event into the stream. */
-function feed(site: Site, { searchParams }: URL, stream: Writable, write: (event: string, data: unknown) => void) {
+function feed(
+  site: Site,
+  { node, group, isTrusted }: Visitor,
+  stream: Writable,
+  write: (event: string, data: unknown) => void,
+) {
   let takenAt = performance.now();
   stream.on('drain', () => (takenAt = performance.now()));
   const send = (event: string, data: unknown): boolean => {
@@ -170,11 +182,11 @@ function feed(site: Site, { searchParams }: URL, stream: Writable, write: (event
     return true;
   };
   const closed = site.open({
-    node: searchParams.get('node'),
-    group: searchParams.get('group'),
-    snapshot: (snapshot) => send('snapshot', snapshot),
+    node,
+    group,
+    snapshot: (snapshot) => send('snapshot', isTrusted ? snapshot : publicSnapshot(snapshot)),
     rates: ({ rates }) => send('rates', rates),
-    records: (records) => send('records', records),
+    records: (records) => send('records', isTrusted ? records : publicRecords(records)),
   });
   site.streams.add(stream);
   stream.on('close', () => site.streams.delete(stream));

@@ -12,6 +12,20 @@ export class TokenNeeded extends Error {}
 const storageKey = 'token';
 let token = '';
 
+/** Has the event `change` when the page gets another token. */
+export const tokenEvents = new EventTarget();
+
+/** The header with the token. A header cannot hold all characters, and no token has the others. */
+export function tokenHeader(): Record<string, string> {
+  return { 'x-inspector-token': token.replace(/[^!-~]/g, ' ') };
+}
+
+/** The token as the subprotocols of a WebSocket, whose names allow even fewer characters. */
+export function tokenProtocols(): string[] {
+  const digits = Array.from(new TextEncoder().encode(token), (byte) => byte.toString(16).padStart(2, '0'));
+  return token === '' ? [] : [`token.${digits.join('')}`];
+}
+
 /** Uses this token from now on. Also takes a whole address with a token. */
 export function useToken(text: string): void {
   token = text.includes('#token=') ? (new URLSearchParams(text.slice(text.indexOf('#') + 1)).get('token') ?? '') : text;
@@ -20,6 +34,7 @@ export function useToken(text: string): void {
   } catch {
     // a browser that forbids storage needs the token again after a reload
   }
+  tokenEvents.dispatchEvent(new Event('change'));
 }
 
 /** Takes the token from the page's address, or else the one that this tab has had. */
@@ -57,8 +72,7 @@ export function askerOf(node: string | null, group: string | null): PageAsk {
 async function post(body: string): Promise<{ readonly status: number; readonly text: string }> {
   const response = await fetch('/ask', {
     method: 'POST',
-    // a header cannot hold other characters, and no token has them
-    headers: { 'content-type': 'application/json', 'x-inspector-token': token.replace(/[^!-~]/g, ' ') },
+    headers: { 'content-type': 'application/json', ...tokenHeader() },
     // under the page's own policy some browsers name no origin
     referrerPolicy: 'same-origin',
     body,

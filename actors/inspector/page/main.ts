@@ -8,6 +8,7 @@ import { nodeName } from '../../../lib/trace/history.js';
 import { formatUntraced } from '../../../lib/trace/report.js';
 import { type TraceText, readShown } from '../../../lib/trace/shown.js';
 import { LineFault, readUserText } from '../../../lib/user-text.js';
+import { tokenEvents } from './asking.js';
 import { followTools, startDataPanel } from './data-panel.js';
 import { detailOf } from './detail.js';
 import { showDiagram } from './diagram.js';
@@ -120,6 +121,7 @@ function takeSnapshot(snapshot: DomainSnapshot): void {
   plotFrom(snapshot.isOutside);
   showSnapshot(snapshot, page.group, page.rates);
   followTools(snapshot);
+  byId('token-note').hidden = !snapshot.lacksToken;
   offerData(snapshot.groups.some(({ health }) => health));
   setText(byId('provenance'), provenanceOf(snapshot));
 }
@@ -355,6 +357,7 @@ function listen(): void {
     if (page.to === null) page.chosen = null;
     draw();
   });
+  tokenEvents.addEventListener('change', () => disconnect && connect());
   byId('live').addEventListener('click', backToLive);
   byId('earlier').addEventListener('click', () => pan(-0.5));
   byId('later').addEventListener('click', () => pan(0.5));

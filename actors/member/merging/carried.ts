@@ -64,7 +64,8 @@ export function reportLoss(
   const { log, group, host } = member;
   if (members.includes(host.options.name)) noteLoss(member, `the state of its side is not merged: ${why}`);
   log.error(`the state that '${group}' had at the side of ${members.join(', ')} is not merged: ${why}`);
-  recordMerging(host, { e: 'unmerged', g: group, c: id, why });
+  // the error behind the colon may quote a state, and a trace holds no users' data
+  recordMerging(host, { e: 'unmerged', g: group, c: id, why: why.replace(/: .*/s, '') });
 }
 
 /** Makes a fresh state from the bytes, through the user's `restore` if there is one. */

@@ -59,7 +59,7 @@ if (noBrowser !== null) console.log(`the test of failing sends on the page is le
   const look = openInspector({});
   t.teardown(look.close);
   look.show(vantageOf(hostOf(node)));
-  const page = await openPage(t, await look.url, { width: 360 });
+  const page = await openPage(t, await look.privateUrl, { width: 360 });
   await until(page, '/has failed/.test(document.querySelector("#sends").textContent)');
   t.regex(await page.innerText('#sends'), /orders\s+orders.of\('<b>se…'\).mail\s[^]*runs again/);
   t.notRegex(await page.innerText('body'), /no address/);

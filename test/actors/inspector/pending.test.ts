@@ -129,7 +129,7 @@ secondTier('watch --json prints the timers and sends of another process', async 
   const look = openInspector({});
   t.teardown(look.close);
   look.show(vantageOf(hostOf(node)));
-  const page = await openPage(t, await look.url, { width: 360 });
+  const page = await openPage(t, await look.privateUrl, { width: 360 });
   await page.waitForSelector('#nodes td');
   t.true(await page.isHidden('#pending-panel'));
   await ordersIn(node, ['stock', 'stock']);

@@ -168,7 +168,7 @@ test('there is a limit on open pages, and on the data that waits for a page that
   for (const viewer of viewers.slice(0, 2)) {
     t.is(viewer.group, 'g');
     let taken = 0;
-    for (let i = 0; i < 1000; i++) if (viewer.snapshot(text as never)) taken += 1;
+    for (let i = 0; i < 1000; i++) if (viewer.rates({ rates: text } as never)) taken += 1;
     t.true(taken >= 1 && taken < 200, `${taken}`);
   }
   for (const socket of sockets) socket.destroy();

@@ -36,7 +36,7 @@ for (const isOutside of [false, true]) {
     const look = openInspector({});
     t.teardown(look.close);
     look.show(outside?.vantage ?? vantageOf(hostOf(a.node)));
-    const page = await openPage(t, await look.url, { width: isOutside ? 1280 : 360 });
+    const page = await openPage(t, await look.privateUrl, { width: isOutside ? 1280 : 360 });
     const load = setInterval(() => dispatch(a.actors.of('ann'), 'tea'), 50);
     t.teardown(() => clearInterval(load));
     const shard = a.actors.shardOf('ann');

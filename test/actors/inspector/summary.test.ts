@@ -143,7 +143,7 @@ secondTier('watch --json prints the tables of another process', async (t) => {
   const look = openInspector({});
   t.teardown(look.close);
   look.show(observer(t, hub).vantage);
-  const page = await openPage(t, await look.url, { width: 360 });
+  const page = await openPage(t, await look.privateUrl, { width: 360 });
   await page.waitForSelector('#states td');
   await multicast(stock, 1234).delivered;
   await until(page, 'document.querySelector("#states").textContent.includes("1,234")');
