@@ -1,11 +1,20 @@
 /** Checks of what users pass to the tools. Each throws {@link InvalidOption} with the value and what is wanted. */
 import { inspect } from 'node:util';
+import { asContents } from './contents.js';
 import { InvalidOption } from '../api/index.js';
 
-/** The error for a value that is not what `name` takes. */
+/** The error for a setting that is not what `name` takes. */
 export function invalid(name: string, wanted: string, value: unknown): InvalidOption {
-  const shown = inspect(value, { depth: 0, maxStringLength: 60, maxArrayLength: 5 });
-  return new InvalidOption(`${name} must be ${wanted}, not ${shown}`);
+  return new InvalidOption(`${name} must be ${wanted}, not ${shown(value)}`);
+}
+
+/** The same for a value that may come from a message or a state. The log does not show it. */
+export function invalidData(name: string, wanted: string, value: unknown): InvalidOption {
+  return new InvalidOption(`${name} must be ${wanted}, not ${asContents(shown(value))}`);
+}
+
+function shown(value: unknown): string {
+  return inspect(value, { depth: 0, maxStringLength: 60, maxArrayLength: 5 });
 }
 
 const onlyMaps =
@@ -26,7 +35,7 @@ export function checkOptions(owner: string, options: unknown, known: readonly st
 
 /** Checks a key, which may be any text. */
 export function checkKey(key: unknown): void {
-  if (typeof key !== 'string' || !key.isWellFormed()) throw invalid('a key', 'a well-formed string', key);
+  if (typeof key !== 'string' || !key.isWellFormed()) throw invalidData('a key', 'a well-formed string', key);
 }
 
 /** Checks a name or an id. */

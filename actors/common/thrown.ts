@@ -1,5 +1,6 @@
 /** What a user's function threw, as plain data of bounded size that every process can read. */
 import { inspect } from 'node:util';
+import { asContents } from './contents.js';
 
 /** What objects add to an error. */
 export interface Extras {
@@ -54,7 +55,7 @@ export function thrownOf(
   if (outer.includes(error)) return '[Circular]';
   try {
     const isError = error instanceof Error || Error.isError(error);
-    if (!isError) return short(typeof error === 'string' ? error : inspect(error));
+    if (!isError) return short(typeof error === 'string' ? error : textOfThrown(error));
     const { name, message, stack = '', cause, code, errors } = error as Error & Record<string, unknown>;
     const fields = Object.entries<unknown>({
       ...error,
@@ -90,6 +91,11 @@ export function thrownOf(
   } catch {
     return 'something that cannot be read';
   }
+}
+
+/** The text of a thrown value that is no error. An object may be anything, such as a message, so it counts as data. */
+export function textOfThrown(value: unknown): string {
+  return typeof value === 'object' && value !== null ? asContents(inspect(value)) : inspect(value);
 }
 
 /** The codecs of simulated nodes. */

@@ -1,7 +1,6 @@
 /** Answers the page's requests about objects and keyed actors. It changes nothing, and passes on no key that has a `label`. */
 import { groupAtOrBelow, shardGroup } from '../../lib/shard-names.js';
-import { ifPossible } from '../disk/failures.js';
-import { charsMax, type ListedObject, listedMax, type ShownValue, shownValue } from '../operating/browsing.js';
+import { charsMax, type ListedObject, listedMax, shownValue } from '../operating/browsing.js';
 import { NoValue, valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
 import type { Operator } from '../operating/operator.js';
@@ -46,7 +45,7 @@ export const objectRequests = {
     else found = await byPrefix(type, shards, { ...search, after });
     const objects = found.objects.map(({ key, label, state, ...rest }) => ({
       ...rest,
-      state: withFields(state),
+      state,
       // in a deploy, only some nodes may have the label
       id: label === null ? hide(key) : seal(type.name, key),
       label: label ?? (hasLabel ? '…' : key),
@@ -84,13 +83,6 @@ export const objectRequests = {
     };
   },
 };
-
-/** A node of release 0.5.0 sends no fields. A short state has them all in its JSON. */
-function withFields(state: ShownValue): ShownValue {
-  if (state.fields || state.isCut) return state;
-  const { fields } = ifPossible(() => shownValue(encodeShown(valueIn(state.json)), 0, charsMax.cell)) ?? {};
-  return fields ? { ...state, fields } : state;
-}
 
 function describe({ operator, name }: Type, key: string | null = null) {
   return operator.ask(name, 'browse.type', { key });

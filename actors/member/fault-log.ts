@@ -1,5 +1,6 @@
 /** What the log says about an actor that throws: the message, the error, and what becomes of the actor. */
 import { inspect } from 'node:util';
+import { asContents } from '../common/contents.js';
 import type { Host } from '../host/host.js';
 import type { NactActor, NactParent, NactRef } from '../host/nact/nact-internals.js';
 import { logFieldsOf } from '../host/registry.js';
@@ -73,17 +74,17 @@ export function logFaults({ system, log }: Host, own: NactActor): void {
 /** The text of an error. A function can throw any value. */
 export function textOf(error: unknown): string {
   try {
-    const text = String(error);
-    return text === '[object Object]' ? brief(error) : text;
+    const isData = typeof error === 'object' && error !== null && !Error.isError(error) && !(error instanceof Error);
+    return isData ? brief(error) : String(error);
   } catch {
     return brief(error);
   }
 }
 
-/** The beginning of a message, short enough for a log line. */
+/** The beginning of a message, short enough for a log line. Only the level `debug` shows it. */
 export function brief(message: unknown): string {
   try {
-    return inspect(message, { depth: 2, breakLength: Infinity, maxArrayLength: 10, maxStringLength: 200 });
+    return asContents(inspect(message, { depth: 2, breakLength: Infinity, maxArrayLength: 10, maxStringLength: 200 }));
   } catch (error) {
     // a message can have its own function for `inspect`, and that can throw
     return `cannot be shown: ${String(error)}`;

@@ -1,5 +1,6 @@
 /** Keys, and the shards to which they belong. */
 import { inspect } from 'node:util';
+import { asContents } from '../common/contents.js';
 import { InvalidOption } from '../types/errors.js';
 
 const keyLengthMax = 4096;
@@ -7,7 +8,7 @@ const keyLengthMax = 4096;
 /** Throws {@link InvalidOption} unless the value can be a key. */
 export function checkedKey(key: string, what = 'key'): string {
   if (typeof key === 'string' && key.length <= keyLengthMax && key.isWellFormed()) return key;
-  const shown = inspect(key, { depth: 0, maxStringLength: 40 });
+  const shown = asContents(inspect(key, { depth: 0, maxStringLength: 40 }));
   const remedy = typeof key === 'number' || typeof key === 'bigint' ? '; write String(id)' : '';
   throw new InvalidOption(
     `a ${what} is a well-formed string of up to ${keyLengthMax} characters, not ${shown}${remedy}`,

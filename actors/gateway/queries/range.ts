@@ -1,6 +1,6 @@
 /** Checks what a query's `range` returns. A slip there must never show more than its author has meant. */
 import type { IndexValue, RowRange } from '../../objects/index.js';
-import { checkOptions, invalid } from '../../common/checks.js';
+import { checkOptions, invalidData } from '../../common/checks.js';
 import { Problem } from '../problem.js';
 import type { QueryRange } from './types.js';
 
@@ -15,24 +15,24 @@ export function checkedRange(title: string, given: object | false | undefined): 
   const { all, startsWith, ...range } = own;
   for (const bound of bounds)
     if (bound in given && own[bound] === undefined)
-      throw invalid(`${bound} in ${what}`, 'a key, or be left out', own[bound]);
+      throw invalidData(`${bound} in ${what}`, 'a key, or be left out', own[bound]);
   if (range.prefix !== undefined && !Array.isArray(range.prefix))
-    throw invalid(
+    throw invalidData(
       `prefix in ${what}`,
       'an array (for one string give from and to, for a search startsWith)',
       own.prefix,
     );
   if (startsWith !== undefined && (typeof startsWith !== 'string' || range.prefix))
-    throw invalid(`startsWith in ${what}`, 'a string, and without prefix', startsWith);
+    throw invalidData(`startsWith in ${what}`, 'a string, and without prefix', startsWith);
   for (const bound of ['after', 'from'] as const)
     if (all !== true && isOpenBelow(own[bound], [own.prefix, own.to, own.before]))
-      throw invalid(
+      throw invalidData(
         `${bound} in ${what}`,
         'without null or a boolean, unless prefix or to has the same there',
         own[bound],
       );
   if (all !== true && bounds.every((bound) => isEmpty(own[bound])))
-    throw invalid(what, 'bounded, or have all: true to show the whole index', given);
+    throw invalidData(what, 'bounded, or have all: true to show the whole index', given);
   return { prefix: startsWith, ...range } as RowRange<unknown>;
 }
 

@@ -5,6 +5,7 @@ import { inspect } from 'node:util';
 import type { Logger as ActorLogger } from 'nact';
 import type winston from 'winston';
 import type { Logger } from 'winston';
+import { withoutContents } from '../../common/contents.js';
 import type { NactRef } from '../nact/nact-internals.js';
 import { escaped } from './escaping.js';
 import loadWinston from './winston.cjs';
@@ -43,12 +44,12 @@ export function logFormat(): winston.Logform.Format {
 
 /**
  * Returns the same logger, but one that writes each message as it is, even with a `%`, and {@link escaped}. All log lines of the
- * library go through here.
+ * library go through here. An entry loses the users' data that it quotes, and only a copy at the level `debug` keeps that.
  *
  * Log lines contain text from other nodes and from users. If such text has a `%d` in it, winston takes the fields of the line for an
  * argument of the message, and drops them.
  *
- * If the logger is not winston's, this only escapes: only its author knows what a `%` means there.
+ * If the logger is not winston's, a `%` gets no special care: only its author knows what that means there.
  */
 export function literalLogger(logger: Logger): Logger {
   const { levels, write } = logger as Partial<Logger>;
@@ -66,27 +67,57 @@ export function literalLogger(logger: Logger): Logger {
     },
     // every entry ends here, also one without fields and one of a child logger
     write: {
-      value: (entry: object): boolean => logger.write(escapedFields(entry)),
+      value(entry: { readonly level: string }): boolean {
+        const isWhole = wholeLevels.includes(entry.level);
+        const hasRoom = logger.write(fieldsAs(entry, isWhole ? escaped : forAll));
+        if (!isWhole && wantsCopy(logger, Object.values(entry)))
+          logger.write({ ...fieldsAs(entry, escaped), level: 'debug', [Symbol.for('level')]: 'debug' });
+        return hasRoom;
+      },
     },
   }) as Logger;
 }
 
+/** The levels whose entries keep users' data. */
+const wholeLevels = ['debug', 'silly'];
+
+/** A text as the other levels show it. */
+function forAll(text: string): string {
+  return escaped(withoutContents(text));
+}
+
+/** True if one of these parts of an entry quotes users' data, and the logger says that it takes the level `debug`. */
+function wantsCopy(logger: Logger, parts: readonly unknown[]): boolean {
+  const hasContents = parts.some((part) => typeof part === 'string' && withoutContents(part) !== part);
+  return hasContents && (logger as Partial<Logger>).isLevelEnabled?.('debug') === true;
+}
+
 /** A format may print any field as it is, such as `stack`. */
-function escapedFields(fields: object): object {
-  const copy: Record<string, unknown> = { ...fields };
-  for (const [name, value] of Object.entries(copy)) if (typeof value === 'string') copy[name] = escaped(value);
+function fieldsAs(fields: object, show: (text: string) => string): object {
+  const copy: Record<string | symbol, unknown> = { ...fields };
+  for (const [name, value] of Object.entries(copy)) if (typeof value === 'string') copy[name] = show(value);
+  // winston's format `splat` would take the original fields from there
+  delete copy[Symbol.for('splat')];
   return copy;
 }
 
 /** Has those methods of a logger that the library calls. */
 function escapingLogger(logger: Logger): Logger {
-  const escapedPart = (part: unknown): unknown => {
-    if (typeof part === 'string') return escaped(part);
-    return typeof part === 'object' && part !== null ? escapedFields(part) : part;
+  const shown = (parts: readonly unknown[], show: (text: string) => string): unknown[] =>
+    parts.map((part) => {
+      if (typeof part === 'string') return show(part);
+      return typeof part === 'object' && part !== null ? fieldsAs(part, show) : part;
+    });
+  const write = (name: 'log' | 'error' | 'warn' | 'info' | 'debug', entry: readonly unknown[]): void => {
+    const [level, message, fields] = name === 'log' ? entry : [name, ...entry];
+    const isWhole = wholeLevels.includes(level as string);
+    Reflect.apply(logger[name], logger, shown(entry, isWhole ? escaped : forAll));
+    if (!isWhole && wantsCopy(logger, [message, ...Object.values((fields ?? {}) as Record<string, unknown>)]))
+      write('debug', [message, fields]);
   };
   const methods = (['log', 'error', 'warn', 'info', 'debug'] as const).map((name) => [
     name,
-    (...entry: unknown[]): unknown => Reflect.apply(logger[name], logger, entry.map(escapedPart)),
+    (...entry: unknown[]): void => write(name, entry),
   ]);
   return {
     ...Object.fromEntries(methods),

@@ -5,6 +5,7 @@
  * Invariant: whether a call throws depends only on the replicated state and the call's arguments.
  */
 import { inspect } from 'node:util';
+import { asContents } from '../../common/contents.js';
 import { none } from '../../../lib/lists.js';
 import { must } from '../../../lib/assert.js';
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
@@ -136,7 +137,7 @@ export function addressOf(host: Host, to: unknown, given: unknown): { group: str
   };
   if (typeof group === 'string' && group !== '') return { group, message };
   const kinds = 'the ref of a group in this domain, a jobs queue or a topic';
-  throw new InvalidOption(`ctx.send needs ${kinds}, not ${inspect(to, { depth: 0, breakLength: Infinity })}`);
+  throw new InvalidOption(`ctx.send needs ${kinds}, not ${asContents(inspect(to, { depth: 0 }))}`);
 }
 
 /** One target may take half of the outbox, so that it cannot block the others. All sends of the call count for it. */
@@ -197,7 +198,7 @@ export function stageTimer(
 ): void {
   const { group, codec, membership } = member;
   if (typeof millis !== 'number' || !Number.isFinite(millis))
-    throw new InvalidOption(`ctx.after needs a finite number of milliseconds, not ${inspect(millis)}`);
+    throw new InvalidOption(`ctx.after needs a finite number of milliseconds, not ${asContents(inspect(millis))}`);
   const { name, every } = checkedOptions(member, options);
   const bytes = checked(codec.encode(given));
   const timers = membership.systemState?.timers;
@@ -235,7 +236,7 @@ export function stageCancel(staged: Staged, name: unknown): void {
 /** Returns the name of a timer. Throws {@link InvalidOption}. */
 export function checkedName(call: string, name: unknown): string {
   if (typeof name === 'string' && name.length <= timerNameLengthMax && name.isWellFormed()) return name;
-  const shown = inspect(name, { depth: 0, maxStringLength: 40 });
+  const shown = asContents(inspect(name, { depth: 0, maxStringLength: 40 }));
   throw new InvalidOption(
     `${call} needs a well-formed string of up to ${timerNameLengthMax} characters as a name, not ${shown}`,
   );

@@ -1,6 +1,6 @@
 /** `objects.index(name)`: checks ranges and cursors, and turns what a query finds into pages. */
 import { distinctUntilChanged, firstValueFrom, map, Observable } from 'rxjs';
-import { checkChoice, checkFunction, checkOptions, invalid } from '../../common/checks.js';
+import { checkChoice, checkFunction, checkOptions, invalid, invalidData } from '../../common/checks.js';
 import { isSame } from '../../common/packing.js';
 import type { Found, IndexQuery } from '../client/query-wire.js';
 import type { ObjectType } from '../model/definition.js';
@@ -77,7 +77,11 @@ export function queriesOf(
     async get(key) {
       // as a bound, undefined would mean any object
       if (key === undefined)
-        throw invalid(`the key to get from the index '${name}'`, 'a number, date, string, boolean, null or array', key);
+        throw invalidData(
+          `the key to get from the index '${name}'`,
+          'a number, date, string, boolean, null or array',
+          key,
+        );
       const find: FindOwner = () =>
         once('list', { from: key, to: key, limit: 1 }, ({ hits: [hit], isIncomplete }) => {
           if (!hit && isIncomplete) warnOf('get');

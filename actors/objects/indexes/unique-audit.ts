@@ -3,6 +3,7 @@
  *
  * Invariant: a shard stays in doubt until a scan that began after its last unchecked entry has found no duplicate.
  */
+import { asContents } from '../../common/contents.js';
 import { doubled } from '../../../lib/backoff.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed, listed } from '../model/errors.js';
@@ -125,7 +126,9 @@ export class Audit {
   async #linesFor(index: Index, position: string): Promise<string[]> {
     const { keys, hasMore } = await ownersOf(this.runtime, { index, position });
     const titles = listed(keys.map((key) => this.runtime.type.title(key)));
-    return keys.length > 1 ? [`'${shownAt(position)}' is in ${hasMore ? 'at least ' : ''}${titles}`] : [];
+    return keys.length > 1
+      ? [`${asContents(String(shownAt(position)))} is in ${hasMore ? 'at least ' : ''}${titles}`]
+      : [];
   }
 
   #report(found: ReadonlyMap<string, readonly string[]>): void {

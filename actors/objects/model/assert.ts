@@ -1,4 +1,5 @@
 /** Assertions. A failed one is a bug in this library, never bad input or a fault of a method. */
+import { asContents } from '../../common/contents.js';
 import { ProtocolBug } from '../../store/tablet-types.js';
 
 /** What a failed assertion throws. */
@@ -24,5 +25,7 @@ export function must<T>(value: T | undefined, what: string): T {
 
 /** Ends a switch over a union: does not compile if a variant is forgotten. */
 export function assertNever(value: never): never {
-  throw new BrokenInvariant(`nact-groups/objects does not know this form: ${JSON.stringify(value)}`);
+  throw new BrokenInvariant(
+    `nact-groups/objects does not know this form: ${asContents(String(JSON.stringify(value)))}`,
+  );
 }

@@ -1,6 +1,6 @@
 /** `callAs`: calls for a user, and calls that any process may repeat. */
 import { callFor } from '../../common/calling.js';
-import { checkFunction, checkName, checkOptions, invalid } from '../../common/checks.js';
+import { checkFunction, checkName, checkOptions, invalid, invalidData } from '../../common/checks.js';
 import type { Caller, MethodsOf, Results } from './types.js';
 
 /** A ref that makes calls for a {@link Caller}. */
@@ -33,10 +33,11 @@ export function callAs<Methods>(ref: MethodsOf<Methods>, caller: Caller): Result
     'progressAfter',
   ]);
   if (caller.user !== undefined && typeof caller.user?.id !== 'string')
-    throw invalid('user', 'an object whose id is a string', caller.user);
+    throw invalidData('user', 'an object whose id is a string', caller.user);
   if (caller.idempotencyKey !== undefined || caller.onlyRecalls) checkName('idempotencyKey', caller.idempotencyKey);
   for (const name of ['fingerprint', 'serial', 'progressAfter'] as const)
-    if (caller[name] !== undefined && typeof caller[name] !== 'string') throw invalid(name, 'a string', caller[name]);
+    if (caller[name] !== undefined && typeof caller[name] !== 'string')
+      throw invalidData(name, 'a string', caller[name]);
   if (caller.onProgress !== undefined) checkFunction('onProgress', caller.onProgress);
   const get = (_: object, name: string | symbol) =>
     typeof name === 'string' && name !== 'then'

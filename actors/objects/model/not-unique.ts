@@ -1,4 +1,5 @@
 /** How a call fails that wants a taken value. */
+import { asContents } from '../../common/contents.js';
 
 /**
  * Another object has this value in a `unique` index, so the method's own changes are dropped. The error does not name that object.
@@ -16,6 +17,6 @@ export class NotUnique extends Error {
     /** A date or an array comes as JSON. A text is cut after 200 characters. */
     readonly value: string | number,
   ) {
-    super(`the value '${value}' of the unique index '${index}' is taken`);
+    super(`the value ${asContents(String(value))} of the unique index '${index}' is taken`);
   }
 }

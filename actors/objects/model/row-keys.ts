@@ -4,7 +4,7 @@
  * Invariant: no encoded key begins with another, so keys may follow each other.
  */
 import { types } from 'node:util';
-import { invalid } from '../../common/checks.js';
+import { invalidData } from '../../common/checks.js';
 import type { IndexValue } from './index-types.js';
 
 /** The first character of each type. `end` closes a string or an array. */
@@ -48,7 +48,7 @@ function append(text: string, key: unknown, what: string, isOfIndex: boolean): s
   if (isOfIndex && constants.has(key)) return text + (constants.get(key) as string);
   if (!Array.isArray(key)) {
     const more = isOfIndex ? ', a boolean, null' : '';
-    throw invalid(what, `a well-formed string, a number, a valid date${more} or an array of those`, key);
+    throw invalidData(what, `a well-formed string, a number, a valid date${more} or an array of those`, key);
   }
   text += tags.array;
   for (const item of key) text = append(text, item, what, isOfIndex);
@@ -59,12 +59,12 @@ function append(text: string, key: unknown, what: string, isOfIndex: boolean): s
 export function encodeKey(key: unknown, what = 'a key', isOfIndex = false): string {
   const text = append('', key, what, isOfIndex);
   if (text.length <= lengthMax) return text;
-  throw invalid(what, `shorter than about ${lengthMax} characters, of which a number or a date takes 17`, key);
+  throw invalidData(what, `shorter than about ${lengthMax} characters, of which a number or a date takes 17`, key);
 }
 
 /** What the encodings of all keys with this prefix begin with. Throws `InvalidOption`. */
 export function encodePrefix(prefix: unknown, what: string, isOfIndex = false): string {
-  if (typeof prefix !== 'string' && !Array.isArray(prefix)) throw invalid(what, 'a string or an array', prefix);
+  if (typeof prefix !== 'string' && !Array.isArray(prefix)) throw invalidData(what, 'a string or an array', prefix);
   return encodeKey(prefix, what, isOfIndex).slice(0, -1);
 }
 

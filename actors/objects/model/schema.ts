@@ -6,6 +6,7 @@
  */
 import { inspect } from 'node:util';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { asContents } from '../../common/contents.js';
 import { type Codec, InvalidOption } from '../../api/index.js';
 import { invalid } from '../../common/checks.js';
 import { isSame, pack, unpack } from '../../common/packing.js';
@@ -28,12 +29,14 @@ export class Violation {
     readonly path: Path,
     private readonly value: unknown,
     private readonly why: string,
+    /** True if the cause is in the words of a schema's library that quotes values. */
+    private readonly mayQuote = false,
   ) {}
 
-  /** Names the path, from this name on, with its value and the cause. */
-  describe(root: string): string {
+  /** Names the path, from this name on, with its value and the cause. `mark` gets those parts that are users' data. */
+  describe(root: string, mark = asContents): string {
     const shown = inspect(this.value, { depth: 1, maxStringLength: 60, maxArrayLength: 5, breakLength: Infinity });
-    return `${root}${spell(this.path)} is ${shown.slice(0, 200)} (${this.why})`;
+    return `${root}${spell(this.path)} is ${mark(shown.slice(0, 200))} (${this.mayQuote ? mark(this.why) : this.why})`;
   }
 }
 
@@ -198,7 +201,9 @@ function validate(schema: StandardSchemaV1, given: unknown): (Conforming & Pick<
   if (result.issues && !strippingForms.has(schema)) result = withoutUnknown(schema, given, result.issues);
   if (result.issues) {
     const [issue = { message: 'refused' }] = result.issues;
-    return new Violation(pathOf(issue), partAt(given, pathOf(issue)), issue.message);
+    // Zod's words name only types and bounds
+    const mayQuote = schema['~standard'].vendor !== 'zod';
+    return new Violation(pathOf(issue), partAt(given, pathOf(issue)), issue.message, mayQuote);
   }
   const comparison = new Comparison();
   return { value: comparison.merge(given, result.value), unknown: comparison.stripped, changed: comparison.changed };

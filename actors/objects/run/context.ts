@@ -5,7 +5,7 @@
  * catch its error. Only `objects` and `use` still throw for what the system lacks.
  */
 import { InvalidOption } from '../../api/index.js';
-import { checkName, checkOptions, invalid } from '../../common/checks.js';
+import { checkName, checkOptions, invalid, invalidData } from '../../common/checks.js';
 import { type Named, namesOf } from '../../common/method-names.js';
 import { pack, type Packed } from '../../common/packing.js';
 import { summaryOf } from '../../common/thrown.js';
@@ -120,7 +120,7 @@ export class RunContext implements Context {
       if (messages.length > 0)
         return (to?.[whyFull] && Array.isArray(message) ? this.#post(to, message) : this.#send(to, message)) as never;
       if (typeof to?.key !== 'string')
-        throw invalid('the target of ctx.send without a message', "an object's ref, or this", to);
+        throw invalidData('the target of ctx.send without a message', "an object's ref, or this", to);
       return poster((call) => this.#mayChange() && this.#post(to, call));
     };
   }
@@ -129,7 +129,8 @@ export class RunContext implements Context {
     const { runner, code } = this.#run;
     return (millis, self, options = {}) => {
       if (!this.#mayChange()) return poster(ignore);
-      if (!Number.isFinite(millis)) throw invalid('the delay of ctx.after', 'a finite number of milliseconds', millis);
+      if (!Number.isFinite(millis))
+        throw invalidData('the delay of ctx.after', 'a finite number of milliseconds', millis);
       if (self !== code.methods)
         throw new InvalidOption(
           "ctx.after sets only an object's own timers: write ctx.after(millis, this).method(), in a method that is no arrow function",

@@ -1,6 +1,6 @@
 /** `rightsChanged`: tells all gateways to judge a user's subscriptions again. */
 import type { Ref } from 'nact';
-import { invalid } from '../../common/checks.js';
+import { invalidData } from '../../common/checks.js';
 import { GatewayGroup } from '../../common/gateway-group.js';
 import type { ObjectContext } from '../model/types.js';
 import { RunContext } from './context.js';
@@ -28,7 +28,7 @@ export function rightsChanged(ctx: Pick<ObjectContext<unknown>, 'key' | 'afresh'
 export function rightsChanged(system: Ref<never>, userId: string): Promise<void>;
 export function rightsChanged(from: unknown, userId: string): Promise<void> | void {
   if (typeof userId !== 'string')
-    throw invalid('the second argument of rightsChanged', "a user's id, as a string", userId);
+    throw invalidData('the second argument of rightsChanged', "a user's id, as a string", userId);
   if (from instanceof RunContext) return RunContext.tellGateways(from, userId);
   return GatewayGroup.of(from as Ref<never>).send(userId);
 }

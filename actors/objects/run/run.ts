@@ -10,7 +10,7 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { types } from 'node:util';
-import { invalid } from '../../common/checks.js';
+import { invalidData } from '../../common/checks.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import type { Term } from '../../sharding/index.js';
 import { resultAnswer } from '../model/answer.js';
@@ -445,7 +445,7 @@ export class Run {
     const { methods } = this.code;
     // its claims are all that it has to do
     if (contestOf(this.origin) !== undefined) return () => undefined;
-    if (!Array.isArray(call) || typeof call[0] !== 'string') throw invalid('a message', '[method, ...args]', call);
+    if (!Array.isArray(call) || typeof call[0] !== 'string') throw invalidData('a message', '[method, ...args]', call);
     this.#method = this.runner.type.names.present(call[0], this.code);
     if (!Object.hasOwn(methods, this.#method)) {
       const known = Object.keys(methods).join(', ');

@@ -69,5 +69,5 @@ function checkPart(type: ObjectType, code: Code, part: ImportPart, warn: Warn): 
   const [version, given] = codec.decode(part.state) as [number | null, unknown];
   if ((version ?? 0) !== (code.version ?? 0)) return;
   const [distortion] = distortionsOf(code.schema, withDefaults(codec, given, code.defaults), state);
-  if (distortion) throw new InvalidOption(distortion.violation.describe('state'));
+  if (distortion) throw new InvalidOption(distortion.violation.describe('state', String));
 }

@@ -179,7 +179,7 @@ class SchemaFitting {
         name === undefined
           ? 'mend the row, or the schema'
           : 'add this column, or give its field a default in the schema';
-      throw new RowFault(`${violation.describe('state')}: ${remedy}`, name?.toString());
+      throw new RowFault(`${violation.describe('state', String)}: ${remedy}`, name?.toString());
     }
     const isFirst = choice.refusal === undefined;
     choice.refusal ??= violation;
@@ -187,10 +187,10 @@ class SchemaFitting {
     const shown = violation.path.length > choice.path.length ? violation : choice.refusal;
     const { field, path } = choice;
     if (isExplained && !field.isEmpty && (isFirst || shown === violation))
-      throw new RowFault(shown.describe('state'), field.name);
+      throw new RowFault(shown.describe('state', String), field.name);
     const given = this.#given();
     const remedy = remedyOf(field, this.row.origin, (part) => takesAt(this.schema, given, path, part));
-    throw new RowFault(field.isEmpty ? remedy : `${shown.describe('state')}: ${remedy}`, field.name);
+    throw new RowFault(field.isEmpty ? remedy : `${shown.describe('state', String)}: ${remedy}`, field.name);
   }
 
   /** The key's column and empty cells need no field. True if something has changed. */
@@ -204,7 +204,7 @@ class SchemaFitting {
         const remedy =
           (isColumn ? 'add it to the schema, rename the column, or give it to --skip-column' : 'add it, or delete it') +
           (mayBeOurs ? '; if export has written the file, leave out --key-column' : '');
-        const why = new Violation(path, value, 'the schema has no such field').describe('state');
+        const why = new Violation(path, value, 'the schema has no such field').describe('state', String);
         throw new RowFault(`${why}: ${remedy}`, choice?.field.name);
       }
     }

@@ -1,5 +1,6 @@
 /** The function and the props of the placement. They take in what has happened, and planning.ts draws the consequences. */
 import { inspect } from 'node:util';
+import { asContents } from '../../common/contents.js';
 import { assertNever } from '../../../lib/assert.js';
 import { asPlacement } from '../../host/shard-route.js';
 import type { Context } from '../../types/context.js';
@@ -41,7 +42,7 @@ const kinds: readonly unknown[] = [
 
 /** The error for a message that a user sends to the sharded actors as a whole. */
 export function misdirected(name: string, message: unknown): InvalidOption {
-  const shown = inspect(message, { depth: 0, breakLength: Infinity });
+  const shown = asContents(inspect(message, { depth: 0, breakLength: Infinity }));
   return new InvalidOption(`'${name}' stands for many actors: send ${shown} to one of them, with .of(key)`);
 }
 

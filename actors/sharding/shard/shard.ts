@@ -1,5 +1,6 @@
 /** A group of shards is a replicated actor. Its function hands each message to the keyed actor that it is for. */
 import { inspect } from 'node:util';
+import { asContents } from '../../common/contents.js';
 import { must } from '../../../lib/assert.js';
 import { copyOfValue } from '../../codec/copying.js';
 import { unawaited } from '../../common/unawaited.js';
@@ -196,7 +197,8 @@ function obey(
   settings: Settings,
   name: ShardName,
 ): ShardState | Promise<ShardState> {
-  const misfit = () => new InvalidOption(`a shard takes messages through .of(key), not ${inspect(command)}`);
+  const misfit = () =>
+    new InvalidOption(`a shard takes messages through .of(key), not ${asContents(inspect(command))}`);
   // anybody can send to the group by its name
   if ((command as Partial<ShardCommand> | null)?.[0] !== null) throw misfit();
   const offset = addresseeOf(command, name) - name.shard;

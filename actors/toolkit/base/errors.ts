@@ -1,5 +1,5 @@
 /** The errors that only the tools have. They also throw the errors of `nact-groups`. */
-import { inspect } from 'node:util';
+import { textOfThrown } from '../../common/thrown.js';
 
 export { JobFailed, ToolFull, WaitTimedOut } from '../../common/tool-errors.js';
 
@@ -7,7 +7,7 @@ export { JobFailed, ToolFull, WaitTimedOut } from '../../common/tool-errors.js';
 export function thrownText(error: unknown): string {
   try {
     const isError = error instanceof Error || Error.isError(error);
-    return Buffer.from((isError ? `${error.name}: ${error.message}` : inspect(error)).slice(0, 1000)).toString();
+    return Buffer.from((isError ? `${error.name}: ${error.message}` : textOfThrown(error)).slice(0, 1000)).toString();
   } catch {
     return 'something that cannot be read';
   }

@@ -8,6 +8,7 @@ import {
   checkKey,
   checkMillis,
   invalid,
+  invalidData,
   onlyGiven,
 } from '../../common/checks.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
@@ -102,7 +103,7 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
 
   async replace(key: string, value: Value, version: number, options: WriteOptions = none): Promise<boolean> {
     const ttl = this.#check('replace', key, options) ?? 0;
-    if (!Number.isSafeInteger(version)) throw invalid('version', 'that of entry(key), or 0 for no entry', version);
+    if (!Number.isSafeInteger(version)) throw invalidData('version', 'that of entry(key), or 0 for no entry', version);
     const data = pack(this.env.codec, value);
     return this.unlessFull(await this.call<boolean | Full>(['replace', key, data, ttl, version], options));
   }
@@ -123,7 +124,7 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
   increment(key: string, by = 1, options: WriteOptions = none): Promise<number> {
     return new Promise((resolve, reject) => {
       const ttl = this.#check('increment', key, options) ?? 0;
-      if (!Number.isFinite(by)) throw invalid('the amount of increment', 'a finite number', by);
+      if (!Number.isFinite(by)) throw invalidData('the amount of increment', 'a finite number', by);
       const answered = (sum: number | Full | null) => {
         if (typeof sum === 'number') resolve(sum);
         else if (sum) reject(this.fullError(sum));
@@ -247,11 +248,11 @@ function boundsOf<Value>(options: SharedMapOptions<Value>): Partial<MapBounds> |
 /** Checks and packs entries, one part at a time. Returns the last part. */
 function* partsOf(codec: Codec, entries: Iterable<unknown>, most: number, sizeMax: number): Generator<Pairs, Pairs> {
   const wanted = 'pairs of key and value, such as a Map or the result of Object.entries';
-  if (!(Symbol.iterator in Object(entries))) throw invalid('the entries', wanted, entries);
+  if (!(Symbol.iterator in Object(entries))) throw invalidData('the entries', wanted, entries);
   const pairs = new Map<string, Packed>();
   let size = 0;
   for (const entry of entries) {
-    if (!Array.isArray(entry) || entry.length !== 2) throw invalid('the entries', wanted, entry);
+    if (!Array.isArray(entry) || entry.length !== 2) throw invalidData('the entries', wanted, entry);
     const [key, value] = entry as [string, unknown];
     checkKey(key);
     const data = pack(codec, value);

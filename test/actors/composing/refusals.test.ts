@@ -85,7 +85,7 @@ test('plain members, onDirect and a call that has ended refuse them', async (t) 
 
 test('wrong arguments are named, with the remedy', async (t) => {
   const cases: [(ctx: Ctx, system: Ref<never>) => void, RegExp][] = [
-    [(ctx) => ctx.send('stock' as never, 1), /^InvalidOption: ctx.send needs the ref of a group.*not 'stock'/],
+    [(ctx) => ctx.send('stock' as never, 1), /^InvalidOption: ctx.send needs the ref of a group.*not ‹'stock'›/],
     [(ctx) => ctx.send(undefined as never, 1), /^InvalidOption: .*not undefined/],
     [(ctx, system) => ctx.send(system as Ref<unknown>, 1), /^InvalidOption: ctx.send needs/],
     [(ctx) => ctx.send(ctx.me.ref, { f: () => 1 }), /^NotEncodable: .*message\.f/],
@@ -97,11 +97,11 @@ test('wrong arguments are named, with the remedy', async (t) => {
       /^MessageTooLarge: .*limit is 4194304; send it in parts, or keep/,
     ],
     [(ctx) => ctx.after(NaN, 1), /^InvalidOption: .*milliseconds, not NaN/],
-    [(ctx) => ctx.after(Infinity, 1), /^InvalidOption: .*not Infinity/],
-    [(ctx) => ctx.after('5' as never, 1), /^InvalidOption: .*not '5'/],
+    [(ctx) => ctx.after(Infinity, 1), /^InvalidOption: .*not ‹Infinity›/],
+    [(ctx) => ctx.after('5' as never, 1), /^InvalidOption: .*not ‹'5'›/],
     [(ctx) => ctx.after(5, 1, { nam: 'x' } as never), /^InvalidOption: .*nam/],
     [(ctx) => ctx.after(5, 1, 'x' as never), /^InvalidOption: /],
-    [(ctx) => ctx.after(5, 1, { name: 7 as never }), /^InvalidOption: .*as a name, not 7/],
+    [(ctx) => ctx.after(5, 1, { name: 7 as never }), /^InvalidOption: .*as a name, not ‹7›/],
     [(ctx) => ctx.cancel('\ud800'), /^InvalidOption: ctx.cancel needs a well-formed string/],
   ];
   for (const [act, expected] of cases) t.regex(await thrownBy(t, act), expected);

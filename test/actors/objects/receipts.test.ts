@@ -99,7 +99,7 @@ test('bad refs, users and keys are refused at once', async (t) => {
   const { domain, lists, act } = await started(t);
   const refuses = (f: () => unknown, message: RegExp) => t.throws(f, { instanceOf: InvalidOption, message });
   refuses(() => callAs(lists as never, once), /first argument of callAs/);
-  refuses(() => callAs(lists.of('k'), { user: 'ann' as never }), /user must be .*, not 'ann'/);
+  refuses(() => callAs(lists.of('k'), { user: 'ann' as never }), /user must be .*, not ‹'ann'›/);
   refuses(() => callAs(lists.of('k'), { idempotencyKey: '' }), /idempotencyKey must be/);
   refuses(() => callAs(lists.of('k'), { key: 'one' } as never), /no option 'key'/);
   const nested = act('k', (_, here) => callAs(here.lists.of('other'), once).list());

@@ -169,9 +169,9 @@ test('mistakes get an error with the remedy', async (t) => {
   const { system, actors } = domain.node('a');
   const refuses = (run: () => unknown, message: RegExp): unknown =>
     t.throws(run, { instanceOf: InvalidOption, message });
-  refuses(() => actors.of(7 as never), /not 7; write String\(id\)/);
+  refuses(() => actors.of(7 as never), /not ‹7›; write String\(id\)/);
   refuses(() => actors.of('\ud800'), /well-formed/);
-  refuses(() => dispatch(actors, 'tea' as never), /send 'tea' to one of them, with \.of\(key\)/);
+  refuses(() => dispatch(actors, 'tea' as never), /send ‹'tea'› to one of them, with \.of\(key\)/);
   const spawn = (props: object) => () => spawnSharded(system, (n) => n, 'other', props);
   refuses(spawn({ shards: 0 }), /shards must be a whole number from 1 to 4096, not 0/);
   refuses(spawn({ replicas: '3' }), /replicas must be/);

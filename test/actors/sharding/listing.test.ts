@@ -15,7 +15,10 @@ test('keys takes a prefix, and refuses what is none', async (t) => {
     const wanted = keys.filter((key) => key.startsWith(prefix ?? ''));
     t.deepEqual(await domain.until(listed(first(domain).keys(prefix))), wanted);
   }
-  await t.throwsAsync(listed(first(domain).keys(7 as never)), { name: 'InvalidOption', message: /a prefix .* not 7/ });
+  await t.throwsAsync(listed(first(domain).keys(7 as never)), {
+    name: 'InvalidOption',
+    message: /a prefix .* not ‹7›/,
+  });
 });
 
 test('a listing after an abandoned one has the keys that came between', async (t) => {

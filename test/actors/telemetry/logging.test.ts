@@ -154,7 +154,7 @@ for (const [what, make] of Object.entries({
     for (const [i, text] of texts.entries()) {
       const [line = {}] = of(actors[i] as string);
       t.is(line['message'], `an actor without an onCrash stops, as it threw: Error: ${text}`);
-      t.is(line['received'], `'${text}'`);
+      t.is(line['received'], '‹hidden›');
       t.regex(String(line['stack']), /thrower .*logging\.test/);
     }
   });
@@ -226,7 +226,8 @@ test.serial('an error in an actor under the default policy is logged with its pl
     dispatch(ref, name);
     return { name, actor: String(path) };
   });
-  const line = (name: string) => fieldsOf(lines).find(({ received }) => received === `'${name}'`);
+  const line = (name: string) =>
+    fieldsOf(lines).find(({ level, message }) => level === 'error' && String(message).endsWith(`Error: ${name}`));
   await eventually(() => faults.every(({ name }) => line(name) !== undefined), 'a line for each');
   const { self: node } = domain(system);
   for (const { name, actor: path } of faults) {
@@ -240,7 +241,7 @@ test.serial('an error in an actor under the default policy is logged with its pl
     );
     t.regex(String(stack), /thrower .*logging\.test/);
     const place = name === 'g' ? { group: 'g', view: Number(view), id: `${node}:1`, position: 1 } : {};
-    t.deepEqual(rest, { level: 'error', domain: 'd', node, actor: path, received: `'${name}'`, ...place });
+    t.deepEqual(rest, { level: 'error', domain: 'd', node, actor: path, received: '‹hidden›', ...place });
   }
   t.deepEqual(printed, []);
 });

@@ -44,7 +44,7 @@ secondTier.serial('a bad call fails alone', async (t) => {
   });
   const map = sharedMap(a, 'x');
   const cases: [() => unknown, RegExp][] = [
-    [() => map.set(bad(5), 1), /a key must be.*not 5/],
+    [() => map.set(bad(5), 1), /a key must be.*not ‹5›/],
     [() => map.set('\ud800', 1), /well-formed/],
     [() => map.set('k', '\ud800'), /cannot be sent/],
     [() => map.set('k', { f: () => 1 }), /\.f cannot be sent/],

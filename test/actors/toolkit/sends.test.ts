@@ -227,8 +227,8 @@ test.serial('a wrong target or option throws at every replica, and sends nothing
   await drained(shop, a.orders);
   await shop.expectConverged();
   const wanted = [
-    /^InvalidOption: ctx.send needs .* a jobs queue or a topic, not \[map 'stock'/,
-    /^InvalidOption: ctx.send needs .* not \[lock 'till'/,
+    /^InvalidOption: ctx.send needs .* a jobs queue or a topic, not ‹\[map 'stock'/,
+    /^InvalidOption: ctx.send needs .* not ‹\[lock 'till'/,
     /^InvalidOption: the topic of ctx.send must be a name without wildcards/,
     /^InvalidOption: attempts must be/,
     /^InvalidOption: with has no option 'timeout'/,

@@ -1,5 +1,5 @@
 /** Checks ranges, and reads a page of one. Within an object, a row's key is its collection's encoded name and its own. */
-import { checkChoice, checkOptions, invalid } from '../../../common/checks.js';
+import { checkChoice, checkOptions, invalidData } from '../../../common/checks.js';
 import { type Packed, sizeOf } from '../../../common/packing.js';
 import type { RowRange } from '../../model/collection-types.js';
 import { behindObjects } from '../../model/listing.js';
@@ -31,7 +31,7 @@ export function queryOf(name: string, range: RowRange<unknown> = {}, isOfIndex =
   const { prefix, reverse = false, limit } = range;
   checkChoice('reverse', reverse);
   if (limit !== undefined && !(Number.isInteger(limit) && limit >= 0 && limit <= rowsMax))
-    throw invalid('limit', `a whole number from 0 to ${rowsMax}; read on with after or before`, limit);
+    throw invalidData('limit', `a whole number from 0 to ${rowsMax}; read on with after or before`, limit);
   const start = encodeKey(name);
   // a key and this come after all rows with that key
   const behind = isOfIndex ? behindObjects : '\0';

@@ -15,6 +15,7 @@ import { ReplicaLink } from '../../link/replica.js';
 import type { ToolReducer, ToolState } from '../../link/sessions.js';
 import { checkChoice, checkFunction, invalid } from '../../../common/checks.js';
 import { pack, type Packed, unpack } from '../../../common/packing.js';
+import { stackOf, thrownOf } from '../../../common/thrown.js';
 import { ignore } from '../../base/waiting.js';
 import { MapState } from '../state.js';
 import type { SharedMapOptions } from '../types.js';
@@ -61,7 +62,7 @@ function combining<Value>(
       throw new InvalidOption('merge must return the value itself, not a promise');
     } catch (why) {
       const where = `${inspect(key, { maxStringLength: 60 })} of map '${name}'`;
-      error(`merge ${name}`, `merge has failed for ${where}, so the last write stays: ${inspect(why)}`);
+      error(`merge ${name}`, `merge has failed for ${where}, so the last write stays: ${stackOf(thrownOf(why))}`);
       return last;
     }
   };

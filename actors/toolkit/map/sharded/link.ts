@@ -17,7 +17,7 @@ import {
   type View,
 } from '../../../api/index.js';
 import type { GroupedPlacement, SpawnedSharded, ShardedProps } from '../../../sharding/index.js';
-import { invalid } from '../../../common/checks.js';
+import { invalidData } from '../../../common/checks.js';
 import { nextNumber, onePer } from '../../base/one-per.js';
 import { ignore } from '../../base/waiting.js';
 import type { ToolCall } from '../../link/calls.js';
@@ -255,7 +255,7 @@ export class ShardedLink extends ToolLink<MapState> {
 
 function checkLength(key: string): void {
   if (key.length > keyLengthMax)
-    throw invalid('a key of a sharded map', `at most ${keyLengthMax} characters long`, key);
+    throw invalidData('a key of a sharded map', `at most ${keyLengthMax} characters long`, key);
 }
 
 function asInMap(error: Error): Error {

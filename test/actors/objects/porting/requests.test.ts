@@ -115,7 +115,7 @@ for (const [where, durable] of sweep(
     watch(ann).subscribe({ next: ({ mail }) => seen.push(mail), error: String });
     const before = await domain.until(lines());
     const withMail = (mail: string) => partsIn({ key: 'ann', state: { mail }, collections: notes(9, 'new') });
-    t.regex(JSON.stringify((await write(withMail('b'), true)).at(-1)), /'b' of the unique index 'mail' is taken/);
+    t.regex(JSON.stringify((await write(withMail('b'), true)).at(-1)), /‹b› of the unique index 'mail' is taken/);
     t.deepEqual(await domain.until(lines()), before);
     t.is((await write(withMail('c'), true)).at(-1), 'replaced');
     t.deepEqual(await domain.until(ann.notes()), pairs(9, 'new'));

@@ -128,7 +128,7 @@ test('a state that a transaction may not commit is not named as a stored one', a
         .of('k')
         .create('ann', 5 as never, 0),
     ),
-    { message: /state\.due is 5/ },
+    { message: /state\.due is ‹5›/ },
   );
   t.notRegex([...explain(issues()).waiting, ...domain.log].join(), /is stored in a shape/);
 });

@@ -89,13 +89,13 @@ for (const [name, schema] of Object.entries(schemas)) {
     const { object, act } = objectOf(schema, blank);
     const mistakes: [(ctx: Context) => unknown, RegExp][] = [
       [(ctx) => (ctx.state.views = NaN), /of\('k'\): state\.views is NaN/],
-      [(ctx) => (ctx.state.note = 5), /of\('k'\): state\.note is 5/],
-      [(ctx) => ctx.state.tags.push({ name: 7 }), /of\('k'\): state\.tags\[0\]\.name is 7/],
-      [(ctx) => (ctx.state.due = 'June'), /of\('k'\): state\.due is 'June' \(the schema has no such field\)/],
+      [(ctx) => (ctx.state.note = 5), /of\('k'\): state\.note is ‹5›/],
+      [(ctx) => ctx.state.tags.push({ name: 7 }), /of\('k'\): state\.tags\[0\]\.name is ‹7›/],
+      [(ctx) => (ctx.state.due = 'June'), /of\('k'\): state\.due is ‹'June'› \(the schema has no such field\)/],
       [(ctx) => (ctx.state.due = undefined), /of\('k'\): state\.due is undefined/],
-      [(ctx) => ctx.state.tags.push({ name: '', hue: 1 }), /state\.tags\[0\]\.hue is 1 \(the schema has no/],
-      [(ctx) => ctx.collections.lines.set(3, { views: 'x' }), /the row 3 in 'lines' of .*'k'\): value\.views is 'x'/],
-      [(ctx) => ctx.collections.lines.set(3, { due: 1 }), /value\.due is 1 \(the schema has no such field\)/],
+      [(ctx) => ctx.state.tags.push({ name: '', hue: 1 }), /state\.tags\[0\]\.hue is ‹1› \(the schema has no/],
+      [(ctx) => ctx.collections.lines.set(3, { views: 'x' }), /the row 3 in 'lines' of .*'k'\): value\.views is ‹'x'›/],
+      [(ctx) => ctx.collections.lines.set(3, { due: 1 }), /value\.due is ‹1› \(the schema has no such field\)/],
     ];
     for (const [mistake, message] of mistakes)
       await t.throwsAsync(act(mistake), { instanceOf: InvalidOption, message });
@@ -115,7 +115,7 @@ for (const [name, schema] of Object.entries(schemas)) {
     t.deepEqual(object.state, { ...blank, title: 'new', due: 'June', owner: { id: 1 } });
     await t.throwsAsync(
       act((ctx) => (ctx.state.owner.id = 2)),
-      { message: /state\.owner is { id: 2 }/ },
+      { message: /state\.owner is ‹{ id: 2 }›/ },
     );
     await act((ctx) => (ctx.state.due = undefined));
     await act((ctx) => ++ctx.state.views);
@@ -137,13 +137,13 @@ for (const [name, schema] of Object.entries(schemas)) {
       objectOf(schema, { note: 5 }).act(() => t.fail()),
       {
         code: 'unknown',
-        message: /of\('k'\) is stored in a shape that its schema refuses: state\.note is 5.*upgrade/,
+        message: /of\('k'\) is stored in a shape that its schema refuses: state\.note is ‹5›.*upgrade/,
       },
     );
     await t.throwsAsync(
       objectOf(schema, {}, [[1, { views: 'x' }]]).act((ctx) => ctx.collections.lines.list()),
       {
-        message: /the row 1 in 'lines' .* value\.views is 'x'/,
+        message: /the row 1 in 'lines' .* value\.views is ‹'x'›/,
       },
     );
   });
@@ -164,7 +164,7 @@ test('dates, maps and sets pass a schema, with their defaults and unknown fields
   t.deepEqual(object.state, { ...stored, byId: new Map([['a', { later: 1, n: 0 }]]), views: 1 });
   await t.throwsAsync(
     act((ctx) => ctx.state.byId.set('b', { n: 'x' })),
-    { message: /state\.byId\.b\.n is 'x'/ },
+    { message: /state\.byId\.b\.n is ‹'x'›/ },
   );
 });
 
@@ -192,7 +192,7 @@ test('a new state may break a rule of its schema until it is stored', async (t) 
   });
   const object = testObject(note);
   await t.throwsAsync(object.ref.view(), {
-    message: /filled no defaults into the new state, where state\.title is ''/,
+    message: /filled no defaults into the new state, where state\.title is ‹''›/,
   });
   await object.ref.write('tea');
   t.deepEqual(object.state, { title: 'tea', views: 0 });
@@ -207,7 +207,7 @@ test('a schema that is async, random or changes its own result is refused with i
       z.object({ n: z.number(), tags: z.array(z.string()).default([]), at: z.date().default(() => new Date()) }),
       /state\.at .*another value/,
     ],
-    [z.object({ n: z.number().transform((n) => 100 * n) }), /state\.n is 1 .*remove its transform/],
+    [z.object({ n: z.number().transform((n) => 100 * n) }), /state\.n is ‹1› .*remove its transform/],
   ];
   for (const [schema, message] of faults)
     await t.throwsAsync(
@@ -240,7 +240,7 @@ test('no upgrade gives a state or a row that the schema refuses', async (t) => {
   await t.throwsAsync(objectWith((old) => old).ref.view(), {
     message: /refuses the result of upgrade: state\.dueAt is undefined/,
   });
-  await t.throwsAsync(objectWith(({ due }) => ({ dueAt: due, typo: 1 })).ref.view(), { message: /state\.typo is 1/ });
+  await t.throwsAsync(objectWith(({ due }) => ({ dueAt: due, typo: 1 })).ref.view(), { message: /state\.typo is ‹1›/ });
 });
 
 test('no upgrade leaves out a stored field, so that its default would replace it', async (t) => {
@@ -251,11 +251,11 @@ test('no upgrade leaves out a stored field, so that its default would replace it
   };
   await t.throwsAsync(
     viewsAfter(() => ({ stats: {} }), 500),
-    { message: /state\.stats\.views is 500 .*leaves it out/ },
+    { message: /state\.stats\.views is ‹500› .*leaves it out/ },
   );
   await t.throwsAsync(
     viewsAfter(() => ({}), 500),
-    { message: /state\.stats is { views: 500 } .*leaves it out/ },
+    { message: /state\.stats is ‹{ views: 500 }› .*leaves it out/ },
   );
   t.is(await viewsAfter(() => ({}), 0), 0);
   t.is(await viewsAfter(() => ({ stats: { views: 0 } }), 500), 0);
@@ -285,7 +285,7 @@ test("ArkType's union without a tag keeps stored fields, and lets no call add on
   t.deepEqual(object.state, { part: { name: 'bolt', later: 1 }, due: 'June' });
   await t.throwsAsync(
     act((ctx) => (ctx.state.typo = 1)),
-    { message: /state\.typo is 1/ },
+    { message: /state\.typo is ‹1›/ },
   );
   await t.throwsAsync(
     objectOf(schema, { part: { later: 1 } }).act(() => t.fail()),

@@ -130,7 +130,7 @@ test('previous refuses a write of the new field, and one that clears it', async 
   const issues = domain.node('a').actors;
   for (const key of ['k', 'new'])
     await t.throwsAsync(domain.until(issues.of(key).update({ dueAt: 'June' })), {
-      message: /state\.dueAt is 'June' .*no such field/,
+      message: /state\.dueAt is ‹'June'› .*no such field/,
     });
   await t.throwsAsync(domain.until(issues.of('k').update({ dueAt: undefined })), { message: /dueAt is undefined/ });
   await domain.until(issues.of('k').update({ due: 'July' }));
@@ -154,8 +154,8 @@ test('no upgrade overwrites a new field that an old process without a schema has
   };
   for (const old of [{ due: 'May', dueAt: 'June' }, { dueAt: 'June' }]) {
     const careless = objectWith(({ due }) => ({ dueAt: due }), old);
-    await t.throwsAsync(careless.day(), { message: /state\.dueAt is 'June' .*let upgrade keep it/ });
-    await t.throwsAsync(careless.notes(), { message: /value\.dueAt is 'June' .*let upgrade keep it/ });
+    await t.throwsAsync(careless.day(), { message: /state\.dueAt is ‹'June'› .*let upgrade keep it/ });
+    await t.throwsAsync(careless.notes(), { message: /value\.dueAt is ‹'June'› .*let upgrade keep it/ });
     t.is(await objectWith(({ due, dueAt }) => ({ dueAt: dueAt ?? due }), old).day(), 'June');
   }
   const forgetting = objectWith(({ due }) => (due ? { dueAt: due } : {}), { dueAt: 'June' });

@@ -20,7 +20,7 @@ test.serial('the second claimant commits nothing, and learns index and value', a
     ctx.state = { email: 'X', nick: ['b', 1] };
   });
   const error = await t.throwsAsync(domain.until(call), { instanceOf: NotUnique });
-  t.like(error, { index: 'email', value: 'x', message: "the value 'x' of the unique index 'email' is taken" });
+  t.like(error, { index: 'email', value: 'x', message: "the value ‹x› of the unique index 'email' is taken" });
   t.like(refusalOf(users().of('bob'), error, ['NotUnique']), { code: 'refused' });
   await expectRest();
   t.is(await listed(), 'ann:x');

@@ -18,8 +18,11 @@ secondTier.serial('old duplicates are named until they are mended, also by the n
   for (const _ of upTo(2)) {
     await domain.deploy(program(usual, props));
     await domain.advance(10_000);
-    for (const text of [explained(), domain.log.join()])
-      t.regex(text, /unique index 'email' of 'users' has duplicates: 'xy' is in users.of\('ann'\), users.of\('bob'\)/);
+    t.regex(
+      explained(),
+      /unique index 'email' of 'users' has duplicates: ‹xy› is in users.of\('ann'\), users.of\('bob'\)/,
+    );
+    t.regex(domain.log.join(), /has duplicates: ‹hidden› is in users.of\('ann'\), users.of\('bob'\)/);
   }
   t.deepEqual(
     [await set('bob', 'Xy'), await set('cat', 'xy'), await set('ann'), await set('cat', 'xy')],
@@ -53,7 +56,7 @@ secondTier.serial('a plain index that becomes unique is searched to its end', as
   program(usual)(domain.node('a').system, 'a');
   t.is(await set('ann', 'z'), 'taken');
   await domain.advance(5000);
-  t.regex(explained(), /'z' is in/);
+  t.regex(explained(), /‹z› is in/);
 });
 
 test.serial('a run of the old code is bound by an index that has answered meanwhile', async (t) => {
@@ -161,7 +164,7 @@ for (const isQueried of [true, false])
     domain.disk('a').syncDelay = [1, 1];
     if (isQueried) t.is(await listed(), `${b}:x`);
     t.is(await domain.until(slow), isQueried ? 'taken' : 'ok');
-    if (!isQueried) await domain.until(() => explained().includes("'x' is in"));
+    if (!isQueried) await domain.until(() => explained().includes('‹x› is in'));
   });
 
 test.serial('a claim that a reload overtakes begins again', async (t) => {
@@ -216,7 +219,7 @@ secondTier.serial('calls go on while a deploy adds the index, and each duplicate
     await domain.advance(2000);
   }
   await domain.advance(12_000);
-  t.deepEqual([...new Set(explained().match(/\w+(?=' is in)/g))].sort(), doubled.toSorted());
+  t.deepEqual([...new Set(explained().match(/\w+(?=› is in)/g))].sort(), doubled.toSorted());
   t.regex(doubled.join(), /^z[^c]*$/);
   await expectRest();
 });
