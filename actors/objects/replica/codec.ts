@@ -55,10 +55,7 @@ const encoders: { readonly [Kind in Tuple[0] & Effect['kind']]: (effect: EffectO
   memo: ({ id, memo }) => ['memo', id, memo],
   release: ({ id }) => ['release', id],
   receipt: ({ user, id, receipt }) => ['receipt', user, id, receipt],
-  'new-receipt': ({ user, id, receipt, isPaged }) =>
-    isPaged
-      ? ['paged-receipt', user, id, receipt.digest, ...receipt.answer, receipt.until, receipt.lead]
-      : ['new-receipt', user, id, receipt],
+  'new-receipt': ({ user, id, receipt }) => ['new-receipt', user, id, receipt],
   listing: ({ before, after }) => ['listing', before, after],
   count: ({ more }) => ['count', more],
   drop: ({ ids }) => ['drop', ...ids],

@@ -152,7 +152,7 @@ test('the memos of a chain stay while its send is tried again', async (t) => {
 test('the memos of a chain stay on disk when an object in its middle is lost', async (t) => {
   const middles = new Map<string, Lists>();
   const spawn: typeof spawnLists = (system, node) => {
-    middles.set(node, spawnLists(system, node, {}, 'middles'));
+    middles.set(node, spawnLists(system, node, { durable: false }, 'middles'));
     return spawnLists(system, node, { durable: true });
   };
   const { domain, lists } = await started(t, { durable: true }, { spawn });

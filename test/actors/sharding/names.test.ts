@@ -104,7 +104,7 @@ test('a real shard that asks before its placement waits, and then goes by the na
 });
 
 const sharded = (system: Ref<never>, shards = 4) =>
-  spawnSharded(system, (sum: number, n: number) => sum + n, 'x', { initialState: 0, shards });
+  spawnSharded(system, (sum: number, n: number) => sum + n, 'x', { initialState: 0, shards, durable: false });
 const clash = { message: /'x\+1of4' .*sharded actors 'x'.*another name/ };
 
 test('in one process the later of a group and sharded actors with its name throws, until the other has left', async (t) => {

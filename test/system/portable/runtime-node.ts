@@ -25,8 +25,11 @@ const sample = new Map([[1n, [new Date(5), Buffer.alloc(200_000, 7)]]]);
 const queues = ['node', 'bun', 'deno'].flatMap((runtime) =>
   (['process', 'thread'] as const).map((isolation) =>
     runtime === name
-      ? jobs(system, `${runtime}-${isolation}`, new URL('./runtime-job.js', import.meta.url), { isolation })
-      : jobs(system, `${runtime}-${isolation}`),
+      ? jobs(system, `${runtime}-${isolation}`, new URL('./runtime-job.js', import.meta.url), {
+          isolation,
+          durable: false,
+        })
+      : jobs(system, `${runtime}-${isolation}`, { durable: false }),
   ),
 );
 

@@ -42,7 +42,7 @@ export interface ExpiryData {
 /** A receipt in a page, which tells its time. */
 export type PagedReceipt = readonly [holder: string, id: string, digest: string, ...Answer, lead: string | undefined];
 
-/** See replica/stored/receipt-pages.ts. */
+/** See legacy/receipt-pages.ts. */
 export interface PagedData {
   /** The page that is not full yet, and the tick at which its receipts end. */
   readonly open: PagedReceipt[];

@@ -8,7 +8,7 @@ import type { Expiry, OwnedTable } from '../rows/rows.js';
 import type { ExpiryData } from './data.js';
 import { indexPrefixes, nameAt, nameKey, numberKey, spanOf } from './layout.js';
 import { type Backing, Shielded } from './dry-runs.js';
-import type { ReceiptPages } from './receipt-pages.js';
+import type { ReceiptPages } from '../../../legacy/receipt-pages.js';
 import type { Section } from './section.js';
 
 const listKeysMax = 32;

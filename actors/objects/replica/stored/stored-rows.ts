@@ -24,7 +24,7 @@ import { type Bystanders, emptyBystanders, type SectionName, type StoredShared }
 import { indexPrefixes, listForm, plainForm, prefixes } from './layout.js';
 import { StoredIndex } from './marks.js';
 import { type Backing, Shielded } from './dry-runs.js';
-import { ReceiptPages } from './receipt-pages.js';
+import { ReceiptPages } from '../../../legacy/receipt-pages.js';
 import { StoredReceipts } from './receipts.js';
 import { Section, type SectionPlan } from './section.js';
 import { FailedTable, SectionTable, StoredItems, StoredStates } from './tables.js';

@@ -13,7 +13,7 @@ import {
 } from '../../../../actors/objects/replica/receipts.js';
 import type { Rows } from '../../../../actors/objects/replica/rows/rows.js';
 import { emptyStored } from '../../../../actors/objects/replica/stored/data.js';
-import { PrintFilter, printOf } from '../../../../actors/objects/replica/stored/prints.js';
+import { PrintFilter, printOf } from '../../../../actors/legacy/receipt-prints.js';
 import { TabletStore } from '../../../../actors/objects/replica/stored/store.js';
 import { StoredRows } from '../../../../actors/objects/replica/stored/stored-rows.js';
 import { Tablets } from '../../../../actors/store/tablets/tablets.js';

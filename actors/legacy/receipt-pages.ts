@@ -1,16 +1,17 @@
 /**
- * *Paged* receipts. One that stays for its whole time is almost never read, so many share a row of the tablet. Memory keeps
+ * *Paged* receipts, as release 0.6.0 has stored those of callers' own keys. Only the replay of its logs adds any, and they end
+ * when their time is up. Many share a row of the tablet. Memory keeps
  * only a *print* of each: the start of its id, which is a hash. So a new call learns without a read that it has no receipt.
  *
  * Invariant: each receipt of a page has its print in `prints`. A print may outlast its receipt.
  */
-import { pack, unpack } from '../../../common/packing.js';
-import { must } from '../../model/assert.js';
-import type { Receipt } from '../records/receipts.js';
-import type { PagedData, PagedReceipt, StoredShared } from './data.js';
-import { type Backing, Shielded } from './dry-runs.js';
-import { numberAt, numberKey, prefixes } from './layout.js';
-import { PrintFilter, printOf } from './prints.js';
+import { pack, unpack } from '../common/packing.js';
+import { must } from '../objects/model/assert.js';
+import type { Receipt } from '../objects/replica/records/receipts.js';
+import type { PagedData, PagedReceipt, StoredShared } from '../objects/replica/stored/data.js';
+import { type Backing, Shielded } from '../objects/replica/stored/dry-runs.js';
+import { numberAt, numberKey, prefixes } from '../objects/replica/stored/layout.js';
+import { PrintFilter, printOf } from './receipt-prints.js';
 
 const pageReceiptsMax = 32;
 /** What the heap has for a page beside its prints. */
