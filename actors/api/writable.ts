@@ -2,7 +2,8 @@
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { faultOf, isLeaving, isSending, isSettled } from '../../lib/member/phase.js';
-import { isHeavy } from '../../lib/membership/quorum.js';
+import { foundingWait } from '../../lib/membership/founding.js';
+import { haveWeight } from '../../lib/membership/quorum.js';
 import { coreOf } from '../../lib/state/node.js';
 import { followClock } from '../host/clock.js';
 import type { Host, LocalMember } from '../host/host.js';
@@ -132,7 +133,9 @@ function obstaclesOf(host: Host, members: readonly LocalMember[]): string[] {
   if (host.phase === 'refused') return ['this node has stopped for good: read its log, and restart the process'];
   if (!isRunning(host) || !core?.domain || core.membership.phase.kind !== 'member')
     return ['this node is not in its domain'];
-  if (!core.quorate || !core.membership.complete || !isHeavy(core.domain, core.domain.nodes))
+  const founding = core.quorate ? foundingWait(core.membership) : null;
+  if (founding) return [`this node waits for ${founding.what}: ${founding.who.join(', ')}`];
+  if (!core.quorate || !core.membership.complete || !haveWeight(core.domain.nodes))
     return ['this node waits for a quorum'];
   const unable = members.filter((each) => !canWrite(each));
   return [

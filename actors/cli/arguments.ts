@@ -15,15 +15,6 @@ export function wholeNumber(least: number, most: number): (text: string) => numb
   };
 }
 
-/** A weight, for which `groups` allows halves. */
-export function weight(text: string): number {
-  const value = Number(text);
-  // not commander's error: `groups` refuses the other wrong weights, and both end with the same exit status
-  if (text.trim() === '' || Number.isNaN(value))
-    throw new Error(`'${text}' is not a weight: give a number such as 2 or 1.5`);
-  return value;
-}
-
 /**
  * Ends the command with an error for a surplus argument, a missing option, or a flag of another transport. The help text
  * declares the last two: an option's description ends with `(required)`, or begins with the name of its transport.

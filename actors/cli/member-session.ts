@@ -12,7 +12,7 @@ import { openTransfers } from './transfer-progress.js';
 import { printEvent } from './output.js';
 
 /** Options of the command. */
-export interface MemberCommand extends NodeFlags, Pick<GroupsOptions, 'voters' | 'minimumNodes' | 'directory'> {
+export interface MemberCommand extends NodeFlags, Pick<GroupsOptions, 'voters' | 'directory'> {
   readonly group: string;
   readonly trace?: string;
   readonly weight: number;
@@ -47,9 +47,9 @@ export class MemberSession {
   readonly ended = unwatched();
 
   constructor(readonly options: MemberCommand) {
-    const { voters, minimumNodes, directory, trace, weight: weights, behindMax } = options;
+    const { voters, directory, trace, weight: weights, behindMax } = options;
     const { heartbeat, timeout = Math.max(defaults.timeout, 10 * heartbeat) } = options;
-    const rules = { voters, minimumNodes, weights, detector: { heartbeat, timeout }, limits: { behindMax } };
+    const rules = { voters, weights, detector: { heartbeat, timeout }, limits: { behindMax } };
     this.system = start(groups({ ...nodeOptions(options), ...rules, directory, trace, onFailure: this.ended.reject }));
     ready(this.system).then(
       () => this.print('ready', { node: domain(this.system).self }),

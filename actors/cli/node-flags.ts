@@ -5,11 +5,11 @@ import { defaults } from '../../lib/state/options.js';
 import { usableInterfaces } from '../../transport/addresses.js';
 import { keySource } from '../host/options/keys.js';
 import type { GroupsOptions } from '../index.js';
-import { endpoint, weight, wholeNumber } from './arguments.js';
+import { endpoint, wholeNumber } from './arguments.js';
 import { transportOf, type TransportFlags } from './transport-flags.js';
 
 /** Options of `groups` that have a flag of the same name. */
-type Passed = 'domain' | 'name' | 'insecure' | 'rekey' | 'quorum' | 'minimumWeight' | 'metadata';
+type Passed = 'domain' | 'name' | 'insecure' | 'rekey' | 'quorum' | 'metadata';
 
 /** Values of the flags, under commander's names. */
 export interface NodeFlags extends TransportFlags, Pick<GroupsOptions, Passed> {
@@ -94,8 +94,6 @@ export function addMemberFlags(command: Command): Command {
         'when the remaining nodes may go on (default: verified-deaths on one machine without --voters, else majority)',
       ).choices(['majority', 'verified-deaths']),
     )
-    .option('--minimum-weight <W>', 'groups go on only while their nodes weigh more than this in total', weight, 0)
-    .option('--minimum-nodes <N>', 'form no group before so many nodes are there', wholeNumber(1, 1024), 1)
     .option(
       '--weight <N>',
       'weight of this node in a quorum; with --voters, 0 means no vote',
@@ -123,9 +121,9 @@ export function directoryPath(text: string): string {
 
 /** The options for `groups`. */
 export function nodeOptions(flags: NodeFlags): GroupsOptions {
-  const { domain, name, keyFile, insecure = false, rekey = false, quorum, minimumWeight, metadata } = flags;
+  const { domain, name, keyFile, insecure = false, rekey = false, quorum, metadata } = flags;
   const key = keyFile === undefined ? undefined : { file: keyFile };
-  return { domain, name, transport: transportOf(flags), key, insecure, rekey, quorum, minimumWeight, metadata };
+  return { domain, name, transport: transportOf(flags), key, insecure, rekey, quorum, metadata };
 }
 
 /**

@@ -5,7 +5,7 @@
 import { joinersOf } from '../../lib/group/transfer.js';
 import { nameOf, type NodeId } from '../../lib/ids.js';
 import { type Config, membershipIn } from '../../lib/membership/configuration.js';
-import { areTooLight, canGoOn, votersOf, votingIn, weightOf } from '../../lib/membership/quorum.js';
+import { areTooLight, canGoOn, votersOf, votingIn } from '../../lib/membership/quorum.js';
 import { seatsOf } from '../../lib/membership/roster.js';
 import { isSurelyGone } from '../../lib/membership/suspicion.js';
 import type { Group } from '../../lib/state/group.js';
@@ -55,10 +55,7 @@ function quorumObstacle(config: Config, self: string, { rest, staying }: Others)
     const all = votersOf(config) > 0 ? `${votersOf(config)} voters` : `${config.nodes.length - 1} other nodes`;
     return [`only ${votingIn(config).filter(stays).length} of the ${all} would remain, which is no quorum: ${remedy}`];
   }
-  const nodes = rest.filter(stays);
-  if (!areTooLight(config, nodes)) return [];
-  const { minimumWeight } = config.rules;
-  return [`the other nodes would weigh ${weightOf(nodes)}, not more than minimumWeight: ${minimumWeight}: ${remedy}`];
+  return areTooLight(config, rest.filter(stays)) ? [`no other node has a weight: ${remedy}`] : [];
 }
 
 /** A state on disk counts too: it would not be lost, but nobody could use it until this node is back. */

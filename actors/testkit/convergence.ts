@@ -2,6 +2,7 @@
 import { onAllDisks } from '../../lib/durable/confirming.js';
 import { gauge } from '../../lib/inspection/inspect.js';
 import { hasState, isJoined } from '../../lib/member/phase.js';
+import { foundersOf, foundingWait } from '../../lib/membership/founding.js';
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../codec/digest.js';
 import { isBacklogged, outlineOf } from '../host/replica/system-state.js';
@@ -63,6 +64,8 @@ export function missingNode({ incarnation, phase }: Host, hosts: readonly Host[]
   const inDomain = nodes.map(({ id }) => id);
   const ids = hosts.map((each) => each.incarnation.id);
   if (!isSame(inDomain, ids)) return `${incarnation.id} has a domain of ${inDomain.join(', ')}`;
+  const { membership, domain } = incarnation.core;
+  if (domain && foundersOf(domain) > 0 && !foundingWait(membership)) return 'the founding of the domain is under way';
   const latest = Math.max(...hosts.map((each) => each.incarnation.domain?.number ?? 0));
   return number === latest ? undefined : `${incarnation.id} is in state ${number} of the domain, others in ${latest}`;
 }
@@ -118,7 +121,10 @@ function p2pMessageUnderWay(hosts: readonly Host[]): string | undefined {
 
 function missingMember(member: LocalMember, hosts: readonly Host[]) {
   const { phase, stream, group, mailbox, batch, outbox } = member;
-  if (!isJoined(member)) return `the member is ${phase.kind}`;
+  if (!isJoined(member)) {
+    const founding = foundingWait((member.host.incarnation.core as Node).membership);
+    return founding ? `it waits for ${founding.what}: ${founding.who.join(', ')}` : `the member is ${phase.kind}`;
+  }
   if (stream.status !== 'active') return `${stream.status}: ${stream.why}`;
   if (!hasState(member)) return 'it has no state yet';
   const members = stream.view?.members.map(({ id }) => id) ?? [];

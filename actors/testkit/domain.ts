@@ -41,7 +41,7 @@ import { reportDoubtfulRetry } from './retries.js';
  *   nodes: ['till', 'store', 'office'],
  *   spawn: (each) => spawnReplicated(each, apply, 'stock', { initialState: {} }),
  *   network: { loss: 0.05 },
- *   groups: { minimumNodes: 2 },
+ *   groups: { voters: 3, directory: 'data' },
  * };
  * const shop = await testDomain(options);
  * ```

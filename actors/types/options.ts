@@ -227,21 +227,12 @@ export interface GroupsOptions {
    * Default: the majority follows the nodes that are there.
    */
   readonly voters?: number | undefined;
-  /** No group forms before the domain has this many nodes. Default 1. For several machines use `voters` instead. */
-  readonly minimumNodes?: number | undefined;
   /**
    * The weight of this node, or the weights of all nodes by name; a node without an entry weighs 1. Whole numbers;
-   * default 1. Weights count in addition to the number of nodes.
-   *
-   * No group forms before the nodes of the domain together weigh more than `minimumWeight`. No node may leave or be
-   * excluded if the rest would not weigh more than that: the rest then wedges instead.
-   *
-   * Example: give each of k servers weight 1, all other nodes weight 0, and set the minimum to k / 2. Then every
-   * configuration of the domain has a majority of the servers.
+   * default 1. With `voters`, a node of weight 0 has no vote, and any other node has one. Nodes of weight 0 accept no
+   * writes by themselves: they wait for a node that has a weight.
    */
   readonly weights?: number | Readonly<Record<string, number>> | undefined;
-  /** See `weights`. A whole number of halves, the same at all nodes. Default 0. */
-  readonly minimumWeight?: number | undefined;
   /**
    * Which nodes must remain for the domain to go on. Must be the same at all nodes.
    *

@@ -3,7 +3,6 @@
  * The last member with the state also waits for a joiner to take the state over. Only then does the member ask for the
  * configuration change by which it leaves. A *tentative* leave is called off if the member becomes the last one.
  */
-import { ranksAsComplete } from '../membership/precedence.js';
 import { sendSpareReplies } from '../requests/serving.js';
 import { type Node, trace } from '../state/node.js';
 import { must } from '../assert.js';
@@ -67,11 +66,11 @@ function mayGo(node: Node, group: Group): boolean {
 }
 
 /**
- * True if a member without a view may still get one although its node leaves. It gets none while the domain lacks its
- * minimum of nodes.
+ * True if a member without a view may still get one although its node leaves. It gets none while the domain may not form
+ * groups.
  */
 function mayGetIn({ leavingDomain, domain, membership }: Node): boolean {
-  return leavingDomain === 'no' || domain === null || ranksAsComplete(membership);
+  return leavingDomain === 'no' || domain === null || membership.complete;
 }
 
 /** True if a joiner may soon want the state of a group that this member is about to leave as its last. */

@@ -12,14 +12,15 @@ import { nakTriesOverDatagrams, waitsNotedEvery, waitsNotedMax } from '../limits
 import { contactOf } from '../membership/control.js';
 import { rivalsOf } from '../membership/forcing.js';
 import { missedBy } from '../membership/membership.js';
-import { weightOf, votersLacking } from '../membership/quorum.js';
+import { foundersOf, foundingWait } from '../membership/founding.js';
+import { haveWeight, votersLacking } from '../membership/quorum.js';
 import type { Config } from '../membership/configuration.js';
 import { type Node, log } from '../state/node.js';
 import { onAllDisks } from '../durable/confirming.js';
 import { diskWait } from '../durable/resuming.js';
 import { majorityWait, restartWait } from '../membership/restart/presence.js';
 import { knownConfig } from '../membership/restart/votes.js';
-import { hasPendingChanges, needsAllVoters } from '../membership/requesting.js';
+import { hasPendingChanges } from '../membership/requesting.js';
 
 /**
  * One thing for which this node waits, and the nodes on which that depends. Nodes for which it has waited equally long
@@ -219,21 +220,14 @@ function explainRivals({ membership: m, quorate, self }: Node, add: AddWait): vo
 }
 
 function explainIncomplete(m: Node['membership'], config: Config, self: NodeId, add: AddWait): void {
-  if (m.minimumAt !== null) return add('a moment, in case another node has an earlier state', [self]);
-  const { minimumNodes } = m.options;
-  const { nodes, rules } = config;
-  if (nodes.length < minimumNodes) add(`more nodes: ${nodes.length} are in, ${minimumNodes} are needed`, [self]);
-  const lacking = votersLacking(m, nodes);
+  const founding = foundingWait(m);
+  // with one age for all that are here, they share one entry at every node
+  if (founding) return add(founding.what, founding.who, `voters ${founding.who.join()}`);
+  const lacking = votersLacking(m, config.nodes);
   if (lacking > 0) add(`more nodes: a majority of the voters takes ${lacking} more`, [self]);
-  else if (config.roster?.voters && needsAllVoters(m, config)) {
-    const here = nodes.map(({ id }) => id);
-    // with one age for all that are here, they share one entry at every node
-    add(`all ${config.roster.voters} voters, since most have lost their votes; here`, here, `voters ${here.join()}`);
-  } else if (config.roster?.voters) add('a moment, in case a voter that is missing has an earlier state', [self]);
-  const weight = weightOf(nodes);
-  if (weight <= rules.minimumWeight) {
-    add(`more nodes: those that are in weigh ${weight}, more than ${rules.minimumWeight} is needed`, [self]);
-  }
+  else if (!haveWeight(config.nodes)) add('more nodes: none of those that are in has a weight', [self]);
+  else if (foundersOf(config) > 0) add('the decree that founds the domain', [self]);
+  else add('a moment, in case a voter that is missing has an earlier state', [self]);
 }
 
 function explainAsks(node: Node, name: string, add: AddWait): void {

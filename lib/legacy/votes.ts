@@ -68,6 +68,7 @@ const table = struct({
   id,
   number,
   form: uint(forms.max),
+  /** Read and dropped: a weight now says only whether a node votes. */
   twiceMinimumWeight: uint(),
   heartbeat: uint(),
   timeout: uint(),
@@ -151,13 +152,17 @@ function readConfig(r: Reader): Config {
     const members = group.members.map(({ rank, joined }) => ({ node: nodeAt(rank), joined }));
     return { ...group, settings: settingsOf(group.settings), members };
   });
+  const seats = old.form & forms.roster ? rosterOf(roster.read(r), groups) : undefined;
+  // a majority of the voters was enough to found a lineage
+  const isFounded = Boolean(seats?.voters) || groups.length > 0 || nodes.every(({ voters }) => voters === 0);
   return {
     id: domainOf(old.id),
     number: old.number,
-    rules: { quorum, minimumWeight: old.twiceMinimumWeight / 2, heartbeat, timeout },
+    rules: { quorum, heartbeat, timeout },
     nodes,
     groups: new Map(groups.map((group) => [group.name, group])),
-    ...(old.form & forms.roster && { roster: rosterOf(roster.read(r), groups) }),
+    ...(seats && { roster: seats }),
+    ...(isFounded && { isFounded }),
     ...(old.form & forms.turns && { turns: new Map(turns.read(r).map(({ name, turn }) => [name, turn])) }),
   };
 }

@@ -185,10 +185,8 @@ export function numberFor({ admission }: Control, draw: () => number, { incarnat
 /** Why the domain cannot let a node in, or null if it can. */
 function whyNot(config: Config, { rules, publicKey }: Offer): string | null {
   if (config.nodes.length >= nodesMax) return `the domain has its maximum of ${nodesMax} nodes`;
-  const { quorum, minimumWeight } = config.rules;
-  if (rules.quorum !== quorum || rules.minimumWeight !== minimumWeight) {
-    return `the domain's quorum is '${quorum}', its minimum weight ${minimumWeight}: all nodes have to say the same`;
-  }
+  const { quorum } = config.rules;
+  if (rules.quorum !== quorum) return `the domain's quorum is '${quorum}': all nodes have to say the same`;
   if (hasPublicKeys(config) !== (publicKey !== '')) {
     return hasPublicKeys(config)
       ? 'the domain draws a new group key whenever a node goes, and this node takes no part in that: give it the option rekey: true'
@@ -255,7 +253,6 @@ export function ripeJoins(m: Control, config: Config, now: Millis): readonly Cha
   const room = roomForJoins(m, now);
   return [...m.admission.offers.values()]
     .filter((offer) => mayJoin(m, config, offer, now))
-    .sort((a, b) => (config.rules.minimumWeight > 0 ? b.weight - a.weight : 0))
     .slice(0, room)
     // a domain without a directory takes on that of the first
     .filter(

@@ -26,23 +26,23 @@ import { awaitsLeases } from './lease.js';
 import type { ControlMessageOf } from './messages.js';
 import { awaitsNotices } from './notices.js';
 import type { ChangeRequest } from './peers.js';
+import { mayFound } from './founding.js';
 import type { Sender } from './outputs.js';
-import { canGoOn, confirmsDeaths, keepsQuorum, keepsWeight, roomForJoiners } from './quorum.js';
+import { canGoOn, confirmsDeaths, keepsQuorum, roomForJoiners } from './quorum.js';
 import { fitting, pendingChangesOf } from './requesting.js';
 import { whyNoRoom, withinRoom } from './capacity.js';
 import { hasHolder, holdsOnlyPlacements, releaseOf } from './roster.js';
 import { awaitsSeat, seating } from './seating.js';
 import { membershipIn, type Change, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
 
-type Leave = Change & { kind: 'leave' };
-
 /** If one change admits at least this many nodes, the proposer waits for their requests. */
 const manyNewcomers = 4;
 
 /** The next configuration change, or null if no waiting change can be made now. */
 export function gather(m: Control, config: Config, now: Millis): ConfigChange | null {
-  const requests = sparingCopies(m, config, requestedChanges(m, config), now);
-  const leaves = grantableLeaves(m, config, requests);
+  const founding: readonly Change[] = mayFound(m, config) ? [{ kind: 'found' }] : [];
+  const requests = sparingCopies(m, config, [...founding, ...requestedChanges(m, config)], now);
+  const leaves = requests.filter((change) => change.kind === 'leave');
   const joiners = ripeJoins(m, config, now);
   const ofGroups = inTurns(
     sparingSuccessors(
@@ -76,7 +76,7 @@ export function gather(m: Control, config: Config, now: Millis): ConfigChange | 
     const ofNodes = [...departures, ...releases, ...joins];
     const seats = seating(m, config, ofNodes, (joiner) => m.admission.offers.get(joiner)?.inherits);
     const { configChange, nodes } = compose(config, [...ofNodes, ...seats, ...ofGroups]);
-    const isAllowed = keepsQuorum(config, configChange) && keepsWeight(config, nodes);
+    const isAllowed = keepsQuorum(config, configChange);
     const stay = nodes.filter(({ joined }) => joined < configChange.number);
     if (isAllowed && leavesVoters(m, config, stay) && leavesTheLiving(m, config, stay, configChange, now)) {
       if (configChange.changes.length === 0 || awaitsLeases(m, config, configChange, now)) return null;
@@ -129,17 +129,6 @@ function leavesVoters(m: Control, config: Config, stay: NodeInfo[]): boolean {
   if (stay.length === config.nodes.length) return true;
   const voters = new Set(stay.filter((node) => isInside(m, config, node)).map(({ id }) => id));
   return canGoOn(config, stay, (id) => voters.has(id));
-}
-
-/** The requests to leave the domain, as many as keep the minimum weight. The proposer's own comes last. */
-function grantableLeaves(m: Control, config: Config, requests: readonly Change[]): readonly Leave[] {
-  const leaves = requests.filter((change) => change.kind === 'leave');
-  if (config.rules.minimumWeight === 0) return leaves;
-  const chosen: Leave[] = [];
-  for (const leave of [...leaves.filter(({ node }) => node !== m.id), ...leaves.filter(({ node }) => node === m.id)]) {
-    if (keepsWeight(config, compose(config, [...chosen, leave]).nodes)) chosen.push(leave);
-  }
-  return chosen;
 }
 
 /**
@@ -234,11 +223,13 @@ function inTurns(changes: readonly Change[]): readonly Change[] {
   return ordered;
 }
 
-/** Keeps the latest request of each node. A node may ask only for itself, and for the release of holders. */
+/** Keeps the latest request of each node. A node may ask only for itself, for the release of holders, and for the founding. */
 export function takeRequest(m: Control, from: Sender, message: ControlMessageOf<'request'>, now: Millis): void {
   const node = memberOf(m, from.incarnation);
-  const isOwn = (one: Change) =>
-    one.kind === 'exclude' ? hasHolder(m.config, one.node) : one.kind !== 'join' && one.node === node?.id;
+  const isOwn = (one: Change): boolean => {
+    if (one.kind === 'exclude') return hasHolder(m.config, one.node);
+    return 'node' in one ? one.node === node?.id : one.kind === 'found';
+  };
   if (node === undefined || !message.changes.every(isOwn)) return;
   // no node of this protocol asks for more at a time than one configuration change takes
   if (fitting(message.changes).length < message.changes.length) return;

@@ -148,7 +148,9 @@ function bootstrapDomain(m: Control, now: Millis): void {
   const roster = keepsRoster(config)
     ? rosterOf({ voters: statedBy(config.nodes, 0), vacant: [], holders: m.options.former?.holders ?? [] })
     : undefined;
-  enter(m, { ...config, ...(roster && { roster }) }, [], now);
+  // an operator who forces a lineage on takes the place of the missing voters (Q13)
+  const isFounded = m.options.bootstraps;
+  enter(m, { ...config, ...(roster && { roster }), ...(isFounded && { isFounded }) }, [], now);
 }
 
 /**

@@ -24,6 +24,7 @@ export class Draft {
   holders: readonly Holder[] | null;
   /** The seats that the joiners take first. */
   readonly inherited = new Set<NodeId>();
+  isFounded: boolean;
   joins = 0;
   creations = 0;
 
@@ -33,6 +34,7 @@ export class Draft {
     this.view = config.number + 1;
     this.nodes = [...config.nodes];
     this.groups = new Map(config.groups);
+    this.isFounded = config.isFounded === true;
     this.holders = keepsRoster(config) ? holdersOf(config) : null;
   }
 }
@@ -43,12 +45,12 @@ export function applyConfigChange(config: Config, configChange: ConfigChange): C
   const draft = new Draft(config);
   for (const change of configChange.changes) applyChange(draft, change);
   assert(draft.nodes.length > 0, 'a domain is never empty');
-  const { nodes, groups } = draft;
+  const { nodes, groups, isFounded } = draft;
   const { id, rules } = config;
   const next = { id, number: configChange.number, rules, nodes, groups };
   const roster = rosterAfter(config, nodes, draft.holders ?? [], draft.inherited);
   const turns = turnsAfter(config, groups);
-  return { ...next, ...(roster && { roster }), ...(turns && { turns }) };
+  return { ...next, ...(roster && { roster }), ...(isFounded && { isFounded }), ...(turns && { turns }) };
 }
 
 /** Applies one change; false if it changes nothing. */
@@ -66,6 +68,8 @@ export function applyChange(draft: Draft, change: Change): boolean {
       return withdraw(draft, change.group, change.node);
     case 'group-barrier':
       return renew(draft, change);
+    case 'found':
+      return found(draft);
     case 'seat':
       return nameSeat(draft, change.node);
     default:
@@ -84,6 +88,13 @@ function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
   if (draft.nodes.some(taken)) return false;
   draft.nodes.push({ id: nodeId(name, incarnation), ...profileOf(change), joined: draft.number });
   draft.joins += 1;
+  return true;
+}
+
+/** Q13: lets the lineage have groups. */
+function found(draft: Draft): boolean {
+  if (draft.isFounded) return false;
+  draft.isFounded = true;
   return true;
 }
 
@@ -124,6 +135,7 @@ function enter(draft: Draft, { group: name, node: id, settings }: Change & { kin
     if (draft.creations >= creationsPerProposalMax || draft.groups.size >= groupsMax) return false;
     const groupId = draft.number * groupIdsPerConfig + draft.creations;
     draft.creations += 1;
+    draft.isFounded = true;
     draft.groups.set(name, { id: groupId, name, settings, view: draft.view, members: [member] });
     return true;
   }

@@ -30,7 +30,7 @@ export interface Profile extends Times {
   readonly name: string;
   readonly incarnation: Incarnation;
   readonly address: string;
-  /** The node's weight, a whole number, which counts beside the number of nodes: see {@link Rules}. */
+  /** A whole number. A node of weight 0 is no voter, and such nodes do not go on by themselves (D17). */
   readonly weight: number;
   /** Identifies the node's process on its machine, so that the system can say whether it lives; '' if nothing does. */
   readonly process: string;
@@ -121,11 +121,6 @@ export interface Rules {
    * known to be dead, see `deaths.ts`.
    */
   readonly quorum: 'majority' | 'verified-deaths';
-  /**
-   * No configuration change takes the total weight of the nodes from above this minimum to the minimum or below. A
-   * whole number of halves.
-   */
-  readonly minimumWeight: number;
   /** The bootstrapper's detector times, on which verified deaths rest (`timing.ts`); 0 under `majority`. */
   readonly heartbeat: Millis;
   readonly timeout: Millis;
@@ -166,6 +161,8 @@ export interface Config {
   readonly groups: ReadonlyMap<string, GroupState>;
   /** What the configuration remembers of nodes that are not in it, if anything. */
   readonly roster?: Roster | undefined;
+  /** Set once the lineage has been founded, or has had a group: see `founding.ts`. */
+  readonly isFounded?: true;
   /** The first turn of sharded actors, by their name. See `sequencers.ts`. Never empty. */
   readonly turns?: ReadonlyMap<string, number> | undefined;
 }
@@ -200,6 +197,8 @@ export type Change =
   | { readonly kind: 'group-leave'; readonly group: string; readonly node: NodeId }
   /** A new view of the same members has to follow this one, because the member has sent a barrier in it. */
   | { readonly kind: 'group-barrier'; readonly group: string; readonly node: NodeId; readonly view: ViewId }
+  /** The lineage may have groups from now on: see `founding.ts`. */
+  | { readonly kind: 'found' }
   /** A joiner inherits the seat of this node, which is out: see `seating.ts`. */
   | { readonly kind: 'seat'; readonly node: NodeId };
 

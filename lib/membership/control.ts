@@ -49,10 +49,10 @@ export class Control {
   readonly log: ConfigChange[] = [];
   /** The past of the domain's durable groups. The data plane reads and shortens it. */
   ledger: Ledger = createLedger();
-  /** True if this node knows that the domain has had its minimum of nodes, and may have groups. */
+  /** True if this node knows that the domain may have groups. */
   complete = false;
-  /** When a domain without voters has reached its minimum. It may still listen (Q6). */
-  minimumAt: Millis | null = null;
+  /** When this node next logs that the founding waits for voters; null before it has begun to wait. */
+  tellOfFoundingAt: Millis | null = null;
   /** True if this node knows that its history has confirmed writes. The runner says so of its own members. */
   isWritten = false;
   readonly learner: Learner;

@@ -18,7 +18,7 @@ import type { Millis, NodeId } from '../ids.js';
 import { signalsOf, type Control } from './control.js';
 import { silentSince, unheardSince } from './detector.js';
 import { isStranded, isSurelyGone } from './suspicion.js';
-import { canGoOn, isQuorum, keepsQuorum, keepsWeight, votersOf } from './quorum.js';
+import { canGoOn, isQuorum, keepsQuorum, votersOf } from './quorum.js';
 import { exclusionOf, ageRank, nodeOf, type Config, type Exclusion, type NodeInfo } from './configuration.js';
 
 /**
@@ -108,10 +108,10 @@ function isHeardByMost(m: Control, config: Config): boolean {
   return isQuorum(config, (id) => !m.suspects.has(id) && m.suspicion.reports.get(id)?.has(m.id) !== true);
 }
 
-/** True if this node could go on with the others of these nodes: they have enough voters and enough weight. */
+/** True if this node could go on with the others of these nodes: they have enough voters. */
 function canSpare(m: Control, config: Config, nodes: readonly NodeInfo[], node: NodeInfo): boolean {
   const rest = nodes.filter((other) => other !== node);
-  return node.id !== m.id && canGoOn(config, rest) && keepsWeight(config, rest);
+  return node.id !== m.id && canGoOn(config, rest);
 }
 
 /**

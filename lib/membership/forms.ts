@@ -95,11 +95,6 @@ const weight = uint(weightMax);
 const process = text(processBytesMax);
 const metadata = text(metadataBytesMax);
 const publicKey = text(publicKeyBytesMax);
-/** A minimum weight, in halves. Weights are whole numbers, so a finer minimum would make no difference. */
-const halves: WireCodec<number> = {
-  write: (w, value) => uint(2 * weightMax * nodesMax).write(w, 2 * value),
-  read: (r) => uint(2 * weightMax * nodesMax).read(r) / 2,
-};
 /** The form of a data directory. */
 export const dataDirectory = struct({ id: text(directoryBytesMax), path: text(directoryBytesMax) });
 const profileFields = {
@@ -115,7 +110,6 @@ const profileFields = {
 };
 const rules: WireCodec<Rules> = struct({
   quorum: oneOf('majority', 'verified-deaths'),
-  minimumWeight: halves,
   heartbeat: uint(),
   timeout: uint(),
 });
@@ -128,6 +122,7 @@ const change: WireCodec<Change> = union({
   'group-leave': struct({ group: groupName, node: id }),
   'group-barrier': struct({ group: groupName, node: id, view: uint<ViewId>() }),
   seat: struct({ node: id }),
+  found: struct({}),
 });
 
 const changes = list(change, changesPerProposalMax);
@@ -168,6 +163,7 @@ const spelledConfig = struct({
   nodes: list(node, nodesMax),
   groups: list(group, groupsMax),
   roster: nullable(spelledRoster),
+  isFounded: bool,
   turns: list(struct({ name: groupName, turn: uint(groupsMax) }), groupsMax),
 });
 
@@ -200,11 +196,12 @@ const config: WireCodec<Config> = {
       ...value,
       groups: [...value.groups.values()].map((one) => ({ ...one, members: spell(one) })),
       roster: value.roster ? spellRoster(value.roster, value.groups) : null,
+      isFounded: value.isFounded === true,
       turns: Array.from(value.turns ?? [], ([name, turn]) => ({ name, turn })),
     });
   },
   read: (r) => {
-    const { groups, roster, turns, ...rest } = spelledConfig.read(r);
+    const { groups, roster, isFounded, turns, ...rest } = spelledConfig.read(r);
     const nodes = rest.nodes.map((info): NodeInfo => ({ id: nodeId(info.name, info.incarnation), ...info }));
     if (nodes.length === 0) throw new Malformed('a domain without nodes');
     mustDiffer('a node twice', nodes, ({ incarnation }) => incarnation);
@@ -214,6 +211,7 @@ const config: WireCodec<Config> = {
     mustDiffer("a group's turn twice", turns, ({ name }) => name);
     return {
       ...rest,
+      ...(isFounded && { isFounded }),
       nodes,
       groups: new Map(groups.map((one) => [one.name, readGroup(one, nodes)])),
       ...(roster && { roster: readRoster(roster, groups) }),

@@ -20,7 +20,7 @@ import { presenceOf, unaccountedFor } from './restart/presence.js';
 import { isProvisional, saysProvisional } from './restart/provisional.js';
 import type { Presence } from './restart/recovered-state.js';
 import { knownConfig } from './restart/votes.js';
-import { outranks, precedenceOf, winsOver, ranksAsComplete } from './precedence.js';
+import { outranks, precedenceOf, winsOver } from './precedence.js';
 import type { Config } from './configuration.js';
 
 /** A silence between two heartbeats of a domain with precedence counts as this share of a timeout at most (J11). */
@@ -162,7 +162,7 @@ function hasLasted({ strongerSince, strongerAt }: DiscoveredDomain, millis: Mill
   return strongerSince !== null && strongerAt >= strongerSince + millis;
 }
 
-/** How long another domain must have precedence. One that has never had its minimum of nodes has nothing to lose. */
+/** How long another domain must have precedence. One that may not form groups yet has nothing to lose. */
 function patienceFor(m: Control, config: Config, id: DomainId, { precedence }: DiscoveredDomain): Millis {
   // the running nodes may be about to learn the configuration change that this directory knows already
   if (id === config.id) return heartbeatsHeardFor * m.options.timeoutMax;
@@ -171,7 +171,7 @@ function patienceFor(m: Control, config: Config, id: DomainId, { precedence }: D
   // the other's majority may rest on the late packets of a dead node
   const hasHistory = m.config !== null && m.isWritten && m.complete && votersOf(config) > 0;
   if (hasHistory && precedence?.isMajority) return timeoutsOfDoubt * m.options.timeout;
-  return m.config !== null && !ranksAsComplete(m) && precedence?.isComplete && !m.isWritten ? 0 : m.options.timeout;
+  return m.config !== null && !m.complete && precedence?.isComplete && !m.isWritten ? 0 : m.options.timeout;
 }
 
 /**

@@ -37,6 +37,7 @@ import { noteWanted } from './exemptions.js';
 import { forgetFates } from './fates.js';
 import { inquire, onDeath } from './inquiring.js';
 import { keepForcing, onForce } from './forcing.js';
+import { foundersOf, tellOfFounding } from './founding.js';
 import type { Found } from './found.js';
 import { answerOtherLineage, beat, beatAlong, beatBack } from './heartbeat.js';
 import { judge, takeReport, unsuspect, sayWhetherQuorate } from './suspicion.js';
@@ -107,6 +108,8 @@ export function heard(m: Control, from: Sender, { tag, number, isToAll }: Packet
   // in the steady state nothing is new, and this is all that a packet costs
   const isNews = tag !== peer.tag || number !== peer.number || number !== m.config?.number || peer.pushAt !== null;
   if (isNews) noteNumber(m, from, { tag, number }, now);
+  // the founding may have waited for this node to know of the last voter
+  if (isNews && m.config?.number === number && foundersOf(m.config) > 0) wake(m, now);
   if (!isGone(m, peer, now) && now < muteFrom(m.detector, peer)) unsuspect(m, from.incarnation, now);
   if (m.beats.news || m.detector.resumedAt !== null) wake(m, now);
   if (m.phase.kind === 'departing') departWhenKnown(m, now);
@@ -238,6 +241,7 @@ export function tick(m: Control, now: Millis, behind = false): void {
   keepForcing(m, now);
   surviveAlone(m, now);
   reviewHolders(m, now);
+  tellOfFounding(m, now);
   request(m, now);
   propose(m, now);
   catchUp(m, now);

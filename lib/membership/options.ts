@@ -18,8 +18,7 @@ export interface FormerIncarnation extends Sequel {
 }
 
 /** The profile of a node, the times of its detector, and the rules that all nodes of its domain have to state alike. */
-export interface ControlOptions
-  extends Profile, Omit<DetectorTimeouts, 'judgesMute'>, Pick<Rules, 'quorum' | 'minimumWeight'> {
+export interface ControlOptions extends Profile, Omit<DetectorTimeouts, 'judgesMute'>, Pick<Rules, 'quorum'> {
   /**
    * In a domain of more nodes than this, with confirmed deaths, the oldest relays the others' signs of life. In a view
    * of more members than this, the sequencer aggregates the ack vectors.
@@ -29,8 +28,6 @@ export interface ControlOptions
   readonly discovery: Millis;
   /** How long it looks where the system cannot tell whether there is a process that merely stalls. */
   readonly discoveryMax: Millis;
-  /** No group forms before this many nodes are in. */
-  readonly minimumNodes: number;
   /** True if the transport reaches only this machine. */
   readonly isLocal?: boolean;
   /**
@@ -61,8 +58,8 @@ export interface ControlOptions
 
 /** The rules that this node wants for its domain. */
 export function rulesOf({ options }: { readonly options: ControlOptions }): Rules {
-  const { quorum, minimumWeight, heartbeat, timeout } = options;
+  const { quorum, heartbeat, timeout } = options;
   return quorum === 'majority'
-    ? { quorum, minimumWeight, heartbeat: 0, timeout: 0 }
-    : { quorum, minimumWeight, heartbeat: Math.round(heartbeat), timeout: Math.round(timeout) };
+    ? { quorum, heartbeat: 0, timeout: 0 }
+    : { quorum, heartbeat: Math.round(heartbeat), timeout: Math.round(timeout) };
 }

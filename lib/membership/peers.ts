@@ -111,7 +111,7 @@ export interface Precedence {
   readonly isWritten: boolean;
   /** True if a majority of a stated number of voters runs in it. No other lineage can run beside it. */
   readonly isMajority: boolean;
-  /** True if it has had its minimum of nodes. */
+  /** True if it may have groups. */
   readonly isComplete: boolean;
   /** The number of its nodes; 0 if too many of them have ended for it to go on. */
   readonly nodes: number;

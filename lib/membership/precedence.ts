@@ -27,7 +27,7 @@ export function precedenceOf(m: Control, config: Config, now: Millis): Precedenc
     isWritten: m.isWritten,
     // a majority that still listens may have missed the writes of the domain that it hears (Q6)
     isMajority: isRunning && votersOf(config) > 0 && (m.complete || !m.isWritten),
-    isComplete: m.config === null ? config.groups.size > 0 || votersOf(config) > 0 : ranksAsComplete(m),
+    isComplete: m.config === null ? config.groups.size > 0 || votersOf(config) > 0 : m.complete,
     nodes: isRunning || mayLive(m, config, now) ? config.nodes.length : 0,
   };
 }
@@ -60,9 +60,4 @@ export function winsOver(m: Control, own: DomainId, other: DiscoveredDomain, now
 /** True if domain `a` is larger than `b` or, at the same size, was bootstrapped first. */
 export function isStronger(a: DiscoveredDomain, b: Pick<DiscoveredDomain, 'id' | 'size'>): boolean {
   return (a.size - b.size || bootstrapperOf(b.id) - bootstrapperOf(a.id)) > 0;
-}
-
-/** Without voters, listening only delays a domain's groups. It meets other lineages as if it had them (Q6). */
-export function ranksAsComplete({ complete, minimumAt }: Control): boolean {
-  return complete || minimumAt !== null;
 }

@@ -28,7 +28,7 @@ import { joinersOf, learn } from './learning.js';
 import { noteProposal } from './lease.js';
 import type { ControlMessageOf } from './messages.js';
 import type { Sender } from './outputs.js';
-import { areTooLight, canDecide, canDoWithout, weightOf } from './quorum.js';
+import { areTooLight, canDecide, canDoWithout, haveWeight } from './quorum.js';
 import { isBlank } from './restart/ledger.js';
 import { ageRank, nodeByIncarnation, type ConfigChange, type Config } from './configuration.js';
 
@@ -48,11 +48,11 @@ export function propose(m: Control, now: Millis): void {
   }
 }
 
-/** True if this node's quorum lacks only weight, and can admit nodes that make up for it (D17). */
+/** True if this node's quorum lacks only a node with a weight, and can admit one (D17). */
 function gainsWeight(m: Control, config: Config, now: Millis): boolean {
   const heard = config.nodes.filter(({ id }) => !m.suspects.has(id));
   if (!areTooLight(config, heard) || !canDoWithout(m, config, m.suspects)) return false;
-  if (weightOf([...heard, ...m.admission.offers.values()]) <= config.rules.minimumWeight) return false;
+  if (!haveWeight([...m.admission.offers.values()])) return false;
   return gather(m, config, now)?.changes.some(({ kind }) => kind === 'join') === true;
 }
 

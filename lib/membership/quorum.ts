@@ -8,14 +8,14 @@
  * | Is a phase of Paxos complete with these answers? | {@link canDecide} |
  * | The same, in a recovery round? | {@link canRecover} |
  * | Can the domain decide while these nodes are missing? | {@link canDoWithout} |
- * | May the configuration change like this? | `keepsQuorum`, `keepsWeight`, `canGoOn`, `roomForJoiners` |
+ * | May the configuration change like this? | `keepsQuorum`, `canGoOn`, `roomForJoiners` |
  *
  * The basic rule is dynamic linear voting (D2): more than half of a configuration's nodes, or exactly half with the
  * oldest. So a domain of two survives the loss of the younger. The oldest is that of the configuration, suspected or
  * not. If it were the oldest *living* node, two halves could both decide. Three options refine the answers:
  *
  * - **Stated voters** (Q1): only voters count, and a quorum is also a majority of the stated number.
- * - **A minimum weight** (D17): nodes that weigh too little do not go on, however many they are.
+ * - **Weights** (D17): nodes without a weight do not go on by themselves, however many they are.
  * - **Verified deaths** (D14): nodes whose deaths count need not answer, but all unsuspected nodes must. `deaths.ts`
  *   proves that any two such quorums intersect.
  */
@@ -91,19 +91,14 @@ export function fillAllSeats(nodes: readonly Profile[], voters: number): boolean
   return nodes.filter(isVoter).length >= voters;
 }
 
-/** The total weight of nodes. */
-export function weightOf(nodes: readonly Pick<NodeInfo, 'weight'>[]): number {
-  return nodes.reduce((sum, { weight }) => sum + weight, 0);
+/** True if any of these nodes has a weight. Only then they may have groups. */
+export function haveWeight(nodes: readonly Pick<NodeInfo, 'weight'>[]): boolean {
+  return nodes.some(isVoter);
 }
 
-/** True if nodes weigh enough for groups. */
-export function isHeavy({ rules }: Config, nodes: readonly NodeInfo[]): boolean {
-  return weightOf(nodes) > rules.minimumWeight;
-}
-
-/** True if these nodes weigh too little, while the whole configuration does not. A new domain may still be light. */
+/** True if none of these nodes has a weight, while another node of the configuration has. */
 export function areTooLight(config: Config, nodes: readonly NodeInfo[]): boolean {
-  return isHeavy(config, config.nodes) && !isHeavy(config, nodes);
+  return haveWeight(config.nodes) && !haveWeight(nodes);
 }
 
 // Deciding --------------------------------------------------------------------------------------------------------
@@ -158,11 +153,6 @@ export function keepsQuorum(config: Config, configChange: Pick<ConfigChange, 'ch
   }
   const base = votingIn(config).filter((node) => !left.has(node.id));
   return base.length > 0 && isHalfOrMore(base, (id) => !excluded.has(id), 1);
-}
-
-/** True if a change to these nodes does not take the weight from above the minimum to the minimum or below. */
-export function keepsWeight(config: Config, nodes: readonly NodeInfo[]): boolean {
-  return config.rules.minimumWeight === 0 || !areTooLight(config, nodes);
 }
 
 /** True if the nodes for which `among` holds would be a quorum, should only `nodes` stay. */

@@ -21,13 +21,13 @@ import { hasStoredShards, unplaced } from './shards.js';
 import { isPartitionable, isSharded, isDurable } from './group-modes.js';
 import { utf8Length } from '../wire/utf8.js';
 import { log, unicast, isMember, lastResort, mayTryEveryWay, wake, type Control } from './control.js';
-import { changedSince, covers } from './config-change-log.js';
 import { changeBytes } from './forms.js';
+import { asksToFound, foundersOf } from './founding.js';
 import { believedProposer, isSurelyGone } from './suspicion.js';
 import { isIndispensable, isInMemory, isNeedless, isOutdated, stopsAfter } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
 import { endWithGoodbye } from './goodbye.js';
-import { confirmsDeaths, areTooLight, fillAllSeats, isHeavy, votersLacking, votersOf } from './quorum.js';
+import { fillAllSeats, haveWeight, votersLacking, votersOf } from './quorum.js';
 import { whyNoRoom } from './capacity.js';
 import { hasHolder, holdersOf, releaseOf } from './roster.js';
 import { membershipIn, sameSettings } from './configuration.js';
@@ -94,7 +94,6 @@ export function leaveDomain(m: Control, now: Millis): void {
 /** Recomputes the pending changes for the `touched` groups (null: all), after a new configuration or request. */
 export function reconsider(m: Control, touched: Iterable<string> | null, now: Millis): void {
   if (!isMember(m)) return;
-  if (!m.complete && m.profile.voters === 0 && hasMinimum(m, m.config)) m.minimumAt ??= now;
   m.complete ||= m.config.groups.size > 0 || mayHaveGroups(m, m.config, now);
   const { wanted, left, barriers, joins, leaves } = m.pendingChanges;
   const names = touched ?? new Set([wanted, m.config.groups, left, barriers, leaves].flatMap((all) => [...all.keys()]));
@@ -112,42 +111,18 @@ export function reconsider(m: Control, touched: Iterable<string> | null, now: Mi
   }
 }
 
-/** True if a configuration has the nodes, the weight and the voters that the options demand. */
-function hasMinimum(m: Control, config: Config): boolean {
-  const { nodes } = config;
-  return nodes.length >= m.options.minimumNodes && isHeavy(config, nodes) && votersLacking(m, nodes) === 0;
-}
-
 /**
- * True if groups may form. A domain that has just reached its minimum first listens for other nodes, since those may
- * hold a history that it has forgotten or missed (Q6).
+ * True if groups may form. A bare majority of the voters first listens for the others, since those may hold a history
+ * that it has forgotten or missed (Q6).
  */
 function mayHaveGroups(m: Control, config: Config, now: Millis): boolean {
-  if (m.minimumAt === null && !hasMinimum(m, config)) return false;
-  const listening = listeningOf(m, config);
+  const { nodes } = config;
+  if (foundersOf(config) > 0 || !haveWeight(nodes) || votersLacking(m, nodes) > 0) return false;
+  const listening = fillAllSeats(nodes, m.profile.voters) ? 0 : m.options.discoveryMax;
   if (listening === 0) return true;
-  if (!m.suspicion.quorate || needsAllVoters(m, config)) return false;
+  if (!m.suspicion.quorate) return false;
   const isOutranked = [...m.discoveredDomains.values()].some(({ strongerAt }) => now - strongerAt <= m.options.timeout);
-  return !isOutranked && now - (m.minimumAt ?? m.learner.movedAt) >= listening;
-}
-
-/** How long a domain that has reached its minimum listens for another history. */
-function listeningOf({ profile, options, isWritten }: Control, config: Config): Millis {
-  const { voters } = profile;
-  if (voters > 0) return fillAllSeats(config.nodes, voters) ? 0 : options.discoveryMax;
-  // a domain that needs one node has listened before its bootstrap
-  if (options.minimumNodes <= 1 || isWritten || confirmsDeaths(config)) return 0;
-  // a busy node sends a heartbeat every half timeout
-  return Math.min(options.timeout / 2 + options.heartbeat, options.discoveryMax);
-}
-
-/**
- * Q6: true if a lineage continues a history in memory, and has had no group yet. Its nodes have given up their votes,
- * so only the presence of all voters shows that no other lineage continues the same history. Logs have P9 for that.
- */
-export function needsAllVoters({ isWritten, ledger, log, profile }: Control, { number }: Config): boolean {
-  if (profile.voters === 0 || !isWritten || ledger.groupRecords.size > 0) return false;
-  return covers(log, 1, number) && !changedSince(log, 1, ({ kind }) => kind === 'group-join');
+  return !isOutranked && now - m.learner.movedAt >= listening;
 }
 
 /** Tells the node that can propose it which changes this node wants. */
@@ -197,17 +172,11 @@ function leaveAlone(m: Control, config: Config, since: Millis, now: Millis): boo
   const soughtUntil = m.admission.soughtAt + m.options.heartbeat;
   const last = config.nodes.length === 1 && m.admission.offers.size === 0 && now >= soughtUntil;
   if (now < soughtUntil) wake(m, soughtUntil);
-  const rest = config.nodes.filter(({ id }) => id !== m.id);
-  // the domain decides no leave that makes it too light
-  const light = areTooLight(config, rest) && now - since >= 2 * m.options.timeout;
   const stops = isIndispensable(m, config) && now - since >= stopsAfter(m, config);
-  const inVain = light || stops || now - since >= lastResort(m);
+  const inVain = stops || now - since >= lastResort(m);
   if (!last && !inVain) return false;
   if (stops) log(m, 'info', 'stops in its seat: the voters that stay are no majority', { number: config.number });
-  else if (!last) {
-    const why = light ? 'the others weigh too little to go on' : 'no quorum answered';
-    log(m, 'info', `left without a decree: ${why}`, { number: config.number });
-  }
+  else if (!last) log(m, 'info', 'left without a decree: no quorum answered', { number: config.number });
   endWithGoodbye(m);
   return true;
 }
@@ -275,6 +244,7 @@ function refuseBeyondRoom(m: Control, config: Config): void {
 
 /** True if this node waits for a configuration change. */
 export function hasPendingChanges(m: Control): boolean {
+  if (asksToFound(m)) return true;
   const { leavingSince, pendingChanges, complete } = m;
   const { leaves, joins, barriers, releases } = pendingChanges;
   return leavingSince !== null || leaves.size + barriers.size + releases.size > 0 || (complete && joins.size > 0);
@@ -293,6 +263,7 @@ function* groupPendingChanges(m: Control): Iterable<Change> {
   // announces why this node leaves its groups: see `last-copy.ts`
   if (pendingChanges.isLeaving && pendingChanges.leaves.size > 0 && config && votersOf(config) > 0)
     yield { kind: 'leave', node };
+  if (asksToFound(m)) yield { kind: 'found' };
   for (const holder of pendingChanges.releases) yield releaseOf(holder);
   for (const group of pendingChanges.leaves) yield { kind: 'group-leave', group, node };
   for (const [group, view] of pendingChanges.barriers) yield { kind: 'group-barrier', group, node, view };

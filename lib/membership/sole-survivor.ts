@@ -23,7 +23,7 @@ import { believedProposer, lagsBehind } from './suspicion.js';
 import { noticeIn } from './notices.js';
 import type { Peer } from './peers.js';
 import { end } from './phase.js';
-import { confirmsDeaths, isHeavy, isQuorum } from './quorum.js';
+import { confirmsDeaths, haveWeight, isQuorum } from './quorum.js';
 import { hasFolder, nodeByIncarnation, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
 
 /** Bootstraps the domain anew if this node lacks a quorum, and nobody else can go on. */
@@ -67,7 +67,7 @@ function maySurviveAlone(m: Control, config: Config, dead: readonly NodeInfo[]):
   const living = config.nodes.filter((node) => !dead.includes(node));
   // the bootstrapper's states replace those of the others
   const isWhole = living.length === 1 || m.lastCopy.lacking.size === 0;
-  return isWhole && !dead.some(hasFolder) && isHeavy(config, living);
+  return isWhole && !dead.some(hasFolder) && haveWeight(living);
 }
 
 /** True if this node's next incarnation may take over the folders of these dead from its directory (P6). */
@@ -127,7 +127,7 @@ export function isOnlyDelayed(m: Control, now: Millis): boolean {
   };
   const living = config.nodes.filter((node) => !dead.includes(node));
   if (!missing.every((node) => dead.includes(node) || isAwaited(node))) return false;
-  if (dead.every(({ id }) => m.deaths.confirmed.has(id))) return dead.length === 0 || isHeavy(config, living);
+  if (dead.every(({ id }) => m.deaths.confirmed.has(id))) return dead.length === 0 || haveWeight(living);
   return (
     isQuorum(config, (id) => living.some((node) => node.id === id)) ||
     maySurviveAlone(m, config, dead) ||

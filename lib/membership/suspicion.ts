@@ -13,7 +13,7 @@ import { suspectedFrom } from './deaths.js';
 import { connectedBy, muteFrom, noteDoubt, silentSince, suspectAt, unheardSince } from './detector.js';
 import { noteWanted, reviewExemptions } from './exemptions.js';
 import type { Peer } from './peers.js';
-import { areTooLight, canDoWithout, isQuorum, votersOf, weightOf } from './quorum.js';
+import { areTooLight, canDoWithout, isQuorum, votersOf } from './quorum.js';
 import { nodeByIncarnation, type Config, type NodeInfo } from './configuration.js';
 import { lookAt } from './liveness-connections.js';
 
@@ -106,10 +106,7 @@ export function lackOf(m: Control): string {
     return !lagsBehind(m) && m.suspicion.reports.size > 0
       ? `these nodes do not hear this one: ${[...m.suspicion.reports.keys()].join(', ')}`
       : 'others are in a later state, which is being fetched';
-  if (areTooLight(m.config, heard)) {
-    const { minimumWeight } = m.config.rules;
-    return `nodes that can be heard weigh ${weightOf(heard)}, not more than ${minimumWeight}: ${missing.join(', ')} missing`;
-  }
+  if (areTooLight(m.config, heard)) return `no node with a weight can be heard: ${missing.join(', ')} missing`;
   const voters = votersOf(m.config);
   return `no quorum of the ${voters > 0 ? `${voters} voters` : `${m.config.nodes.length} nodes`} can be heard: ${missing.join(', ')} missing`;
 }

@@ -21,7 +21,7 @@ import {
   noteWritten,
 } from '../membership/membership.js';
 import { type ConfigChange, type Config, hasFolder, nodeOf } from '../membership/configuration.js';
-import { weightOf, isVoter, votersOf } from '../membership/quorum.js';
+import { isVoter, votersOf } from '../membership/quorum.js';
 import { stopsWithOthers } from '../membership/suspicion.js';
 import type { Group } from '../state/group.js';
 import { type Node, log, trace } from '../state/node.js';
@@ -234,7 +234,6 @@ function traceDomain(node: Node, before: Config | null, config: Config, configCh
     left,
     ...(dead.length > 0 ? { dead } : {}),
     ...(folders.length > 0 ? { folders } : {}),
-    ...(rules.minimumWeight > 0 ? { w: weightOf(config.nodes), wmin: rules.minimumWeight } : {}),
     ...(voters > 0 ? { voters, seated: config.nodes.filter(isVoter).length } : {}),
     dom: config.id,
   });

@@ -59,7 +59,7 @@ function followInvitation(node: Node): boolean {
   return true;
 }
 
-/** True if groups can go on in the node's domain: it has a quorum, and has had its minimum of nodes. */
+/** True if groups can go on in the node's domain: it has a quorum, and has had enough nodes for groups. */
 function hasGroups({ membership }: Node): boolean {
   return membership.complete && isQuorate(membership);
 }

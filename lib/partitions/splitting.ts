@@ -76,7 +76,7 @@ export function findComponent(node: Node, from: Node, bootstraps: boolean): void
 function openComponent(node: Node, lineage: DomainId, split: Split | null, bootstraps: boolean): Component<Node> {
   const { options, partition, now, wall } = node;
   partition.cores += 1;
-  const rules = { quorum: 'majority', minimumNodes: 1, minimumWeight: 0, weight: 1 } as const;
+  const rules = { quorum: 'majority', weight: 1 } as const;
   const search = {
     lineage,
     bootstraps,

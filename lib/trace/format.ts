@@ -65,9 +65,6 @@ export type TraceRecord = {
       /** Only for `$domain`: the stated number of voters, if one is in force, and how many the configuration has. */
       readonly voters?: number;
       readonly seated?: number;
-      /** Only for `$domain`: the total weight of its nodes, and the minimum, if there is one. */
-      readonly w?: number;
-      readonly wmin?: number;
       readonly dom: string;
       /** Only for a group with `whenCut: 'both'`. */
       readonly divisible?: boolean;

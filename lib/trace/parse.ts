@@ -111,8 +111,6 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, FieldType>>
     folders: 'strings?',
     voters: 'number?',
     seated: 'number?',
-    w: 'number?',
-    wmin: 'number?',
     dom: 'string?',
     divisible: 'boolean?',
     shard: 'boolean?',

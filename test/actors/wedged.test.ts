@@ -250,59 +250,35 @@ test.serial('forceOn refuses anything but a list of names, and gives up after a 
   }
 });
 
-secondTier.serial('a side with too little weight does not go on, and forms no group', async (t) => {
-  const weights = { s1: 1, s2: 1, s3: 1, w1: 0, w2: 0 };
-  const hub = memoryHub();
-  const alone = spawnReplicated(system(t, hub, 's1', { weights, minimumWeight: 1.5 }), append, 'g', {
-    initialState: [],
-  });
+secondTier.serial('nodes without a weight form no group, and do not go on by themselves', async (t) => {
+  const weights = { s: 1, w1: 0, w2: 0 };
+  const alone = spawnReplicated(system(t, memoryHub(), 'w1', { weights }), append, 'g', { initialState: [] });
   await eventually(
-    () => /weigh 1, more than 1.5 is needed/.test(explain(alone).waiting.join()),
+    () => explain(alone).waiting.join().includes('none of those that are in has a weight'),
     () => explain(alone).waiting.join(),
   );
-  // the side needs both of the other servers, so it cannot exclude the one that it suspects first
-  const uneven = { s2: 2, s3: 2, s1: 1, w1: 0, w2: 0 };
-  const world = await stage(t, Object.keys(uneven), {}, { weights: uneven, minimumWeight: 3.5 });
-  // three of five, but one of three servers
-  world.split(['s1', 'w1', 'w2'], ['s2', 's3']);
-  const wedged = ({ ref }: Node) => first(status(ref), (value) => value === 'wedged');
-  await Promise.all([...world.nodes.values()].map(wedged));
+  const world = await stage(t, Object.keys(weights), {}, { weights });
+  const { ref } = at(world, 'w1');
+  world.split(['s'], ['w1', 'w2']);
   await eventually(
-    () => /can be heard weigh 1, not more than 3.5: s2#\d+, s3#\d+ missing/.test(explain(at(world, 's1').ref).why),
-    () => explain(at(world, 's1').ref).why,
-  );
-  world.split(['s1', 's2', 's3'], ['w1', 'w2']);
-  await viewOf(at(world, 's2').ref, 3);
-  await multicast(at(world, 's2').ref, 1).stable;
-  t.deepEqual(await read(at(world, 's3').ref, (state) => state), [1]);
-});
-
-secondTier.serial('a side excludes a server that it can spare, and not the next', async (t) => {
-  const weights = { s1: 1, s2: 1, s3: 1, w1: 0, w2: 0 };
-  const world = await stage(t, Object.keys(weights), {}, { weights, minimumWeight: 1.5 });
-  const { ref } = at(world, 's1');
-  world.split(['s1', 's3', 'w1', 'w2']);
-  await viewOf(ref, 4);
-  world.split(['s1', 'w1', 'w2']);
-  await eventually(
-    () => /can be heard weigh 1, not more than 1.5: s3#\d+ missing/.test(explain(ref).why),
+    () => /no node with a weight can be heard: s#\d+ missing/.test(explain(ref).why),
     () => explain(ref).why,
   );
-  world.split(['s1', 's2', 's3'], ['w1', 'w2']);
-  await viewOf(at(world, 's2').ref, 3);
-  await multicast(at(world, 's2').ref, 1).stable;
-  t.deepEqual(await read(at(world, 's3').ref, (state) => state), [1]);
+  world.split(['s', 'w1', 'w2']);
+  await first(status(ref), (value) => value === 'active');
+  await t.notThrowsAsync(multicast(ref, 1).stable);
 });
 
-test('invalid weights, minimum weights and quorums are refused', async (t) => {
+test('invalid weights and quorums are refused', async (t) => {
   const refused = (options: Partial<GroupsOptions>, message: RegExp) =>
     t.throws(() => system(t, memoryHub(), 'x', options), { instanceOf: InvalidOption, message });
   refused({ weights: -1 }, /weights must be a whole number from 0 to 1000000, not -1/);
   refused({ weights: { a: 0.5 } }, /weights\['a'\] must be a whole number/);
-  refused({ minimumWeight: 0.3 }, /minimumWeight must be a whole number of halves/);
   refused({ quorum: 'all' as never }, /quorum must be 'majority' or 'verified-deaths', not 'all'/);
   const hub = memoryHub();
   await ready(system(t, hub, 'a'));
-  const error = await t.throwsAsync(ready(system(t, hub, 'b', { minimumWeight: 1 })), { instanceOf: DomainRefused });
-  t.regex(error?.why ?? '', /its minimum weight 0: all nodes have to say the same/);
+  const error = await t.throwsAsync(ready(system(t, hub, 'b', { quorum: 'verified-deaths', detector: {} })), {
+    instanceOf: DomainRefused,
+  });
+  t.regex(error?.why ?? '', /quorum is 'majority': all nodes have to say the same/);
 });

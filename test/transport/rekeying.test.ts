@@ -65,7 +65,7 @@ class Bench {
       .filter((name) => !this.#infos.some((info) => info.name === name))
       .map((name) => this.#join(name));
     this.#infos = [...this.#infos.filter(({ name }) => names.includes(name)), ...joined];
-    const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
+    const rules = { quorum: 'majority', heartbeat: 0, timeout: 0 } as const;
     return { id, number: this.#number, rules, nodes: this.#infos, groups: new Map() };
   }
 

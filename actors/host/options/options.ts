@@ -6,7 +6,7 @@ import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { isMainThread, threadId } from 'node:worker_threads';
 import type { Logger } from 'winston';
-import { multicastBytesMax, nameBytesMax, nodesMax, queueBytesMax, votersMax, weightMax } from '../../../lib/limits.js';
+import { multicastBytesMax, nameBytesMax, queueBytesMax, votersMax, weightMax } from '../../../lib/limits.js';
 import { defaults } from '../../../lib/state/options.js';
 import { encodeUtf8 } from '../../../lib/wire/utf8.js';
 import { optionMillisMax, optionsFault } from '../../../transport/options.js';
@@ -48,9 +48,7 @@ const known = [
   'metadata',
   'groups',
   'voters',
-  'minimumNodes',
   'weights',
-  'minimumWeight',
   'quorum',
   'logger',
   'trace',
@@ -105,12 +103,10 @@ export function resolveOptions(options: GroupsOptions) {
     /** 0 if the user has stated no number. */
     voters,
     directory: optional('directory', options.directory, isPath, "the path of a folder, such as '/srv/shop/data'"),
-    minimumNodes: count('minimumNodes', options.minimumNodes ?? defaults.minimumNodes, 1, nodesMax),
     weight: weightOption(options.weights, name),
     isNamed: options.name !== undefined,
     /** False if the node has its weight only by default. */
     statesWeight: typeof options.weights === 'number' || Object.hasOwn(options.weights ?? {}, name),
-    minimumWeight: halves('minimumWeight', options.minimumWeight ?? defaults.minimumWeight),
     quorum: quorum ?? (voters > 0 ? 'majority' : undefined),
     logger: literalLogger(loggerOption(options.logger)),
     trace: optional('trace', options.trace, isTrace, "a file's name or a function"),
@@ -229,15 +225,6 @@ function weightOption(weights: GroupsOptions['weights'], name: string): number {
   }
   for (const [node, value] of Object.entries(weights)) count(`weights['${node}']`, value, 0, weightMax);
   return Object.hasOwn(weights, name) ? (weights[name] ?? defaults.weight) : defaults.weight;
-}
-
-function halves(option: string, value: unknown): number {
-  if (typeof value !== 'number' || !Number.isSafeInteger(2 * value) || value < 0 || value > weightMax * nodesMax) {
-    throw new InvalidOption(
-      `${option} must be a whole number of halves (half the weight of all servers), not ${String(value)}`,
-    );
-  }
-  return value;
 }
 
 /** Returns the value of an option. Throws {@link InvalidOption} unless it is a whole number in this range. */

@@ -155,7 +155,7 @@ export class SystemNameTaken extends Error {
  * @example
  * ```ts
  * try {
- *   start(groups({ domain: 'shop', minimumNodes: Number(process.env['NODES']) }));
+ *   start(groups({ domain: 'shop', voters: Number(process.env['VOTERS']) }));
  * } catch (error) {
  *   if (!(error instanceof InvalidOption)) throw error;
  *   console.error(error.message); // names the option, its value and what it takes

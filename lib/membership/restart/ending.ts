@@ -26,9 +26,14 @@ import { closeLedger, noteEnded } from './ledger.js';
 import { presenceOf, unaccountedFor } from './presence.js';
 import { isProvisional } from './provisional.js';
 
-/** True if a voter's domain has never had a majority of the voters, and so has never had a group. */
+/**
+ * True if a voter's domain has never had a group, since it has never had a majority of the voters, or still waits for
+ * its founding (Q13). One that has all its voters may have been founded without this node's knowledge.
+ */
 export function isForming(m: Control, config: Config): boolean {
-  if (!m.profile.voters || votersOf(config) > 0) return false;
+  if (!m.profile.voters) return false;
+  const voters = votersOf(config);
+  if (voters > 0) return !config.isFounded && !fillAllSeats(config.nodes, voters) && m.ledger.groupRecords.size === 0;
   if (isProvisional(m, config)) return true;
   return keepsRoster(config) && config.groups.size === 0 && m.ledger.groupRecords.size === 0;
 }

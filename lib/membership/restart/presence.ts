@@ -45,7 +45,6 @@ export function fits(config: Config, caller: Caller): boolean {
 
 const optionOfRule = [
   ['quorum', 'quorum'],
-  ['minimumWeight', 'minimumWeight'],
   ['heartbeat', 'detector.heartbeat'],
   ['timeout', 'detector.timeout'],
 ] as const;
@@ -56,7 +55,7 @@ export function changedOptions(config: Config, caller: Caller): string[] {
   const { heartbeat, timeout } = timesToCompare(config, rules);
   const known = { ...config.rules, heartbeat, timeout };
   // only one kind of quorum keeps the detector's times
-  const compared = rules.quorum === config.rules.quorum ? optionOfRule : optionOfRule.slice(0, 2);
+  const compared = rules.quorum === config.rules.quorum ? optionOfRule : optionOfRule.slice(0, 1);
   return [
     ...compared.map(([rule, option]) => [option, known[rule], rules[rule]] as const),
     ['rekey', hasPublicKeys(config), publicKey !== ''] as const,

@@ -20,7 +20,7 @@ import { isQuorate } from '../suspicion.js';
 import { awaitsLeases, noteProposal } from '../lease.js';
 import { isRunning } from '../meeting.js';
 import { end, isOutside } from '../phase.js';
-import { absentFrom, canGoOn, canRecover, keepsWeight, votersOf } from '../quorum.js';
+import { absentFrom, canGoOn, canRecover, votersOf } from '../quorum.js';
 import { holdersOf, holdsOnlyPlacements, releaseOf, seatsOf } from '../roster.js';
 import { seating } from '../seating.js';
 import { exclusionOf, nodeOf, wayTo } from '../configuration.js';
@@ -166,7 +166,7 @@ function replacing(m: Control, recovered: RecoveredState, config: Config, now: M
   const callers = excluded.filter(({ id }) => holdsOnlyPlacements(config, id));
   const releases = [...ended, ...callers].map(({ id }) => releaseOf(id));
   const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
-  if (changes.length === 0 || !canGoOn(config, draft.nodes) || !keepsWeight(config, draft.nodes)) return null;
+  if (changes.length === 0 || !canGoOn(config, draft.nodes)) return null;
   const inherited = new Map(answers.map(({ who, incarnations }) => [who.incarnation, incarnations]));
   const seats = seating(m, config, changes, (joiner) => inherited.get(joiner));
   return { number: draft.number, changes: [...changes, ...seats] };
@@ -216,7 +216,7 @@ function wait(m: Control, recovered: RecoveredState, config: Config, now: Millis
   if (now < recovered.tellAt || !isOutside(m)) return;
   recovered.tellAt = now + restartToldEvery;
   const missing = restartWait(m);
-  const { what, who } = missing ?? { what: "more nodes with the domain's options and weight; here", who: [m.id] };
+  const { what, who } = missing ?? { what: "more nodes with the domain's options; here", who: [m.id] };
   const remedy = missing ? remedyFor(config, recovered) : 'Start such nodes, or run npx nact-groups force';
   const changed = changedOptions(config, callerOf(m)).join(', ');
   const hint = changed === '' ? '' : `. This node's options differ from the domain's: ${changed}`;

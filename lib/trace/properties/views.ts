@@ -81,7 +81,7 @@ export function primaryUniqueness(found: Finding, history: History): void {
 
 /**
  * PRIMARY-CHAIN: each primary configuration of the domain keeps a quorum of the one before it, not counting graceful
- * leavers and the confirmed dead. It also keeps the minimum weight, if the one before had it. After a restart, folders
+ * leavers and the confirmed dead. After a restart, folders
  * stand in for their dead nodes, and processes for their earlier incarnations. With a stated number of voters, each
  * configuration has a majority of that number instead.
  */
@@ -102,10 +102,6 @@ export function primaryChain(found: Finding, history: History): void {
         const sentence = `state ${view.k} of the domain keeps no quorum of state ${before.k}`;
         violate(found, sentence, before.record, view.record);
       }
-      if (isHeavy(before.record) && !isHeavy(view.record)) {
-        const sentence = `state ${view.k} of the domain weighs no more than the minimum, state ${before.k} did`;
-        violate(found, sentence, before.record, view.record);
-      }
     }
   }
 }
@@ -113,11 +109,6 @@ export function primaryChain(found: Finding, history: History): void {
 /** True if a configuration has a majority of its stated number of voters, or states none. */
 function hasMajority({ voters = 0, seated = 1 }: Of<'view'>): boolean {
   return 2 * seated > voters;
-}
-
-/** True if a configuration weighs more than the minimum, or if the domain has no weights. */
-function isHeavy({ w, wmin }: Of<'view'>): boolean {
-  return w === undefined || wmin === undefined || w > wmin;
 }
 
 /**

@@ -30,11 +30,12 @@ secondTier.serial('restored nodes do not wait for one that went before they were
   t.deepEqual(await sumsAt(['r2', 'r3', 'r4']), [sums.backup]);
 });
 
-secondTier.serial('a restored node wins over empty ones that have begun without it, and have no writes', async (t) => {
+secondTier.serial('a restored node wins over empty ones that have waited without it', async (t) => {
   const { domain, start, sumsAt, log } = await afterPowerCut(t, ['r', 'e1', 'e2']);
   await start(['r', 'e1', 'e2'], 0);
   domain.partition(['r'], ['e1', 'e2']);
-  t.deepEqual(await sumsAt(['e1', 'e2']), [0]);
+  await domain.advance(10_000);
+  t.regex(log(), /e1 warn this node waits for all 3 voters/);
   domain.heal();
   await domain.advance(20_000);
   t.deepEqual(await sumsAt(['r', 'e1', 'e2']), [sums.backup], log());

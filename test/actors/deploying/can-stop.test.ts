@@ -115,10 +115,12 @@ test('canStop: five voters can do without two, and no more', async (t) => {
 
 test('canStop: a script has no vote to lose, and replaces no voter', async (t) => {
   const domain = await opened(t, {
-    nodes: ['a', 'b', 's'],
+    nodes: ['a', 'b', 'c', 's'],
     groups: { ...threeVoters, weights: { s: 0 } },
     spawn: (system, name) => spawnSums(system, { replica: name !== 's' }),
   });
+  await domain.leave('c');
+  await domain.expectConverged();
   t.is(stoppable(domain), 's');
 });
 

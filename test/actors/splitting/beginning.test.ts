@@ -29,12 +29,14 @@ async function started(t: ExecutionContext, names: string) {
 }
 
 for (const millis of [0, 20_000]) {
-  test(`two voters of a new domain give one group, if they start ${millis} ms apart`, async (t) => {
+  test(`the voters of a new domain give one group, if they start ${millis} ms apart`, async (t) => {
     const { domain, spawnAt, groupsOf } = await started(t, 'a');
     const counters = spawnAt('a');
     await domain.advance(millis);
-    domain.start('b');
-    spawnAt('b');
+    for (const name of 'bc') {
+      domain.start(name);
+      spawnAt(name);
+    }
     t.is(await groupsOf(counters), 1);
   });
 }

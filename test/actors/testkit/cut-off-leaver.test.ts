@@ -5,16 +5,22 @@ import { play } from './programs/play.js';
 import type { Step } from './programs/program.js';
 
 /** The steps after the leaves decide whether the others regain their quorum, and so exclude the leaver. */
-const courses: readonly [why: string, leavesAfter: number, rest: Step[]][] = [
-  ['left the domain', 2105, []],
-  ['the others did not hear this node', 0, [{ when: 'receiving', do: 'start again' }]],
+const courses: readonly [why: string, voters: number, leavesAfter: number, rest: Step[]][] = [
+  ['left the domain', 4, 2105, []],
+  ['the others did not hear this node', 3, 0, [{ when: 'receiving', do: 'start again' }]],
 ];
 
-for (const [why, leavesAfter, rest] of courses) {
+const oneCrashes: readonly Step[] = [
+  { when: 0, who: 'second', do: 'crash' },
+  { when: 500, who: 'oldest', do: 'heal' },
+];
+
+for (const [why, voters, leavesAfter, rest] of courses) {
   test(`a node that is cut off leaves its group and then its domain, and drops its dispatch with '${why}'`, async (t) => {
     const { problems, excused, log } = await play({
-      ...{ seed: 1, begin: 3, quorum: 'majority', voters: 4 },
+      ...{ seed: 1, begin: voters, quorum: 'majority', voters },
       steps: [
+        ...(voters > 3 ? oneCrashes : []),
         { when: 'let in', who: 'oldest', do: 'cut', way: 'out' },
         { when: 'let in', who: 'oldest', do: 'say', how: 'dispatch' },
         { when: leavesAfter, who: 'oldest', do: 'leave group' },

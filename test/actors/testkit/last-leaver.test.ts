@@ -24,7 +24,7 @@ test('a leaver tells the newcomer that stays which process held the state', asyn
 test('a process that was excluded before a write is no keeper of it when one holder leaves and the other crashes', async (t) => {
   const { problems, excused, log } = await play({
     seed: 1,
-    begin: 2,
+    begin: 3,
     quorum: 'majority',
     voters: 3,
     steps: [
@@ -87,11 +87,12 @@ test('a leaver whose multicast never gets a majority of the voters ends within t
 test('a leaver that stays for a joiner which came during its leave says so', async (t) => {
   const { problems, log } = await play({
     seed: 1,
-    begin: 2,
+    begin: 3,
     quorum: 'majority',
     voters: 3,
     steps: [
-      { when: 0, who: 'newcomers', do: 'leave' },
+      { when: 0, who: 'second', do: 'leave' },
+      { when: 500, who: 'newcomers', do: 'leave' },
       { when: 100, who: 'youngest', do: 'leave' },
       { when: 0, do: 'start again' },
       { when: 'in', who: 'newcomers', do: 'cut', way: 'out' },
@@ -121,28 +122,4 @@ test('a leaver that gives a joiner the state beside a replica that stays calls t
   restored.resolve(1);
   await domain.until(left);
   t.notRegex(domain.log.join('\n'), /last copy/);
-});
-
-test('a leaver without a quorum that gives way to another domain ends soon after it has joined that', async (t) => {
-  const { problems, excused, log } = await play({
-    ...{ seed: 1, begin: 2, quorum: 'majority', voters: 3 },
-    steps: [
-      { when: 'receiving', who: 'newcomers', do: 'crash' },
-      { when: 'let in', who: 'youngest', do: 'cut', way: 'out' },
-      { when: 0, who: 'youngest', do: 'leave' },
-      { when: 278, do: 'start again' },
-      { when: 6111, who: 'oldest', do: 'cut', way: 'out' },
-      { when: 'in', do: 'start', count: 1 },
-      { when: 'in view', who: 'newcomers', do: 'say', how: 'ask' },
-    ],
-  });
-  t.deepEqual(problems, []);
-  t.deepEqual(excused[0], { name: excuses.lastCopy, covers: ['the leave of a1'] });
-  t.regex(log.join('\n'), /a warn this node stays[^]* a info .* goes on instead[^]* a info a#5 has left/);
-});
-
-test('a leaver that has given way may still be joining the other domain when its time to leave is over', async (t) => {
-  const { problems, excused } = await play(await programOf(410_475_024, true));
-  t.deepEqual(problems, []);
-  t.like(excused[0], { name: excuses.lastCopy });
 });

@@ -24,7 +24,7 @@ function domainOf(settings: GroupSettings) {
       publicKey: '',
     };
   });
-  const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
+  const rules = { quorum: 'majority', heartbeat: 0, timeout: 0 } as const;
   let config: Config = { id: 'node-0#1' as DomainId, number: 100_000, rules, nodes, groups: new Map() };
   const m = { ledger: createLedger() } as Control;
   const decide = (changes: readonly Change[]) => {

@@ -33,7 +33,7 @@ function after(config: Config, ...changes: Change[]): Config {
   return applyConfigChange(config, { number: config.number + 1, changes });
 }
 
-const rules: Rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 };
+const rules: Rules = { quorum: 'majority', heartbeat: 0, timeout: 0 };
 
 function domainOf(...names: string[]): Config {
   const [bootstrapper, ...others] = names as [string, ...string[]];

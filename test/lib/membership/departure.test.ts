@@ -129,12 +129,3 @@ test("a leaver waits for a frozen node that alone keeps the group's state", (t) 
     t.is(w.get(other).membership.id, id, 'the same life as before');
   }
 });
-
-test('all nodes of a domain with a minimum weight can leave at once', (t) => {
-  const w = new World(1, { minimumWeight: 0.5 });
-  const nodes = ['a', 'b'].map((name) => w.start(name));
-  w.until('two', () => w.settled(['a', 'b']), 5000);
-  for (const { name } of nodes) w.leave(name);
-  w.until('both have gone', () => w.processes.size === 0, 5000);
-  for (const node of nodes) t.is(kinds(node).at(-1), 'left');
-});

@@ -159,8 +159,8 @@ test('a node cannot end the view of a group that it is not in, nor speak for ano
   t.is(w.get('b').membership.pendingChanges.barriers.size, 0);
 });
 
-test('a group forms only after the minimum number of nodes has been there', (t) => {
-  const w = new World(3, { minimumNodes: 3 });
+test('a group forms only after all voters have been there', (t) => {
+  const w = new World(3, { voters: 3 });
   w.startAll(['a', 'b']);
   w.joinGroup('a', 'red');
   w.until('two', () => w.settled(), 2000);

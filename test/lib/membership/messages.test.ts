@@ -38,7 +38,7 @@ const configChange: ConfigChange = { number: 8, changes };
 const config: Config = {
   id: domain,
   number: 8,
-  rules: { quorum: 'verified-deaths', minimumWeight: 1.5, heartbeat: 100, timeout: 1000 },
+  rules: { quorum: 'verified-deaths', heartbeat: 100, timeout: 1000 },
   nodes: [
     {
       id: a,

@@ -13,7 +13,7 @@ function voter(name: string, incarnation: number) {
 /** Their lineage. */
 const domain = 'a#1' as DomainId;
 /** Its rules. */
-const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
+const rules = { quorum: 'majority', heartbeat: 0, timeout: 0 } as const;
 
 /** The voter a is away. */
 export function configWithVacancy(): Config {

@@ -52,7 +52,7 @@ export class Deployment {
       trace: path.join(this.stage.folder, `${label}.jsonl`),
       // on one machine the default is another
       quorum: 'majority',
-      ...(voters ? { voters } : { minimumNodes: 2 }),
+      ...(voters && { voters }),
       ...(disk !== 'nothing' && { directory: this.directoryOf(name) }),
     };
     const { seeds } = this;

@@ -298,7 +298,7 @@ function openRekeyed() {
     };
     return { id: nodeId(name, i + 1), name, incarnation: i + 1, address: name, ...rest };
   });
-  const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
+  const rules = { quorum: 'majority', heartbeat: 0, timeout: 0 } as const;
   const config: Config = { id: 'a#1' as DomainId, number: 2, rules, nodes, groups: new Map() };
   const said = new Set<string>();
   const keep = (bytes: Uint8Array): void => void frames.push(bytes.slice());

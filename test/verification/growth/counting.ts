@@ -26,7 +26,7 @@ export function calmWorld(adapt = (node: Node) => node, options: Partial<NodeOpt
     core: { ...libraryCore, createNode },
     random: createRandom(1),
     node: { ...defaults, farFrom: Infinity, ...options, domain: 'growth' },
-    weighing: null,
+    weights: {},
     delayMin: latency,
     delayMax: latency,
     turnDelayMax: 0,

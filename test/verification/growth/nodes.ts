@@ -35,7 +35,7 @@ function configOf(size: number): Config {
     };
     return { id: nodeId(name, incarnation), name, incarnation, address: `addr-${name}`, ...claims, joined: 1 };
   });
-  const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
+  const rules = { quorum: 'majority', heartbeat: 0, timeout: 0 } as const;
   return { id: 'n0#1' as DomainId, number: 1, rules, nodes, groups: new Map() };
 }
 

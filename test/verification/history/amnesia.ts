@@ -1,6 +1,7 @@
 /**
- * A majority that remembers nothing, and reaches nobody who does, cannot tell its situation from a first start. So it
- * begins a second history. This file finds the times in which two may exist, and tells to which a result belongs.
+ * Voters that all remember nothing, and reach nobody who does, cannot tell their situation from a first start. So they
+ * begin a second history. Without `voters`, any one node does. This file finds the times in which two histories may exist,
+ * and tells to which a result belongs.
  */
 import type { Conditions, Incarnation, Stretch } from './conditions.js';
 import { type Fact, only } from './facts.js';
@@ -9,7 +10,7 @@ import type { Group } from './findings.js';
 /** What a caller was told about a group's state. */
 export type Result = Fact<'wrote' | 'read' | 'leased'>;
 
-/** It begins with such a majority, and ends when all members write to one history again. */
+/** It begins with such nodes, and ends when all members write to one history again. */
 interface Episode {
   readonly from: number;
   readonly to: number;
@@ -25,10 +26,10 @@ function isAmnesic({ from, to, awake, carries }: Stretch, conditions: Conditions
   const isLinked = (one: string, other: string): boolean =>
     lately.every((stretch) => stretch.carries(one, other) && stretch.carries(other, one));
   const hearsOne = (machine: string): boolean => knowing.some((other) => awake.has(other) && isLinked(machine, other));
-  const blank = new Map([...awake].filter(([machine]) => !knowing.includes(machine) && !hearsOne(machine)));
-  if (!hasVoters)
-    return to > from && blank.size > 0 && (knowing.length > 0 || !conditions.couldTalk([...blank.keys()], from, to));
-  return to > from && knowing.length > 0 && conditions.majorities({ from, to, awake: blank, carries }).length > 0;
+  const blank = [...awake.keys()].filter((machine) => !knowing.includes(machine) && !hearsOne(machine));
+  if (to <= from || blank.length === 0) return false;
+  if (!hasVoters) return knowing.length > 0 || !conditions.couldTalk(blank, from, to);
+  return knowing.length > 0 && conditions.votersAmong(blank).length >= conditions.setup.machines.length;
 }
 
 /** The writes that the replica of a result's process shows at that time, the oldest first. */

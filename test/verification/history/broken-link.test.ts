@@ -7,7 +7,7 @@ import { Site } from './site.js';
 // the oldest node is a
 for (const cuts of ['ab ba', 'ac ca', 'bc cb', 'ab', 'ba', 'ac', 'ca']) {
   test(`E7: a voter joins a bare majority in which nothing passes on ${cuts}`, async (t) => {
-    const site = await Site.open('abc', { voters: 5 }, {}, 1);
+    const site = await Site.forced('abc', { voters: 5 }, 1);
     await site.write('a', 'before');
     cut(site, cuts);
     await site.domain.advance(4000);
@@ -19,7 +19,7 @@ for (const cuts of ['ab ba', 'ac ca', 'bc cb', 'ab', 'ba', 'ac', 'ca']) {
 
 /** `c` has crashed, so the domain needs `a` and `b`. The `light` nodes weigh nothing, and are older than `b`. */
 async function needingBoth(light: string): Promise<Site> {
-  const site = await Site.open('ac', { voters: 3 }, {}, 1);
+  const site = await Site.forced('ac', { voters: 3 }, 1);
   site.start(light, { weights: 0 });
   for (const name of light) await site.write(name, `first at ${name}`);
   site.start('b');
@@ -104,7 +104,7 @@ test('E7: nobody goes if a needed voter is cut off, and its links come back one 
 });
 
 test('E7: nobody goes while a link between two needed voters is broken', async (t) => {
-  const site = await Site.open('abc', { voters: 5 }, {}, 1);
+  const site = await Site.forced('abc', { voters: 5 }, 1);
   site.start('n', { weights: 0 });
   await site.write('n', 'before');
   cut(site, 'bc bn');

@@ -15,6 +15,8 @@ const plain: Setup = {
 };
 const onDisk: Setup = { ...plain, hasDisks: true, groups: [{ name: 'g', isDurable: true }] };
 const withDirectory: Setup = { ...plain, hasDisks: true };
+/** All voters may restart here, while c keeps the state. */
+const twoVoters: Setup = { ...plain, machines: ['a', 'b'], nonVoters: ['c'] };
 const unstated: Setup = { ...plain, hasVoters: false };
 
 const start = (at: number, ...names: string[]): Fact[] =>
@@ -118,23 +120,25 @@ const meeting = [
 ];
 const aside: Fact = { kind: 'setAside', at: 60, process: 'c1', group: 'g', writes: ['x'] };
 
-test('KEPT: only a majority without any memory, which reaches no holder, may begin a second history', (t) => {
-  t.deepEqual(broken(plain, secondHistory), []);
-  t.deepEqual(excused(plain, secondHistory), [[excuses.amnesia, "x of 'g'"]]);
+test('KEPT: only all voters without any memory, which reach no holder, may begin a second history', (t) => {
+  t.deepEqual(broken(plain, secondHistory), ['KEPT', 'ONE-WRITER'], 'a majority is not enough');
+  t.deepEqual(broken(twoVoters, secondHistory), []);
+  t.deepEqual(excused(twoVoters, secondHistory), [[excuses.amnesia, "x of 'g'"]]);
   t.deepEqual(broken(plain, twoRestart, read(40, 'a2', [])), ['KEPT']);
-  t.deepEqual(broken(withDirectory, secondHistory), ['KEPT', 'ONE-WRITER']);
+  t.deepEqual(broken({ ...twoVoters, hasDisks: true }, secondHistory), ['KEPT', 'ONE-WRITER']);
   t.deepEqual(broken(plain, isolate(15, 'c'), kill(20, 'a1'), start(30, 'a2'), read(40, 'a2', [])), ['KEPT']);
 });
 
 test('KEPT: that excuse covers no loss within one history, and none of the winner after the two have met', (t) => {
-  t.deepEqual(broken(plain, secondHistory, write(44, 'z', 'a2'), read(48, 'b2', ['y'])), ['KEPT']);
-  t.deepEqual(broken(plain, secondHistory, meeting, aside, read(100, 'c1', ['y', 'p', 'q', 'r'])), []);
-  t.deepEqual(broken(plain, secondHistory, meeting, aside, read(100, 'c1', [])), ['KEPT']);
+  t.deepEqual(broken(twoVoters, secondHistory, write(44, 'z', 'a2'), read(48, 'b2', ['y'])), ['KEPT']);
+  t.deepEqual(broken(twoVoters, secondHistory, meeting, aside, read(100, 'c1', ['y', 'p', 'q', 'r'])), []);
+  t.deepEqual(broken(twoVoters, secondHistory, meeting, aside, read(100, 'c1', [])), ['KEPT']);
 });
 
 test('KEPT: a second history may go on from an older state, if each holder of a later write sets that aside or ends', (t) => {
   const five = ['a', 'b', 'c', 'd', 'e'];
-  const setup: Setup = { ...plain, machines: five, groups: [{ name: 'g', isDurable: false, members: ['a', 'd'] }] };
+  const groups = [{ name: 'g', isDurable: false, members: ['a', 'd'] }];
+  const setup: Setup = { ...plain, machines: ['b', 'c', 'e'], nonVoters: ['a', 'd'], groups };
   const pairs = ['a', 'd'].flatMap((one) => five.map((other) => [one, other] as const));
   const cuts = pairs.flatMap(([one, other]) => (one === other ? [] : [[one, other] as const, [other, one] as const]));
   const before: Fact[] = [
@@ -178,27 +182,28 @@ test('KEPT: a history that loses later has no excuse for a loss within itself', 
     { ...aside, process: 'a2', writes: ['y', 'z'] },
     { ...aside, process: 'b2', writes: ['y'] },
   ];
-  t.deepEqual(broken(plain, secondHistory, within, loses), ['KEPT']);
+  t.deepEqual(broken(twoVoters, secondHistory, within, loses), ['KEPT']);
   const ofWriter = loses.filter((fact) => !('process' in fact) || fact.process === 'a2');
-  t.deepEqual(broken(plain, secondHistory, within, ofWriter, kill(55, 'b2')), ['KEPT'], 'the reader ends first');
+  t.deepEqual(broken(twoVoters, secondHistory, within, ofWriter, kill(55, 'b2')), ['KEPT'], 'the reader ends first');
 });
 
 test('SET-ASIDE: the loser of two histories keeps its writes', (t) => {
-  t.deepEqual(broken(plain, secondHistory, meeting), ['SET-ASIDE']);
-  t.deepEqual(broken(plain, secondHistory, meeting, { ...aside, writes: [] }), ['SET-ASIDE']);
+  t.deepEqual(broken(twoVoters, secondHistory, meeting), ['SET-ASIDE']);
+  t.deepEqual(broken(twoVoters, secondHistory, meeting, { ...aside, writes: [] }), ['SET-ASIDE']);
 });
 
 test('ONE-HOLDER: a second history excuses a second holder only until the two have met', (t) => {
   const both = (at: number) => [...hold(at, at + 5, 'a2', 1), ...hold(at + 1, at + 5, 'c1', 1)];
-  t.deepEqual(broken({ ...plain, notice: 50 }, secondHistory, both(41), meeting, aside), []);
-  t.deepEqual(broken(plain, secondHistory, meeting, aside, both(200)), ['ONE-HOLDER']);
+  t.deepEqual(broken({ ...twoVoters, notice: 50 }, secondHistory, both(41), meeting, aside), []);
+  t.deepEqual(broken(twoVoters, secondHistory, meeting, aside, both(200)), ['ONE-HOLDER']);
 });
 
 test('RUNS: only a node whose logs have lost against a second history may stop', (t) => {
   const wipes = ['a', 'b'].map((machine): Fact => ({ kind: 'wiped', at: 25, machine }));
   const stops: Fact = { kind: 'ended', at: 60, process: 'c1', how: 'displaced' };
-  t.deepEqual(broken(onDisk, secondHistory, wipes, heal(50), stops), []);
-  t.deepEqual(broken(onDisk, secondHistory, wipes, heal(50), { ...stops, how: 'failed' }), ['RUNS']);
+  const setup: Setup = { ...onDisk, machines: ['a', 'b'], nonVoters: ['c'] };
+  t.deepEqual(broken(setup, secondHistory, wipes, heal(50), stops), []);
+  t.deepEqual(broken(setup, secondHistory, wipes, heal(50), { ...stops, how: 'failed' }), ['RUNS']);
   t.deepEqual(broken(onDisk, stops), ['RUNS']);
 });
 
@@ -341,49 +346,10 @@ test('RESUMES: a voter loses its vote only to a replacement that has been in the
   ]);
 });
 
-test('RESUMES: the votes of two histories make no majority together', (t) => {
-  const divided = [...secondHistory, isolate(50, 'a'), finish(1500)];
-  t.deepEqual(broken(plain, divided), []);
-  t.deepEqual(excused(plain, divided).at(-1), [excuses.divided, "the wait of 'g' from 0.050 s"]);
-  t.deepEqual(broken(plain, secondHistory, heal(50), finish(1500)), ['RESUMES']);
-  t.deepEqual(broken(plain, secondHistory, meeting, aside, isolate(100, 'a'), finish(1500)), ['RESUMES']);
-});
-
-test("RESUMES: a group may wait for a holder of the winning history, although the loser's holder is there", (t) => {
-  const few = (facts: Fact[]): Fact[] => facts.map((fact) => ({ ...fact, group: 'few' }));
-  const goOn = [900, 1800].flatMap((at) => [
-    ...write(at, `b${at}`, 'b2', 'c1'),
-    ...write(at + 9, `c${at}`, 'c1', 'b2'),
-  ]);
-  const owesWrite = (won: Fact[], rest: Fact[], isDurable = false): boolean => {
-    const setup: Setup = { ...plain, groups: [...plain.groups, { name: 'few', isDurable, members: ['a', 'c'] }] };
-    const apart = [secondHistory, few(won), kill(43, 'a2'), few(write(48, 'lost', 'c1'))];
-    const { violations } = judged(setup, [
-      ...apart,
-      heal(50),
-      show(60, ['c1'], ['y'], ['x']),
-      rest,
-      goOn,
-      finish(1900),
-    ]);
-    return violations.some(({ property, detail }) => property === 'RESUMES' && detail.includes("'few'"));
-  };
-  const won = write(42, 'won', 'a2');
-  t.false(owesWrite(won, [aside]));
-  t.true(owesWrite(won, []), 'c has not given way');
-  t.true(owesWrite([], [aside]), 'the winner has no holder');
-  t.true(owesWrite(won, [aside], true), 'the group is durable');
-});
-
-test('RESUMES: without voters, nodes that have given way still wait when the node that they heard has ended', (t) => {
-  const met = [...secondHistory, heal(50), ...kill(70, 'c1'), ...start(80, 'c2')];
-  const gaveWay = (when: number, names = ['a2', 'b2']): Fact[] =>
-    names.map((process) => ({ kind: 'gaveWay', at: 1200, process, when }));
-  t.deepEqual(broken(unstated, met, gaveWay(60), finish(1500)), []);
-  t.deepEqual(broken(unstated, met, finish(1500)), ['RESUMES'], 'nobody has given way');
-  t.deepEqual(broken(unstated, met, gaveWay(60, ['a2']), finish(1500)), ['RESUMES'], 'b has not given way');
-  t.deepEqual(broken(unstated, met, gaveWay(45), finish(1500)), ['RESUMES'], 'it has heard nobody then');
-  t.deepEqual(broken(unstated, met, gaveWay(75), finish(1500)), ['RESUMES'], 'the other had ended by then');
+test('RESUMES: a majority without memory may wait for the last voter, but all voters may not', (t) => {
+  const waiting = [...kill(20, 'a1', 'b1', 'c1'), ...start(30, 'a2', 'b2')];
+  t.deepEqual(excused(plain, waiting, finish(1500)), [[excuses.founding, "the wait of 'g' from 0.030 s"]]);
+  t.deepEqual(broken(plain, waiting, start(40, 'c2'), finish(1500)), ['RESUMES']);
 });
 
 test('RESUMES: without voters, a second history may lose its quorum only once it has heard the first', (t) => {

@@ -30,7 +30,7 @@ export interface Judgement {
   /** In the order of their times. */
   readonly violations: readonly Violation[];
   readonly excused: readonly Excused[];
-  /** True if a majority without memory may have had a second domain at some moment of this time. */
+  /** True if nodes without memory may have had a second domain at some moment of this time. */
   readonly mayBeTwo: (from: number, to: number) => boolean;
 }
 
@@ -189,9 +189,7 @@ function* resumes(group: Group, groups: readonly Group[], conditions: Conditions
       if (name && isWaiting) {
         yield { name, covers: [`the wait of '${group.name}' from ${time(gap)}`] };
         // nodes of two domains miss different voters
-        const areTwo =
-          name === excuses.divided ||
-          (namesOtherHistory(group, at, stretch) && amnesiaOfDomain(groups, conditions)?.divides(first, at));
+        const areTwo = namesOtherHistory(group, at, stretch) && amnesiaOfDomain(groups, conditions)?.divides(first, at);
         const parts = areTwo ? first.map((machine) => [machine]) : [first];
         if (isClosed && hasVoters) for (const part of parts) yield* explains(group, part, at, stretch);
         break;

@@ -10,6 +10,7 @@ async function twoHistories(): Promise<Site> {
   site.split('ac', 'b');
   site.kill('ac');
   for (const machine of 'ac') site.startAtNewPort(machine, false);
+  await site.found('ac');
   await site.write('c', 'second');
   site.kill('a');
   await site.domain.advance(3000);

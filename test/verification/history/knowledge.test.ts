@@ -75,7 +75,9 @@ for (const [how, options] of both) {
   });
 
   test(`Q2: ${how}, a third voter that nobody has seen makes a majority only with the older of two`, async (t) => {
-    const site = await Site.written('ab', options);
+    const site = await Site.forced('ab', options);
+    await site.write('a', 'first');
+    await site.domain.advance(3000);
     site.split('ac', 'bx');
     site.start('c');
     await site.write('c', 'by c');
@@ -168,7 +170,7 @@ secondTier('voters that come to a new domain one by one give the same cause for 
   await site.domain.advance(5000);
   site.start('a');
   await site.domain.advance(5000);
-  t.regex(site.waits('c'), /^all 3 voters, since most have lost their votes; here: c#\d+, a#\d+$/);
+  t.regex(site.waits('c'), /^all 3 voters, to found the domain.*; here: c#\d+, a#\d+$/);
   t.is(site.waits('a'), site.waits('c'));
 });
 
@@ -198,7 +200,7 @@ test('H4: a new lineage waits for a node without a vote, which may hold later wr
   t.deepEqual(await site.settle('c'), ['first', 'second']);
 });
 
-secondTier('Q6: a voter that has given up its lineage begins no other with a bare majority', async (t) => {
+secondTier('Q13: a voter that has given up its lineage begins no other with a bare majority', async (t) => {
   const site = await Site.written('abcde', { voters: 5 });
   await site.restart('cde');
   await site.domain.until(() => /have founded/.test(site.complaints('b')));
@@ -208,7 +210,11 @@ secondTier('Q6: a voter that has given up its lineage begins no other with a bar
   await site.domain.advance(1000);
   site.split('acde', 'b');
   await site.domain.advance(5000);
-  await site.domain.until(domainOf(site.domain.node('a').system).forceOn([...'acde']));
+  // the first order founds the domain, and the second gives up the state that b may hold
+  for (const _ of [1, 2]) {
+    await site.domain.until(domainOf(site.domain.node('a').system).forceOn([...'acde']));
+    await site.domain.advance(3000);
+  }
   await site.write('a', 'second');
   welcomes.release();
   site.kill('de');
@@ -292,6 +298,7 @@ for (const [who, sides] of [
     await site.domain.advance(800);
     site.kill('ab');
     for (const machine of 'ab') site.startAtNewPort(machine, false);
+    await site.found('ab');
     await site.write('a', 'second');
     await site.domain.advance(1000);
     site.split(...sides);
@@ -317,6 +324,7 @@ test('J11: bursts of late packets from dead voters do not add up against a runni
   site.kill('ab');
   site.split('ab', 'c');
   for (const machine of 'ab') site.startAtNewPort(machine, false);
+  await site.found('ab');
   await site.write('a', 'second');
   await site.settle('c');
   const { id } = site.domain.node('c');
@@ -370,6 +378,7 @@ async function twoLineages(): Promise<Site> {
   site.kill('bc');
   for (const machine of 'bc') site.domain.disk(machine).wipe();
   site.start('bc');
+  await site.found('bc');
   await site.domain.advance(5000);
   return site;
 }

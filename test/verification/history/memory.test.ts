@@ -49,22 +49,21 @@ async function three(t: ExecutionContext, groups: Omit<GroupsOptions, 'domain'>)
   };
 }
 
-test.serial(
-  'a state that a restarted majority could not reach is set aside, also if it came by a transfer',
-  async (t) => {
-    const { shop, write, setAsideAt, restartOthers } = await three(t, { voters: 3 });
-    await shop.leave('a');
-    shop.start('a');
-    await shop.expectConverged();
-    await restartOthers(0);
-    await write('b', 'milk');
-    shop.heal();
-    await shop.until(() => shop.node('a').actors.map.has('milk'));
-    await shop.expectConverged();
-    t.deepEqual(Object.fromEntries(setAsideAt('a')), { list: ['tea'], 'tools.map.orders': new Map([['tea', 'tea']]) });
-    t.true(shop.log.some((line) => line.includes("a error 'list' goes on with the state of another history")));
-  },
-);
+test.serial('a state that a forced majority could not reach is set aside, also if it came by a transfer', async (t) => {
+  const { shop, write, setAsideAt, restartOthers } = await three(t, { voters: 3 });
+  await shop.leave('a');
+  shop.start('a');
+  await shop.expectConverged();
+  await restartOthers(0);
+  await shop.advance(5000);
+  await shop.until(domain(shop.node('b').system).forceOn(['b', 'c']));
+  await write('b', 'milk');
+  shop.heal();
+  await shop.until(() => shop.node('a').actors.map.has('milk'));
+  await shop.expectConverged();
+  t.deepEqual(Object.fromEntries(setAsideAt('a')), { list: ['tea'], 'tools.map.orders': new Map([['tea', 'tea']]) });
+  t.true(shop.log.some((line) => line.includes("a error 'list' goes on with the state of another history")));
+});
 
 test.serial('a node that comes back to its own history sets nothing aside', async (t) => {
   const { shop, write, setAsideAt } = await three(t, { voters: 3, directory: 'data' });
@@ -80,7 +79,7 @@ for (const groups of [{ voters: 3 }, {}]) {
   test.serial(`an idle restarted majority takes the state of the third, with ${JSON.stringify(groups)}`, async (t) => {
     const { shop, restartOthers, expectKept } = await three(t, groups);
     await restartOthers(5000);
-    await shop.until(shop.node('b').actors.map.ready());
+    await shop.advance(5000);
     await expectKept();
   });
 }
@@ -131,7 +130,7 @@ secondTier.serial("the domain's first write counts at a node that has received i
     for (const name of ['a', 'b']) shop.crash(name);
     for (const name of ['a', 'b']) shop.startApart(name, name);
     shop.partition(['c']);
-    await shop.until(shop.node('a').actors.ready());
+    await shop.advance(5000);
     shop.heal();
     await shop.until(() => shop.nodes.every(({ actors }) => actors.has('k')));
   }

@@ -22,11 +22,11 @@ async function groupRecord(site: Site, machines: string, options: Options): Prom
   }
 }
 
-test('Q1: one of three voters confirms nothing before a second has come', async (t) => {
+test('Q1: one of three voters confirms nothing before the others have come', async (t) => {
   const site = await Site.open('', inMemory);
   site.start('a');
   t.false(await site.confirms('a'));
-  site.start('b');
+  site.start('bc');
   t.true(await site.confirms('a'));
 });
 

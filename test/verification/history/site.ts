@@ -51,6 +51,15 @@ export class Site {
     return site;
   }
 
+  /** The same as {@link open} for fewer machines than `voters`. The other seats have never had a voter. */
+  static async forced(machines: string, options: Options, seed?: number): Promise<Site> {
+    const site = await Site.open('', options, {}, seed);
+    site.start(machines);
+    await site.found(machines);
+    await site.domain.expectConverged();
+    return site;
+  }
+
   /** Machines that have confirmed the write `first`. */
   static async written(machines: string, options: Options): Promise<Site> {
     const site = await Site.open(machines, options);
@@ -118,6 +127,12 @@ export class Site {
   /** Waits until these machines see a domain of exactly themselves. */
   async form(machines: string): Promise<void> {
     await this.domain.until(() => [...machines].every((one) => this.domain.node(one).actors.nodes === machines));
+  }
+
+  /** Acts as an operator who founds a domain of these machines, without the voters that they wait for. */
+  async found(machines: string): Promise<void> {
+    await this.form(machines);
+    await this.domain.until(domainOf(this.domain.node(machines.charAt(0)).system).forceOn([...machines]));
   }
 
   /** Begins a write. The promise is its confirmation. */

@@ -36,7 +36,7 @@ export class Majority {
       since + this.conditions.setup.notice
     ) {
       if (!hasVoters && this.#mayBeOutvoted()) return excuses.noVoters;
-      if (hasVoters && this.#isDivided()) return excuses.divided;
+      if (hasVoters && this.#awaitsFounding()) return excuses.founding;
       if (hasVoters && this.#lacksVotes()) return this.#whyNoVotes();
       if (hasVoters && this.#lacksVotes(this.#replaced())) return excuses.replaced;
     }
@@ -120,10 +120,11 @@ export class Majority {
     return absent.some((one) => needsAll || !this.#isKnownEnded(one));
   }
 
-  /** A vote counts only in its own domain. */
-  #isDivided(): boolean {
-    const { conditions, groups, machines, at } = this;
-    return amnesiaOfDomain(groups, conditions)?.divides(conditions.votersAmong(machines), at) ?? false;
+  /** True if a voter is missing, and none of those that are here remembers a domain that has had groups (Q13). */
+  #awaitsFounding(): boolean {
+    const { conditions, machines, at } = this;
+    const voters = conditions.votersAmong(machines);
+    return voters.length < conditions.setup.machines.length && !voters.some((one) => conditions.remembers(one, at));
   }
 
   /** The machine here whose twin is away, and has been in the domain at least as lately. */

@@ -65,7 +65,7 @@ function quietWorld(
     timerLatenessMax: 0,
     batchMax: 64,
     loopback: false,
-    weighing: null,
+    weights: {},
     clockDrift: 0,
     streamPatience: 1000,
     livenessConnections: false,

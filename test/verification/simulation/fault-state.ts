@@ -4,7 +4,7 @@
  * A fault never takes so many incarnations that no quorum of the domain's last state is left: a domain that has lost its
  * majority at once waits by design. That does not hold on one machine, nor with stated voters.
  */
-import { canLeave, lastStates } from './chains.js';
+import { isQuorumOf, lastStates } from './chains.js';
 import { type SimulatedPacket, type NetworkRule, cut, mend } from '../../../transport/simulation/network.js';
 import type { Plan } from './plan.js';
 import { type SimulationRandom, between, chance, pick, shuffled } from '../../../transport/simulation/random.js';
@@ -60,7 +60,7 @@ export function mayDie(faults: Faults, process: Process): boolean {
   const everIds = new Set([...ids, process.id]);
   const known = alive.flatMap(({ views }) => views.get('$domain') ?? []);
   const last = lastStates(faults.world.chains).filter((state) => state.m.some((id) => everIds.has(id)));
-  return [...known, ...last].every((state) => canLeave(faults.world.chains, state, ids));
+  return [...known, ...last].every((state) => isQuorumOf(state, ids));
 }
 
 export function victim(faults: Faults): Process | undefined {

@@ -9,7 +9,6 @@ import { flushMessage } from '../../../lib/wire/flush-messages.js';
 import type { Group } from '../../../lib/state/group.js';
 import type { Ballot } from '../../../lib/membership/consensus.js';
 import { type ControlMessage, controlMessage } from '../../../lib/membership/membership.js';
-import { isHeavy, isQuorum } from '../../../lib/membership/quorum.js';
 import type { Node } from '../../../lib/node/node.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { Malformed, Reader } from '../../../lib/wire/bytes.js';
@@ -55,7 +54,6 @@ export const markNames = [
   'a domain is forced on while one that is missed lives',
   'a domain is forced on although others can go on',
   'an operator is refused',
-  'a quorum weighs too little',
   'a section comes in pieces',
   'a link goes without streams',
   'a node is suspected whose multicasts do not come',
@@ -318,12 +316,6 @@ function onTick(marks: Marks, world: World, process: Process, node: Node): void 
     const since = seen.departing.get(process.id) ?? world.now;
     seen.departing.set(process.id, since);
     if (world.now - since > node.options.heartbeat) hit(marks, 'one who departs waits for the others to know');
-  }
-  const { config, suspects } = node.membership;
-  if (config && config.rules.minimumWeight > 0 && !node.quorate) {
-    const heard = config.nodes.filter(({ id }) => !suspects.has(id));
-    if (isQuorum(config, (id) => !suspects.has(id)) && !isHeavy(config, heard))
-      hit(marks, 'a quorum weighs too little');
   }
   if (node.dropped.malformed > 0) hit(marks, 'a malformed packet is dropped');
   for (const { p2pMessages, way } of node.links.values()) {

@@ -6,7 +6,7 @@
  * each of which keeps all promises by itself; when they hear each other again, the smaller has to give way, as any two domains
  * have to.
  */
-import { canLeave, isQuorumOf, lastStates } from './chains.js';
+import { isQuorumOf, lastStates } from './chains.js';
 import { type Faults, cutFor, idsOf, living } from './fault-state.js';
 import {
   type SimulationRandom,
@@ -32,7 +32,7 @@ export function loseQuorum(faults: Faults, random: SimulationRandom): boolean {
     living(world).filter(({ id }) => state.m.includes(id)),
   );
   const left = members.slice(0, integer(random, 1, Math.max(1, Math.floor(state.m.length / 2))));
-  if (left.length === 0 || canLeave(world.chains, state, idsOf(left))) return false;
+  if (left.length === 0 || isQuorumOf(state, idsOf(left))) return false;
   const missing = members.filter((process) => !left.includes(process));
   const hidden = pick(random, [[], missing.slice(0, 1), missing]);
   const deafness = between(random, 4, 9) * timeoutMax;
@@ -92,8 +92,8 @@ function watchForced(world: World, dom: string): void {
 }
 
 /**
- * Whether those who live without the bootstrapper can decide nothing in what was their domain. A quorum that weighs too little
- * still decides all that excludes nobody; a bootstrapper whose vote is on its way has voted; and so has a dead node whose vote
+ * Whether those who live without the bootstrapper can decide nothing in what was their domain. A bootstrapper whose vote is on
+ * its way has voted, and so has a dead node whose vote
  * a living proposer holds.
  */
 export function isRight(world: World, dom: string, bootstrapper: Process): boolean {

@@ -5,7 +5,6 @@
 import { type GroupSettings, type Order } from '../../../lib/membership/configuration.js';
 import { defaults } from '../../../lib/state/options.js';
 import type { Habits } from './application.js';
-import type { Weighing } from './chains.js';
 import {
   type SimulationRandom,
   between,
@@ -225,7 +224,6 @@ function drawWorld(random: SimulationRandom): Plan['world'] {
   const node = {
     ...defaults,
     domain: 'sim',
-    minimumNodes: 1,
     heartbeat,
     timeout,
     timeoutMax: timeout * pick(random, [1, 2, 3]),
@@ -251,7 +249,7 @@ function drawWorld(random: SimulationRandom): Plan['world'] {
     streamPatience: pick(random, [300, 1000, 3000]),
     livenessConnections: chance(random, 0.5),
     channels: heartbeat % 3 !== 0,
-    weighing: null,
+    weights: {},
     socketBytes: 256 * 1024,
     habits: drawHabits(random),
   };
@@ -291,7 +289,7 @@ export function asAdvised(random: SimulationRandom, plan: Plan): Plan {
     voters,
     processes: voters + pick(random, [-1, 0, 0, 0, 1]),
     names: voters + integer(random, 1, 2),
-    world: { ...world, node: { ...world.node, voters }, weighing: { weights, minimum: 0 } },
+    world: { ...world, node: { ...world.node, voters }, weights },
     kinds: [
       ...plan.kinds,
       // with all of them at once, a domain would hardly ever have a quorum
@@ -323,7 +321,7 @@ function drawAll(random: SimulationRandom): Plan {
   const plan = drawMost(random);
   const struckJoin = drawRare(random, 0.25);
   if (struckJoin === null) return plan;
-  const isLonely = plan.world.weighing === null && chance(random, 0.5);
+  const isLonely = chance(random, 0.5);
   return { ...plan, struckJoin, processes: isLonely ? 1 : plan.processes, names: Math.min(9, plan.names + 2) };
 }
 
@@ -351,23 +349,10 @@ function drawMost(random: SimulationRandom): Plan {
     struckJoin: null,
   };
   if (chance(random, 0.12)) return onOneMachine(random, plan);
-  return {
-    ...plan,
-    forced: drawRare(random, 0.08),
-    world: { ...plan.world, weighing: drawWeighing(random, processes) },
-  };
-}
-
-/** As with servers and others, most of which never decide anything: those who go on weigh more than half of those that were planned. */
-function drawWeighing(random: SimulationRandom, processes: number): Weighing | null {
-  if (processes < 3 || !chance(random, 0.1)) return null;
-  const weights: Record<string, number> = {};
-  const servers = Math.min(processes, pick(random, [3, 3, 5]));
-  nameList.forEach((name, index) => {
-    weights[name] = index < servers ? pick(random, [1, 1, 2]) : 0;
-  });
-  const sum = Object.values(weights).reduce((total, weight) => total + weight, 0);
-  return { weights, minimum: sum / 2 };
+  const forced = drawRare(random, 0.08);
+  // all weights above 0 must count alike
+  const weights = processes >= 3 && chance(random, 0.1) ? { a: 2, c: 5 } : {};
+  return { ...plan, forced, world: { ...plan.world, weights } };
 }
 
 /** The same on one machine, whose system says who is dead: any number may die. */

@@ -185,9 +185,8 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
       }
       const alive = idsOf(living(world));
       if (canGoOn(world.chains, alive) || missingViews(world) === undefined) continue;
-      const hasQuorum = canGoOn({ ...world.chains, weighing: null }, alive);
       if (waitsForNewcomers(world.chains, alive)) fail(world, property, `${what}: it was never there`);
-      else excused.push({ name: hasQuorum ? excuses.weight : excuses.quorum, covers: [what] });
+      else excused.push({ name: excuses.quorum, covers: [what] });
       return false;
     }
     return false;

@@ -75,7 +75,7 @@ function columns(sums: ReadonlyMap<string, number>): string[] {
 
 /**
  * The summary of a run over many seeds, and what is wrong with it apart from violations. Runs with stated voters have no
- * operator and no minimum weight, so not all rare moments come about in them.
+ * operator, so not all rare moments come about in them.
  */
 export function summarize(
   results: readonly RunResult[],

@@ -75,7 +75,7 @@ function toyWorld(seed: number, names: readonly string[]): { world: World; proce
     timerLatenessMax: 0,
     batchMax: 8,
     loopback: false,
-    weighing: null,
+    weights: {},
     clockDrift: 0.001,
     streamPatience: 300,
     livenessConnections: true,

@@ -41,7 +41,7 @@ import {
   take,
 } from './application.js';
 import { type Caller, createCaller, nextP2pMessage, takeAnswer, takeEnd, takeP2pMessage } from './caller.js';
-import { type Chains, type Weighing, createChains, noteDeparture, noteState } from './chains.js';
+import { type Chains, createChains, noteDeparture, noteState } from './chains.js';
 import { inBatches } from '../../harness/batches.js';
 import type { Core } from './core.js';
 import {
@@ -131,9 +131,9 @@ export interface WorldOptions {
   readonly core: Core;
   readonly random: SimulationRandom;
   /** What all nodes have in common. */
-  readonly node: Omit<NodeOptions, 'name' | 'incarnation' | 'address' | 'seed' | 'trace' | 'weight' | 'minimumWeight'>;
+  readonly node: Omit<NodeOptions, 'name' | 'incarnation' | 'address' | 'seed' | 'trace' | 'weight'>;
   /** What nodes weigh, if not one each. */
-  readonly weighing: Weighing | null;
+  readonly weights: Readonly<Record<string, number>>;
   readonly delayMin: number;
   readonly delayMax: number;
   /** From an event to the turn that takes it in, at most. */
@@ -222,7 +222,7 @@ export function createWorld(options: WorldOptions): World {
     trace: [],
     failures: [],
     counters: { packets: 0, turns: 0, deliveries: 0, refused: 0 },
-    chains: createChains(options.weighing),
+    chains: createChains(),
     ledger: options.groupKeys ? createLedger(fork(options.random), (what, detail) => fail(world, what, detail)) : null,
     onKey: new Set(),
     onTrace: new Set(),
@@ -353,8 +353,7 @@ export function start(world: World, process: Process, bootstraps = false, config
     letterbox: world.options.node.quorum === 'verified-deaths' ? process.id : '',
     seed: integer(world.random, 1, 0x7fff_ffff),
     trace: true,
-    weight: world.options.weighing?.weights[process.name] ?? 1,
-    minimumWeight: world.options.weighing?.minimum ?? 0,
+    weight: world.options.weights[process.name] ?? 1,
     bootstraps,
     wall: wallTime - process.clockOffset + process.clockSkew,
     ...giveKeys(world, process),

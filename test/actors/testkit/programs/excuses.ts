@@ -3,8 +3,6 @@ import type { Excuses } from '../../../verification/excusing/tally.js';
 
 export const excuses = {
   allGone: 'Every process that held them has ended',
-  /** Only for messages that a process has set aside. */
-  amnesia: 'A majority of the voters starts without memory',
   /** Both only for dispatches that were not stable. */
   underWay: 'A dispatch that is not stable yet may be lost with an exclusion',
   cutOffLeaver: 'A node that leaves while it is cut off',
@@ -12,6 +10,4 @@ export const excuses = {
   lastCopy: 'A node that leaves waits 20 s for a hand-over that stands still',
   /** Only as test/verification/excusing/orphans.ts defines it. The run then forces the domain on. */
   orphans: 'a node was excluded, and all others have gone',
-  /** Only as `two-histories.ts` defines it. The run then chooses one of the domains. */
-  twoHistories: 'The voters belong to two domains that both have writes',
 } as const satisfies Excuses;

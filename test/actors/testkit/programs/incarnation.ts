@@ -60,11 +60,6 @@ export function isAllStable({ node }: Incarnation): boolean {
   return outbox !== undefined && outbox.stable === outbox.last;
 }
 
-/** True if its process has set a state with this message aside. */
-export function hasSetAside({ node }: Incarnation, id: string): boolean {
-  return (hostOf(node.system).setAside.get('log') as readonly string[] | undefined)?.includes(id) === true;
-}
-
 /** True if it is in a view of the group, with or without a state. */
 export function isInView({ node }: Incarnation): boolean {
   return hostOf(node.system).members.get('log')?.stream.view !== undefined;

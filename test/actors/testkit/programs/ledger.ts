@@ -11,7 +11,7 @@
  */
 import type { Excused } from '../../../verification/excusing/tally.js';
 import { excuses } from './excuses.js';
-import { hasInState, hasSetAside, isAllStable, isInDomain, type Incarnation } from './incarnation.js';
+import { hasInState, isAllStable, isInDomain, type Incarnation } from './incarnation.js';
 import type { Saying } from './program.js';
 
 /** A message of a program. */
@@ -26,8 +26,6 @@ export interface Said {
   hasMetCut: boolean;
   /** Another process than the sender had the message, so it was not lost on its way. */
   wasHeard: boolean;
-  /** Set if the message was said before two histories had met. It covers the message only if that is set aside. */
-  excuse: string | undefined;
   readonly keepers: Set<Incarnation>;
 }
 
@@ -51,7 +49,6 @@ export class Ledger {
     const said: Said = {
       ...{ id, how, by, as: by.node.id },
       ...{ isAcknowledged: false, hasMetCut: isCut, wasHeard: false },
-      excuse: undefined,
       keepers: new Set(),
     };
     this.#said.push(said);
@@ -97,11 +94,6 @@ export class Ledger {
     for (const said of messages) this.#givenUp.add(said);
   }
 
-  /** Notes that there may be two histories now. */
-  doubtHistory(excuse: string): void {
-    for (const said of this.#said) said.excuse = excuse;
-  }
-
   /** Notes that an exclusion may make these dispatches fail; by default, all that were made so far. */
   doubtDispatches(messages: readonly Said[] = this.#said): void {
     for (const said of messages) said.hasMetCut = true;
@@ -140,8 +132,7 @@ export class Ledger {
   }
 
   #excuseFor(said: Said): string | undefined {
-    const { id, excuse, isAcknowledged, wasHeard, keepers } = said;
-    if (excuse && this.#incarnations.some((incarnation) => hasSetAside(incarnation, id))) return excuse;
+    const { isAcknowledged, wasHeard, keepers } = said;
     if ((isAcknowledged || wasHeard) && keepers.size === 0) return excuses.allGone;
     if (isAcknowledged) return undefined;
     if (mayHaveFailed(said)) return excuses.underWay;

@@ -16,9 +16,8 @@ import type { Excused } from '../../../verification/excusing/tally.js';
 import { excuses } from './excuses.js';
 import { doStep, endStalls, heal, leaveWithin } from './deeds.js';
 import type { Program } from './program.js';
-import { type Incarnation, isInView } from './incarnation.js';
-import { isThere, openStage, reach, startNew, type Stage } from './stage.js';
-import { chooseHistory, twoHistoriesOn } from './two-histories.js';
+import { type Incarnation } from './incarnation.js';
+import { openStage, reach, startNew, type Stage } from './stage.js';
 
 /** In simulated milliseconds, as all times here. */
 const convergeWithin = 20_000;
@@ -47,40 +46,18 @@ export async function play(program: Program): Promise<{
   const stage = await openStage(program);
   const { domain } = stage;
   startNew(stage, program.begin);
-  await reach(
-    stage,
-    () => domain.missing() === undefined,
-    program.begin < (program.voters === undefined ? 1 : Math.floor(program.voters / 2) + 1) ? 0 : beginWithin,
-  );
+  await reach(stage, () => domain.missing() === undefined, program.begin < (program.voters ?? 1) ? 0 : beginWithin);
   // all machines may be taken now, and then no later start would leave the other parts to these processes
   if (program.voters !== undefined) stage.newcomers = stage.newcomers.slice(-1);
-  let mayBeTwo = false;
   for (const step of program.steps) {
     await doStep(stage, step);
     await domain.advance(0);
-    mayBeTwo ||= mayBeginAnew(stage);
-    if (mayBeTwo) stage.ledger.doubtHistory(excuses.amnesia);
-    mayBeTwo &&= domain.missing() !== undefined;
   }
   const excused: Excused[] = [];
   const problems = await conclude(stage, excused);
   // free the memory; the trace was checked before
   for (const node of domain.nodes) domain.crash(node);
   return { problems, excused, missed: stage.missed, log: domain.log };
-}
-
-/** True if a majority of new processes may not reach the others, and so take itself for the deployment's first start. */
-function mayBeginAnew({ program, incarnations, cuts }: Stage): boolean {
-  if (
-    program.voters === undefined ||
-    (cuts.length === 0 && !incarnations.some((incarnation) => incarnation.isStill && isThere(incarnation)))
-  )
-    return false;
-  const blank = incarnations.filter((incarnation) => incarnation.phase === 'up' && !isInView(incarnation));
-  return (
-    blank.length >= Math.floor(program.voters / 2) + 1 &&
-    incarnations.some((incarnation) => isThere(incarnation) && isInView(incarnation))
-  );
 }
 
 async function conclude(stage: Stage, excused: Excused[]): Promise<Problem[]> {
@@ -113,11 +90,9 @@ async function converge(stage: Stage, excused: Excused[]): Promise<void> {
   }
 }
 
-/** Acts as an operator if two histories wait for each other, or only excluded nodes are left. Returns that wait. */
+/** Acts as an operator if only excluded nodes are left. Returns that wait. */
 async function endWait(stage: Stage): Promise<Excused | undefined> {
   const { domain, program, incarnations } = stage;
-  const histories = twoHistoriesOn(stage);
-  if (histories) return { name: excuses.twoHistories, covers: [await chooseHistory(stage, histories)] };
   const orphans = program.quorum === 'majority' && program.voters === undefined ? orphansIn(domain) : [];
   const one = incarnations.find(({ name, phase, log }) => phase === 'up' && log && orphans.includes(name));
   return one?.log && { name: excuses.orphans, covers: [await forceOrphans(domain, one.name, one.log)] };

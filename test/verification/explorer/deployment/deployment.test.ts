@@ -22,7 +22,7 @@ for (const words of ['--faults 0', '--whole-boot --faults 1']) {
     const { counterexamples, excused, frontier, states } = explore(words);
     const found = counterexamples.map(({ course, violation }) => `${violation.property}: ${writeCourse(course)}`);
     t.deepEqual(found, []);
-    t.is(excused.size, 0);
+    t.deepEqual([...excused.keys()], words === '--faults 0' ? [excuses.founding] : []);
     t.is(frontier, 0);
     t.true(states > 15, `${states} states`);
   });
@@ -36,11 +36,8 @@ test('a partition that moves after the boot makes no second history', (t) => {
 });
 
 for (const [title, course] of sweep([
-  ['a majority starts beside a lone voter that hears nobody', `cut ac>b +0; ${boot}`],
   ['a joiner that cannot hear its donor holds up no write', `cut a>c +0; ${boot}`],
-  ['a majority goes on with a new voter when the second has stopped hearing', `cut a|bc +0; ${boot}; cut ab>c`],
   ['a majority goes past a proposer that has missed a roll call', `cut b|c +0; ${boot}; cut bc>a`],
-  ['a voter takes its seat although it never learned that it was let in', `cut a|b +0; ${boot}; cut ac>b; cut a|bc`],
   [
     'a majority that still listens gives way to later writes',
     `${boot}; cut b|c; restart a +1523; cut b|ac; crash a; heal +0; start a`,
@@ -63,9 +60,20 @@ for (const [title, course] of sweep([
   ['a voter that nobody hears counts on no newcomer', `${boot}; restart b +39; cut a>bc; heal`],
 ] as const)) {
   test(title, (t) => {
-    const { violation, excuse, waitsBy, world } = play(course);
-    t.deepEqual([violation, excuse, waitsBy], [null, null, null]);
+    const { violation, waitsBy, world } = play(course);
+    t.deepEqual([violation, waitsBy], [null, null]);
     t.true(world.writes.confirmed.length > 0);
+  });
+}
+
+for (const [title, course] of sweep([
+  ['a voter that hears nobody', `cut ac>b +0; ${boot}`],
+  ['a voter that has stopped hearing', `cut a|bc +0; ${boot}; cut ab>c`],
+  ['a voter that never learned that it was let in', `cut a|b +0; ${boot}; cut ac>b; cut a|bc`],
+] as const)) {
+  test(`Q13: the founding waits for ${title}, until the network is whole`, (t) => {
+    t.like(play(course), { violation: null, waitsBy: excuses.founding });
+    t.like(play(`${course}; heal`), { violation: null, waitsBy: null });
   });
 }
 
@@ -78,7 +86,8 @@ test('voters with folders give up a lineage that never had its majority', (t) =>
   t.is(play(course, '--folders').violation, null);
 });
 
-test('a write that is lost by a known limit is excused by its name', (t) => {
-  const { violation, excuse } = play(`${boot}; cut a|bc; restart b +0; restart c; heal`);
-  t.deepEqual([violation, excuse], [null, excuses.amnesia]);
+test('Q13: a restarted majority waits by a known limit, and loses no write', (t) => {
+  const course = `${boot}; cut a|bc; restart b +0; restart c`;
+  t.like(play(course), { violation: null, waitsBy: excuses.votes });
+  t.like(play(`${course}; heal`), { violation: null, waitsBy: null });
 });

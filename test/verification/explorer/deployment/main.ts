@@ -73,10 +73,10 @@ function explore({ setup, bound }: Plan, violationsMax: number, secondsMax: numb
 
 function replay(setup: Setup, course: readonly Step[]): boolean {
   watching.log = (line) => console.log(`  ${line}`);
-  const { violation, excuse, waitsBy } = playCourse(setup, course, ({ world }, step) => {
+  const { violation, waitsBy } = playCourse(setup, course, ({ world }, step) => {
     console.log(`at ${world.now} ms, after ${writeCourse([step])}:\n${sketch(world).join('\n')}\n`);
   });
-  for (const limit of [excuse, waitsBy]) if (limit !== null) console.log(`known limit '${limit}'`);
+  if (waitsBy !== null) console.log(`known limit '${waitsBy}'`);
   console.log(violation ? `${violation.property}: ${violation.detail}` : 'no violation');
   return violation === null;
 }

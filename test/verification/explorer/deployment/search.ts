@@ -144,14 +144,13 @@ function runOut(
   onChange?: (parts: readonly string[]) => void,
 ): readonly Step[] | null {
   const { found } = s;
-  const wasExcused = trial.excuse !== null;
   const isKnown = (parts: readonly string[]): boolean =>
     isCovered(s.calm, keyOf(trial, parts), { hasty, crashes: trial.kills });
   for (const fault of faults) begin(trial, fault);
   settle(trial, faults.at(-1)!, { onChange, isKnown });
   found.runs += 1;
   const course = [...before, ...stepsOf(faults, null)];
-  const limit = (wasExcused ? null : trial.excuse) ?? trial.waitsBy;
+  const limit = trial.waitsBy;
   if (trial.violation !== null) found.counterexamples.push({ course, violation: trial.violation });
   else if (limit !== null) {
     const excused = found.excused.get(limit) ?? { runs: 0, course };
@@ -172,7 +171,6 @@ function reach(s: Search, trial: Trial, parts: readonly string[], course: readon
   if (!cover(s.seen, reached.key, reached)) return;
   s.found.states = s.seen.size;
   for (const cure of curesOf(s, trial)) runOut(s, copyData(trial), reached, cure);
-  if (trial.excuse !== null) return;
   if (s.found.depth < s.bound.faults) s.next.push(reached);
   else s.found.isClosed = false;
 }
@@ -188,8 +186,6 @@ function cover(ways: Ways, key: string, { hasty, crashes }: Used): boolean {
   return true;
 }
 
-function keyOf({ world, excuse }: Trial, parts: readonly string[]): string {
-  return createHash('md5')
-    .update(`${summarize(world, parts)} ${excuse ?? ''}`)
-    .digest('base64');
+function keyOf({ world }: Trial, parts: readonly string[]): string {
+  return createHash('md5').update(summarize(world, parts)).digest('base64');
 }

@@ -9,7 +9,6 @@
 import type { Acceptor } from '../../../../lib/membership/consensus.js';
 import type { Control } from '../../../../lib/membership/control.js';
 import { bootstrapperOf } from '../../../../lib/membership/domain-ids.js';
-import { ranksAsComplete } from '../../../../lib/membership/precedence.js';
 import type { RecoveredState } from '../../../../lib/membership/restart/recovered-state.js';
 import { readVotes } from '../../../../lib/membership/restart/votes-form.js';
 import { sequelOf } from '../../../../lib/membership/restart/votes.js';
@@ -85,7 +84,7 @@ function ofMembership(m: Control): string {
     incarnation(m.id),
     phase.kind,
     phase.kind === 'joining' ? lineage(phase.domain) : '',
-    flags(m.suspicion.quorate, m.complete, ranksAsComplete(m), m.isWritten, config === null && m.profile.isReturning),
+    flags(m.suspicion.quorate, m.complete, m.isWritten, config === null && m.profile.isReturning),
     ofState(config),
     recovered && ofRecovered(recovered, config),
     ofAcceptor(instance.acceptor),
@@ -126,6 +125,7 @@ function ofAcceptor({ promised, accepted }: Acceptor): string {
 }
 
 function ofChange(change: Change): string {
+  if (change.kind === 'found') return change.kind;
   return change.kind + (change.kind === 'join' ? `#${change.incarnation}` : incarnation(change.node));
 }
 
@@ -147,6 +147,7 @@ function ofState(config: Config | null): string {
         .get(group)
         ?.members.map(({ node }) => incarnation(node))
         .join(''),
+      config.isFounded,
       roster?.voters,
       roster?.vacant.map((seat) => incarnation(seat.id)).join(''),
       roster?.holders.map(ofHolder).join(''),

@@ -1,7 +1,7 @@
 /** A trial: a world in which a course of faults is played, with all promises checked on the way. */
 import type { Violation } from '../judge.js';
 import { type Fault, kills, strike } from './faults.js';
-import { type Past, excuseFor, excuseForWait } from './limits.js';
+import { type Past, excuseForWait } from './limits.js';
 import {
   findFork,
   findMinority,
@@ -12,7 +12,7 @@ import {
   violationBy,
 } from './promises.js';
 import { sketch } from './summary.js';
-import { type Machine, type Setup, type World, canTalk, createWorld, playRound, timeout, tryWrite } from './world.js';
+import { type Machine, type Setup, type World, createWorld, playRound, timeout, tryWrite } from './world.js';
 
 /** A fault, and for how many milliseconds the world runs after it. Null: until it is calm. */
 export interface Step {
@@ -26,8 +26,6 @@ export interface Trial extends Past {
   /** So many confirmed writes have been judged. */
   judged: number;
   violation: Violation | null;
-  /** The known limit that has lost a write. */
-  excuse: string | null;
   /** The known limit by which a majority waits, when the world was last calm. */
   waitsBy: string | null;
 }
@@ -44,17 +42,14 @@ const pollEvery = timeout / 4;
 
 export function createTrial(setup: Setup): Trial {
   const world = createWorld(setup);
-  const cutAt = world.machines.map(() => world.machines.map(() => -Infinity));
   return {
     world,
     kills: 0,
     waitsBy: null,
     wasHasty: false,
     calmAt: 0,
-    cutAt,
     judged: 0,
     violation: null,
-    excuse: null,
   };
 }
 
@@ -64,7 +59,6 @@ export function begin(trial: Trial, fault: Fault): void {
     trial.wasHasty ||= trial.world.now !== trial.calmAt;
     if (kills(fault)) trial.kills += 1;
     trial.waitsBy = null;
-    noteCuts(trial);
     strike(trial.world, fault);
     tryWrites(trial.world);
     judgeWrites(trial);
@@ -127,18 +121,11 @@ function tryWrites(world: World): void {
   for (const machine of world.machines) tryWrite(world, machine);
 }
 
-function noteCuts({ world, cutAt }: Trial): void {
-  for (const [a, row] of cutAt.entries()) for (const b of row.keys()) if (!canTalk(world, a, b)) row[b] = world.now;
-}
-
 function judgeWrites(trial: Trial): void {
   const { confirmed } = trial.world.writes;
-  for (; trial.judged < confirmed.length && trial.excuse === null; trial.judged += 1) {
+  for (; trial.judged < confirmed.length; trial.judged += 1) {
     const fork = findFork(trial.world, confirmed[trial.judged]!);
-    if (fork === null) continue;
-    noteCuts(trial);
-    trial.excuse = excuseFor(trial, fork);
-    if (trial.excuse === null) trial.violation ??= violationBy(fork);
+    if (fork !== null) trial.violation ??= violationBy(fork);
   }
 }
 
@@ -151,7 +138,7 @@ function judgeCalm(trial: Trial): void {
     tryWrites(world);
     run(trial, pollEvery);
     trial.violation ??= findMinority(world, since);
-    if (trial.excuse === null) trial.violation ??= findTwoQuorums(world);
+    trial.violation ??= findTwoQuorums(world);
     waits = findStuck(world, since).map((majority) => excuseForWait(trial, majority));
   } while (trial.violation === null && waits.includes(null) && world.now < until);
   if (waits.includes(null))

@@ -1,0 +1,146 @@
+/** Q13: a domain with stated voters is founded only when all of them are present. */
+import test from 'ava';
+import { domain, readiness } from '../../../actors/index.js';
+import { NotInTime, testDomain } from '../../../actors/testkit/index.js';
+import { sharedMap } from '../../../actors/toolkit/index.js';
+import { type Options, Site } from './site.js';
+
+const onDisk = { voters: 3, directory: 'data' };
+const setups = [
+  ['with directories', onDisk],
+  ['without directories', { voters: 3 }],
+] as const;
+
+/** Machines that have been started, and have had the time to find each other. */
+async function started(machines: string, options: Options): Promise<Site> {
+  const site = await Site.open('', options);
+  site.start(machines);
+  await site.domain.advance(4000);
+  return site;
+}
+
+/** Kills these machines, and empties their disks. */
+function lose(site: Site, machines: string): void {
+  site.kill(machines);
+  for (const machine of machines) site.domain.disk(machine).wipe();
+}
+
+for (const [title, options] of setups) {
+  test(`Q13: an empty majority does not begin anew, ${title}`, async (t) => {
+    const site = await Site.written('abc', options);
+    site.split('a', 'bc');
+    lose(site, 'bc');
+    site.start('bc');
+    await site.form('bc');
+    t.false(await site.confirms('b'));
+    site.split();
+    await site.domain.advance(10_000);
+    // the votes on lost disks need an operator
+    if (options === onDisk) await site.domain.until(domain(site.domain.node('a').system).forceOn(['a']));
+    t.deepEqual(await site.settle('b'), ['first']);
+  });
+
+  test(`Q13: a first start waits for the last voter, and then a majority is enough, ${title}`, async (t) => {
+    const site = await started('ab', options);
+    t.false(await site.confirms('a'));
+    site.start('c');
+    await site.write('c', 'first');
+    site.kill('a');
+    await site.write('b', 'second');
+    t.deepEqual(await site.list('c'), ['first', 'second']);
+  });
+
+  test(`Q13: a founding goes on after its oldest voter is lost and replaced, ${title}`, async (t) => {
+    const site = await started('a', options);
+    site.start('b');
+    await site.form('ab');
+    lose(site, 'a');
+    site.start('x');
+    await site.domain.advance(10_000);
+    t.false(await site.confirms('b'));
+    site.start('c');
+    t.true(await site.confirms('b'));
+  });
+}
+
+test('Q13: voters that restart before the founding still wait for the last', async (t) => {
+  const site = await started('ab', onDisk);
+  await site.restart('ab');
+  t.false(await site.confirms('a'));
+  site.start('c');
+  t.true(await site.confirms('a'));
+});
+
+test('Q13: a dead voter and its successor do not count as two', async (t) => {
+  const site = await started('abcd', { voters: 5 });
+  // the cut hides the crash, so the successor is in before its predecessor is out
+  site.split('d', 'abcx');
+  site.kill('d');
+  site.start('x');
+  await site.domain.until(() => site.domain.node('a').actors.nodes === 'abcdx');
+  t.false(await site.confirms('a'));
+});
+
+test('Q13: a node that states no number does not found the domain', async (t) => {
+  const site = await started('ab', onDisk);
+  site.start('n', { voters: undefined, weights: 0 });
+  await site.form('abn');
+  t.false(await site.confirms('n'));
+});
+
+test('Q13: a majority restarts by itself, also if the domain has never had a group', async (t) => {
+  const shop = await testDomain({ groups: onDisk, spawn: () => undefined });
+  for (const name of 'abc') shop.crash(name);
+  const { system } = shop.start('b');
+  shop.start('c');
+  await shop.until(() => readiness(system).isReady);
+  await t.notThrowsAsync(shop.until(sharedMap(system, 'stock').set('tea', 1)));
+});
+
+test('Q13: a founding that a power cut interrupts ends when all voters are back', async (t) => {
+  for (const delay of [0, 1, 2, 3, 4, 6, 8, 12]) {
+    const site = await started('ab', onDisk);
+    site.start('c');
+    await site.domain.until(() => site.domain.node('a').actors.nodes === 'abc');
+    await site.domain.advance(delay);
+    site.kill('abc');
+    for (const machine of 'cba') {
+      site.start(machine);
+      await site.domain.advance(2500);
+    }
+    t.true(await site.confirms('c'), `after ${delay} ms`);
+  }
+});
+
+test('Q13: directories of a domain without voters go on with a majority of the new number', async (t) => {
+  const site = await Site.written('ab', { directory: 'data' });
+  await site.stop('ab');
+  site.start('ab', { voters: 3 });
+  t.deepEqual(await site.list('a'), ['first']);
+});
+
+test('Q13: an operator may found the domain with fewer voters, and a restart remembers that', async (t) => {
+  const site = await started('ab', onDisk);
+  await site.domain.until(domain(site.domain.node('b').system).forceOn(['a', 'b']));
+  await site.write('a', 'first');
+  await site.restart('ab');
+  t.deepEqual(await site.list('b'), ['first']);
+});
+
+test('a voter that waits for the founding says so in its log, in readiness and in explain', async (t) => {
+  const site = await started('ab', onDisk);
+  t.is(site.complaints('a'), '');
+  await site.domain.advance(10_000);
+  const wait =
+    /all 3 voters, to found the domain: start the other 1.* on their directories; forceOn\(\['a', 'b'\]\).*here: a#\d+, b#\d+$/;
+  t.regex(site.waits('a'), wait);
+  t.is(site.waits('b'), site.waits('a'));
+  t.regex(readiness(site.domain.node('a').system).reasons.join('\n'), wait);
+  t.regex(site.complaints('a'), wait);
+  t.is(site.complaints('a').split('\n').length, 1);
+});
+
+test('a test domain with fewer nodes than voters fails with the cause', async (t) => {
+  const opening = testDomain({ nodes: 2, groups: onDisk, spawn: (system) => sharedMap(system, 'stock') });
+  await t.throwsAsync(opening, { instanceOf: NotInTime, message: /all 3 voters, to found the domain/ });
+});
