@@ -68,7 +68,7 @@ export type TraceRecord = {
       readonly dom: string;
       /** Only for a group with `whenCut: 'both'`. */
       readonly divisible?: boolean;
-      /** Only for a group with a name such as `x+1of4`: whether it is a shard. Release 0.3.0 took each for one. */
+      /** Only for a group with a name such as `x+1of4`: whether it is a shard. In an old trace each counts as one. */
       readonly shard?: boolean;
     }
   | { readonly e: 'blocked'; readonly g: string; readonly v: string }

@@ -56,8 +56,16 @@ export class OldQueue implements Steps<JobOp, JobNotice> {
       case 'retry':
       case 'work':
         return queue.apply(op, session, turn);
-      default:
-        // a later release in the same view may have sent it
+      case 'late':
+      case 'settings':
+      case 'cancel':
+      case 'discard':
+      case 'progress':
+      case 'pause':
+      case 'listen':
+      case 'plan':
+      case 'back':
+        // a later release in the same view has sent it
         return undefined;
     }
   }

@@ -78,7 +78,7 @@ function eraseLetter(codec: Codec, rows: Rows, id: number, ticks: number): numbe
   return withholdJournal(codec, rows, letter.journal, { ...journal, until: rows.counters.tick + ticks });
 }
 
-/** Letters from before the domain's switch have no back references until their shard is stored. This looks for a key's among the oldest. */
+/** The letters of an old log have no back references until their shard is stored. This looks for a key's among the oldest. */
 export function eraseOldLetters(rows: Rows, key: string, most: number): void {
   if (rows.failed.size === 0 || rows.items.get(areas.noOldLetters) !== undefined) return;
   let hasOld = false;

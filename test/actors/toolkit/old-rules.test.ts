@@ -84,7 +84,7 @@ for (const [name, folder, Present, operationsOf] of tools) {
     for (let seed = 0; seed < (sweep([300], [20])[0] as number); seed++) {
       const random = createRandom(seed);
       const draw = drawing(random);
-      const [old, state] = [new Old(), emptyState<Machine>(new Present() as Machine)];
+      const [old, state] = [new Old(), emptyState<Machine>(new Present())];
       const heard = { old: [] as unknown[], present: [] as unknown[] };
       let [time, isLegacy] = [1000, true];
       const turnOf = (into: unknown[]) => ({

@@ -52,7 +52,7 @@ type Box = Map<Slot, Letter>;
 /** The two boxes of a key. */
 export type BoxName = 'inboxes' | 'timers';
 
-/** The outcome of a call that a method has made. replica/records/former-memos.ts says what those without a ticket mean. */
+/** The outcome of a call that a method has made. legacy/memos.ts says what those without a ticket mean. */
 export interface Memo {
   readonly digest: string;
   readonly answer: Answer;

@@ -50,7 +50,7 @@ export function moveBackReference(rows: Rows, before: string | undefined, after?
   if (after !== undefined) rows.items.put(after, `.${value}`);
 }
 
-/** Gives leads to the letters that have failed before the switch, and yields after each. `to` is a copy of `from`. */
+/** Gives leads to the failed letters of an old shard, and yields after each. `to` is a copy of `from`. */
 export function* referToOldLetters(from: Rows, to: Rows): Generator<void> {
   let count = 0;
   for (const [id, letter] of from.failed.range()) {
@@ -96,7 +96,7 @@ export class BackReferences {
     }
     if (effect.kind !== 'memo') return effect;
     const { memo, id } = effect;
-    // without a journal in this domain, nobody can tell whether its caller still needs it
+    // nobody can tell whether a caller still needs the memo of a series
     if (memo.ticket === undefined || memo.root === undefined || !hasContents(memo.answer)) return effect;
     return { ...effect, memo: { ...memo, lead: this.#next(key, 'm', id) } };
   }

@@ -76,7 +76,7 @@ async function fillObjects({ users, orders, sessions }: program.ObjectTypes, rou
 /** Writes until the process ends, and reports each write that is on disk. */
 function writeOnAndOn(): void {
   const confirmed: Confirmed = { counts: [], transfers: 0 };
-  actors?.counters.forEach(async (counter, i) => {
+  void actors?.counters.map(async (counter, i) => {
     for (let next = 1; ; next++) {
       await library.multicast(counter, next).durable;
       confirmed.counts[i] = next;
@@ -114,8 +114,7 @@ const orders = {
   stop: async (): Promise<void> => void (await library.leaveDomain(system)),
 };
 
-process.on('message', async ([order, argument]: [Order, string]) => {
-  await orders[order](argument);
-  process.send?.({ done: order });
+process.on('message', ([order, argument]: [Order, string]) => {
+  void orders[order](argument).then(() => process.send?.({ done: order }));
 });
 process.send?.({ done: 'start' });
