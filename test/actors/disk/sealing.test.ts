@@ -14,7 +14,7 @@ import { testDomain } from '../../../actors/testkit/index.js';
 import * as toolkit from '../../../actors/toolkit/index.js';
 import { stageOf } from '../../harness/stage.js';
 import { patient, rememberingLogger, system } from '../../harness/systems.js';
-import { sweep } from '../../harness/tiers.js';
+import { secondTier, sweep } from '../../harness/tiers.js';
 import { load, needing, type Release } from '../../system/processes/release.js';
 import { Crowd } from './crowd.js';
 import { hashesIn, newDisk, open, processOn, texts } from './folders.js';
@@ -128,6 +128,15 @@ withLast('a node stops with the cause beside a running node of release 0.6.0, an
   await crowd.write(3);
   files.kill();
   await Promise.all([crowd.start(processOn(disk), 'b'), open(processOn(disk), 'c')]);
+});
+
+needing(secondTier.serial, '0.6.0')('the locks of the system show a running node of release 0.6.0 too', async (t) => {
+  const directory = join(stageOf(t).folder, 'data');
+  const { old, node } = await startOld(t, '0.6.0', directory);
+  await t.throwsAsync(runNew(t, directory), { name: 'DiskFailed', message: /earlier release of nact-groups runs/ });
+  t.deepEqual(readdirSync(directory), ['old']);
+  await old.leaveDomain(node);
+  await runNew(t, directory);
 });
 
 for (const fault of ['a kill', 'a power loss'] as const) {

@@ -17,8 +17,6 @@ export const hour = 3_600_000;
 export const century = 100 * 365 * 24 * hour;
 /** What is `early` ends up in snapshots and stores, and what is `late` only in the messages of the logs. */
 export const rounds = ['early', 'late'] as const;
-/** One of {@link rounds}. */
-export type Round = (typeof rounds)[number];
 /** The keys of the carts and of the sharded map. They fall into all shards. */
 export const keys = ['ann', 'bob', 'cy', 'żółć 🛒'];
 /** So many calls with idempotency keys make the receipts outgrow the memory. */
