@@ -615,7 +615,7 @@ export const missingMax = 128;
 
 /**
  * How long a grant of a lease binds its grantor. The exclusion of a crashed node may wait so long, unless the system
- * confirms its death. All releases that know leases must have the same.
+ * confirms its death. All nodes must have the same.
  */
 export const leaseMillis = 300;
 /** A holder counts a grant for this share of its time. The rest is the margin for clocks that run at different rates. */
@@ -627,7 +627,7 @@ export const leaseWantedFor = 60_000;
 
 /*
  * The limits of `ctx.send` and `ctx.after`. They decide whether a replicated function throws, so they are no options:
- * all replicas must have the same, and so must a later release that replays a log.
+ * all replicas must have the same, and so must a node that replays a log later.
  */
 
 /** The pending timers of a group, and the bytes of their messages and names. */

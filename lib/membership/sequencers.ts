@@ -27,9 +27,7 @@ function chosenIn({ groups, nodes, turns }: Config, group: GroupState, isSpread:
   if (!placed || holders.length < 2) return 0;
   const { name, shards } = placed;
   const shard = isSpread ? placed.shard : 0;
-  const first = turns?.get(name);
-  const turn =
-    first === undefined ? turnByDigits(shard, holders.length) : first + turnByHalving(shard, shards, holders.length);
+  const turn = (turns?.get(name) ?? 0) + turnByHalving(shard, shards, holders.length);
   return group.members.findIndex(({ node }) => node === holders[turn % holders.length]?.id);
 }
 
@@ -45,13 +43,6 @@ export function turnsAfter(before: Config, groups: Config['groups']): Config['tu
     turns.set(name, free);
   }
   return turns.size > 0 ? turns : undefined;
-}
-
-/** The sum of the number's digits, since the same three nodes may hold every third shard, or every ninth. */
-function turnByDigits(shard: number, holders: number): number {
-  let turn = 0;
-  for (let rest = shard >>> 0; rest > 0; rest = Math.floor(rest / holders)) turn += rest;
-  return turn;
 }
 
 /** The results of {@link dealTurns}, by its arguments. It is emptied when it is full. */

@@ -19,7 +19,7 @@ export class CheckpointState {
   capture: Capture | undefined;
   isEncoding = false;
   isFlushing = false;
-  /** The changes with which the state has come, as at the switch, until they are flushed. They slow no writer. */
+  /** The changes with which the state has come, as at a conversion, until they are flushed. They slow no writer. */
   inheritedBytes = Infinity;
   /** True while the node has too many changes, and this group its share of them. */
   isSlowed = false;

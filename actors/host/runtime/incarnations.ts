@@ -8,7 +8,7 @@
  *   - Within a process the numbers rise, even if somebody sets the clock back.
  *   - Processes that start at the same moment draw from millions of numbers. So do machines whose clocks all begin in 1970.
  *   - A later process gets a larger number if the clock has moved on by more than the width of the range. This helps other nodes to notice
- *     sooner that the former incarnation at an address is over. No decision about who may join depends on it.
+ *     sooner that the former incarnation at an address is over. No guarantee depends on it.
  */
 
 /** A period of time. Its numbers do not overlap with those of the next period. */

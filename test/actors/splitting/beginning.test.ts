@@ -1,4 +1,4 @@
-/** With how many groups a new type begins while one of three voters is absent (rules V15 and Z14). */
+/** With how many groups a new type begins while one of three voters is absent (rule Z14). */
 import test, { type ExecutionContext } from 'ava';
 import { spawnObjects } from '../../../actors/objects/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
