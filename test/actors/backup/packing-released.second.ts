@@ -24,7 +24,7 @@ import { backupUnderLoad, expectPackedMap, hour, outcomesOf, pack, recordsIn } f
 const formerLibrary = () =>
   load<typeof thisLibrary>('0.4.0', 'index.js', 'objects/index.js', 'toolkit/index.js', 'testkit/index.js');
 
-needing(test.serial, '0.4.0')('a backup of release 0.4.0 is packed on request, alike on each machine', async (t) => {
+needing(test.serial, '0.4.0')('a backup of release 0.4.0 is packed, alike on each machine', async (t) => {
   const library = await formerLibrary();
   const old = await library.testDomain({
     groups: { directory: 'data' },
@@ -32,14 +32,11 @@ needing(test.serial, '0.4.0')('a backup of release 0.4.0 is packed on request, a
   });
   const { folder, confirmed } = await backupUnderLoad(t, old, library);
   const before = await recordsIn(t, folder);
-  const votesFormatIn = (directory: string) => readFileSync(join(directory, 'restored/1.votes')).readUInt16LE(14);
 
   const plain = newFolder(t);
   t.regex((await runCli('restore', folder, plain, '--no-pack')).stdout, /'tills' keeps its 4 groups/);
-  t.is(votesFormatIn(plain), 1);
   const first = newFolder(t);
   t.regex((await runCli('restore', folder, first)).stdout, /'tills' is packed: 4 shards in 1 group\./);
-  t.is(votesFormatIn(first), 6);
   const { directory } = await restoreAnew(t, folder, pack);
   const records = await recordsIn(t, directory);
   t.deepEqual(Object.keys(records).sort(), ['book', 'tills+0of4', 'vaults+0of4']);

@@ -173,7 +173,7 @@ withRelease('a restored type keeps its name before any process has spawned it', 
   for (const library of [await lastLibrary(), present]) {
     const old = await library.testDomain({
       nodes: 1,
-      groups: unswitched,
+      groups: library === present ? { directory: 'data' } : unswitched,
       spawn: (system) => spawnOrders(system, 0, library),
     });
     await old.until(old.node('a').actors.of('a').add('tea'));
