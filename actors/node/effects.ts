@@ -24,7 +24,6 @@ import { endHost } from './leave-domain.js';
 import { conclude } from './ending.js';
 import { post } from './notices.js';
 import { restart } from './restart.js';
-import { followsRefusal } from './starting.js';
 import { warnOfSetup } from './setup-warnings.js';
 import { dropBlankVotes, keepVotes } from './folder.js';
 import { isWritten } from '../host/logging/logging.js';
@@ -122,7 +121,6 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         endForcing(host, undefined);
         break;
       case 'refused':
-        if (followsRefusal(host, effect.why)) return restart(host, "it takes on the domain's quorum 'majority'");
         host.log.error(`${host.incarnation.id} is not let into domain '${host.options.domain}': ${effect.why}`);
         dropBlankVotes(host);
         endHost(host, new DomainRefused(host.options.domain, effect.why));

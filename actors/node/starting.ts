@@ -2,7 +2,6 @@
 import { nodeId } from '../../lib/ids.js';
 import { encryptedSectionBytes } from '../../lib/keying/group-keys.js';
 import type { Forced } from '../../lib/membership/outputs.js';
-import { bareIdMark } from '../../lib/membership/deaths.js';
 import { createNode, defaults } from '../../lib/node/node.js';
 import type { FormerNode } from '../../lib/state/options.js';
 import { KeyPair } from '../../transport/encryption/key-agreement.js';
@@ -101,22 +100,8 @@ export function startCore(host: Host, former?: FormerNode): void {
  */
 export function quorumOf(host: Host, transport: Transport): 'majority' | 'verified-deaths' {
   const { quorum, heartbeat, timeout } = host.options;
-  const isFit = transport.isLoopback && !amongEarlier.has(host) && noticesStalls(heartbeat, timeout);
+  const isFit = transport.isLoopback && noticesStalls(heartbeat, timeout);
   return quorum ?? (isFit ? 'verified-deaths' : 'majority');
-}
-
-/** The nodes that have discovered a domain with the quorum `majority`. */
-const amongEarlier = new WeakSet<Host>();
-
-/**
- * Without /proc, a domain that began before release 0.3.0 has the quorum `majority`, and keeps it through upgrades. True
- * if such a domain has refused this node for its quorum. The next incarnation then uses `majority` too.
- */
-export function followsRefusal(host: Host, why: string): boolean {
-  const isDefault = host.options.quorum === undefined && host.incarnation.core?.options.quorum === 'verified-deaths';
-  if (!isDefault || !host.runtime.process.startsWith(bareIdMark) || !why.includes("quorum is 'majority'")) return false;
-  amongEarlier.add(host);
-  return true;
 }
 
 /** Encrypts messages and states with group keys on their way to the transport. */

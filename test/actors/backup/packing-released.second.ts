@@ -1,6 +1,4 @@
 /** A restore packs what released versions have written. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import test from 'ava';
 import { read } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';

@@ -1,7 +1,6 @@
 /** A configuration change in which a joiner names its seat. */
 import { nodeId, type DomainId } from '../../../lib/ids.js';
 import { exclusionOf, type Config, type ConfigChange } from '../../../lib/membership/configuration.js';
-import { firstBallot as ballot } from '../../../lib/membership/consensus.js';
 import { ordinary } from '../profiles.js';
 
 /** The profile of one of three voters. */
@@ -35,5 +34,3 @@ export const configChange: ConfigChange = {
     { kind: 'seat', node: nodeId('c', 3) },
   ],
 };
-/** A vote for that change. */
-export const vote = { ballot, configChange };

@@ -176,12 +176,3 @@ test.serial('without /proc, a stopped process that seems to have no id is waited
   await b.view(['b'], mark);
   t.notRegex(b.log.join('\n'), phrases('starts anew'));
 });
-
-test.serial("without /proc, a process takes on the quorum 'majority' of a running domain", async (t) => {
-  const stage = stageOf(t);
-  const domain = freshDomain();
-  await startMember(stage, 'a', domain, [...overUdp, '--quorum', 'majority']).view(['a']);
-  const b = startMember(stage, 'b', domain, overUdp, withoutProc);
-  await b.view(['a', 'b']);
-  t.true((await b.run('set k 1'))['ok']);
-});

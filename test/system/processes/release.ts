@@ -1,6 +1,6 @@
 /** The released versions for tests, compiled from the repository's history. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ExecutionContext } from 'ava';
@@ -21,7 +21,7 @@ export const commits = {
 /** The number of a release. */
 export type Release = keyof typeof commits;
 
-/** The one release whose nodes share a domain with those of this tree. */
+/** The release from which users upgrade to this tree. */
 export const lastRelease = Object.keys(commits)[0] as Release;
 
 /** The folder of this tree's programs. */
@@ -56,13 +56,6 @@ export function compiled(release: Release): string {
   const folder = path.join(cache, `${commits[release]}-esbuild-${esbuildVersion}`);
   if (!existsSync(folder)) addToCache(commits[release], folder);
   return path.join(folder, 'dist');
-}
-
-/** The file of a release's command line. */
-export function cliOf(release: Release): string {
-  const folder = path.dirname(compiled(release));
-  const { bin } = JSON.parse(readFileSync(path.join(folder, 'package.json'), 'utf8')) as { bin: object };
-  return path.join(folder, String(Object.values(bin)[0]));
 }
 
 /** All exports of these modules of a release. The paths begin below `actors`. */
