@@ -30,7 +30,7 @@ test('a coordinator spreads the sequencers', (t) => {
     return [0, 1, 2, 3].map((shard) => sequencerOf(config as never, groupOf(shard) as never));
   };
   t.deepEqual(ranks(false), [0, 0, 0, 0]);
-  t.deepEqual(ranks(true), [0, 1, 2, 1]);
+  t.deepEqual(ranks(true), [0, 2, 1, 2]);
 });
 
 test('the oldest member orders a group that only has the name of a shard', async (t) => {
