@@ -65,8 +65,8 @@ export interface Transport {
   readonly isProtected?: boolean;
   /** True if each node is a process of its own on this machine, so that the system can tell who is dead. Default: false. */
   readonly isLoopback?: boolean;
-  /** True if the user has told it where other nodes are, as seeds do. Default: false. */
-  readonly hasSeeds?: boolean;
+  /** True if it may have been told of nodes on other machines. It then counts as reaching them, also if `isLocal`. Default: false. */
+  readonly hasRemoteSeeds?: boolean;
   /** The largest datagram it takes, in bytes. */
   readonly datagramBytesMax: number;
   /** Bytes that its socket holds until the node reads them. Senders keep less than that under way. */

@@ -41,7 +41,7 @@ function notify<Kind extends keyof DemoNotices>(kind: Kind, ...values: DemoNotic
 // the parent limits the events that are under way
 const limits = { queueBytesMax: Number.MAX_SAFE_INTEGER };
 const system = start(
-  groups({ domain: 'nact-groups-demo', name, directory, limits, onFailure: fail, ...demoNetwork() }),
+  groups({ domain: 'nact-groups-demo', name, directory, disposable: true, limits, onFailure: fail, ...demoNetwork() }),
 );
 const empty = emptyBoard({ total: 0 });
 let board = empty;

@@ -50,7 +50,9 @@ export class MemberSession {
     const { voters, directory, trace, weight: weights, behindMax } = options;
     const { heartbeat, timeout = Math.max(defaults.timeout, 10 * heartbeat) } = options;
     const rules = { voters, weights, detector: { heartbeat, timeout }, limits: { behindMax } };
-    this.system = start(groups({ ...nodeOptions(options), ...rules, directory, trace, onFailure: this.ended.reject }));
+    // the member's state is only for trying things out
+    const own = { directory, disposable: true, trace, onFailure: this.ended.reject };
+    this.system = start(groups({ ...nodeOptions(options), ...rules, ...own }));
     ready(this.system).then(
       () => this.print('ready', { node: domain(this.system).self }),
       // an exit before the node is ready, or while it is cut off, is not an error

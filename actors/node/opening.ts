@@ -12,6 +12,7 @@ import { restart } from './restart.js';
 import { keepPidFile } from './pid-files.js';
 import { watchScript } from './script-warnings.js';
 import { openLetterbox } from './notices.js';
+import { lackForSeveralMachines } from './several-machines.js';
 import { quorumOf, startCore } from './starting.js';
 import { openTransport } from './transport-opening.js';
 import { inheritVotes, openDisk } from './folder.js';
@@ -52,6 +53,11 @@ export async function openHost(host: Host): Promise<void> {
       throw new InvalidOption(
         `rekey: true needs a transport that encrypts with the domain's key, and ${transport.description} does not: use udpMulticast() or tcp()`,
       );
+    }
+    const lack = lackForSeveralMachines(host, transport);
+    if (lack) {
+      await transport.close();
+      throw lack;
     }
     host.transport = transport;
     host.phase = 'running';

@@ -6,7 +6,6 @@ import { watchForVotingCaller } from './voting-caller.js';
 
 /** Looks at a new configuration of the domain. `before` is the last one, if this process has had one. */
 export function warnOfSetup(host: Host, config: Config, before: Config | undefined): void {
-  if (before === undefined && config.number === 1) warnOfSilentSeeds(host);
   if (before === undefined) watchForVotingCaller(host, config);
   if (config.nodes !== before?.nodes) warnOfVoters(host, config, before);
 }
@@ -26,13 +25,5 @@ function warnOfVoters({ options, log }: Host, config: Config, before: Config | u
   log.warn(
     `${count} nodes vote, and the option voters says ${voters}. If that stays so, a restart during a cut can begin a ` +
       'second history. Raise voters, or give the further nodes weights: 0',
-  );
-}
-
-function warnOfSilentSeeds({ options, transport, incarnation, log }: Host): void {
-  if (options.voters > 0 || !transport?.hasSeeds || incarnation.core?.membership.peers.size !== 0) return;
-  log.warn(
-    `this node founds domain '${options.domain}' while its seeds are silent. If they run behind a bad network, there ` +
-      'are two domains, and one loses its writes. Give all nodes the option voters, such as voters: 3',
   );
 }

@@ -219,14 +219,20 @@ export interface GroupsOptions {
    */
   readonly groups?: readonly string[] | undefined;
   /**
-   * How many processes of the deployment vote: one for each machine, as a rule three or five. Give it to all nodes of a
-   * domain that spans machines. A majority of this number bootstraps the domain and goes on, and a minority never does.
-   * Restarted processes take their old places. A node with `weights: 0` takes part without a vote.
+   * How many processes of the deployment vote: one for each machine, as a rule three or five. A transport that reaches
+   * beyond this machine demands it, and a `directory`. The first start waits for all voters. From then on a majority of
+   * them goes on, and a minority never does. A node with `weights: 0` takes part without a vote.
    *
    * To change the number, restart the nodes with the new one, one after the other. Implies `quorum: 'majority'`.
    * Default: the majority follows the nodes that are there.
    */
   readonly voters?: number | undefined;
+  /**
+   * Says that the domain's data may be lost, as that of a cache. A node whose transport reaches beyond its machine then
+   * needs neither `voters` nor a `directory`. Without `voters`, each side of a broken network may accept writes, and one
+   * side loses them later. That holds for durable state too. The option changes nothing else. Default false.
+   */
+  readonly disposable?: boolean | undefined;
   /**
    * The weight of this node, or the weights of all nodes by name; a node without an entry weighs 1. Whole numbers;
    * default 1. With `voters`, a node of weight 0 has no vote, and any other node has one. Nodes of weight 0 accept no

@@ -33,7 +33,7 @@ function transport(): TransportFactory {
 const name = `site-${site}`;
 const options = { domain: assignment.domain, name, key, quorum: 'majority', limits: { windowBytes } } as const;
 const startedAt = millis();
-const system = start({ name }, groups({ ...options, transport: transport() }));
+const system = start({ name }, groups({ ...options, disposable: true, transport: transport() }));
 const ref: GroupRef<Uint8Array | 'count', number> = spawnReplicated(
   system,
   (bytes: number, got: Uint8Array | 'count', ctx) => {

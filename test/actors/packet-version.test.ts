@@ -99,7 +99,7 @@ for (const [kind, open] of Object.entries(transports)) {
     const lack = kind === 'NATS' ? whyNoNats() : null;
     const course = async (t: ExecutionContext): Promise<void> => {
       const [own, other] = await open(t);
-      const { node } = domainOf(t, options);
+      const { node } = domainOf(t, { ...options, disposable: true });
       const first = node('a', { transport: own });
       t.is(await first.add(1), 1);
       const newcomer = node('b', { transport: ofOtherVersion(other) });

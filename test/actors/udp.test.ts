@@ -96,7 +96,7 @@ test.serial('a transport that reaches beyond the machine needs the option insecu
   const refused = await t.throwsAsync(ready(system(t, hub, 'a', { transport })), { instanceOf: InvalidOption });
   t.regex(refused?.message ?? '', /insecure: true/);
   t.is(closed, 1);
-  await ready(system(t, hub, 'b', { transport, insecure: true }));
+  await ready(system(t, hub, 'b', { transport, insecure: true, disposable: true }));
   t.throws(() => system(t, hub, 'c', { transport, insecure: 'yes' as never }), { instanceOf: InvalidOption });
 });
 
@@ -117,7 +117,7 @@ const outward = outwardAddress('an interface but loopback');
 (outward ? test.serial : test.serial.skip)(
   'UDP multicast on an interface other than loopback needs the option insecure',
   async (t) => {
-    const options = { domain: freshDomain(), transport: udpMulticast({ interface: outward ?? '' }) };
+    const options = { domain: freshDomain(), transport: udpMulticast({ interface: outward ?? '' }), disposable: true };
     const error = await t.throwsAsync(ready(system(t, memoryHub(), 'a', options)), { instanceOf: InvalidOption });
     t.regex(error?.message ?? '', /insecure: true/);
     const b = system(t, memoryHub(), 'b', { ...options, insecure: true });

@@ -5,7 +5,7 @@
 import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { endpointsMax } from '../../lib/limits.js';
-import { parseHostPort, type HostPort } from '../addresses.js';
+import { isLoopback, parseHostPort, type HostPort } from '../addresses.js';
 import type { Reporter } from '../reporter.js';
 import { dnsSource, type DnsOptions } from './dns-records.js';
 import { endpointsOf } from './names.js';
@@ -48,6 +48,13 @@ export class PeerDiscovery {
   /** True once each source was read or tried. Until then, `endpoints` may lack a source or a kind of records. */
   get isComplete(): boolean {
     return this.#answers.length > 0 && this.#answers.every(({ at }) => at > -Infinity);
+  }
+
+  /** True if each source has given addresses, and all are on loopback. A source that is empty so far may name any machine. */
+  get isOnlyLoopback(): boolean {
+    return this.#answers.every(
+      ({ endpoints }) => endpoints.length > 0 && endpoints.every(({ host }) => isLoopback(host)),
+    );
   }
 
   stop(): void {

@@ -37,7 +37,7 @@ export interface TcpOptions {
   readonly advertise?: string | undefined;
   /**
    * Some of the nodes that may be running. All nodes may have the same list, which may name this node too. Names are
-   * looked up again and again. Name several: a node that finds none of them bootstraps a domain of its own.
+   * looked up again and again. Name several, so that a node can join while one of them is down.
    */
   readonly seeds?: readonly string[] | undefined;
   /** DNS records of the nodes, as of a Kubernetes headless service: 'name:port' for A and AAAA, 'name' for SRV. */

@@ -113,9 +113,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     return {
       ...running,
       isLocal,
-      get hasSeeds() {
-        return !isAlone && !(discovery.endpoints.length === 1 && mesh.targets.seeds.has(address));
-      },
+      hasRemoteSeeds: !discovery.isOnlyLoopback,
       description:
         `${keyring === undefined ? '' : 'encrypted '}TCP mesh, listening on ${canonicalAddress(bound)}, advertised as ${address}, found by ${sources || 'others only'}, ` +
         `datagrams up to ${datagramBytesMax} B, ${datagramBacklogBytesMax} B of them and messages of ${streamMessageBytesMax} B for each peer`,

@@ -57,6 +57,7 @@ const known = [
   'rejoin',
   'onFailure',
   'directory',
+  'disposable',
 ] as const satisfies readonly (keyof GroupsOptions)[];
 
 const knownLimits = [
@@ -103,6 +104,7 @@ export function resolveOptions(options: GroupsOptions) {
     /** 0 if the user has stated no number. */
     voters,
     directory: optional('directory', options.directory, isPath, "the path of a folder, such as '/srv/shop/data'"),
+    disposable: checkedFlag('disposable', options.disposable ?? false),
     weight: weightOption(options.weights, name),
     isNamed: options.name !== undefined,
     /** False if the node has its weight only by default. */

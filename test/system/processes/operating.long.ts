@@ -150,7 +150,11 @@ if (noNats) console.log(`the operator's commands are not tried over NATS: ${noNa
 (noNats ? test.serial.skip : test.serial)('map: a large value goes there and back over NATS', async (t) => {
   const { address } = await startNats(stageOf(t));
   const flags = ['--transport', 'nats', '--servers', address, '--insecure'];
-  const { system, way, command } = nodeWith(t, { transport: nats({ servers: [address] }), insecure: true }, flags);
+  const { system, way, command } = nodeWith(
+    t,
+    { transport: nats({ servers: [address] }), insecure: true, disposable: true },
+    flags,
+  );
   await sharedMap(system, 'carts').ready();
   const json = `"${randomBytes(1_000_000).toString('hex')}"\n`;
   t.like(await feedCli(json, 'map', 'set', 'carts', 'large', ...way), { code: 0, stderr: '' });

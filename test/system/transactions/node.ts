@@ -17,7 +17,7 @@ const openMax = 3;
 
 const [release, timeLimit] = [Number(process.argv[2]), Number(process.argv[3])];
 const { label, options, network, props, keys, rate } = JSON.parse(process.argv[4]!) as Setup;
-const system = start(groups({ ...options, transport: await transportOf(network) }));
+const system = start(groups({ ...options, disposable: !options.directory, transport: await transportOf(network) }));
 const program = { label, release, keys, props: { ...props, timeLimit } };
 const workload = new Workload(system, program, { random: Math.random, clock: Date.now, io: sleep, tell });
 let stallsAfter: ((word: Word) => boolean) | undefined;

@@ -14,7 +14,7 @@ function print(event: string, fields: object): void {
 }
 
 const transport = listen === undefined ? udpMulticast({ interface: 'eth0' }) : tcp({ listen, seeds });
-const system = start(groups({ domain, name, trace, transport, insecure: true }));
+const system = start(groups({ domain, name, trace, transport, insecure: true, disposable: true }));
 const board = spawnReplicated(system, (notes: Set<string>, note: string) => notes.add(note), 'board', {
   initialState: new Set<string>(),
   whenCut: 'both',

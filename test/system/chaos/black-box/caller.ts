@@ -34,7 +34,14 @@ const logger = winston.createLogger({
   transports: [new winston.transports.Stream({ stream: process.stderr })],
 });
 tell('loaded', {});
-const system = start(groups({ ...options, logger, transport: mesh ? tcp(mesh) : udpMulticast({ interface: 'eth0' }) }));
+const system = start(
+  groups({
+    ...options,
+    disposable: !options.directory,
+    logger,
+    transport: mesh ? tcp(mesh) : udpMulticast({ interface: 'eth0' }),
+  }),
+);
 const map = sharedMap<number>(system, group, { durable });
 const counts = sharedMap<number>(system, 'counts', { durable });
 const door = lock(system, 'door');

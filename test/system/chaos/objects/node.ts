@@ -25,7 +25,7 @@ const [release, timeLimit, setup] = process.argv.slice(2).map((each): unknown =>
   Setup,
 ];
 const { label, options, network, props, keys, rate } = setup;
-const system = start(groups({ ...options, transport: await transportOf(network) }));
+const system = start(groups({ ...options, disposable: !options.directory, transport: await transportOf(network) }));
 const errands = { props: { shards: 2, timeout: 1000 }, hasRelays: true, hasHolds: true };
 const program = { label, release, keys, errands, props: { ...props, timeLimit } };
 const tell = (word: object): void => tellAs(label, word);

@@ -28,7 +28,7 @@ const askMillis = 30_000;
 
 const { label, options, network, props, keys, rate } = JSON.parse(process.argv[2] ?? '') as Setup;
 const tell = (event: string, fields: object = {}): void => console.log(JSON.stringify({ event, ...fields }));
-const system = start(groups({ ...options, transport: await transportOf(network) }));
+const system = start(groups({ ...options, disposable: !options.directory, transport: await transportOf(network) }));
 const actors: SpawnedSharded<Message, string[], Seen> = spawnSharded(system, keep, 'lists', {
   ...props,
   initialState: [],
