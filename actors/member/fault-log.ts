@@ -74,8 +74,10 @@ export function logFaults({ system, log }: Host, own: NactActor): void {
 /** The text of an error. A function can throw any value. */
 export function textOf(error: unknown): string {
   try {
-    const isData = typeof error === 'object' && error !== null && !Error.isError(error) && !(error instanceof Error);
-    return isData ? brief(error) : String(error);
+    if (Error.isError(error) || error instanceof Error) return String(error);
+    if (typeof error === 'string') return error;
+    // an object may be anything, such as the message
+    return typeof error === 'object' ? brief(error) : inspect(error);
   } catch {
     return brief(error);
   }

@@ -22,6 +22,10 @@ function fail(): never {
   throw new Error('declined');
 }
 
+function rethrow(value: unknown): never {
+  throw value;
+}
+
 /** A logger that keeps its entries as JSON, with all their fields. */
 function jsonLogger(level: string): { logger: winston.Logger; lines: string[] } {
   const lines: string[] = [];
@@ -42,7 +46,7 @@ const account = defineObject({
     set: (ctx, change: object): void => void Object.assign(ctx.state, change),
     note: (ctx, key: unknown, value: unknown): void => void ctx.collections.notes.set(key as string, value as number),
     refuse: (_, _given: unknown): void => fail(),
-    rethrow: (_, given: unknown): Promise<void> => Promise.reject(given as Error),
+    rethrow: (_, given: unknown): void => rethrow(given),
     misdirect: (ctx, given: unknown): void => void ctx.after(given as number, ctx.key as never),
     async wrap(ctx, change: object): Promise<void> {
       const inner = ctx.objects(account).of('inner');
@@ -70,7 +74,7 @@ function replicated(f: (state: number, message: unknown, ctx: never) => unknown)
 const failures: Record<string, Failure> = {
   'a replicated function throws': [/declined/, replicated(fail)],
   'it returns nothing': [/has returned nothing/, replicated(() => undefined)],
-  'it throws its message': [/threw: ‹hidden›/, replicated((_, message) => Promise.reject(message as Error))],
+  'it throws its message': [/threw: ‹hidden›/, replicated((_, message) => rethrow(message))],
   'it sends to its message': [
     /ctx.send needs/,
     replicated((_, message, ctx) => (ctx as { send(to: unknown, what: unknown): void }).send(message, 1)),

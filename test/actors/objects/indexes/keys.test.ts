@@ -68,7 +68,7 @@ test('null and booleans come first, and null claims nothing', async (t) => {
   t.like(await domain.until(issues.index('byOwner').get(null)), { key: '2' });
   t.is(await domain.until(issues.index('alias').get(null)), undefined);
   await t.throwsAsync(set('2', { aliases: ['a', 'x-1'] }), { name: 'NotUnique', message: /‹x-1›.*'alias'/ });
-  await t.throwsAsync(set('4', { owner: '' }), { name: 'NotUnique', message: /'\[false,""\]'.*'open'/ });
+  await t.throwsAsync(set('4', { owner: '' }), { name: 'NotUnique', message: /‹\[false,""\]›.*'open'/ });
   await set('1', { aliases: ['y'] });
   await set('2', { aliases: ['a', 'x-1'] });
 });

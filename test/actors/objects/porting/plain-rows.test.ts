@@ -227,12 +227,12 @@ test.serial('the fields that a schema has dropped come back from an export, if t
   const state = { name: 'Ann', fax: '123' };
   const withRow = { key: 'b', version: 0, state: {}, collections: { notes: [{ key: 1, version: 0, value: state }] } };
   for (const line of [{ key: 'a', version: 0, state }, withRow]) {
-    await t.throwsAsync(bring(JSON.stringify(line), {}), { message: /\.fax is '123' .*give --keep-unknown/ });
+    await t.throwsAsync(bring(JSON.stringify(line), {}), { message: /\.fax is ‹'123'› .*give --keep-unknown/ });
     await bring(JSON.stringify(line), { keepUnknown: true });
   }
   t.deepEqual(await stored(), { a: state, b: { name: '' } });
   const wrong = JSON.stringify({ key: 'c', version: 0, state: { name: 1, fax: '123' } });
-  await t.throwsAsync(bring(wrong, { keepUnknown: true }), { message: /state\.name is 1 \([^)]*\); nothing was/ });
+  await t.throwsAsync(bring(wrong, { keepUnknown: true }), { message: /state\.name is ‹1› \([^)]*\); nothing was/ });
 });
 
 test.serial('1.234 needs --decimal in a file that has decimal commas, whatever its separator', async (t) => {
