@@ -40,6 +40,7 @@ const legacyDoors = {
   'actors/legacy/pages': 'actors/member/composing/system-pages',
   'actors/legacy/tools/rules': 'actors/toolkit/link/replica',
   'actors/legacy/memos': 'actors/objects/(serving/memos|replica/rows/derived)',
+  'actors/legacy/receipt-pages': 'actors/objects/replica/stored/(receipts|stored-rows)',
   'actors/legacy/limiter-names': 'actors/adapters/express-rate-limit',
   'lib/legacy/rules': '(lib/durable/(records|cursor|replay)|actors/operating/offline)',
   'lib/legacy/votes': '(actors/cli/disk-survey|lib/node/node)',
@@ -187,7 +188,7 @@ module.exports = {
         'objects',
         { path: '^actors/(objects|common)/' },
         [
-          '^actors/(objects/|common/|legacy/memos|(api|sharding)/index|api/tablets|store/tablet-types)',
+          '^actors/(objects/|common/|legacy/(memos|receipt-pages)|(api|sharding)/index|api/tablets|store/tablet-types)',
           plainHelpers,
           packages('nact', 'rxjs', '@standard-schema/spec'),
         ],
@@ -232,7 +233,7 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^actors/',
-        pathNot: '^actors/(objects/|gateway/|testkit/|packing/|cli/disk-objects|legacy/memos)',
+        pathNot: '^actors/(objects/|gateway/|testkit/|packing/|cli/disk-objects|legacy/(memos|receipt-pages))',
       },
       to: { path: '^actors/objects/' },
     },
