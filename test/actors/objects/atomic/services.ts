@@ -28,7 +28,7 @@ export function spawnServices(system: Ref<never>, spawned: Spawned, library = { 
     },
   });
   const spawn = (name: string, props: ObjectProps) =>
-    library.spawnObjects(system, account, name, { shards: 2, ...props });
+    library.spawnObjects(system, account, name, { shards: 2, durable: false, ...props });
   const entries = Object.entries(spawned).map(([name, props]) => [name, spawn(name, props)]);
   const all = Object.fromEntries(entries) as Record<keyof Spawned, ReturnType<typeof spawn>>;
   return all;
