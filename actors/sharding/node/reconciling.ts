@@ -5,10 +5,11 @@
  * Invariant: the node acts only on a placement that contains all its reports. Otherwise it could leave a shard of which
  * it is about to count as a holder.
  */
-import { tell } from '../../host/host.js';
+import { type Host, tell } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { eventsOf } from '../../host/replica/observables.js';
 import type { Timer } from '../../host/runtime/runtime.js';
+import { storedShard } from '../../../lib/membership/shards.js';
 import { rangesOf } from '../../../lib/shard-names.js';
 import { nameClash } from '../../host/shard-route.js';
 import { beginLeave } from '../../member/lifecycle.js';
@@ -178,6 +179,12 @@ function followTable(sharding: Sharding, { slots }: PlacementState): void {
   if (hasNewHead) sharding.heads = shards.filter(({ hasHeaded }) => hasHeaded);
 }
 
+/** True for a running durable group that only has the name of a shard. Its log would otherwise pass for that shard's. */
+function isOrdinaryGroup({ incarnation, domain }: Host, group: string): boolean {
+  const entries = incarnation.core?.membership.ledger.groupRecords;
+  return domain.value?.groups.has(group) === true && entries !== undefined && !storedShard(entries, group);
+}
+
 /** Why this node cannot take part (rule Z1). Groups and logs may show another number of shards before any host does. */
 function disagreement(sharding: Sharding, state: PlacementState): string | undefined {
   const { host, settings } = sharding;
@@ -192,6 +199,8 @@ function disagreement(sharding: Sharding, state: PlacementState): string | undef
   const orElse = sign && 'shard' in sign ? `. Or ${nameClash(sign.group)}` : '';
   if (other)
     return `it has ${other.shards} shards, and this process says ${shards}; their number never changes, so say shards: ${other.shards}${orElse}`;
+  const impostor = stored.find(({ group }) => isOrdinaryGroup(host, group));
+  if (impostor) return nameClash(impostor.group);
   const hasLayer = settings.layer !== undefined;
   if (isHost && hosts.size > 0 && terms?.hasLayer === !hasLayer) return otherKind(hasLayer);
   if (!isHost || (keptOnDisk(sharding, state) ?? isDurable) === isDurable) return undefined;

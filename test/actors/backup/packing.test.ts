@@ -180,7 +180,8 @@ withRelease('a restored type keeps its name before any process has spawned it', 
     await old.expectConverged();
     const { directory, sharded } = await restoreAnew(t, await lastBackup(t, old, {}, library), pack);
     t.like(sharded, [{ groups: 1 }]);
-    const spawn = (system: Ref<never>) => spawnReplicated(system, (n: number) => n, 'orders', { initialState: 0 });
+    const spawn = (system: Ref<never>) =>
+      spawnReplicated(system, (n: number) => n, 'orders', { initialState: 0, durable: false });
     const domain = await startRestored(t, [directory], spawn);
     await t.throwsAsync(domain.until(read(domain.node('a').actors, (n) => n)), { message: /sharded/ });
   }

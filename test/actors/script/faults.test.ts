@@ -143,7 +143,7 @@ test('with voters, servers go on beside more frozen scripts than servers', async
 
 test('the shards of servers that are only cut off do not begin anew beside a script', async (t) => {
   const spawn = (system: Ref<never>, node: string) =>
-    'abc'.includes(node) ? undefined : spawnObjects(system, counter, 'counters', { shards: 1 });
+    'abc'.includes(node) ? undefined : spawnObjects(system, counter, 'counters', { shards: 1, durable: false });
   const { domain, script } = await shop(t, setups['with voters'], spawn);
   const add = (node: string) => domain.node(node).actors!.of('k').add();
   await domain.join('d');

@@ -103,8 +103,8 @@ test('a real shard that asks before its placement waits, and then goes by the na
   await domain.until(isIn);
 });
 
-const sharded = (system: Ref<never>, shards = 4) =>
-  spawnSharded(system, (sum: number, n: number) => sum + n, 'x', { initialState: 0, shards, durable: false });
+const sharded = (system: Ref<never>, shards = 4, durable = false) =>
+  spawnSharded(system, (sum: number, n: number) => sum + n, 'x', { initialState: 0, shards, durable });
 const clash = { message: /'x\+1of4' .*sharded actors 'x'.*another name/ };
 
 test('in one process the later of a group and sharded actors with its name throws, until the other has left', async (t) => {
@@ -134,7 +134,7 @@ for (const durable of [false, true]) {
       const { domain, a, b } = await started(t, { groups: { directory: '/data' } });
       const group = counter(a, name, durable);
       await domain.until(multicast(group, 7).delivered);
-      await t.throwsAsync(domain.until(sharded(b, shards).ready()), clash);
+      await t.throwsAsync(domain.until(sharded(b, shards, durable).ready()), clash);
       await domain.advance(3000);
       t.regex(readiness(b).reasons.join(), clash.message);
       t.is(await domain.until(read(group, Number)), 7);

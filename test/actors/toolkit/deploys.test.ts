@@ -139,7 +139,7 @@ for (const durable of [true, false]) {
     await now((await map('a', { durable: !durable })).set('tea', 3, { ttl: 60_000 }));
     const { system } = shop.node('b');
     const refused = sharedMap(system, 'm', { durable });
-    await fails(refused.set('rum', 1), 'GroupRefused', /durable: true.* under a new name/);
+    await fails(refused.set('rum', 1), 'GroupRefused', /durable: false.* a new name/);
     t.throws(() => refused.get('tea'), { name: 'GroupRefused' });
     const [from, to] = [await map('b', { durable: !durable }), sharedMap(system, 'm-2', { durable })];
     await now(to.setMany(from));

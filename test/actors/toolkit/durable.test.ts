@@ -50,7 +50,7 @@ test.serial('after a power cut a running job runs again, a done one does not, an
 test.serial('a durable map outlives its closing, and confirms a write just before its node leaves', async (t) => {
   const { shop, a, now } = await trio(t, open, { ...onDisk, nodes: 1 });
   const { system } = shop.node('a');
-  t.throws(() => sharedMap(system, 'stock'), { message: /durable must be true/ });
+  t.throws(() => sharedMap(system, 'stock', { durable: false }), { message: /durable must be true/ });
   await now(Promise.all([a.map.increment('n'), a.map.close()]));
   const again = sharedMap(system, 'stock', { durable: true });
   t.is(await now(again.increment('n')), 2);

@@ -175,7 +175,7 @@ type StoredEffect =
       readonly user: string;
       readonly id: string;
       readonly receipt: Receipt;
-      /** Only in old logs: see replica/stored/receipt-pages.ts. */
+      /** Only in old logs: see legacy/receipt-pages.ts. */
       readonly isPaged?: true;
     }
   | { readonly kind: 'expire' };

@@ -92,7 +92,7 @@ test.serial('a retry that runs is in no backup, and its mark lasts its time thro
     t.is(domain.log.filter((line) => /call \S+ of 'carts' cannot go on/.test(line)).length, restores === 1 ? 1 : 0);
   }
   t.is(shipments, 2);
-  await domain.advance(450_000);
+  await domain.advance(25 * 3_600_000);
   ship().catch(String);
   await domain.advance(100);
   t.is(shipments, 3);
