@@ -6,7 +6,7 @@ import type { Origin } from './origin.js';
 import type { ObjectProps } from './types.js';
 
 /** How long lasting keys are remembered, in milliseconds, and the most that those of one type may count in a process. */
-interface LastingLimits {
+export interface LastingLimits {
   readonly millis: number;
   readonly bytesMax: number;
 }
