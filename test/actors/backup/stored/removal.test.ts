@@ -252,18 +252,23 @@ secondTier.serial('a backup in a split lacks what the child has removed, and has
   t.is(await nodes[1]!.rooms.count(), keys.length);
 });
 
-secondTier.serial('a removed object leaves all files within an hour, with its key, events and results', async (t) => {
-  const domain = await chat(t);
-  const disk = domain.disk('a') as SimulatedDisk;
-  const secrets = (part = '') =>
-    secretsIn(disk.files().flatMap((file) => (file.includes(part) ? disk.read(file) : [])));
-  const room = domain.node('a').actors.of('a private key');
-  await domain.until(callAs(room, { idempotencyKey: 'once' }).say('a private result', 1));
-  await domain.until(room.say('a private line', 600));
-  await domain.until(room.remind());
-  await domain.advance(35_000);
-  t.is(secrets('.rows').length, 3);
-  await domain.until(room.erase());
-  for (let minutes = 0; minutes < 60 && secrets().length > 0; minutes++) await domain.advance(60_000);
-  t.deepEqual(secrets(), []);
-});
+secondTier.serial(
+  'a removed object leaves all files within an hour, and a result for retries a day later',
+  async (t) => {
+    const domain = await chat(t);
+    const disk = domain.disk('a') as SimulatedDisk;
+    const secrets = (part = '') =>
+      secretsIn(disk.files().flatMap((file) => (file.includes(part) ? disk.read(file) : [])));
+    const room = domain.node('a').actors.of('a private key');
+    await domain.until(callAs(room, { idempotencyKey: 'once' }).say('a private result', 1));
+    await domain.until(room.say('a private line', 600));
+    await domain.until(room.remind());
+    await domain.advance(35_000);
+    t.is(secrets('.rows').length, 3);
+    await domain.until(room.erase());
+    for (let minutes = 0; minutes < 60 && secrets().length > 1; minutes++) await domain.advance(60_000);
+    t.deepEqual(secrets(), ['a private res']);
+    await domain.advance(25.25 * 3_600_000);
+    t.deepEqual(secrets(), []);
+  },
+);
