@@ -6,11 +6,10 @@
  * their acceptor (P6). So the domain recovers after a restart (P5). The rules are in docs/internals/protocol.md.
  */
 import { dirname, join } from 'node:path';
-import { readStoredVotes } from '../../lib/legacy/votes.js';
 import type { DataDirectory } from '../../lib/membership/configuration.js';
 import { directoryBytesMax, inheritEvery } from '../../lib/limits.js';
 import { isOutside } from '../../lib/membership/phase.js';
-import { step } from '../../lib/node/node.js';
+import { hasConfig, step } from '../../lib/node/node.js';
 import { nodeFolders, votesIn } from '../disk/directory.js';
 import { directoryLock } from '../disk/names.js';
 import { readVotes } from '../disk/votes.js';
@@ -90,7 +89,7 @@ export function claimDirectory(host: Host): boolean {
   const knowsDomain = (path: string): boolean => {
     // the regular scan reports damaged votes, and goes on without them too
     const votes = ifPossible(() => readVotes(files, path));
-    return votes !== undefined && votes.serial > 0 && readStoredVotes(votes.bytes).config !== null;
+    return votes !== undefined && votes.serial > 0 && hasConfig(votes.bytes);
   };
   const isClear = (): boolean => !votesIn(nodeFolders(files, dirname(home), (path) => path !== home)).some(knowsDomain);
   try {

@@ -13,7 +13,7 @@
 import type { ConfigNumber, GroupId, Incarnation, Millis, NodeId } from '../ids.js';
 import { groupsMax } from '../limits.js';
 import { Malformed, Reader } from '../wire/bytes.js';
-import { bool, encode, list, type Of, struct, uint } from '../wire/schema.js';
+import { bool, encode, list, struct, uint, type WireCodec } from '../wire/schema.js';
 import {
   membershipIn,
   nodeOf,
@@ -24,33 +24,17 @@ import {
 } from './configuration.js';
 import { isMember, log, wake, type Control } from './control.js';
 import { goesOnWithout } from './last-copy.js';
+import type { Notice, Posting } from './parts.js';
 import { endLineage } from './restart/ending.js';
 import { isSurelyGone } from './suspicion.js';
 
-/**
- * The form of a notice: the incarnation that is to be excluded, its last configuration, and the groups that go on.
- * `isFinal`: an operator has ended the lineage.
- */
-export const noticeForm = struct({
+/** The binary form of a notice. */
+export const noticeForm: WireCodec<Notice> = struct({
   incarnation: uint<Incarnation>(),
   number: uint<ConfigNumber>(),
   groups: list(uint<GroupId>(), groupsMax),
   isFinal: bool,
 });
-
-/** A notice of exclusion. */
-export type Notice = Of<typeof noticeForm>;
-
-/** A notice that this node leaves for another. It is posted again from `dueAt` on, unless the letterbox has it. */
-export interface Posting {
-  readonly notice: Notice;
-  /** Tells the answers for different notices apart. */
-  readonly serial: number;
-  dueAt: Millis;
-  isPosted: boolean;
-  /** True if the log already says that it could not be posted. */
-  isTold: boolean;
-}
 
 /** True if this node must not propose a change yet, because a node that it excludes has no notice. Posts the notices. */
 export function awaitsNotices(m: Control, config: Config, { changes }: ConfigChange, now: Millis): boolean {

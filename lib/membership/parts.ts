@@ -1,7 +1,6 @@
 /** The parts of the control plane's record (`control.ts`), as plain data. Each names the file that assigns it. */
-import type { ConfigNumber, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
+import type { ConfigNumber, GroupId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
 import type { Found } from './found.js';
-import type { Notice, Posting } from './notices.js';
 import type { JoinOffer, LivenessPoll } from './peers.js';
 import type { GroupSettings } from './configuration.js';
 import { leaseMillis } from '../limits.js';
@@ -194,6 +193,26 @@ export class Leasing {
     this.askAt = now;
     this.blindUntil = now + leaseMillis;
   }
+}
+
+/** A notice of exclusion: the incarnation that is to be excluded, its last configuration, and the groups that go on. */
+export interface Notice {
+  readonly incarnation: Incarnation;
+  readonly number: ConfigNumber;
+  readonly groups: readonly GroupId[];
+  /** True if an operator has ended the lineage. */
+  readonly isFinal: boolean;
+}
+
+/** A notice that this node leaves for another. It is posted again from `dueAt` on, unless the letterbox has it. */
+export interface Posting {
+  readonly notice: Notice;
+  /** Tells the answers for different notices apart. */
+  readonly serial: number;
+  dueAt: Millis;
+  isPosted: boolean;
+  /** True if the log already says that it could not be posted. */
+  isTold: boolean;
 }
 
 /** The notices of exclusion that this node leaves and finds: `notices.ts`. */

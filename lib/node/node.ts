@@ -63,6 +63,11 @@ export function createNode(options: NodeOptions, now: Millis): Node {
   return node;
 }
 
+/** True if these votes from a folder know a configuration. */
+export function hasConfig(votes: Uint8Array): boolean {
+  return readStoredVotes(votes).config !== null;
+}
+
 /** Takes in one event. The effects of all events before the next `ready` are packed together. */
 export function step(node: Node, event: NodeEvent, now: Millis): void {
   node.now = now;

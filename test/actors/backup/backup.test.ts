@@ -286,8 +286,9 @@ test('a restored node stops if empty ones have begun without it', async (t) => {
   await sell();
   await backup(system, at('copy'));
   await restore(at('copy'), at('new'));
-  await open(t, at('empty'), { name: 'b', transport: memory(hub) }).sums();
-  await t.throwsAsync(open(t, at('new'), { transport: memory(hub) }).sums(), { message: /have begun '\w+' anew/ });
+  const machines = { transport: memory(hub), voters: 1, onFailure: () => undefined };
+  await open(t, at('empty'), { ...machines, name: 'b' }).sums();
+  await t.throwsAsync(open(t, at('new'), machines).sums(), { message: /have begun '\w+' anew/ });
 });
 
 test('a restored log does not stand in for the log from which it was copied', async (t) => {

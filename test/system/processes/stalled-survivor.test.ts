@@ -1,5 +1,7 @@
 /** Real processes of one machine, of which one is stopped while the others die (D24). */
-import { mkdirSync, rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import test from 'ava';
 import type { EventProcess } from '../../harness/event-process.js';
@@ -65,4 +67,41 @@ secondTier.serial('a newcomer waits for the only other process while that is sto
   first.child.kill('SIGCONT');
   await told(second, 'ready');
   t.is(await annAt(second), 'in');
+});
+
+/** The names of a process's letterboxes, which every user can list. */
+function letterboxesOf({ child }: EventProcess): string[] {
+  const folder = `/proc/${child.pid}/fd`;
+  const sockets = readdirSync(folder).map((fd) => readlinkSync(join(folder, fd)));
+  return [...readFileSync('/proc/net/unix', 'utf8').matchAll(/ (\d+) @(nact-groups-letterbox-\w+)/g)]
+    .filter(([, inode]) => sockets.includes(`socket:[${inode}]`))
+    .map(([, , name]) => `\0${name}`);
+}
+
+const onLinux = process.platform === 'linux' ? secondTier.serial : secondTier.serial.skip;
+
+onLinux('nothing is confirmed while the letterbox of a stalled process is full (needs Linux)', async (t) => {
+  const machine = machineOf(t);
+  const first = await machine.join('first');
+  const second = await machine.join('second');
+  await call(first, 'set ann in');
+  const [path] = letterboxesOf(second) as [string];
+  const fill = async (): Promise<void> => {
+    for (;;) {
+      const socket = connect(path);
+      await once(socket, 'connect');
+      socket.destroy();
+    }
+  };
+  // the first process must not exclude the second before the backlog is full
+  for (const { child } of [first, second]) child.kill('SIGSTOP');
+  await t.throwsAsync(fill, { code: 'EAGAIN' });
+  first.child.kill('SIGCONT');
+  const from = first.events.length;
+  const signOut = call(first, 'delete ann');
+  await eventually(() => first.log.join().includes('a stalled process cannot be told'), 'the warning');
+  t.deepEqual(first.events.slice(from), []);
+  second.child.kill('SIGCONT');
+  t.like(await signOut, { value: null });
+  t.is(await annAt(second), null);
 });

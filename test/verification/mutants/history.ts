@@ -217,7 +217,7 @@ export const mutants: readonly Mutant[] = [
     name: 'an exclusion waits for no lease',
     why: 'The others write while the excluded node reads.',
     file: 'lib/membership/batch.ts',
-    find: ' && !awaitsLeases(m, config, configChange, now)',
+    find: ' || awaitsLeases(m, config, configChange, now)',
     replace: '',
     test: 'test/verification/history/leases.test.ts',
     title: 'proposer: a refused connection ends no lease, so the exclusion waits',
