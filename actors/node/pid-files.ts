@@ -70,7 +70,7 @@ function pidFileOf({ options, transport, runtime, keys, disk }: Host) {
   };
 }
 
-/** The pid files of the living nodes that this user may see. */
+/** The pid files of this user's living nodes, or for root those of all users. */
 export async function readPidFiles(): Promise<PidFile[]> {
   const names = await readdir(tmpdir()).catch(() => []);
   const folders = names.filter((name) => name.startsWith(folderStart)).map((name) => path.join(tmpdir(), name));
@@ -80,12 +80,13 @@ export async function readPidFiles(): Promise<PidFile[]> {
 /** Reads the pid files of living nodes. With `isOwn` it removes all other files. Never rejects. */
 async function pidFilesIn(folder: string, isOwn: boolean): Promise<PidFile[]> {
   const own = ownProcess();
+  const uid = process.getuid?.() ?? 0;
   const pidFiles: PidFile[] = [];
   for (const name of await readdir(folder).catch(() => [])) {
     const file = path.join(folder, name);
     try {
       const found = await lstat(file);
-      if (!found.isFile() || found.size > bytesMax) continue;
+      if (!found.isFile() || found.size > bytesMax || (uid !== 0 && found.uid !== uid)) continue;
       const isStale = Date.now() - found.mtimeMs > staleMillis;
       const pidFile = isStale ? undefined : pidFileIn(await readFile(file, 'utf8'));
       if (pidFile && !isDead(pidFile.process, own)) pidFiles.push(pidFile);

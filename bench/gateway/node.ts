@@ -71,7 +71,7 @@ function pageAt(count: number): { count: number; lines: string[] } {
 function joinDomain() {
   // the load may keep a process from the processor for long
   const detector = hasDefaults ? {} : { timeout: 20_000 };
-  const system = start(groups({ domain, detector, transport: udpMulticast({ address, port }) }));
+  const system = start(groups({ domain, detector, transport: udpMulticast({ address, port }), insecure: true }));
   const counters = spawnObjects(system, counter, 'counters', { shards, replica, timeLimit: 60_000 });
   const methods = { add: { input }, set: { input }, emit: { input } };
   const exposed = {

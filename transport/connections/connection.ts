@@ -167,10 +167,10 @@ export class Connection {
     this.#patience = afterAwake(answerMillisMax, () => this.fail(`no answer within ${answerMillisMax} ms`, noAnswer));
   }
 
-  /** Cancels the handshake's timeout. If the connection can be half-open, it starts to send and to expect keep-alives. */
-  watch(canBeHalfOpen: boolean): void {
+  /** Cancels the handshake's timeout, and starts to send and to expect keep-alives. */
+  watch(): void {
     clearInterval(this.#patience);
-    if (canBeHalfOpen) this.#timer ??= setInterval(() => this.#tick(), tickMillis).unref();
+    this.#timer ??= setInterval(() => this.#tick(), tickMillis).unref();
   }
 
   /**

@@ -43,6 +43,7 @@ export class Neighbours {
   #sightings: readonly Sighting[] = [];
   /** The number of scans in a row that have shown a node of the owner with other keys. */
   #mismatches = 0;
+  #hasToldOfUser = false;
 
   /** Throws a {@link TransportError} if this process could not tell its user from others. */
   constructor(
@@ -66,6 +67,7 @@ export class Neighbours {
     this.own = nodes.filter(this.#isOwn).map(({ port }) => addressAt(port));
     this.others = others.slice(0, othersMax).map(({ port }) => addressAt(port));
     this.#reviewKeys();
+    if (this.identity.keyring === undefined) this.#reviewUsers(nodes);
   }
 
   /** Throws a {@link TransportError} if the last scan has shown that the owner runs this domain over multicast. */
@@ -103,6 +105,17 @@ export class Neighbours {
     }
     this.reporter.report('owner', `domain '${domain}' is that of user ${first}`);
     return first;
+  }
+
+  /** A process that finds only another user's domain was probably meant to join that. */
+  #reviewUsers(nodes: readonly Sighting[]): void {
+    const { domain, isObserver } = this.identity;
+    const other = nodes.find((node) => !this.#isOwn(node));
+    if (other === undefined || this.#hasToldOfUser) return;
+    this.#hasToldOfUser = true;
+    if (this.own.length > (isObserver ? 0 : 1)) return;
+    const remedy = 'to reach it, run this process as that user, or give all processes one key';
+    this.reporter.report('user', `user ${other.uid} runs a separate domain '${domain}' on this machine: ${remedy}`);
   }
 
   /** One scan is not enough to warn: it may have seen only a part of a beacon. */

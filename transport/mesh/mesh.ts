@@ -195,7 +195,8 @@ export class Mesh {
     const { reporter, medium } = this.options;
     const former = peer.link;
     peer.link = connection;
-    connection.watch(medium.canBeHalfOpen);
+    if (medium.canBeHalfOpen) connection.watch();
+    else connection.watchWrites();
     const stray = strayAddress(this.self, peer.address, connection.socket);
     if (stray !== '') reporter.report('stray', stray);
     if (former !== null) {

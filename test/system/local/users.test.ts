@@ -26,7 +26,7 @@ asRoot('users: a command reaches a domain as its user or as root, and not as ano
     nodesSeen(nobody, domain, 1),
   ]);
   t.deepEqual([own, root], ['of-daemon', 'of-daemon']);
-  t.regex(other, /^error: no node of domain/);
+  t.regex(other, /^error: no node of domain.*user 1 runs a separate domain/m);
 });
 
 asRoot('users: a node refuses a process of another user that knows its address', async (t) => {
@@ -66,6 +66,18 @@ laterAsRoot('users: domains of one name stay apart, and a stalled one holds no o
     t.is(await valueAt(member, 'owner'), member.name);
     t.is(member.events.filter(({ event }) => event === 'view').length, 1);
   }
+});
+
+laterAsRoot("users: a user's list of domains takes nothing from the files of another", async (t) => {
+  const stage = stageOf(t);
+  const domain = freshDomain();
+  const inFolder = ['env', `TMPDIR=${stage.folder}`];
+  await firstView(startMember(stage, 'a', domain, [], { prefix: inFolder }));
+  const lists = await Promise.all([inFolder, [...nobody, ...inFolder]].map((prefix) => runBehind(prefix, 'domains')));
+  t.deepEqual(
+    lists.map(({ stdout }) => stdout.includes(domain)),
+    [true, false],
+  );
 });
 
 laterAsRoot('users: with a key, the processes of several users form one domain', async (t) => {

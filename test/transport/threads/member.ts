@@ -8,6 +8,7 @@ import {
   read,
   spawnReplicated,
   tcp,
+  type TransportFactory,
   udpMulticast,
   views,
 } from '../../../actors/index.js';
@@ -38,15 +39,18 @@ function apply(state: State, [from, number]: readonly [string, number, Uint8Arra
 }
 
 const [domainName = '', name = '', ...seeds] = process.argv.slice(2);
-const transport =
-  seeds.length > 0 ? tcp({ listen: seeds['ab'.indexOf(name)] ?? '127.0.0.1:0', seeds }) : udpMulticast();
+/** No seeds: the default transport. The word 'udp' in their place: UDP multicast. */
+function transportOf(): TransportFactory | undefined {
+  if (seeds[0] === 'udp') return udpMulticast();
+  return seeds.length > 0 ? tcp({ listen: seeds['ab'.indexOf(name)] ?? '127.0.0.1:0', seeds }) : undefined;
+}
 // only the first may bootstrap the domain: on a busy machine the others can take longer than that to hear it
 const discovery = name === 'a' ? 50 : 60_000;
 const system = start(
   groups({
     domain: domainName,
     name,
-    transport,
+    transport: transportOf(),
     insecure: true,
     detector: { heartbeat: 1000, timeout: 60_000, discovery },
   }),

@@ -43,51 +43,59 @@ function startThread(t: ExecutionContext, ...argv: string[]): Worker {
   return worker;
 }
 
-test('threads agree over UDP multicast', async (t) => {
-  const domain = freshDomain();
-  const a = startThread(t, domain, 'a');
-  await ask(a, 'report');
-  const b = startThread(t, domain, 'b');
-  for (const member of [b, a]) await ask(member, 'send');
-  await progresses(b);
-  await agree(t, { a, b });
-  for (const member of [b, a]) await ask(member, 'leave');
-});
+for (const [over, ...way] of [['the default transport'], ['UDP multicast', 'udp']]) {
+  test(`threads agree over ${over}`, async (t) => {
+    const domain = freshDomain();
+    const a = startThread(t, domain, 'a', ...way);
+    await ask(a, 'report');
+    const b = startThread(t, domain, 'b', ...way);
+    for (const member of [b, a]) await ask(member, 'send');
+    await progresses(b);
+    await agree(t, { a, b });
+    for (const member of [b, a]) await ask(member, 'leave');
+  });
+}
 
-// over TCP, because Node.js 20 can abort if a thread is terminated while it receives a datagram
-secondTier('threads lose nothing when one stalls, one is terminated, and a process joins and dies', async (t) => {
-  const domain = freshDomain();
-  const seeds = [await freePort(), await freePort()].map((port) => `127.0.0.1:${port}`);
-  const thread = (name: string): Worker => startThread(t, domain, name, ...seeds);
-  const a = thread('a');
-  await ask(a, 'report');
-  const [b, c] = [thread('b'), thread('c')];
-  await Promise.all([b, c].map((member) => ask(member, 'report')));
-  await Promise.all([a, b, c].map((member) => ask(member, 'send')));
-  await progresses(b);
+// not over UDP, because Node.js 20 can abort if a thread is terminated while it receives a datagram
+for (const over of ['the default transport', 'TCP']) {
+  secondTier(
+    `over ${over}, threads lose nothing when one stalls, one is terminated, and a process joins and dies`,
+    async (t) => {
+      const domain = freshDomain();
+      const ports = over === 'TCP' ? [await freePort(), await freePort()] : [];
+      const seeds = ports.map((port) => `127.0.0.1:${port}`);
+      const thread = (name: string): Worker => startThread(t, domain, name, ...seeds);
+      const a = thread('a');
+      await ask(a, 'report');
+      const [b, c] = [thread('b'), thread('c')];
+      await Promise.all([b, c].map((member) => ask(member, 'report')));
+      await Promise.all([a, b, c].map((member) => ask(member, 'send')));
+      await progresses(b);
 
-  const gate = new Int32Array(new SharedArrayBuffer(4));
-  const stalled = ask(c, gate);
-  await eventually(() => Atomics.load(gate, 0) === 1, 'the stall');
-  // more than a window holds
-  await ask(b, 'burst');
-  Atomics.store(gate, 0, 0);
-  Atomics.notify(gate, 0);
-  await stalled;
+      const gate = new Int32Array(new SharedArrayBuffer(4));
+      const stalled = ask(c, gate);
+      await eventually(() => Atomics.load(gate, 0) === 1, 'the stall');
+      // more than a window holds
+      await ask(b, 'burst');
+      Atomics.store(gate, 0, 0);
+      Atomics.notify(gate, 0);
+      await stalled;
 
-  const { stable } = await ask(a, 'report');
-  await a.terminate();
-  await progresses(b);
+      const { stable } = await ask(a, 'report');
+      await a.terminate();
+      await progresses(b);
 
-  const d = fork(file, [domain, 'd', ...seeds]);
-  t.teardown(() => void d.kill('SIGKILL'));
-  await ask(d, 'send');
-  await eventually(async () => (await ask(d, 'report')).stable > 200, 'messages of the process');
-  const after = await agree(t, { b, c, d });
-  t.true(Number(after.state.counts['a']) >= stable);
+      const d = fork(file, [domain, 'd', ...seeds]);
+      t.teardown(() => void d.kill('SIGKILL'));
+      await ask(d, 'send');
+      await eventually(async () => (await ask(d, 'report')).stable > 200, 'messages of the process');
+      const after = await agree(t, { b, c, d });
+      t.true(Number(after.state.counts['a']) >= stable);
 
-  await Promise.all([b, c].map((member) => ask(member, 'send')));
-  d.kill('SIGKILL');
-  await progresses(b);
-  await agree(t, { b, c });
-});
+      await Promise.all([b, c].map((member) => ask(member, 'send')));
+      d.kill('SIGKILL');
+      await progresses(b);
+      await agree(t, { b, c });
+    },
+  );
+}
