@@ -2,6 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { domainTag } from '../../transport/addresses.js';
 import { raiseBeacon, readBeacons } from '../../transport/beacons/beacon.js';
@@ -38,6 +39,25 @@ test('local: nodes that open at the same instant all reach each other', async (t
     await each.until(() => each.datagrams.length === all.length - 1);
     t.true(each.datagrams.every((heard) => textOf(heard) === heard.from));
     t.deepEqual([each.downs, each.errors], [[], []]);
+  }
+});
+
+test('local: a node that closes while a second connection is under way is told as down once', async (t) => {
+  for (let turns = 0; turns < 8; turns++) {
+    const domain = freshDomain();
+    const [a, b] = await nodes(t, local(), 2, domain);
+    const opening = node(t, local(), domain);
+    for (let i = 0; i < turns; i++) await nextTurn();
+    // b finds the newcomer, which is already connecting to it
+    b.transport.look?.();
+    const c = await opening;
+    await b.transport.close();
+    await c.until(() => c.downs.length > 0);
+    for (let round = 1; round <= 3; round++) {
+      a.transport.stream(c.address, bytesOf('still here'));
+      await c.until(() => c.messages.length === round);
+    }
+    t.is(c.downs.length, 1, `after ${turns} turns`);
   }
 });
 

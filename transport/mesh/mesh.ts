@@ -160,6 +160,8 @@ export class Mesh {
       this.targets.noteSuccess(target);
       return this.abandon(attempt);
     }
+    // the peer would see a second break
+    if (this.isClosing && peer.flow.isEmpty) return this.abandon(attempt);
     attempt.isHeld = peer.arriving.size > 0 && (attempt.peerHas || this.self > peer.address);
     if (attempt.isHeld) return;
     connection.say(MessageKind.go);
