@@ -37,6 +37,8 @@ import { addressFault, domainTag, parseAddress } from '../../../transport/addres
 import { encodeHandshake, HandshakeReader, meshMagic } from '../../../transport/connections/handshake.js';
 import { messageKindMax, MessageReader, unitsOf } from '../../../transport/connections/messages.js';
 import { KeyPair } from '../../../transport/encryption/key-agreement.js';
+import { drawShare } from '../../../transport/encryption/key-agreement.js';
+import { userHandshakes } from '../../../transport/local/user-handshake.js';
 import { RecordReader, RecordWriter } from '../../../transport/encryption/records.js';
 import { Rekeying } from '../../../transport/encryption/rekeying.js';
 import { EncryptedDatagrams } from '../../../transport/encryption/encrypted-datagrams.js';
@@ -195,6 +197,26 @@ const streams: Target = {
     const bytes = input.subarray(1);
     const whole = readStream(bytes, Infinity, isMesh);
     for (const size of [1, 3, 64]) deepStrictEqual(readStream(bytes, size, isMesh), whole);
+  },
+};
+
+const userShare = drawShare();
+const userEnd = (address: string) => userHandshakes({ tag, address, share: userShare, isTrusted: () => true });
+
+/** What any user of a machine can send to a node of the default transport, or answer to it. */
+const users: Target = {
+  name: 'users',
+  shows: 'handshakes that prove a user: none passes without a fresh proof',
+  bytesMax: 256,
+  words: [[...meshMagic], [...tag], [...Buffer.from('local:1')]],
+  seeds: () => [Buffer.concat([userEnd('local:1').connecting('local:2').handshakeMessage, new Uint8Array(32)])],
+  run(input) {
+    for (const handshake of [userEnd('local:2').accepting(), userEnd('local:2').connecting('local:1')]) {
+      for (let at = 0, kind = 'more'; at < input.length && kind === 'more'; at += 16) {
+        ({ kind } = handshake.push(input.subarray(at, at + 16)));
+        if (kind === 'hello') throw new Error('a handshake has passed without a proof');
+      }
+    }
   },
 };
 
@@ -561,6 +583,7 @@ export const targets: readonly Target[] = [
   overheard,
   messages,
   streams,
+  users,
   encrypted,
   rekeyed,
   codec,
