@@ -4,7 +4,7 @@ import { ifPossible } from '../../disk/failures.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { send } from '../../messages/sending.js';
 import { deleteGroup, storedGroups } from '../../operating/deleting.js';
-import { InvalidOption } from '../../types/errors.js';
+import { AskFailed, InvalidOption } from '../../types/errors.js';
 import { type History, isInEpoch, widthOf } from '../history.js';
 import type { PlacementMessage, PlacementState, Slot } from '../placement/state.js';
 import { firstOf, nextOf } from '../placement/table.js';
@@ -110,7 +110,12 @@ export async function splitGroup(sharding: Sharding, number: number): Promise<vo
   const pointOf = (): string => String(slots[parent.number]?.recorded?.point);
   while (!isDone()) {
     const point = pointOf();
-    await command(sharding, parent, [null, 'split', at]);
+    const order = (): Promise<unknown> => command(sharding, parent, [null, 'split', at]);
+    // a group that has resumed from its log may have kept the command, but not its reply
+    await order().catch((error: unknown) => {
+      if (error instanceof AskFailed && error.mayHaveTakenEffect) return order();
+      throw error;
+    });
     // a group that has resumed may have lost the command. A second one does nothing
     await untilTable(() => (isCarved() ? isDone() : pointOf() !== point), [parent, shards[at] as LocalShard]);
     if (!isCarved() && firstOf(slots, at) !== parent.number) return splitGroup(sharding, number);

@@ -103,19 +103,22 @@ secondTier.serial('a child that is given up begins from what its parent still ke
   await stage.expectSplit();
 });
 
-test.serial('the command to split is repeated if no disk has kept it', async (t) => {
-  const stage = await Stage.open(t, 'ayz', { durable: true });
-  const { domain } = stage;
-  const release = domain.disk('a').holdSyncs();
-  const { ended } = await stage.splitUntil('the parent has split');
-  await domain.advance(100);
-  t.is(stage.sight.slot?.phase, 'inside');
-  domain.losePower('a');
-  release();
-  domain.start('a');
-  t.is(await domain.until(ended), 'done');
-  await stage.expectSplit();
-});
+// the seed decides whether the disk keeps the command that it has not synced
+for (const seed of [1, 2, 3, 4]) {
+  test.serial(`the command to split is repeated if no disk has synced it, seed ${seed}`, async (t) => {
+    const stage = await Stage.open(t, 'ayz', { durable: true }, seed);
+    const { domain } = stage;
+    const release = domain.disk('a').holdSyncs();
+    const { ended } = await stage.splitUntil('the parent has split');
+    await domain.advance(100);
+    t.is(stage.sight.slot?.phase, 'inside');
+    domain.losePower('a');
+    release();
+    domain.start('a');
+    t.is(await domain.until(ended), 'done');
+    await stage.expectSplit();
+  });
+}
 
 test.serial('a parent that is forced back before its split does not serve the shards of its child', async (t) => {
   const stage = await Stage.open(t, 'abyz', { durable: true });
