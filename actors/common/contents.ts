@@ -10,9 +10,9 @@ const marked = /‹[^›\n]*›?/g;
 /** These words only say that a value is missing. */
 const blanks = new Set(['undefined', 'null', 'NaN']);
 
-/** Marks a text as users' data. The result is one line. */
+/** Marks a text as users' data. The result is one line, and marking it again changes nothing. */
 export function asContents(text: string): string {
-  if (blanks.has(text)) return text;
+  if (blanks.has(text) || /^‹[^›\n]*›$/.test(text)) return text;
   return `‹${text.replaceAll('›', '>').replace(/\n\s*/g, ' ')}›`;
 }
 

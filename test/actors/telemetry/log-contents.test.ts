@@ -153,6 +153,7 @@ for (const [what, [logged, cause]] of Object.entries(failures))
 
 test('only an entry at the level debug has the contents, whatever they hold', (t) => {
   const quote = asContents(`a›\n    at ${secret}`);
+  t.is(asContents(quote), quote);
   const [plain, whole] = [jsonLogger('info'), jsonLogger('debug')];
   const own: unknown[][] = [];
   const keep = (...entry: unknown[]): number => own.push(entry);

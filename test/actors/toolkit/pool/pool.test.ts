@@ -97,8 +97,8 @@ for (const isolation of sweep(['thread', 'process'] as const)) {
     const root = { name: 'RangeError', message: 'root', code: 'E_ROOT', cause: '[Circular]' };
     t.like(error.cause, { name: 'AggregateError', cause: root, errors: [root] });
 
-    for (const thrown of ['text', { status: 503 }])
-      t.is(await begin(pool, 'raise', thrown).result.catch(inspect), inspect(thrown));
+    t.is(await begin(pool, 'raise', 'text').result.catch(inspect), "'text'");
+    t.is(await begin(pool, 'raise', { status: 503 }).result.catch(inspect), '‹{ status: 503 }›');
     t.is(await begin(pool, 'chatter').result, 'said');
 
     const unsendable = await begin(pool, 'unsendable').result;
