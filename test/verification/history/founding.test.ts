@@ -3,6 +3,8 @@ import test from 'ava';
 import { domain, readiness } from '../../../actors/index.js';
 import { NotInTime, testDomain } from '../../../actors/testkit/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
+import { hostOf } from '../../../actors/host/registry.js';
+import { holdBack } from '../../harness/simulated-faults.js';
 import { type Options, Site } from './site.js';
 
 const onDisk = { voters: 3, directory: 'data' };
@@ -125,6 +127,23 @@ test('Q13: an operator may found the domain with fewer voters, and a restart rem
   await site.write('a', 'first');
   await site.restart('ab');
   t.deepEqual(await site.list('b'), ['first']);
+});
+
+test('J13: a voter that knows a domain without groups keeps its incarnation while that does not let it in', async (t) => {
+  const site = await started('b', { voters: 5 });
+  site.start('a');
+  await site.form('ab');
+  holdBack(site.domain, { to: 'b', kinds: ['offer'] });
+  const first = site.domain.node('a').id;
+  site.domain.pause('a');
+  await site.form('b');
+  site.domain.resume('a');
+  const phase = () => hostOf(site.domain.node('a').system).incarnation.core?.membership.phase.kind;
+  await site.domain.until(() => phase() === 'joining');
+  const { id } = site.domain.node('a');
+  await site.domain.advance(6000);
+  t.not(id, first);
+  t.deepEqual([site.domain.node('a').id, phase()], [id, 'joining']);
 });
 
 test('a voter that waits for the founding says so in its log, in readiness and in explain', async (t) => {
