@@ -154,7 +154,7 @@ test('only durable objects load the storage engine', async (t) => {
     const hasEngine = () => loaded().some((url) => url.includes('/store/engine/'));
     const pause = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
     await sharedMap(system, 'map', { durable: true, shards: 2 }).set('a', text);
-    await spawnObjects(system, note, 'drafts').of('a').write();
+    await spawnObjects(system, note, 'drafts', { durable: false }).of('a').write();
     // a checkpoint comes after a second without messages
     await pause(2500);
     console.log(hasEngine());
