@@ -49,6 +49,21 @@ secondTier.serial('a force at a restored node goes on from the only intact disk'
   t.deepEqual(await sumsAt(names), [sums.confirmed]);
 });
 
+test.serial('Q6: a restored majority that hears an intact disk a little late does not refuse it', async (t) => {
+  const names = ['r1', 'r2', 'i'];
+  const { domain, start, sumsAt, log, force } = await afterPowerCut(t, names);
+  await start(names, 0);
+  domain.partition(['i']);
+  const before = domain.log.length;
+  await domain.until(() => domain.log.slice(before).some((line) => line.includes('the domain has 3 voters')));
+  await domain.advance(500);
+  domain.heal();
+  await domain.advance(15_000);
+  t.notRegex(log(), /i error /);
+  await force('i', names);
+  t.deepEqual(await sumsAt(names), [sums.confirmed]);
+});
+
 secondTier.serial('a restored majority refuses an intact disk, and the advice saves its writes', async (t) => {
   const { domain, start, sumsAt, log, force } = await afterPowerCut(t, ['r1', 'r2', 'i']);
   await start(['r1', 'r2', 'i']);

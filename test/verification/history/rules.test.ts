@@ -206,7 +206,7 @@ for (const [first = '', second = ''] of ['ab', 'ba']) {
   );
 }
 
-test('Q6: two restarted processes that hear the third a little late go on from its state', async (t) => {
+test('Q13: two restarted processes that hear the third a little late go on from its state', async (t) => {
   const site = await Site.written('abc', inMemory);
   site.split('a', 'bc');
   await site.restart('bc');

@@ -65,12 +65,12 @@ export const mutants: readonly Mutant[] = [
   {
     rule: 'Q6',
     name: 'a bare majority begins at once',
-    why: 'Two restarted processes displace the state of the third.',
+    why: 'Two restored disks turn the intact third away.',
     file: 'lib/membership/requesting.ts',
     find: 'return !isOutranked && now - m.learner.movedAt >= listening;',
     replace: 'return true;',
-    test: 'test/verification/history/rules.test.ts',
-    title: 'Q6: two restarted processes that hear the third a little late go on from its state',
+    test: 'test/actors/backup/minority.test.ts',
+    title: 'Q6: a restored majority that hears an intact disk a little late does not refuse it',
   },
   {
     rule: 'Q13',

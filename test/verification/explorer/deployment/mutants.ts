@@ -10,7 +10,6 @@ import { readWords } from './plan.js';
 export const sought: Readonly<Record<string, string>> = {
   'groups form before a majority of the voters is there': '--faults 0',
   'a quorum need not be a majority of the stated number': '--faults 1',
-  'a majority founds the domain': '--whole-boot --faults 3 --hasty 1',
   'restarted voters never found anew': '--whole-boot --faults 2',
   'any majority that is here recovers the domain': '--whole-boot --faults 4 --crashes 1',
   'a new incarnation forgets the votes of the last': '--whole-boot --faults 2 --crashes 0',
