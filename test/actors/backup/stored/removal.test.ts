@@ -268,7 +268,9 @@ secondTier.serial(
     await domain.until(room.erase());
     for (let minutes = 0; minutes < 60 && secrets().length > 1; minutes++) await domain.advance(60_000);
     t.deepEqual(secrets(), ['a private res']);
-    await domain.advance(25.25 * 3_600_000);
+    await domain.advance(24 * 3_600_000);
+    // a long wait skips the store's upkeep
+    for (let minutes = 0; minutes < 60 && secrets().length > 0; minutes++) await domain.advance(60_000);
     t.deepEqual(secrets(), []);
   },
 );
