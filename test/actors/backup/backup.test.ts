@@ -223,9 +223,9 @@ for (const [directory, folder, ...flags] of [
 
 test('a target that was forced on without some sends is copied, also after it has resumed again', async (t) => {
   const [at, hub] = [pathsOf(t), memoryHub()];
-  const { system, book, till, sell } = open(t, at('a'), { transport: memory(hub) });
+  const { system, book, till, sell } = open(t, at('a'), { transport: memory(hub), voters: 1 });
   await sell();
-  const other = open(t, at('b'), { name: 'b', transport: memory(hub) });
+  const other = open(t, at('b'), { name: 'b', transport: memory(hub), voters: 1, weights: 0 });
   await other.sell();
   await leave(book);
   await other.sell();
@@ -266,7 +266,7 @@ test('a backup that cannot be whole says why, and leaves nothing', async (t) => 
 
 secondTier('a backup goes on with another member if a log cannot be read', async (t) => {
   const [at, hub] = [pathsOf(t), memoryHub()];
-  const nodes = ['a', 'b'].map((name) => open(t, at(name), { name, transport: memory(hub) }));
+  const nodes = ['a', 'b'].map((name) => open(t, at('data'), { name, transport: memory(hub) }));
   for (const node of nodes) await node.sums();
   for (const node of nodes) await node.sell();
   const logs = nodes.map(({ system }) => hostOf(system).disk?.journals.get('till')?.current?.writer.path ?? '');
@@ -293,11 +293,11 @@ test('a restored node stops if empty ones have begun without it', async (t) => {
 
 test('a restored log does not stand in for the log from which it was copied', async (t) => {
   const [at, hub] = [pathsOf(t), memoryHub()];
-  const { system, sell, book } = open(t, at('data'), { transport: memory(hub) });
+  const { system, sell, book } = open(t, at('data'), { transport: memory(hub), voters: 1 });
   await sell().then(() => backup(system, at('copy')));
   await sell().then(() => leave(book));
   await restore(at('copy'), at('new'));
-  const next = open(t, at('new'), { name: 'b', transport: memory(hub) });
+  const next = open(t, at('new'), { name: 'b', transport: memory(hub), voters: 1, weights: 0 });
   await eventually(() => /missing.* a#/.test(explain(next.book).waiting.join()), 'a wait for the whole log');
   spawnReplicated(system, (sum: number, n: number) => sum + n, 'book', { initialState: 0, durable: true });
   t.deepEqual(await next.sums(), [2, 2]);

@@ -181,6 +181,7 @@ function carryOut(process: Process, effect: Effect, inbox: NodeEvent[], outcome:
     case 'force-refused':
     case 'admin-rpc':
     case 'confirm':
+    case 'post':
     case 'log':
     case 'tether':
     case 'probe':

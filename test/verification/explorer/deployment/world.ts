@@ -285,6 +285,7 @@ function carryOut(world: World, machine: Machine, process: Process, effect: Effe
     case 'joined':
     case 'admin-rpc':
     case 'confirm':
+    case 'post':
     case 'forced':
     case 'force-refused':
     case 'publish':
