@@ -304,11 +304,11 @@ module.exports = {
           '^actors/',
           '^lib/',
           '^transport/',
-          packages('nact', 'rxjs', 'winston', 'cbor-x', 'commander', 'cli-progress', 'csv-parse'),
+          packages('nact', 'rxjs', 'winston', 'cbor-x', 'commander', 'cli-progress', 'csv-parse', 'string-width'),
         ],
         { builtins: true },
       ),
-      comment: 'the command line may also use commander, cli-progress and csv-parse',
+      comment: 'the command line may also use commander, cli-progress, csv-parse and string-width',
     },
     {
       ...only(
