@@ -155,7 +155,7 @@ export class SystemNameTaken extends Error {
  * @example
  * ```ts
  * try {
- *   start(groups({ domain: 'shop', voters: Number(process.env['VOTERS']) }));
+ *   start(groups({ domain: 'shop', limits: { queueLengthMax: Number(process.env['QUEUE']) } }));
  * } catch (error) {
  *   if (!(error instanceof InvalidOption)) throw error;
  *   console.error(error.message); // names the option, its value and what it takes
