@@ -164,7 +164,7 @@ function whyLeft(core: Node, member: LocalMember, isSending: boolean): Leftover[
 }
 
 const explanations: Record<Leftover['why'], string> = {
-  'no-taker': 'no other process has taken it; start the next process first, or keep it in a directory',
+  'no-taker': 'no other process has taken it; start the next process first, or make it durable',
   unfinished: 'its hand-over has not ended in time; see the log of the process that was getting it or its sends',
   'cut-off': 'unless another process still has it, which this node cannot tell, as it is cut off',
 };
