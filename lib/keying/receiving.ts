@@ -5,7 +5,7 @@
 import { incarnationOf, type Millis } from '../ids.js';
 import { frameOverheadBytes, waitingForKeyBytesMax } from '../limits.js';
 import { concat, Malformed, owned, Reader } from '../wire/bytes.js';
-import { hasThisVersion, sectionHeaderBytes } from '../wire/packet.js';
+import { sectionHeaderBytes, whose } from '../wire/packet.js';
 import { takeApart, type PacketParts } from '../wire/parts.js';
 import { hear } from './distribution.js';
 import { epochOf, latestEpoch, open } from './group-keys.js';
@@ -25,7 +25,8 @@ export function unlessMalformed({ counts }: Keying, take: () => void): void {
 /** Takes in a packet. Throws `Malformed`. */
 export function receive(keying: Keying, { by, bytes, from }: ReceivedPacket, now: Millis): void {
   // the core tells the sender, or stops this node
-  if (!hasThisVersion(bytes)) return void keying.effects.push({ kind: 'take', by, bytes, from });
+  if (whose(bytes, keying.domain) === 'another-version')
+    return void keying.effects.push({ kind: 'take', by, bytes, from });
   const whole = takeApart(bytes);
   const { header, head, parts } = whole;
   if (parts.every(({ purpose }) => purpose === 'plain'))

@@ -80,7 +80,7 @@ test('the reader reads or refuses a packet that is cut off, changed or made up',
   await fc.assert(
     fc.property(headers, sections, fc.uint8Array({ maxLength: 60 }), (header, parts, noise) => {
       const bytes = write(header, parts);
-      const tries: Uint8Array[] = [noise, Uint8Array.of(0x4e, 0x47, 1, ...noise)];
+      const tries: Uint8Array[] = [noise, Uint8Array.of(0x4e, 0x47, 2, ...noise)];
       tries.push(...cutOff(bytes));
       for (let bit = 0; bit < 8 * bytes.length; bit++) tries.push(flip(bytes, bit));
       for (const each of tries) {

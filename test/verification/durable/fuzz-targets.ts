@@ -5,7 +5,7 @@ import { deliveriesOf, fieldsOf, readRecord, viewInfoOf, type LogRecord } from '
 import { seekSuffix, Suffix } from '../../../lib/durable/suffix.js';
 import type { FoundLog } from '../../../lib/events.js';
 import type { DomainId, NodeId } from '../../../lib/ids.js';
-import { readVotes } from '../../../lib/membership/restart/votes-form.js';
+import { readStoredVotes } from '../../../lib/legacy/votes.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
 import type { Target } from '../fuzz/fuzz.js';
@@ -183,7 +183,7 @@ const records: Target = {
     const bytes = input.subarray(1);
     try {
       if ((input[0] ?? 0) % 2 === 0) return void readLog(bytes);
-      readVotes(bytes);
+      readStoredVotes(bytes);
     } catch (error) {
       if (error instanceof Malformed) return;
       throw error;

@@ -30,7 +30,7 @@ import { operatingTargets } from './operating.js';
 import { orders } from './orders.js';
 import { rosters } from './rosters.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
-import { Section, tagOf } from '../../../lib/wire/packet.js';
+import { Section, tagOf, whose } from '../../../lib/wire/packet.js';
 import { takeApart } from '../../../lib/wire/parts.js';
 import type { WireCodec } from '../../../lib/wire/schema.js';
 import { addressFault, domainTag, parseAddress } from '../../../transport/addresses.js';
@@ -340,7 +340,11 @@ function openRekeyed() {
       streamDown: () => {},
       warn: () => {},
     });
-  const payloadsOf = (bytes: Uint8Array) => takeApart(bytes).parts.filter(({ purpose }) => purpose === 'payload');
+  // the core reads only the header of a packet with another version
+  const payloadsOf = (bytes: Uint8Array) =>
+    whose(bytes, tagOf('fuzz')) === 'another-version'
+      ? []
+      : takeApart(bytes).parts.filter(({ purpose }) => purpose === 'payload');
   const a = node(0, () => {});
   a.follow(config);
   const given = [...frames];
