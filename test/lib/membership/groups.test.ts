@@ -1,6 +1,6 @@
 /**
  * Groups in the configuration of the domain: how members join, leave and come back, what happens if settings differ,
- * the minimum of nodes, and the dead.
+ * the founding, and the dead.
  */
 import test from 'ava';
 import type { Config } from '../../../lib/membership/configuration.js';

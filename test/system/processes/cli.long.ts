@@ -263,8 +263,11 @@ test.serial('with --voters 3, two members go on, and one does not', async (t) =>
   const voter = (name: string) => startMember(stage, name, domain, ['--voters', '3']);
   const a = voter('a');
   await a.event(({ event }) => event === 'ready', 'its domain');
-  const b = voter('b');
-  await a.view(['a', 'b']);
+  const [b, c] = [voter('b'), voter('c')];
+  await a.view(['a', 'b', 'c']);
+  const before = a.events.length;
+  c.child.kill('SIGKILL');
+  await a.view(['a', 'b'], before);
   t.true((await a.run('set color blue'))['ok']);
   // without the flag, the older of two goes on
   b.child.kill('SIGKILL');

@@ -108,7 +108,7 @@ const contact: Course = {
 
 const bootInCut: Course = {
   name: 'history-boot-in-cut',
-  did: 'a minority boots inside a cut and waits long; the majority boots later and writes; then the cut moves',
+  did: 'a minority boots inside a cut and waits long; the majority boots later; all meet and write; then the cut moves',
   isCold: true,
   async play(d) {
     const early = anyMinority(d);
@@ -116,8 +116,9 @@ const bootInCut: Course = {
     await d.start(...early);
     await d.wait(between(d.random, 4000, 13_000));
     await d.start(...others(d, early));
-    await d.dwell();
     await linger(d);
+    cutAround(d, []);
+    await d.dwell();
     cutAround(d, anyMinority(d));
     await d.dwell();
   },
