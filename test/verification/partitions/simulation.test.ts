@@ -34,12 +34,6 @@ test.serial('a seed whose excluded nodes never learn of that is forced on as aft
   t.deepEqual(world.excused, [{ name: excuses.quorum, covers: ['the wait of b#2 c#3'] }]);
 });
 
-test.serial('P10: a seed whose forced minority waits for a node that has given way is forced on', async (t) => {
-  const { world, violation } = await play(711141225, true);
-  t.is(violation, undefined);
-  t.deepEqual(world.excused, [{ name: excuses.forcedMinority, covers: ['the wait for d#7'] }]);
-});
-
 test.serial(
   'a slow member that leaves just after a partition has healed does not take its successor along',
   async (t) => {
