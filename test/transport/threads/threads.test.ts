@@ -43,7 +43,7 @@ function startThread(t: ExecutionContext, ...argv: string[]): Worker {
   return worker;
 }
 
-for (const [over, ...way] of [['the default transport'], ['UDP multicast', 'udp']]) {
+for (const [over, ...way] of [['the default transport'], ['UDP multicast', 'udp']] as const) {
   test(`threads agree over ${over}`, async (t) => {
     const domain = freshDomain();
     const a = startThread(t, domain, 'a', ...way);
