@@ -133,7 +133,7 @@ const watchHelp = `
 The command is not a node of the domain and does not count in a quorum. It hears what the nodes send, and asks each node for its
 view, so it also works in a domain without a quorum. End it with q, control-C or SIGTERM.
 Without a terminal it prints one line for each change. The page of --web is served to this machine only, unless --host says otherwise.
-The page shows keys, values, jobs and locks only with a token. The command prints a second address with a random one to standard
+The page shows data, metadata and summaries only with a token. The command prints a second address with a random one to standard
 error, unless NACT_GROUPS_INSPECTOR_TOKEN sets the token.`;
 
 function addWatch(cli: Command): void {

@@ -272,7 +272,7 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg>, Ve
   readonly waitForHolders?: boolean | undefined;
   /**
    * Describes the state in a few small tables, which `explain`, `watch` and the inspector show. The library calls it a
-   * few times a second while somebody looks. It must not change the state. Leave secrets out.
+   * few times a second while somebody looks. It must not change the state.
    */
   readonly summary?: ((state: State) => readonly SummaryTable[]) | undefined;
   /**

@@ -1,7 +1,7 @@
 /**
  * What a member tells observers about its group's timers and sends. It travels with the summaries (summaries.ts).
  *
- * It has no names of timers: those are often keys, and the page shows it without the token.
+ * It has no names of timers: those are often keys.
  */
 import type { PendingSends, PendingTimers } from '../../types/domain.js';
 

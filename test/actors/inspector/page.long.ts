@@ -122,7 +122,7 @@ test('a running domain: a slow click chooses a multicast or a group although the
   const { look, members } = await living(t);
   const other = spawnReplicated(members[0]!.system, (sum: number) => sum, 'shelf', { initialState: 0 });
   await viewOf(other, 1);
-  const page = await openPage(t, await look.url, { lively: true });
+  const page = await openPage(t, await look.privateUrl, { lively: true });
   const busy = setInterval(() => dispatch(members[0]!.ref, 1), 20);
   t.teardown(() => clearInterval(busy));
   await until(page, 'document.querySelectorAll("#diagram .multicast .arrow").length > 9');
