@@ -23,7 +23,11 @@ async function machine(t: ExecutionContext, nodes: number, groups: Partial<Group
   const at = (name: string) => domain.node(name).actors;
   await domain.until(at('a').sessions.set('ann', 'in'));
   await domain.advance(2000);
-  const signOut = (name: string) => domain.until(at(name).sessions.delete('ann'));
+  async function signOut(name: string): Promise<void> {
+    // the first write still reaches the socket of a stalled process, and is confirmed only after its exclusion
+    await domain.until(at(name).sessions.set('bob', 'in'));
+    await domain.until(at(name).sessions.delete('ann'));
+  }
   async function annAt(name: string): Promise<string | undefined> {
     await domain.advance(15_000);
     return (await domain.until(at(name).sessions.fetch('ann')))?.value;

@@ -19,14 +19,15 @@ const hour = 3_600_000;
 const durable = true;
 let systems = 0;
 
-/** Returns a function that starts nodes of one domain, of this tree by default. Each name has a directory. */
+/** Returns a function that starts nodes of one domain, of this tree by default. */
 function domainOf(t: ExecutionContext) {
   const { folder } = stageOf(t);
   const hub = core.memoryHub();
   const { logger } = rememberingLogger();
   return async (name: string, release?: Release) => {
     const library = release ? await load<typeof present>(release, ...modules) : present;
-    const directory = path.join(folder, name);
+    // the nodes of this tree that join 'crashed' share its directory, as the processes of one machine must
+    const directory = path.join(folder, release || name === 'a' ? name : 'crashed');
     const options = { ...patient, domain: 'd', name, logger, directory, transport: library.memory(hub) };
     const system = start({ name: `${name}${++systems}` }, library.groups(options));
     const leave = () => library.leaveDomain(system);

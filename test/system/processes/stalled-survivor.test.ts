@@ -32,6 +32,8 @@ for (const [transport, setup] of sweep(setups)) {
     await call(first, 'set ann in');
     t.is(await annAt(second), 'in');
     second.child.kill('SIGSTOP');
+    // the first write still reaches the stopped process's socket, and is confirmed only after its exclusion
+    await call(first, 'set bob in');
     t.like(await call(first, 'delete ann'), { value: null });
     await kill(first);
     for (const folder of [one, other]) rmSync(folder, { recursive: true });
