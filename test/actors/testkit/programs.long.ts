@@ -124,13 +124,13 @@ for (const [what, once] of Object.entries(failedOnce)) {
 for (const [what, seed, excuse, line] of [
   [
     'a newcomer dispatches and leaves its group while the domain waits',
-    17_985_963_840_450,
+    20_080,
     excuses.cutOffLeaver,
     /multicasts .* failed: left before it was in/,
   ],
   [
     'a leaver learns of its exclusion in a moment of contact',
-    17_985_969_530_835,
+    20_212,
     excuses.cutOffLeaver,
     /multicasts .* failed: the others did not hear this node/,
   ],

@@ -48,12 +48,6 @@ export function hasInState({ node }: Incarnation, id: string): boolean {
   return member?.phase.replica === 'usable' && (member.membership.state as readonly string[]).includes(id);
 }
 
-/** True if any message is in its state. */
-export function hasWrites({ node }: Incarnation): boolean {
-  const member = hostOf(node.system).members.get('log');
-  return member?.phase.replica === 'usable' && (member.membership.state as readonly string[]).length > 0;
-}
-
 /** True if all multicasts of its node are stable. */
 export function isAllStable({ node }: Incarnation): boolean {
   const outbox = hostOf(node.system).members.get('log')?.outbox;
