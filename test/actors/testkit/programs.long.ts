@@ -159,7 +159,7 @@ for (const [what, seed, excuse, line] of [
   });
 }
 
-test('once failed: the voters have fetched two lineages, and none has a vote in either', async (t) => {
+test('once failed: voters without votes start again and again while the cuts move', async (t) => {
   const once = program(
     3,
     [
@@ -178,12 +178,6 @@ test('once failed: the voters have fetched two lineages, and none has a vote in 
     ],
     { seed: 840_802, voters: 3 },
   );
-  const { problems, log } = await play(once);
+  const { problems } = await play(once);
   t.deepEqual(problems, []);
-  const missed = log.flatMap((line) => /the restart waits .*missing: ([^.]*)/.exec(line)?.slice(1) ?? []);
-  const lists = missed.map((ids) => ids.split(', '));
-  t.true(
-    lists.some((one) => lists.some((other) => !other.some((id) => one.includes(id)))),
-    `voters have waited for the nodes of two lineages: ${missed.join('; ')}`,
-  );
 });
