@@ -1,5 +1,5 @@
 /** Chooses the transport by the flags. */
-import { local } from '../../transport/local/local.js';
+import { localFor } from '../../transport/local/local.js';
 import { subjectDefault, type NatsOptions } from '../../transport/nats/nats-options.js';
 import type { TcpOptions } from '../../transport/tcp/tcp-options.js';
 import { tcp } from '../../transport/tcp/tcp.js';
@@ -22,7 +22,7 @@ export interface TransportFlags extends Pick<TcpOptions, 'listen' | 'advertise' 
 
 /** The transport for these flags. Opening it reports wrong values. */
 export function transportOf(flags: TransportFlags): TransportFactory {
-  if (flags.transport === 'local') return local();
+  if (flags.transport === 'local') return localFor('command');
   if (flags.transport === 'nats')
     return async (...args) => (await import('../nats.js')).nats(natsOptions(flags))(...args);
   if (flags.transport === 'udp') return udpMulticast({ interface: flags.interface, ...flags.multicast });

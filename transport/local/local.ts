@@ -54,11 +54,19 @@ const socketBytes = 208 * 1024;
  */
 export function local(): TransportFactory;
 export function local(...options: readonly unknown[]): TransportFactory {
+  if (options.length === 0) return localFor('program');
+  return () => Promise.reject(new TransportError(`local() takes no options, not ${inspect(options[0])}`));
+}
+
+/**
+ * {@link local} for a program or for the command line. Root's command means the running domain of its name, whoever owns that,
+ * so it never founds one beside a user's. Root's program does, or any user could keep it from starting.
+ */
+export function localFor(purpose: Opening['purpose']): TransportFactory {
   return async (domain, handlers, keyring, _insecure, isScript, isObserver = false): Promise<Transport> => {
-    if (options.length > 0) throw new TransportError(`local() takes no options, not ${inspect(options[0])}`);
     if (process.platform !== 'linux') return udpMulticast()(domain, handlers, keyring, true, isScript, isObserver);
     const reporter = createReporter((error) => handlers.error(error));
-    const opening = { domain, handlers, keyring, isObserver, reporter };
+    const opening = { domain, handlers, keyring, isObserver, purpose, reporter };
     try {
       return await raiseBeacon((beacon) => openAt(beacon, opening));
     } catch (error) {
@@ -78,12 +86,13 @@ interface Opening {
   readonly handlers: TransportHandlers;
   readonly keyring: Keyring | undefined;
   readonly isObserver: boolean;
+  readonly purpose: 'program' | 'command';
   readonly reporter: Reporter;
 }
 
 /** Opens the transport at the port of a new beacon. If it rejects, the beacon is all that is left to close. */
 async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
-  const { domain, handlers, keyring, isObserver, reporter } = opening;
+  const { domain, handlers, keyring, isObserver, purpose, reporter } = opening;
   const neighbours = new Neighbours(opening, reporter);
   const { listing } = neighbours;
   const share = keyring === undefined ? drawShare() : undefined;
@@ -103,6 +112,7 @@ async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
     checkVisible(beacon, proof);
     neighbours.scan();
     neighbours.refuseSecondDomain();
+    if (purpose === 'command' && !isObserver) neighbours.refuseDomainOfUser(address);
   } catch (error) {
     await mesh.close();
     throw error;

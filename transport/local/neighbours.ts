@@ -3,7 +3,8 @@
  *
  * Without a key a domain belongs to one user, its *owner*, and each user may have a domain of the same name. A node is in
  * its own user's domain. It also lets root in, who could read its memory anyway. Root's observers use that: if root has no
- * domain of this name, they visit that of the one user who has.
+ * domain of this name, they visit that of the one user who has. A node of root cannot: that user's newcomers would not look
+ * for it, and its files would be closed to them.
  *
  * With a key, the key decides who belongs to the domain, and users may mix.
  */
@@ -76,6 +77,18 @@ export class Neighbours {
       throw runsElsewhere(this.identity.domain, 'multicast');
   }
 
+  /** Throws a {@link TransportError} if this process is root's, and by the last scan only other users run this domain. */
+  refuseDomainOfUser(address: string): void {
+    const { domain, keyring } = this.identity;
+    if (this.#owner !== root || keyring !== undefined || this.own.some((each) => each !== address)) return;
+    const user = this.#usersOfName().find((uid) => uid !== root);
+    if (user === undefined) return;
+    throw new TransportError(
+      `domain '${domain}' is that of user ${user}, and a node of root would found a second one: ` +
+        `run this as that user, such as by sudo -u '#${user}', or take another name`,
+    );
+  }
+
   /** True if the owner or root has a beacon for this address that vouches for this key. */
   readonly isTrusted = (address: string, publicKey: Uint8Array): boolean => {
     const fingerprint = fingerprintOf(publicKey);
@@ -91,10 +104,15 @@ export class Neighbours {
 
   readonly #isOwn = ({ uid }: Sighting): boolean => uid === this.#owner;
 
+  /** The users who run a domain of this name, in rising order. */
+  #usersOfName(): number[] {
+    const namesakes = [this.listing, this.#multicast].flatMap((listing) => listing.namesakesIn(this.#sightings));
+    return [...new Set(namesakes.map(({ uid }) => uid))].sort((a, b) => a - b);
+  }
+
   #chooseOwner(): number | undefined {
     const { domain } = this.identity;
-    const namesakes = [this.listing, this.#multicast].flatMap((listing) => listing.namesakesIn(this.#sightings));
-    const uids = [...new Set(namesakes.map(({ uid }) => uid))].sort((a, b) => a - b);
+    const uids = this.#usersOfName();
     const [first] = uids;
     if (first === undefined || first === root) return first;
     if (uids.length > 1) {

@@ -1,5 +1,6 @@
 /** With the default transport, each user of a machine has a domain of its own, which root's commands reach. */
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -29,6 +30,14 @@ asRoot('users: a command reaches a domain as its user or as root, and not as ano
   t.regex(other, /^error: no node of domain.*user 1 runs a separate domain/m);
 });
 
+asRoot("users: root's member founds no domain beside that of a user", async (t) => {
+  const domain = freshDomain();
+  await firstView(startMember(stageOf(t), 'of-daemon', domain, [], { prefix: daemon }));
+  const { code, stderr } = await runBehind([], 'member', '--domain', domain, '--group', 'g');
+  t.regex(stderr, /^error: .*is that of user 1, .*sudo -u '#1'/m);
+  t.is(code, 1);
+});
+
 asRoot('users: a node refuses a process of another user that knows its address', async (t) => {
   const stage = stageOf(t);
   const domain = freshDomain();
@@ -54,18 +63,20 @@ laterAsRoot('users: domains of one name stay apart, and a stalled one holds no o
     await member.run(`set owner ${name}`);
     return member;
   };
+  const ofRoot = await start('of-root', []);
   const first = await start('of-nobody', nobody);
   first.child.kill('SIGSTOP');
   const second = await start('of-daemon', daemon);
   first.child.kill('SIGCONT');
-  t.regex(await nodesSeen([], domain), /^error: the users 1 and 65534 each run a domain .*sudo -u/);
-  const third = await start('of-root', []);
   const seen = await Promise.all([nobody, daemon, []].map((prefix) => nodesSeen(prefix, domain)));
   t.deepEqual(seen, ['of-nobody', 'of-daemon', 'of-root']);
-  for (const member of [first, second, third]) {
+  for (const member of [first, second, ofRoot]) {
     t.is(await valueAt(member, 'owner'), member.name);
     t.is(member.events.filter(({ event }) => event === 'view').length, 1);
   }
+  ofRoot.child.kill('SIGKILL');
+  await once(ofRoot.child, 'exit');
+  t.regex(await nodesSeen([], domain), /^error: the users 1 and 65534 each run a domain .*sudo -u/);
 });
 
 laterAsRoot("users: a user's list of domains takes nothing from the files of another", async (t) => {
