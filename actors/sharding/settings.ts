@@ -27,11 +27,9 @@ export interface Settings
   /** The oldest first. */
   readonly versions: readonly Version<ShardedProps<unknown>>[];
   readonly name: string;
-  /** These two follow the hosts in a process that holds no shards: see node/keeping.ts. */
-  isHost: boolean;
+  readonly isHost: boolean;
+  /** It follows the hosts in a process that holds no shards: see node/keeping.ts. */
   isDurable: boolean;
-  /** True if only the lack of a directory keeps the shards in memory. */
-  readonly yieldsToDisks: boolean;
   readonly isImmutable: boolean;
   readonly isPacked: boolean;
   readonly digests: number;
@@ -99,7 +97,6 @@ export function settingsOf(
     shards: wholeNumber('shards', props.shards ?? 64, 1, shardsMax),
     replicas: wholeNumber('replicas', props.replicas ?? 3, 1, replicasMax),
     isDurable: checkedFlag('durable', isDurable),
-    yieldsToDisks: props.durable === undefined && waitsForHolders && !hasDirectory,
     isImmutable: checkedFlag('immutable', props.immutable ?? false),
     isPacked: checkedFlag('packed', props.packed ?? false),
     waitsForHolders,

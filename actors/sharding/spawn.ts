@@ -193,7 +193,7 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   reloads.add(placement, given, (next) => {
     if (sharding.isLeaving) throw new DuplicateMember(settings.name, String(placement.ref.path));
     // a process that only calls keeps what it has learned from the hosts
-    Object.assign(settings, next, { isHost: settings.isHost, isDurable: settings.isDurable });
+    Object.assign(settings, next, { isDurable: settings.isDurable });
     const { f, props } = Object.assign(sharding, code());
     for (const { member } of shards) if (member) reloadMember(member, f as never, props as never);
     sharding.wake();

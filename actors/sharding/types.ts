@@ -174,8 +174,6 @@ export interface Placement {
  * ```
  */
 export interface GroupedPlacement extends Placement {
-  /** True if the shards are kept on disk. */
-  readonly isDurable: boolean;
   /** The shards of each group. Those have the same status and the same holders. */
   readonly groups: readonly { readonly first: number; readonly last: number }[];
 }

@@ -11,19 +11,10 @@ export function keptOnDisk({ host, settings }: Sharding, { terms }: PlacementSta
   return rangesOf(storedGroups(host)).some(({ name }) => name === settings.name) || undefined;
 }
 
-/**
- * Gives a process that only calls the durability of the hosts. A process without a directory cannot hold durable shards,
- * so it becomes such a caller, unless its program has asked for shards in memory.
- */
+/** Gives a process that only calls the durability of the hosts. */
 export function followHosts(sharding: Sharding, state: PlacementState): void {
-  const { settings, placement, host } = sharding;
-  if (settings.isHost && (!settings.yieldsToDisks || state.hosts.has(host.incarnation.id))) return;
-  const isOnDisk = keptOnDisk(sharding, state);
-  if (settings.isHost && isOnDisk) {
-    settings.isHost = false;
-    placement.log.info(`'${settings.name}' is durable, and this process has no directory: it calls, and holds nothing`);
-  }
-  if (!settings.isHost) settings.isDurable = isOnDisk ?? settings.isDurable;
+  const { settings } = sharding;
+  if (!settings.isHost) settings.isDurable = keptOnDisk(sharding, state) ?? settings.isDurable;
 }
 
 /** See `FullPort.diskSpace`. */

@@ -204,9 +204,11 @@ function disagreement(sharding: Sharding, state: PlacementState): string | undef
   const hasLayer = settings.layer !== undefined;
   if (isHost && hosts.size > 0 && terms?.hasLayer === !hasLayer) return otherKind(hasLayer);
   if (!isHost || (keptOnDisk(sharding, state) ?? isDurable) === isDurable) return undefined;
-  return isDurable
-    ? `its shards are in memory; say durable: false here, or give all processes a directory and take another name${orElse}`
-    : `its shards are on disk; leave out durable: false and waitForHolders, or take another name${orElse}`;
+  if (isDurable)
+    return `its shards are in memory; say durable: false here, or give all processes a directory and take another name${orElse}`;
+  if (host.options.directory === undefined)
+    return `its shards are on disk, so give this process a directory. A process that only calls them says replica: false, and a script says script: true${orElse}`;
+  return `its shards are on disk; leave out durable: false and waitForHolders, or take another name${orElse}`;
 }
 
 /** Makes calls fail when a shard has been lost for a while (rule Z6), and work again when it is back. */

@@ -142,10 +142,10 @@ export class Route implements ShardRoute {
 
   failure(maybeDone: boolean): Error | undefined {
     const { end, settings } = this.sharding;
-    if (end instanceof GroupRefused) return end;
+    // a refusal would say that the call has had no effect
+    if (end instanceof GroupRefused) return maybeDone ? undefined : end;
     const slot = knownPlacement(this.sharding)?.slots[this.shard.head.number];
     const why = end ? undefined : whyClosed(knownPlacement(this.sharding), this.shard.head.number);
-    // a refusal would say that the call has had no effect
     if (why !== undefined) return maybeDone ? undefined : ofClosedShard(new GroupRefused(settings.name, why));
     if (end || !slot || !isLost(slot)) return undefined;
     const first = this.shard.head.number;

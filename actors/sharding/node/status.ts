@@ -24,9 +24,7 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
     return state?.terms && state;
   };
   return {
-    get isHost() {
-      return sharding.settings.isHost;
-    },
+    isHost: sharding.settings.isHost,
     counts() {
       const state = known();
       return state && countsOf(state);

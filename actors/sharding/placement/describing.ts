@@ -29,7 +29,6 @@ export function placementOf(state: PlacementState): GroupedPlacement {
     nodes: namesOf(activeHosts(state)),
     replicas,
     shards,
-    isDurable: state.terms?.isDurable === true,
     groups: groupsIn(state.slots).map(([first]) => ({ first, last: nextOf(state.slots, first) - 1 })),
     isSettled: isWorking && state.isBalanced && state.slots.every(isQuiet),
   };

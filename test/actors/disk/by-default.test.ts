@@ -2,7 +2,16 @@
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
-import { ask, type Context, groupRef, multicast, read, spawnMember, spawnReplicated } from '../../../actors/index.js';
+import {
+  ask,
+  type Context,
+  groupRef,
+  multicast,
+  read,
+  ready,
+  spawnMember,
+  spawnReplicated,
+} from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { storedGroups } from '../../../actors/operating/deleting.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
@@ -14,7 +23,7 @@ import { ownerOfGroup } from '../../../lib/shard-names.js';
 const add = (sum: number, n: number, ctx: Pick<Context, 'reply'>): number => (ctx.reply(sum + n), sum + n);
 const wallet = defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } });
 
-type Given = { readonly durable?: boolean };
+type Given = { readonly durable?: boolean; readonly replica?: boolean };
 
 function spawnShards(system: Ref<never>, given: Given = {}) {
   return {
@@ -51,11 +60,16 @@ function machine(t: ExecutionContext) {
   const groups: { -readonly [Key in keyof GroupsOptions]?: GroupsOptions[Key] } = {};
   const domain = new TestDomain({ groups, machine: () => 'one', spawn: () => undefined });
   t.teardown(() => domain.losePower());
-  const start = async (name: string, options: Partial<GroupsOptions> = { directory: 'data' }) => {
+  const launch = (name: string, options: Partial<GroupsOptions>) => {
     Object.assign(groups, { directory: undefined, script: undefined, reload: undefined }, options);
-    return (await domain.join(name)).system;
+    return domain.start(name).system;
   };
-  return { domain, start };
+  const start = async (name: string, options: Partial<GroupsOptions> = { directory: 'data' }) => {
+    const system = launch(name, options);
+    await domain.until(ready(system));
+    return system;
+  };
+  return { domain, launch, start };
 }
 
 test('actors, objects, maps and jobs outlast a power cut', async (t) => {
@@ -119,18 +133,52 @@ for (const durable of [true, false]) {
   });
 }
 
-test('a process without a directory calls durable shards, and begins none while their holders are away', async (t) => {
-  const { domain, start } = machine(t);
-  await domain.until(raiseShards(spawnShards(await start('a'))));
-  const caller = spawnShards(await start('b', {}));
-  await domain.until(caller.parts.ready());
-  t.deepEqual(await domain.until(raiseShards(caller)), [2, 2, 2]);
-  await domain.leave('a');
-  await t.throwsAsync(domain.until(caller.wallet.add(1)));
-  const back = spawnShards(await start('a'));
-  t.deepEqual(await domain.until(raiseShards(back)), [3, 3, 3]);
-  t.deepEqual(await domain.until(raiseShards(caller)), [4, 4, 4]);
-});
+for (const isRunning of [true, false]) {
+  const when = isRunning ? 'beside their holders' : 'while their holders are away';
+  test(`a process without a directory is refused durable shards with the remedy, ${when}`, async (t) => {
+    const { domain, start } = machine(t);
+    const server = spawnShards(await start('a'));
+    await domain.until(raiseShards(server));
+    const system = await start('b', {});
+    if (!isRunning) await domain.leave('a');
+    const { keyed, wallet, parts } = spawnShards(system);
+    const outcomes = await domain.until(Promise.allSettled([read(keyed, Number), wallet.add(1), parts.increment('n')]));
+    for (const outcome of outcomes)
+      t.regex(
+        String((outcome as PromiseRejectedResult).reason),
+        /give this process .*directory.*replica: false.*script: true/,
+      );
+    // a call may reach the holders before the refusal, and its error must then say so
+    const mayBeDone = (outcomes[2] as PromiseRejectedResult).reason.mayHaveBeenDelivered === true;
+    const sums = await domain.until(raiseShards(isRunning ? server : spawnShards(await start('a'))));
+    t.deepEqual(sums, [2, 2, mayBeDone ? 3 : 2]);
+  });
+}
+
+const callers: Record<string, [Partial<GroupsOptions>, Given]> = {
+  'replica: false': [{}, { replica: false }],
+  'script: true': [{ script: true }, {}],
+};
+
+for (const [title, [options, given]] of Object.entries(callers)) {
+  test(`a process with ${title} that starts first waits for its servers, and lets them in`, async (t) => {
+    const { domain, launch, start } = machine(t);
+    await domain.until(raiseAll(spawnAll(await start('a'))));
+    await domain.leave('a');
+    const system = launch('b', options);
+    const { keyed, wallet, parts } = spawnShards(system, given);
+    const [map, queue] = [sharedMap<number>(system, 'map', given), jobs(system, 'mails', given)];
+    const waiting = queue.counts().then((counts) => counts.waiting);
+    const calls = [read(keyed, Number), wallet.add(0), parts.increment('n', 0), map.increment('n', 0), waiting];
+    let hasAnswer = false;
+    void Promise.allSettled([Promise.race(calls)]).then(() => (hasAnswer = true));
+    await domain.advance(3000);
+    t.false(hasAnswer);
+    const server = spawnAll(await start('a'));
+    t.deepEqual(await domain.until(Promise.all(calls)), Array(5).fill(1));
+    t.deepEqual(await domain.until(raiseAll(server)), Array(6).fill(2));
+  });
+}
 
 test('a replica without a directory is refused with the remedy, and can still call', async (t) => {
   const { domain, start } = machine(t);

@@ -2,7 +2,7 @@
  * The link of a sharded map. It sends each call to the shard of its key, with the results and errors that a map without
  * shards has, and follows the placement for its status.
  */
-import { find, firstValueFrom, type Observable, switchMap } from 'rxjs';
+import { find, firstValueFrom, type Observable, switchMap, take } from 'rxjs';
 import {
   ask,
   AskFailed,
@@ -16,7 +16,7 @@ import {
   type Replies,
   type View,
 } from '../../../api/index.js';
-import type { GroupedPlacement, SpawnedSharded, ShardedProps } from '../../../sharding/index.js';
+import type { Placement, SpawnedSharded, ShardedProps } from '../../../sharding/index.js';
 import { invalidData } from '../../../common/checks.js';
 import { nextNumber, onePer } from '../../base/one-per.js';
 import { ignore } from '../../base/waiting.js';
@@ -58,6 +58,8 @@ export class ShardedLink extends ToolLink<MapState> {
   readonly #confirmed = new Set<ToolCall>();
   /** What this session has under way. Requests of an earlier one may wait for ever. */
   #open = { weight: 0 };
+  /** False until this process has heard of one that holds shards. */
+  #knowsHolders = false;
 
   constructor(
     env: Environment,
@@ -159,6 +161,16 @@ export class ShardedLink extends ToolLink<MapState> {
     this.open(`${domain(this.env.system).self}@s${nextNumber(this.env)}`);
   }
 
+  /**
+   * A caller that starts before all holders founds a domain, which gives way to theirs. No shard has seen its requests, so
+   * they go on in the new domain, and settle their calls.
+   */
+  protected override endCalls(session: string, uncertain: Error): void {
+    const waiting = this.calls.sent.take(({ op }) => op !== null && !this.#knowsHolders);
+    super.endCalls(session, uncertain);
+    for (const call of waiting) this.calls.sent.push(call);
+  }
+
   async #spawn(): Promise<void> {
     const { env, group, props } = this;
     const { spawnSharded, watch } = await env.inRealTime(import('../../../sharding/index.js'));
@@ -167,15 +179,14 @@ export class ShardedLink extends ToolLink<MapState> {
     const packed = { packed: true, compare: false };
     this.member = spawnSharded(env.system, applyToEntry, group, { ...props, ...packed });
     this.watch = (key) => (checkLength(key), watch(this.entries.of(key)));
+    this.member.placement.pipe(take(1)).subscribe(() => (this.#knowsHolders = true));
     this.follow(this.member);
   }
 
-  #isPlaced({ nodes, replicas, shards, isDurable }: GroupedPlacement): boolean {
+  #isPlaced({ nodes, replicas, shards }: Placement): boolean {
     const { self } = domain(this.env.system);
     const wanted = Math.max(1, Math.min(replicas, nodes.length));
-    const { isScript, hasDirectory } = environment(this.env.system);
-    // without a directory, a process only calls durable shards
-    const isHost = this.props.replica && !isScript && (hasDirectory || !isDurable);
+    const isHost = this.props.replica && !environment(this.env.system).isScript;
     if (isHost && !nodes.includes(self.slice(0, self.lastIndexOf('#')))) return false;
     return shards.every(
       ({ holders }) => holders.length === 0 || holders.filter((node) => nodes.includes(node)).length >= wanted,
