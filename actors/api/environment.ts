@@ -14,7 +14,6 @@ import { stopListenersOf } from '../host/nact/stop-listeners.js';
 import { onLeave } from '../node/finishing.js';
 import { extendEarlyRefs } from '../messages/references.js';
 import type { Codec } from '../types/props.js';
-import type { View } from '../types/views.js';
 import { nextRound } from '../host/runtime/run-loop.js';
 import { delayMax } from '../host/runtime/runtime.js';
 

@@ -216,7 +216,6 @@ function traceDomain(node: Node, before: Config | null, config: Config, configCh
   // that made it
   const changes = (configChange ?? node.membership.log.find(({ number }) => number === config.number))?.changes ?? [];
   const left = [...departuresIn({ changes })].filter(([id]) => before === null || nodeOf(before, id));
-  const { rules } = config;
   // a later exclusion of the same node only releases it as a holder
   const exclusions = changes.filter((change) => change.kind === 'exclude');
   const dead = left.map(([id]) => id).filter((id) => exclusions.find((change) => change.node === id)?.dead);

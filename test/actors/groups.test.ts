@@ -555,7 +555,7 @@ test.serial('the domain shows its nodes, groups and counters, and explain shows 
     state.nodes.map(({ name }) => name),
     ['a', 'b'],
   );
-  t.is(state.version, 1);
+  t.is(state.version, 2, 'the join of b, and the founding');
   t.like(domain(node).groups[0], { name: 'g', kind: 'replicated', order: 'total' });
   t.is(typeof domain(node).statistics()['packetsOut'], 'number');
   await eventually(() => explain(ref).waiting.length === 0, 'nothing to wait for');

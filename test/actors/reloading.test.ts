@@ -70,7 +70,7 @@ for (const [kind, load] of Object.entries(kinds)) {
     const { add, system, actors } = await started(t, (each) => load(each, 1, { version: 1 }));
     const refused = (props: object, message: RegExp) =>
       t.throws(() => load(system, 10, props), { instanceOf: InvalidOption, message });
-    refused({ version: 1, durable: true }, /durable of 'sums' from undefined to true: start the process again/);
+    refused({ version: 1, durable: true }, /durable of 'sums' from false to true: start the process again/);
     refused({}, /version of 'sums' from 1 to undefined/);
     refused({ version: 1, previous: { version: 0, f: times(1), initialState: 0 } }, /previous of 'sums'/);
     t.is(await add(actors), 1);
@@ -114,6 +114,7 @@ test('functions among the props are replaced, and an actor that has left begins 
   const { domain, add, system, actors } = await started(t, (each) => kinds.replicated(each, 1));
   const seen: string[] = [];
   spawnReplicated(system, (): number => JSON.parse('') as number, 'sums', {
+    durable: false,
     onCrash: (_message, _error, ctx) => (seen.push('crash'), ctx.resume),
     afterStop: () => void seen.push('stop'),
   });
@@ -135,7 +136,7 @@ test('a job that runs ends with the old code, and all others get the new', async
   mails(system, 'newer');
   mails(system, 'new');
   // a module that only adds jobs replaces no worker
-  done.push(jobs(system, 'mails').add('more').done);
+  done.push(jobs(system, 'mails', { durable: false }).add('more').done);
   t.deepEqual(await domain.until(Promise.all(done)), ['old', 'new', 'new', 'new', 'new']);
   await domain.until(actors.close());
 });

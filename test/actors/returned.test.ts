@@ -47,7 +47,7 @@ test('a function that ignores an unknown message keeps the state, and the log sa
   for (const f of [apply, later]) {
     const { refs, lines } = await pair<number>(t, f, { initialState: 1 });
     t.deepEqual(await statesAfter(refs, [add, unknown, unknown, add, ...Array<Add>(10).fill(unknown)]), [3, 3]);
-    const said = lines.filter((line) => line.includes('returned nothing'));
+    const said = lines.filter((line) => /^warn .*returned nothing/.test(line));
     t.is(said.length, 2 * 4, 'the 1st, the 2nd, the 4th and the 8th time, at each');
     t.regex(said[0] ?? '', /^warn the function of 'g' has returned nothing.*: its state stays as it was/);
   }
@@ -77,7 +77,7 @@ test('a state that begins as undefined may become undefined again, without a log
   const f: GroupFunc<number | undefined, Add> = (_state, { type, n }) => (type === 'add' ? n : undefined);
   const holder = await pair<number | undefined>(t, f, {});
   t.deepEqual(await statesAfter(holder.refs, [add, unknown]), [undefined, undefined]);
-  t.is(holder.lines.filter((line) => line.includes('returned nothing')).length, 2, 'once at each');
+  t.is(holder.lines.filter((line) => /^warn .*returned nothing/.test(line)).length, 2, 'once at each');
   const stateless = await pair<undefined>(t, (_state, _message) => undefined, {});
   t.deepEqual(await statesAfter(stateless.refs, [add, add]), [undefined, undefined]);
   t.deepEqual(

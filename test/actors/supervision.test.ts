@@ -262,7 +262,8 @@ test.serial('the log shows what was thrown, also if it is no Error', async (t) =
   await multicast(ref, { code: 7 }).delivered;
   const has = (line: string) => eventually(() => lines.includes(line), line);
   await has("error 'g' goes on with the state that it has, as its onView threw: Error: in onView");
-  await has("error a message to 'g' is left out, and its state kept, as its function threw: { code: 7 }");
+  await has("error a message to 'g' is left out, and its state kept, as its function threw: ‹hidden›");
+  await has("debug a message to 'g' is left out, and its state kept, as its function threw: ‹{ code: 7 }›");
   t.false(lines.some((line) => line.includes('[object Object]')));
 });
 

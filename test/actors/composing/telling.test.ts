@@ -2,7 +2,7 @@
 import test from 'ava';
 import { dispatch, query, type Ref, spawnStateless, stop } from 'nact';
 import { filter, firstValueFrom } from 'rxjs';
-import { environment, groupRef, leave, leaveDomain, multicast, views } from '../../../actors/index.js';
+import { environment, groupRef, leave, leaveDomain, views } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { secondTier, sweep } from '../../harness/tiers.js';

@@ -32,7 +32,7 @@ export function machineOf(t: ExecutionContext, common: Partial<Setup> = {}) {
   const domain = freshDomain();
   function run(label: string, setup: Partial<Setup> = {}, prefix: readonly string[] = []): EventProcess {
     const [command, ...args] = [...prefix, process.execPath, program, JSON.stringify({ domain, ...common, ...setup })];
-    return startEventProcess(stage, label, command!, args);
+    return startEventProcess(stage, label, command, args);
   }
   async function join(...args: Parameters<typeof run>): Promise<EventProcess> {
     const node = run(...args);

@@ -73,11 +73,11 @@ secondTier.serial('a newcomer waits for the only other process while that is sto
 
 /** The names of a process's letterboxes, which every user can list. */
 function letterboxesOf({ child }: EventProcess): string[] {
-  const folder = `/proc/${child.pid}/fd`;
+  const folder = `/proc/${String(child.pid)}/fd`;
   const sockets = readdirSync(folder).map((fd) => readlinkSync(join(folder, fd)));
   return [...readFileSync('/proc/net/unix', 'utf8').matchAll(/ (\d+) @(nact-groups-letterbox-\w+)/g)]
-    .filter(([, inode]) => sockets.includes(`socket:[${inode}]`))
-    .map(([, , name]) => `\0${name}`);
+    .filter(([, inode = '']) => sockets.includes(`socket:[${inode}]`))
+    .map(([, , name = '']) => `\0${name}`);
 }
 
 const onLinux = process.platform === 'linux' ? secondTier.serial : secondTier.serial.skip;
