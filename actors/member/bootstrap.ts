@@ -41,9 +41,11 @@ export function bootstrapState(
       : former.wasAlone
         ? 'nobody else was a member when it was excluded'
         : 'it is the latest that a running node has';
-    member.log[isSoleSurvivor ? 'warn' : 'error'](
-      `'${group}' goes on with the state of ${member.host.incarnation.id}: ${why}. Check whether it lacks writes`,
-    );
+    // the placement of a process that holds no shards has no writes to lack
+    if (member.sharded?.isHost !== false)
+      member.log[isSoleSurvivor ? 'warn' : 'error'](
+        `'${group}' goes on with the state of ${member.host.incarnation.id}: ${why}. Check whether it lacks writes`,
+      );
     const resume = (from: Pick<Membership, 'state' | 'systemState' | 'failed' | 'version'>): undefined => {
       const { state, systemState, failed, version } = from;
       adoptVersion(member, version);

@@ -17,6 +17,7 @@ import { storedGroups } from '../../../actors/operating/deleting.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { TestDomain } from '../../../actors/testkit/domain.js';
 import { jobs, lock, rateLimit, sharedMap, topic } from '../../../actors/toolkit/index.js';
+import { MulticastFailed } from '../../../actors/types/errors.js';
 import type { GroupsOptions } from '../../../actors/types/options.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
 
@@ -149,7 +150,8 @@ for (const isRunning of [true, false]) {
         /give this process .*directory.*replica: false.*script: true/,
       );
     // a call may reach the holders before the refusal, and its error must then say so
-    const mayBeDone = (outcomes[2] as PromiseRejectedResult).reason.mayHaveBeenDelivered === true;
+    const error: unknown = (outcomes[2] as PromiseRejectedResult).reason;
+    const mayBeDone = error instanceof MulticastFailed && error.mayHaveBeenDelivered;
     const sums = await domain.until(raiseShards(isRunning ? server : spawnShards(await start('a'))));
     t.deepEqual(sums, [2, 2, mayBeDone ? 3 : 2]);
   });
@@ -174,9 +176,16 @@ for (const [title, [options, given]] of Object.entries(callers)) {
     void Promise.allSettled([Promise.race(calls)]).then(() => (hasAnswer = true));
     await domain.advance(3000);
     t.false(hasAnswer);
-    const server = spawnAll(await start('a'));
+    const late = await start('a');
+    // the caller is back in the domain before the server spawns anything
+    await domain.advance(2000);
+    const server = spawnAll(late);
     t.deepEqual(await domain.until(Promise.all(calls)), Array(5).fill(1));
     t.deepEqual(await domain.until(raiseAll(server)), Array(6).fill(2));
+    t.deepEqual(
+      domain.log.filter((line) => line.includes(' error ')),
+      [],
+    );
   });
 }
 
