@@ -17,6 +17,7 @@ import { initialState } from './initial-state.js';
 import { installState } from './stepping.js';
 import { tryState } from './transfer.js';
 import { adoptVersion } from './versions/switching.js';
+import { isEmpty } from './written.js';
 
 /**
  * Gives the bootstrapper of a group its state. That is the initial state, or the state from this member's earlier
@@ -56,8 +57,9 @@ export function bootstrapState(
     if (resumes && former.membership) return withRest(member, former.membership).then(resume);
     return resume({ ...former, state: former.previous });
   }
-  if (former?.hadState) {
-    noteBegunAnew(member);
+  if (former?.hadState) noteBegunAnew(member);
+  // the library's own groups, such as the placement of durable shards, count as empty
+  if (former?.hadState && !isEmpty(member.behavior.isEmpty, former.previous)) {
     member.log.error(
       `nobody has a state of '${group}' any more, and the one that this node had is from before its exclusion. Its data is lost: a durable group would keep it on disk`,
     );

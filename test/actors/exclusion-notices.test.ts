@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { hostOf } from '../../actors/host/registry.js';
 import { domain as domainOf, type GroupsOptions } from '../../actors/index.js';
+import { defineObject, spawnObjects } from '../../actors/objects/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { sharedMap } from '../../actors/toolkit/index.js';
 import { createRandom, integer } from '../../transport/simulation/random.js';
@@ -55,6 +56,33 @@ for (const groups of [{}, { directory: 'data' }]) {
     await domain.advance(5000);
     domain.resume('b');
     t.is(await annAt('b'), 'in');
+  });
+}
+
+for (const durable of [true, false]) {
+  test(`a process that wakes alone reports ${durable ? 'no loss of durable' : 'the loss of other'} objects`, async (t) => {
+    const counter = defineObject({ state: () => ({ n: 0 }), methods: { add: (ctx) => ++ctx.state.n } });
+    const domain = await testDomain({
+      nodes: 2,
+      groups: { quorum: 'verified-deaths', directory: 'data' },
+      machine: () => 'one',
+      spawn: (system) => spawnObjects(system, counter, 'counters', { durable }).of('ann'),
+    });
+    t.teardown(() => domain.stop());
+    await domain.until(domain.node('a').actors.add());
+    await domain.advance(2000);
+    domain.pause('b');
+    await domain.advance(5000);
+    await domain.until(domain.node('a').actors.add());
+    domain.crash('a');
+    domain.resume('b');
+    await domain.advance(15_000);
+    t.is(await domain.until(domain.node('b').actors.add()), durable ? 3 : 1);
+    t.is(
+      domain.log.some((line) => / error .*counters.*lost/.test(line)),
+      !durable,
+      domain.log.filter((line) => / (error|warn) /.test(line)).join('\n'),
+    );
   });
 }
 
