@@ -86,7 +86,10 @@ export function isSameName(a: string, b: string): boolean {
 export function checkDomain(path: string, head: FileHead, domain: string): void {
   if (isSameName(head.domain, domain)) return;
   const why = `it belongs to the domain '${head.domain}', not to '${domain}'`;
-  throw new DiskFailed(path, `${why}; give each domain a directory of its own`);
+  throw new DiskFailed(
+    path,
+    `${why}; give each domain a directory of its own. To rename a domain, restore its backup with --domain`,
+  );
 }
 
 /** The seed of a record's CRC. It binds the record to its file and its offset. */

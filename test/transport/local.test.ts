@@ -168,7 +168,7 @@ test('local: a socket at the name of a node that has ended gets no message', asy
   t.teardown(() => void server.close());
   a.transport.stream(b.address, bytesOf('secret'));
   await a.until(() => a.downs.length === 2);
-  t.like(a.downs[1], { why: 'it belongs to another user', wasUp: false });
+  t.like(a.downs[1], { why: 'it belongs to another user, or has just ended', wasUp: false });
   t.true(read.length > 0);
   t.false(Buffer.concat(read).includes('secret'));
 });

@@ -59,7 +59,7 @@ interface Proofs {
 }
 
 const more = { kind: 'more' } as const;
-const otherUser = refusal('it belongs to another user');
+const otherUser = refusal('it belongs to another user, or has just ended');
 const wrongProof = refusal('it cannot prove its user');
 
 /** Both ends of the handshake, for one node. */
