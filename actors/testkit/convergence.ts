@@ -2,7 +2,7 @@
 import { onAllDisks } from '../../lib/durable/confirming.js';
 import { gauge } from '../../lib/inspection/inspect.js';
 import { hasState, isJoined } from '../../lib/member/phase.js';
-import { foundersOf, foundingWait } from '../../lib/membership/founding.js';
+import { asksToFound, foundersLacking, foundersOf, foundingWait } from '../../lib/membership/founding.js';
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../codec/digest.js';
 import { isBacklogged, outlineOf } from '../host/replica/system-state.js';
@@ -65,7 +65,8 @@ export function missingNode({ incarnation, phase }: Host, hosts: readonly Host[]
   const ids = hosts.map((each) => each.incarnation.id);
   if (!isSame(inDomain, ids)) return `${incarnation.id} has a domain of ${inDomain.join(', ')}`;
   const { membership, domain } = incarnation.core;
-  if (domain && foundersOf(domain) > 0 && !foundingWait(membership)) return 'the founding of the domain is under way';
+  if (asksToFound(membership) || (domain && foundersOf(domain) > 0 && foundersLacking(domain) === 0))
+    return 'the founding of the domain is under way';
   const latest = Math.max(...hosts.map((each) => each.incarnation.domain?.number ?? 0));
   return number === latest ? undefined : `${incarnation.id} is in state ${number} of the domain, others in ${latest}`;
 }

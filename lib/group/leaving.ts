@@ -17,6 +17,7 @@ import { holderWait } from './copies.js';
 import { haveRepliesArrived } from './last-replies.js';
 import { openWindow } from './window.js';
 import { hasHandedOver } from '../durable/confirming.js';
+import { mayJoinGroup } from '../membership/founding.js';
 import { restartWait } from '../membership/restart/presence.js';
 
 /**
@@ -45,7 +46,7 @@ export function waitsForAbsent(node: Node, group: Group): boolean {
 /** True if a leaving member has sent everything and no joiner waits for its state. */
 function isDrained(node: Node, group: Group): boolean {
   if (waitsForAbsent(node, group)) return true;
-  if (!group.current) return group.queue.length === 0 || group.leaving === 'aborting' || !mayGetIn(node);
+  if (!group.current) return group.queue.length === 0 || group.leaving === 'aborting' || !mayGetIn(node, group);
   // this member has sent nothing, and takes in no state any more with which it could send
   if (group.leaving === 'aborting' && group.replica.kind !== 'present') return !group.wedged;
   if (group.wedged || (group.giving.size > 0 && group.leaving !== 'aborting')) return false;
@@ -67,10 +68,10 @@ function mayGo(node: Node, group: Group): boolean {
 
 /**
  * True if a member without a view may still get one although its node leaves. It gets none while the domain may not form
- * groups.
+ * its group.
  */
-function mayGetIn({ leavingDomain, domain, membership }: Node): boolean {
-  return leavingDomain === 'no' || domain === null || membership.complete;
+function mayGetIn({ leavingDomain, domain, membership }: Node, { name }: Group): boolean {
+  return leavingDomain === 'no' || domain === null || mayJoinGroup(membership, name);
 }
 
 /** True if a joiner may soon want the state of a group that this member is about to leave as its last. */

@@ -12,7 +12,7 @@ import { nakTriesOverDatagrams, waitsNotedEvery, waitsNotedMax } from '../limits
 import { contactOf } from '../membership/control.js';
 import { rivalsOf } from '../membership/forcing.js';
 import { missedBy } from '../membership/membership.js';
-import { foundersOf, foundingWait } from '../membership/founding.js';
+import { foundersOf, foundingWait, mayJoinGroup } from '../membership/founding.js';
 import { haveWeight, votersLacking } from '../membership/quorum.js';
 import type { Config } from '../membership/configuration.js';
 import { type Node, log } from '../state/node.js';
@@ -199,7 +199,7 @@ function explainDomain(node: Node, group: Group, add: AddWait): void {
   if (phase.kind === 'joining' && contact) add(`domain ${phase.domain} to let this node in`, [contact]);
   if (config === null || phase.kind !== 'member') return;
   if (!node.quorate) add('a quorum: these cannot be heard', missedBy(m, config));
-  if (!m.complete) explainIncomplete(m, config, node.self, add);
+  if (!mayJoinGroup(m, group.name)) explainIncomplete(m, config, node.self, add);
   else if (!group.current && group.targets.length === 0) add('the decree that lets this member in', [node.self]);
   const { proposer, number } = m.instance;
   const answered =

@@ -3,6 +3,7 @@ import { holderWait } from '../group/copies.js';
 import type { NodeId } from '../ids.js';
 import { membersShownMax, nodesMax, waitsShownMax } from '../limits.js';
 import { reasonOf } from '../membership/authorizing.js';
+import { foundersLacking } from '../membership/founding.js';
 import { isQuorate } from '../membership/suspicion.js';
 import { allPresent, restartWait } from '../membership/restart/presence.js';
 import { absentFrom } from '../membership/quorum.js';
@@ -53,8 +54,9 @@ function impactOf(node: Node): ForceImpact {
   const lost = [...node.groups.values()]
     .map((group) => ({ name: group.name, missing: holderWait(node, group)?.who ?? [] }))
     .filter(({ missing }) => missing.length > 0);
+  const isWhole = m.complete && foundersLacking(config) === 0;
   return {
-    place: lost.length > 0 ? 'holders' : obstacles.length > 0 ? 'logs' : m.complete ? 'going' : 'incomplete',
+    place: lost.length > 0 ? 'holders' : obstacles.length > 0 ? 'logs' : isWhole ? 'going' : 'incomplete',
     nodes: config.nodes.map(({ name }) => name),
     missing: [...new Set([...lost, ...obstacles].flatMap(({ missing }) => missing))],
     lost: lost.map(({ name }) => name),

@@ -51,6 +51,8 @@ export class Control {
   ledger: Ledger = createLedger();
   /** True if this node knows that the domain may have groups. */
   complete = false;
+  /** True if an operator has told this node to go on without the voters that the founding waits for. */
+  isForcedToFound = false;
   /** When this node next logs that the founding waits for voters; null before it has begun to wait. */
   tellOfFoundingAt: Millis | null = null;
   /** True if this node knows that its history has confirmed writes. The runner says so of its own members. */

@@ -1,5 +1,5 @@
 /**
- * The founding of a domain with stated voters: the configuration change from which it may have groups (Q13).
+ * The founding of a domain with stated voters: the configuration change from which it may begin groups (Q13).
  *
  * Voters with empty directories cannot tell a first start from the loss of their disks. The one voter that is missing
  * may have all data. So a lineage that brings no history along is founded only when all voters are in it. From then on
@@ -7,6 +7,9 @@
  *
  * A lineage with the logs of durable groups, from a backup or from an earlier lineage, needs only a majority: its groups
  * resume from logs, and never begin empty (P9, P13). An operator's `force` founds a lineage at once.
+ *
+ * A lineage in which no node states a number needs no founding, and only a durable group gives it one. So a stray process
+ * that starts first takes no voter's place. Once a node with a number is in, the groups that run go on, and new ones wait.
  */
 import type { Millis } from '../ids.js';
 import { joiningToldAfter, restartToldEvery } from '../limits.js';
@@ -31,9 +34,29 @@ export function mayFound(m: Control, config: Config): boolean {
   return hasLogs ? votersOf(config) > 0 : votersPresent(m, config).length >= needed;
 }
 
-/** True if this node asks to found its lineage: an operator has forced it on, or it ran before any node stated a number. */
-export function asksToFound({ complete, config }: Control): boolean {
-  return complete && config !== null && foundersOf(config) > 0;
+/** True if this node asks to found its lineage, because an operator has forced it on. */
+export function asksToFound({ isForcedToFound, config }: Control): boolean {
+  return isForcedToFound && config !== null && foundersOf(config) > 0;
+}
+
+/** True if this node may ask to join a group. Before the founding, that is only a group that runs already. */
+export function mayJoinGroup({ complete, isForcedToFound, config }: Control, group: string): boolean {
+  return complete && config !== null && (config.groups.has(group) || isForcedToFound || foundersOf(config) === 0);
+}
+
+/** True if this node may have no group yet, or wants one that has to wait for the founding. */
+export function isHeldBack(m: Control): boolean {
+  return !m.complete || m.pendingChanges.joins.keys().some((group) => !mayJoinGroup(m, group));
+}
+
+/** How many more voters the founding needs. */
+export function foundersLacking(config: Config): number {
+  return Math.max(0, foundersOf(config) - foundersIn(config).length);
+}
+
+/** The voters that count for the founding. A node that states no number is not one of the stated voters. */
+function foundersIn({ nodes }: Config): readonly NodeInfo[] {
+  return nodes.filter((node) => isVoter(node) && node.voters > 0);
 }
 
 /**
@@ -41,7 +64,7 @@ export function asksToFound({ complete, config }: Control): boolean {
  * process beside its successor, and that one must not count as a second machine.
  */
 function votersPresent(m: Control, config: Config): readonly NodeInfo[] {
-  const voters = config.nodes.filter(isVoter);
+  const voters = foundersIn(config);
   const lastJoined = voters.at(-1)?.joined ?? 0;
   return voters.filter(({ id, incarnation }) => {
     const peer = m.peers.get(incarnation);
@@ -51,12 +74,10 @@ function votersPresent(m: Control, config: Config): readonly NodeInfo[] {
 
 /** What a member waits for while its lineage lacks voters for the founding, with the remedy; null otherwise. */
 export function foundingWait(m: Control): RecoveryWait | null {
-  if (!isMember(m) || m.complete) return null;
-  const { nodes } = m.config;
+  if (!isMember(m) || foundersLacking(m.config) === 0 || !isHeldBack(m)) return null;
   const needed = foundersOf(m.config);
-  const here = nodes.filter(isVoter).map(({ id }) => id);
-  if (here.length >= needed) return null;
-  const names = nodes.map(({ name }) => name);
+  const here = foundersIn(m.config).map(({ id }) => id);
+  const names = m.config.nodes.map(({ name }) => name);
   const advice = adviceToForce(names, 'all data that only the missing voters have');
   const what =
     `all ${needed} voters, to found the domain: start the other ${needed - here.length}, or repair the network. ` +

@@ -22,7 +22,7 @@ import { isPartitionable, isSharded, isDurable } from './group-modes.js';
 import { utf8Length } from '../wire/utf8.js';
 import { log, unicast, isMember, lastResort, mayTryEveryWay, wake, type Control } from './control.js';
 import { changeBytes } from './forms.js';
-import { asksToFound, foundersOf } from './founding.js';
+import { asksToFound, foundersOf, mayJoinGroup } from './founding.js';
 import { believedProposer, isSurelyGone } from './suspicion.js';
 import { isIndispensable, isInMemory, isNeedless, isOutdated, stopsAfter } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
@@ -245,9 +245,10 @@ function refuseBeyondRoom(m: Control, config: Config): void {
 /** True if this node waits for a configuration change. */
 export function hasPendingChanges(m: Control): boolean {
   if (asksToFound(m)) return true;
-  const { leavingSince, pendingChanges, complete } = m;
+  const { leavingSince, pendingChanges } = m;
   const { leaves, joins, barriers, releases } = pendingChanges;
-  return leavingSince !== null || leaves.size + barriers.size + releases.size > 0 || (complete && joins.size > 0);
+  if (leavingSince !== null || leaves.size + barriers.size + releases.size > 0) return true;
+  return m.complete && joins.size > 0 && joins.keys().some((group) => mayJoinGroup(m, group));
 }
 
 /** The changes that this node asks for now. */
@@ -259,7 +260,7 @@ export function pendingChangesOf(m: Control): readonly Change[] {
 
 /** Barriers come before joins: a group waits until its barrier gets a new view, and thousands of joins may wait. */
 function* groupPendingChanges(m: Control): Iterable<Change> {
-  const { id: node, pendingChanges, complete, config } = m;
+  const { id: node, pendingChanges, config } = m;
   // announces why this node leaves its groups: see `last-copy.ts`
   if (pendingChanges.isLeaving && pendingChanges.leaves.size > 0 && config && votersOf(config) > 0)
     yield { kind: 'leave', node };
@@ -267,8 +268,8 @@ function* groupPendingChanges(m: Control): Iterable<Change> {
   for (const holder of pendingChanges.releases) yield releaseOf(holder);
   for (const group of pendingChanges.leaves) yield { kind: 'group-leave', group, node };
   for (const [group, view] of pendingChanges.barriers) yield { kind: 'group-barrier', group, node, view };
-  if (complete)
-    for (const [group, settings] of pendingChanges.joins) yield { kind: 'group-join', group, node, settings };
+  for (const [group, settings] of pendingChanges.joins)
+    if (mayJoinGroup(m, group)) yield { kind: 'group-join', group, node, settings };
 }
 
 /** As many of the changes as one configuration change takes. The others follow when these are done. */

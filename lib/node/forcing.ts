@@ -2,6 +2,7 @@
 import { groupRecordOf } from '../durable/resuming.js';
 import { holderWait } from '../group/copies.js';
 import { force, misnamed } from '../membership/forcing.js';
+import { foundersLacking } from '../membership/founding.js';
 import { reconsider, release } from '../membership/requesting.js';
 import { holdersOf } from '../membership/roster.js';
 import { log, type Node } from '../state/node.js';
@@ -15,7 +16,8 @@ export function forceNode(node: Node, nodes: readonly string[]): void {
   const groups = [...node.groups.values()];
   const withoutLogs = groups.filter(({ durability }) => durability?.obstacle);
   const awaited = new Set(groups.flatMap((group) => holderWait(node, group)?.who ?? []));
-  const isWaiting = !m.complete || withoutLogs.length + awaited.size > 0;
+  const lacksNodes = !m.complete || (m.config !== null && foundersLacking(m.config) > 0);
+  const isWaiting = lacksNodes || withoutLogs.length + awaited.size > 0;
   if (domain === null || !node.quorate || !isWaiting) return force(m, nodes, now);
   const names = domain.nodes.map(({ name }) => name);
   const why = misnamed(nodes, names);
@@ -29,8 +31,9 @@ export function forceNode(node: Node, nodes: readonly string[]): void {
     release(m, holder, now);
     log(node, 'error', 'an operator gives up the states of a node that is cut off', { peer: holder.id });
   }
-  if (m.complete) return;
+  if (!lacksNodes) return;
   m.complete = true;
+  m.isForcedToFound = true;
   log(node, 'error', 'an operator lets the domain go on with too few nodes', { nodes: names.join(' ') });
   reconsider(m, null, now);
 }

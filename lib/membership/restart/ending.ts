@@ -20,6 +20,7 @@ import { absentFrom, confirmsDeaths, fillAllSeats, votersOf } from '../quorum.js
 import { asHolder, holdersOf, holdsOnlyPlacements, keepsRoster, unknownLast } from '../roster.js';
 import { hasFolder, nodeOf, succeeds, type Config, type Holder, type Seat } from '../configuration.js';
 import { hasEnded } from '../fates.js';
+import { foundersLacking } from '../founding.js';
 import { isReplaced } from '../liveness-connections.js';
 import { type Presence, RecoveredState } from './recovered-state.js';
 import { closeLedger, noteEnded } from './ledger.js';
@@ -32,10 +33,10 @@ import { isProvisional } from './provisional.js';
  */
 export function isForming(m: Control, config: Config): boolean {
   if (!m.profile.voters) return false;
-  const voters = votersOf(config);
-  if (voters > 0) return !config.isFounded && !fillAllSeats(config.nodes, voters) && m.ledger.groupRecords.size === 0;
+  const isEmpty = config.groups.size === 0 && m.ledger.groupRecords.size === 0;
+  if (votersOf(config) > 0) return foundersLacking(config) > 0 && isEmpty;
   if (isProvisional(m, config)) return true;
-  return keepsRoster(config) && config.groups.size === 0 && m.ledger.groupRecords.size === 0;
+  return keepsRoster(config) && isEmpty;
 }
 
 /** True if the lineage is over, given that these answers cannot bring it back. */

@@ -90,6 +90,85 @@ test('Q13: a node that states no number does not found the domain', async (t) =>
   t.false(await site.confirms('n'));
 });
 
+test('Q13: a node that states no number does not stand in for a voter', async (t) => {
+  const site = await started('ab', onDisk);
+  site.start('n', { voters: undefined });
+  await site.form('abn');
+  t.false(await site.confirms('a'));
+  t.regex(site.waits('a'), /all 3 voters, to found the domain: start the other 1/);
+});
+
+/** Starts a process without `voters` and without a directory, which has no group, or one of its own. */
+async function startStray(site: Site, hasGroup: boolean): Promise<void> {
+  const usual = { ...site.options };
+  Object.assign(site.options, { voters: undefined, directory: undefined });
+  site.domain.startApart('n', 'n');
+  Object.assign(site.options, usual);
+  if (hasGroup) site.spawn('n', 'own');
+  await site.domain.advance(4000);
+}
+
+for (const [title, options] of setups)
+  for (const hasGroup of [false, true]) {
+    const stray = `a node without the number that has ${hasGroup ? 'a' : 'no'} group, ${title}`;
+
+    test(`Q13: an empty majority does not begin anew beside ${stray}`, async (t) => {
+      const site = await Site.written('abc', options);
+      site.split('a', 'bcn');
+      lose(site, 'bc');
+      await startStray(site, hasGroup);
+      site.start('bc');
+      await site.form('bcn');
+      t.false(await site.confirms('b'));
+      t.regex(site.waits('b'), /all 3 voters, to found the domain: start the other 1/);
+      t.regex(readiness(site.domain.node('b').system).reasons.join(), /to found the domain/);
+      site.split();
+      await site.domain.advance(10_000);
+      if (options === onDisk) await site.domain.until(domain(site.domain.node('a').system).forceOn(['a']));
+      t.deepEqual(await site.list('b'), ['first']);
+    });
+
+    test(`Q13: the last voter or an operator founds a domain that began with ${stray}`, async (t) => {
+      for (const isForced of [false, true]) {
+        const site = await Site.open('', options);
+        await startStray(site, hasGroup);
+        site.start('ab');
+        await site.form('abn');
+        if (isForced) await site.found('abn');
+        else site.start('c');
+        t.true(await site.confirms('a'));
+      }
+    });
+  }
+
+test('Q13: a voter that waits for the founding beside running groups leaves when its grace is over', async (t) => {
+  const site = await Site.open('', onDisk);
+  await startStray(site, true);
+  site.start('a');
+  await site.form('an');
+  site.send('a', 'never').catch(() => undefined);
+  const since = site.domain.now;
+  await site.stop('a');
+  t.true(site.domain.now - since < 6000);
+});
+
+for (const directory of ['data', undefined])
+  test(`Q13: a rolling restart gives a running domain ${directory ? 'on disk' : 'in memory'} its voters`, async (t) => {
+    const site = await Site.written('abc', { directory });
+    Object.assign(site.options, { voters: 3 });
+    for (const machine of 'abc') {
+      await site.stop(machine);
+      site.start(machine);
+      await site.write(machine, machine);
+      await site.domain.expectConverged();
+      t.true(readiness(site.domain.node(machine).system).isReady);
+    }
+    site.kill('a');
+    site.spawn('bc', 'later');
+    t.true(await site.confirms('b', 'later'));
+    t.deepEqual(await site.list('b'), ['first', 'a', 'b', 'c']);
+  });
+
 test('Q13: a majority restarts by itself, also if the domain has never had a group', async (t) => {
   const shop = await testDomain({ groups: onDisk, spawn: () => undefined });
   for (const name of 'abc') shop.crash(name);

@@ -93,6 +93,16 @@ export const mutants: readonly Mutant[] = [
     title: 'Q13: a dead voter and its successor do not count as two',
   },
   {
+    rule: 'Q13',
+    name: 'a group in memory founds the domain',
+    why: 'A front end that starts first lets two voters with empty directories begin anew.',
+    file: 'lib/membership/config-change.ts',
+    find: 'draft.isFounded ||= isDurable(settings);',
+    replace: 'draft.isFounded = true;',
+    test: 'test/verification/history/founding.test.ts',
+    title: 'Q13: an empty majority does not begin anew beside a node without the number that has a group, *',
+  },
+  {
     rule: 'Q8',
     name: 'a voter with a folder hands its vote over too',
     why: 'Its seat votes on both sides of a partition.',
