@@ -1,7 +1,10 @@
 /** A node leaves in adverse moments: its leave ends in time, keeps the state if it can, and says why it takes long. */
 import test from 'ava';
-import { leaveDomain, multicast, spawnReplicated } from '../../../actors/index.js';
+import { first } from 'rxjs';
+import { leaveDomain, multicast, spawnReplicated, views } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { holdBack } from '../../harness/simulated-faults.js';
+import { Site } from '../../verification/history/site.js';
 import { excuses } from './programs/excuses.js';
 import { play } from './programs/play.js';
 import { programOf } from './programs/shrink.js';
@@ -122,4 +125,41 @@ test('a leaver that gives a joiner the state beside a replica that stays calls t
   restored.resolve(1);
   await domain.until(left);
   t.notRegex(domain.log.join('\n'), /last copy/);
+});
+
+/** Node a leaves, and stays for a joiner that is cut off. It has no quorum, and does not hear the domain of w to z. */
+async function leaverBesideRival(): Promise<{ site: Site; left: Promise<void> }> {
+  const site = await Site.written('a', { quorum: 'majority' });
+  site.split('abc', 'wxyz');
+  site.start('wxyz');
+  await site.write('x', 'rival');
+  for (const machine of 'bc') site.domain.startApart(machine, machine);
+  await site.form('abc');
+  site.spawn('b', 'all');
+  const list = site.domain.node('a').actors.lists.get('all')!;
+  views(list)
+    .pipe(first(({ members }) => members.length > 1))
+    .subscribe(() => site.split('a', 'bc', 'wxyz'));
+  await site.domain.until(() => site.complaints('a').includes('not in touch with a quorum'));
+  site.kill('bc');
+  const left = leaveDomain(site.domain.node('a').system);
+  await site.domain.until(() => site.complaints('a').includes('this node stays'));
+  return { site, left };
+}
+
+test('a leaver without a quorum that gives way to another domain ends soon after it has joined that', async (t) => {
+  const { site, left } = await leaverBesideRival();
+  site.split();
+  await site.domain.until(left, 5000);
+  t.regex(site.domain.log.join('\n'), /a warn this node stays[^]* a error .* goes on instead[^]* a info \S+ has left/);
+  t.deepEqual(await site.list('x'), ['rival']);
+});
+
+test('a leaver that has given way may still be joining the other domain when its time to leave is over', async (t) => {
+  const { site, left } = await leaverBesideRival();
+  holdBack(site.domain, { from: 'a', kinds: ['offer'] });
+  site.split();
+  await site.domain.until(left, 30_000);
+  t.regex(site.domain.log.join('\n'), /a error .* goes on instead[^]* a warn not let in yet[^]* a info \S+ has left/);
+  t.deepEqual(await site.list('x'), ['rival']);
 });
