@@ -11,6 +11,9 @@ import { phrases } from '../../../harness/phrases.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';
 import { type Script, script, started } from './shelves.js';
 
+/** A caller's own idempotency keys last a day, and a sweep removes them within the next hours. */
+const keysExpireMillis = 30 * 3_600_000;
+
 const remove: Script = (ctx) => ctx.remove();
 const tell: Script = (ctx) => `secret ${++ctx.state}`;
 const count: Script = (ctx) => ++ctx.state;
@@ -114,7 +117,7 @@ secondTier(
     t.true(holds('other 1') && holds('new 1'));
     t.is(await first(), 'secret 1');
     t.is(await run(count), 2);
-    await domain.advance(400_000);
+    await domain.advance(keysExpireMillis);
     t.deepEqual(itemKeys(), []);
   },
 );
@@ -255,7 +258,7 @@ for (const ahead of sweep([0, 1600]))
         await domain.advance(300);
         t.false(holds());
       }
-      await domain.advance(450_000);
+      await domain.advance(keysExpireMillis);
       t.deepEqual(itemKeys(), []);
     },
   );
@@ -282,7 +285,7 @@ secondTier('a retry stays withheld while it runs, and the next coordinator repea
   t.deepEqual([await domain.until(retry), runs], ['secret 1 2', 3]);
   await domain.advance(300);
   t.false(holds());
-  await domain.advance(450_000);
+  await domain.advance(keysExpireMillis);
   t.deepEqual(itemKeys(), []);
 });
 
