@@ -1,9 +1,7 @@
 /** The default of the option `durable`, for actors, objects and tools alike. */
 
-/** What decides where a state is kept. */
+/** What decides where a state is kept, unless the user has. */
 export interface DurabilityCase {
-  /** The user's option `durable`. */
-  readonly durable: boolean | undefined;
   /** True if the process has a `directory`. */
   readonly hasDirectory: boolean;
   /** False for what stays in memory unless the user asks, such as a rate limit, or what a log cannot hold. */
@@ -11,6 +9,6 @@ export interface DurabilityCase {
 }
 
 /** True if the state is kept on disk. The caller checks that an explicit `durable: true` can be followed. */
-export function keepsOnDisk({ durable, hasDirectory, suitsDisk }: DurabilityCase): boolean {
+export function keepsOnDisk(durable: boolean | undefined, { hasDirectory, suitsDisk }: DurabilityCase): boolean {
   return durable ?? (hasDirectory && suitsDisk);
 }

@@ -268,7 +268,7 @@ function checkProps(group: string, props: AnyProps): void {
 function isDurable({ options }: Host, kind: GroupSettings['kind'], props: AnyProps): boolean {
   const { durable, order = 'total', whenCut } = props;
   const suitsDisk = kind === 'replicated' && order === 'total' && whenCut !== 'both';
-  return keepsOnDisk({ durable, hasDirectory: options.directory !== undefined, suitsDisk });
+  return keepsOnDisk(durable, { hasDirectory: options.directory !== undefined, suitsDisk });
 }
 
 /** Throws {@link InvalidOption} unless the props about the disk can be followed. */

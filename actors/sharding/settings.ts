@@ -85,7 +85,7 @@ export function settingsOf(
   const waitsForHolders = checkedFlag('waitForHolders', props.waitForHolders ?? true);
   const hasDirectory = options.directory !== undefined;
   // durable shards always wait for their disks
-  const isDurable = keepsOnDisk({ durable: props.durable, hasDirectory, suitsDisk: waitsForHolders });
+  const isDurable = keepsOnDisk(props.durable, { hasDirectory, suitsDisk: waitsForHolders });
   const settings = {
     ...{ name, initialState, initialStateFunc, snapshotEvery, isHost, layer },
     // the inspector knows by this very function that keys are no secrets

@@ -26,7 +26,8 @@ function constantIn(cell: string): Constant | undefined {
 function faultOf(cell: string, { isRequired, defaults }: Option): string | null {
   if (isRequired || cell === 'required') return isRequired === (cell === 'required') ? null : 'required or not';
   const said = constantIn(cell);
-  const isRight = said === undefined ? defaults.size === 0 || defaults.has(computed) : defaults.has(said);
+  // words may describe any default but a single constant
+  const isRight = said === undefined ? defaults.size !== 1 || defaults.has(computed) : defaults.has(said);
   return isRight ? null : `the default is ${[...defaults].map(String).join(' or ') || 'none'}, not ${cell}`;
 }
 

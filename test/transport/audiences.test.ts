@@ -133,7 +133,11 @@ const withNats = why === null ? test.serial : test.serial.skip;
 withNats('NATS: only members get a group’s packets, and a busy sender publishes each once', async (t) => {
   const permissions = 'permissions: { publish: "nact-groups.>", subscribe: "nact-groups.>" }';
   const server = await startNats(stageOf(t), `authorization { users: [{ user: u, password: p, ${permissions} }] }`);
-  await play(t, 'once', () => nats({ servers: [server.address], user: 'u', pass: 'p' }), { key, rekey: true, disposable: true });
+  await play(t, 'once', () => nats({ servers: [server.address], user: 'u', pass: 'p' }), {
+    key,
+    rekey: true,
+    disposable: true,
+  });
 });
 
 withNats('NATS: members get copies if the server allows no further subscription', async (t) => {

@@ -79,7 +79,7 @@ export class Handle<M extends Machine> implements Tool {
     }
     // without a replica, a process takes the tool as the others keep it
     const hasDirectory = this.hasReplica && this.env.hasDirectory;
-    const durable = keepsOnDisk({ durable: options.durable, hasDirectory, suitsDisk });
+    const durable = keepsOnDisk(options.durable, { hasDirectory, suitsDisk });
     const opened = openLink(this.env, groupName, this.hasReplica || own ? kind : {}, durable);
     this.link = opened.link;
     if (this.hasReplica) serve?.(this.link);
