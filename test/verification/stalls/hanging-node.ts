@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import { start } from 'nact';
 
 const [domain = '', name = '', directory = ''] = process.argv.slice(2);
-const isHung = (): boolean => fs.existsSync(`${directory}.hang`);
+const isHung = (): boolean => fs.existsSync(`${directory}/../${name}.hang`);
 const { fdatasync, fdatasyncSync } = fs;
 const later = (fd: number, done: fs.NoParamCallback): void =>
   isHung() ? void setTimeout(later, 10, fd, done) : fdatasync(fd, done);
@@ -21,7 +21,7 @@ Object.assign(fs, {
 // the library takes the functions when it loads
 const { groups } = await import('../../../actors/index.js');
 const { sharedMap } = await import('../../../actors/toolkit/index.js');
-const map = sharedMap<number>(start(groups({ domain, name, directory })), 'orders', { durable: true });
+const map = sharedMap<number>(start(groups({ domain, name, directory })), 'orders');
 let sent = 0;
 setInterval(() => {
   const wasHung = fs.readdirSync(`${directory}/..`).some((file) => file.endsWith('.hang'));

@@ -16,7 +16,7 @@ const confirmed = (node: EventProcess, wasHung: boolean) =>
 test('the others go on while the disk of the oldest process hangs, and it comes back', async (t) => {
   const [stage, domain] = [stageOf(t), freshDomain()];
   const begin = (name: string) =>
-    startEventProcess(stage, name, process.execPath, [program, domain, name, join(stage.folder, name)]);
+    startEventProcess(stage, name, process.execPath, [program, domain, name, join(stage.folder, 'data')]);
   const a = begin('a');
   await confirmed(a, false);
   const others = [begin('b'), begin('c')];
