@@ -93,6 +93,8 @@ function readDefaults(source: PackageSource): ReadonlyMap<ts.Node, Option['defau
   const defaults = new Map<ts.Node, Set<Constant | typeof computed>>();
   // variables and parameters that hold what the user gave for a property
   const held = new Map<ts.Symbol, Set<ts.Node>>();
+  // properties of a parameter's type, and those of the options that are passed for it
+  const standsFor = new Map<ts.Node, Set<ts.Node>>();
   let grown = true;
 
   const propertiesBehind = (expression: ts.Node): readonly ts.Node[] => {
@@ -100,7 +102,20 @@ function readDefaults(source: PackageSource): ReadonlyMap<ts.Node, Option['defau
       ts.isPropertyAccessExpression(expression) ? expression.name : expression,
     );
     if (symbol === undefined) return [];
-    return symbol.flags & ts.SymbolFlags.Property ? (symbol.declarations ?? []) : [...(held.get(symbol) ?? [])];
+    if (!(symbol.flags & ts.SymbolFlags.Property)) return [...(held.get(symbol) ?? [])];
+    return (symbol.declarations ?? []).flatMap((property) => [property, ...(standsFor.get(property) ?? [])]);
+  };
+  const noteBaseOptions = (call: ts.CallExpression): void => {
+    for (const [i, parameter] of (checker.getResolvedSignature(call)?.parameters ?? []).entries()) {
+      const argument = call.arguments[i];
+      if (!argument || !ts.isIdentifier(argument)) continue;
+      for (const { name, valueDeclaration: taken } of checker.getTypeOfSymbol(parameter).getProperties()) {
+        const given = checker.getTypeAtLocation(argument).getProperty(name)?.valueDeclaration;
+        if (!taken || !given || given === taken || standsFor.get(taken)?.has(given)) continue;
+        standsFor.getOrInsertComputed(taken, () => new Set()).add(given);
+        grown = true;
+      }
+    }
   };
   // a constructor's parameter may be a property too
   const passedOn = (property: ts.Node): readonly ts.Node[] => {
@@ -131,6 +146,7 @@ function readDefaults(source: PackageSource): ReadonlyMap<ts.Node, Option['defau
       note(properties, node.initializer);
       hold(node.name, properties);
     } else if (ts.isCallExpression(node) || ts.isNewExpression(node)) {
+      if (ts.isCallExpression(node) && node.expression.kind === ts.SyntaxKind.SuperKeyword) noteBaseOptions(node);
       for (const [i, argument] of (node.arguments ?? []).entries()) {
         const properties = propertiesBehind(argument); // open(options.timeout), where open has (timeout = 5000)
         if (properties.length === 0) continue;
