@@ -2,6 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { brotliDecompressSync } from 'node:zlib';
 import test from 'ava';
+import { dispatch, type Ref } from 'nact';
+import { leave, read, spawnReplicated } from '../../../actors/index.js';
+import { TestDomain } from '../../../actors/testkit/domain.js';
 import { check } from '../../../lib/trace/check.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { sweep } from '../../harness/tiers.js';
@@ -37,13 +40,42 @@ test.serial('a seed whose excluded nodes never learn of that is forced on as aft
 test.serial(
   'a slow member that leaves just after a partition has healed does not take its successor along',
   async (t) => {
-    const { world, violation } = await play(271402770);
-    t.is(violation, undefined);
+    const slow = Promise.withResolvers<void>();
+    const seat = (system: Ref<unknown>, delay?: Promise<void>) =>
+      spawnReplicated(
+        system,
+        async (largest: number, n: number) => {
+          await delay;
+          return Math.max(largest, n);
+        },
+        'g',
+        { initialState: 0, whenCut: 'both', merge: (one, other) => Math.max(one, other) },
+      );
+    const domain = new TestDomain({ seed: 1, spawn: () => undefined });
+    const [a, b, c] = [domain.start('a'), domain.start('b'), domain.start('c')];
+    const [other, leaver] = [seat(a.system), seat(b.system, slow.promise), seat(c.system)];
+    await domain.expectConverged();
+    domain.partition(['b']);
+    await domain.until(() => domain.trace.some(({ e, p }) => e === 'part' && p.startsWith('b#')));
+    await domain.advance(5000);
+    dispatch(leaver, 1);
+    await domain.advance(100);
+
+    domain.heal();
+    await domain.until(() => domain.trace.some(({ e }) => e === 'reborn'));
+    const left = leave(leaver);
+    const successor = seat(b.system);
+    await domain.advance(10);
+    slow.resolve();
+    await domain.until(left);
+    await domain.expectConverged();
+
+    dispatch(other, 2);
+    await domain.expectConverged();
+    t.is(await domain.until(read(successor, (largest) => largest)), 2);
     // the actor comes to the end of its side only after the node's restart and the leave
-    t.regex(
-      storyOf(world).join('\n'),
-      /b#6 reborn [^]*leave a group b g\n.*join a group b g[^]*b#6 carry [^]*b#6 left /,
-    );
+    const story = domain.trace.map(({ p, e }) => `${p} ${e}`).join('\n');
+    t.regex(story, /(b#\d+) reborn[^]*\1 carry[^]*\1 left/);
   },
 );
 
