@@ -1,11 +1,32 @@
 /** A short form of `npm run verify -- shards`, and a test of its oracle. */
 import test from 'ava';
+import { dispatch } from 'nact';
+import { hostOf } from '../../../actors/host/registry.js';
+import { multicast } from '../../../actors/index.js';
+import type { ShardState } from '../../../actors/sharding/shard/state.js';
+import { cutOnly } from '../../harness/simulated-faults.js';
 import { secondTier } from '../../harness/tiers.js';
 import type { Books } from './actor.js';
 import { excuses } from './excuses.js';
 import { faultInSends, KeyOracle } from './oracle.js';
 import { isExcluded } from './outages.js';
+import { repair } from './repair.js';
 import { play } from './run.js';
+import type { World } from './world.js';
+
+/** Until the next repair, faults may strike any node, and cost the quorum. */
+function beginRoughFaults(world: World): void {
+  world.isRough = true;
+  world.excuse(world.running);
+}
+
+/** The test's own messages that a node's replica of a key has applied. */
+function appliedAt({ domain }: World, node: string, key: string): string[] {
+  return [...hostOf(domain.node(node).system).members.values()].flatMap(({ membership }) => {
+    const books = (membership.state as Partial<ShardState> | undefined)?.actors?.get(key) as Books | undefined;
+    return books?.got.filter((id) => id.startsWith('test:')) ?? [];
+  });
+}
 
 test('npm run verify -- shards --seed 1', async (t) => {
   const { world, violation } = await play(1);
@@ -14,20 +35,48 @@ test('npm run verify -- shards --seed 1', async (t) => {
 });
 
 test('H3: a shard that resumes from a copy leaves out an undelivered message that throws, and loses no other', async (t) => {
-  const { world, violation } = await play(949_656_306, true);
+  // the plan of this seed has one shard on a, b and c, metronomes, and no disks: so the domain is founded anew
+  const { world, violation } = await play(921, true, async (world) => {
+    const { domain } = world;
+    beginRoughFaults(world);
+    const sender = domain.node('b');
+    const order = { ...world.conductor!.draw('k0', sender), verb: 'throw' } as const;
+    // c gets the messages but not their order, which the oldest member gives
+    cutOnly(domain, [['a', 'c']]);
+    for (const message of [{ id: 'test:1' }, { id: order.id, order }, { id: 'test:2' }])
+      dispatch(sender.actors.keyed!.of('k0'), { ...message, hops: 0 });
+    await domain.advance(50);
+    t.deepEqual(appliedAt(world, 'c', 'k0'), []);
+    for (const node of 'ab') world.kill(node, 'crash');
+    await domain.advance(5000);
+    domain.heal();
+    await repair(world);
+    t.deepEqual(appliedAt(world, 'c', 'k0'), ['test:1', 'test:2']);
+  });
   t.is(violation, undefined);
-  t.regex(world.domain.log.join('\n'), /'keyed\+3of8' leaves out a message of its last life/);
-  t.false(world.broken.has(3));
+  t.regex(world.domain.log.join('\n'), /'keyed\+0of1' leaves out a message of its last life/);
+  t.false(world.broken.has(0));
 });
 
 secondTier(
   'a process that has left the actors keeps no copy when the holders crash just after its leave',
   async (t) => {
-    const { world, violation } = await play(760_589_843, true);
+    // the plan of this seed has three shards in memory, each on a, b and c
+    const { world, violation } = await play(760_589_843, true, async (world) => {
+      const { domain, traffic } = world;
+      const keyed = domain.node('b').actors.keyed!;
+      await domain.until(multicast(keyed.of('k3'), { id: 'test:1', hops: 0 }).delivered);
+      traffic.oracleOf(keyed.shardOf('k3'), 'k3').confirmed.push('test:1');
+      beginRoughFaults(world);
+      await domain.until(world.leave('a', 'actors'));
+      // a has applied the message, and its member of the shard has not stopped yet
+      t.deepEqual(appliedAt(world, 'a', 'k3'), ['test:1']);
+      for (const node of 'bc') world.kill(node, 'crash');
+      await repair(world);
+    });
     t.is(violation, undefined);
     t.regex(world.story.join('\n'), /a leaves the actors\n[^]*crash: c\n[^]*last copy of keyed\+1of3 is gone/);
-    // a had applied this message, and its member of the shard had not stopped yet
-    t.true(world.excused.some(({ name, covers }) => name === excuses.allGone && covers.includes('b#6:83 of k3')));
+    t.true(world.excused.some(({ name, covers }) => name === excuses.allGone && covers.includes('test:1 of k3')));
   },
 );
 
