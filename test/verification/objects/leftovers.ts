@@ -39,13 +39,26 @@ function shardsAt(system: Ref<never>): Promise<Held[]> {
   return Promise.all(shards);
 }
 
-/** The sends, timers, memos, journals and sessions. Some minutes of rest must end them all. */
-export async function leftoversAt(system: Ref<never>): Promise<string[]> {
+/** The ids of what a repetition of a call with an idempotency key needs: the memos below it, and its failed journal. */
+function idsForRepetitions(shared: Held[1]): Record<string, string[]> {
+  const memos = [...(shared?.memos ?? [])].filter(([, { keyUse }]) => keyUse !== undefined);
+  const journals = [...(shared?.journals ?? [])].filter(
+    ([, { head, failure, until }]) => head.source.kind === 'key' && failure !== undefined && until !== undefined,
+  );
+  return { memos: memos.map(([id]) => id), journals: journals.map(([id]) => id) };
+}
+
+/**
+ * The sends, timers, memos, journals and sessions. Some minutes of rest must end them all. If idempotency keys last for a
+ * day, what their repetitions need may stay.
+ */
+export async function leftoversAt(system: Ref<never>, hasLastingKeys = false): Promise<string[]> {
   return (await shardsAt(system)).flatMap(([group, shared]) => {
+    const needed = hasLastingKeys ? idsForRepetitions(shared) : {};
     const kept = (
       ['inboxes', 'timers', 'failed', 'memos', 'sessions', 'journals', 'stragglers', 'locks', 'decisions'] as const
     ).flatMap((part) => {
-      const keys = [...(shared?.[part]?.keys() ?? [])];
+      const keys = [...(shared?.[part]?.keys() ?? [])].filter((key) => !needed[part]?.includes(String(key)));
       return keys.length > 0 ? `${group} keeps ${keys.length} ${part}, such as ${String(keys[0])}` : [];
     });
     return shared?.receipts?.bytes ? [`${group} keeps ${shared.receipts.bytes} bytes of receipts`, ...kept] : kept;

@@ -37,6 +37,8 @@ export function planOf(seed: number, random: SimulationRandom, hasVoters: boolea
       timeLimit: 8000,
       timeout: 25_000,
       durable: seed % 2 === 0,
+      // no run lasts for the default of a day, so only these show that durable objects forget all about a key
+      ...(seed % 6 === 0 && { rememberFor: 300_000 }),
       ...(seed % 2 === 0 && { snapshotEvery: pick(random, [7, 40, 100_000]) }),
     },
     errands: {

@@ -70,8 +70,9 @@ async function judge(world: World): Promise<string | undefined> {
   );
 }
 
-async function leftoversIn({ domain }: World, when: string): Promise<string[]> {
-  const found = await domain.until(Promise.all(domain.nodes.map(({ system }) => leftoversAt(system))));
+async function leftoversIn({ domain, plan }: World, when: string): Promise<string[]> {
+  const hasLastingKeys = plan.props.durable === true && plan.props.rememberFor === undefined;
+  const found = await domain.until(Promise.all(domain.nodes.map(({ system }) => leftoversAt(system, hasLastingKeys))));
   return [...new Set(found.flat())].map((each) => `SWEPT: ${when}, ${each}`);
 }
 
