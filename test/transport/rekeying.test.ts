@@ -10,7 +10,7 @@ import { beginEpoch, open as openEncrypted, encrypt, GroupKeys } from '../../lib
 import { formerKeyMillis, encryptedBlocksMax, streamBacklogBytesMax } from '../../lib/limits.js';
 import type { Config, NodeInfo } from '../../lib/membership/configuration.js';
 import { Reader } from '../../lib/wire/bytes.js';
-import { Section, sectionHeaderBytes, tagOf } from '../../lib/wire/packet.js';
+import { Section, sectionHeaderBytes, tagOf, whose } from '../../lib/wire/packet.js';
 import { takeApart } from '../../lib/wire/parts.js';
 import { blocksOf } from '../../transport/encryption/aes-gcm.js';
 import { KeyPair } from '../../transport/encryption/key-agreement.js';
@@ -110,6 +110,8 @@ class Bench {
           stream: (to, bytes) => send('stream', 'stream', to, bytes),
         },
         take: (_, bytes) => {
+          // the core reads only the header of a packet with another version
+          if (whose(bytes, tagOf(domain)) === 'another-version') return;
           const text = (body: Uint8Array) => Buffer.from(body).toString();
           node.heard.push(open(bytes).sections.map(({ kind, body }) => ({ kind, text: text(body) })));
         },
