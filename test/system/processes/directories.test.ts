@@ -64,7 +64,8 @@ secondTier.serial('a copy of the directory is another one', async (t) => {
 secondTier.serial('of two projects that start together, one runs', async (t) => {
   const { run, books, teas } = projects(t);
   const both = [run('books', { directory: books }), run('teas', { directory: teas })];
-  t.deepEqual(new Set(await Promise.all(both.map(outcomeOf))), new Set(['ready', 'DomainRefused']));
+  const outcomes = await Promise.all(both.map(outcomeOf));
+  t.deepEqual(outcomes.map(String).sort(), ['DomainRefused', 'ready']);
 });
 
 const brisk = { detector: { heartbeat: 50, timeout: 400 } };
