@@ -105,7 +105,9 @@ needing(test.serial, '0.4.0')('release 0.4.0 refuses a copy of its own backup', 
 
 test.serial('the command line makes a copy beside its running original, shows the hold and releases it', async (t) => {
   const boot = (domain: string, directory: string, isDown: boolean) => {
-    const system = start(groups({ domain, directory, logger: rememberingLogger().logger, ...patient }));
+    // one of these nodes is refused, and must not end the process
+    const options = { logger: rememberingLogger().logger, onFailure: () => undefined, ...patient };
+    const system = start(groups({ domain, directory, ...options }));
     t.teardown(() => leaveDomain(system));
     const done: string[] = [];
     return { system, done, ...spawnMailers(system, { done, isDown }) };
