@@ -158,26 +158,3 @@ for (const [what, seed, excuse, line] of [
     t.regex(log.join('\n'), line);
   });
 }
-
-test('once failed: voters without votes start again and again while the cuts move', async (t) => {
-  const once = program(
-    3,
-    [
-      { when: 'started', who: 'newcomers', do: 'cut', way: 'both' },
-      { when: 57, who: 'oldest', do: 'heal', millis: 53 },
-      { when: 79, who: 'second', do: 'say', how: 'uniform' },
-      { when: 58, who: 'newcomers', do: 'crash' },
-      { when: 0, who: 'oldest', do: 'leave' },
-      { when: 11466, who: 'oldest', do: 'cut', way: 'in' },
-      { when: 'offered', do: 'start again' },
-      { when: 100, do: 'start again' },
-      { when: 'let in', who: 'newcomers', do: 'cut', way: 'out' },
-      { when: 0, who: 'oldest', do: 'stall', millis: 3364, says: true },
-      { when: 1595, who: 'newcomers', do: 'cut', way: 'in' },
-      { when: 'in', who: 'oldest', do: 'crash' },
-    ],
-    { seed: 840_802, voters: 3 },
-  );
-  const { problems } = await play(once);
-  t.deepEqual(problems, []);
-});

@@ -352,6 +352,43 @@ test('RESUMES: a majority without memory may wait for the last voter, but all vo
   t.deepEqual(broken(plain, waiting, start(40, 'c2'), finish(1500)), ['RESUMES']);
 });
 
+test("RESUMES: a group may wait for a holder of the winning history, although the loser's holder is there", (t) => {
+  const few = (facts: Fact[]): Fact[] => facts.map((fact) => ({ ...fact, group: 'few' }));
+  const goOn = [900, 1800].flatMap((at) => [
+    ...write(at, `b${at}`, 'b2', 'c1'),
+    ...write(at + 9, `c${at}`, 'c1', 'b2'),
+  ]);
+  const owesWrite = (won: Fact[], rest: Fact[], isDurable = false): boolean => {
+    const setup: Setup = { ...unstated, groups: [...plain.groups, { name: 'few', isDurable, members: ['a', 'c'] }] };
+    const apart = [secondHistory, few(won), kill(43, 'a2'), few(write(48, 'lost', 'c1'))];
+    const { violations } = judged(setup, [
+      ...apart,
+      heal(50),
+      show(60, ['c1'], ['y'], ['x']),
+      rest,
+      goOn,
+      finish(1900),
+    ]);
+    return violations.some(({ property, detail }) => property === 'RESUMES' && detail.includes("'few'"));
+  };
+  const won = write(42, 'won', 'a2');
+  t.false(owesWrite(won, [aside]));
+  t.true(owesWrite(won, []), 'c has not given way');
+  t.true(owesWrite([], [aside]), 'the winner has no holder');
+  t.true(owesWrite(won, [aside], true), 'the group is durable');
+});
+
+test('RESUMES: without voters, nodes that have given way still wait when the node that they heard has ended', (t) => {
+  const met = [...secondHistory, heal(50), ...kill(70, 'c1'), ...start(80, 'c2')];
+  const gaveWay = (when: number, processes = ['a2', 'b2']): Fact[] =>
+    processes.map((process) => ({ kind: 'gaveWay', at: 1200, process, when }));
+  t.deepEqual(broken(unstated, met, gaveWay(60), finish(1500)), []);
+  t.deepEqual(broken(unstated, met, finish(1500)), ['RESUMES'], 'nobody has given way');
+  t.deepEqual(broken(unstated, met, gaveWay(60, ['a2']), finish(1500)), ['RESUMES'], 'b2 still has its vote');
+  t.deepEqual(broken(unstated, met, gaveWay(45), finish(1500)), ['RESUMES'], 'they have heard nobody then');
+  t.deepEqual(broken(unstated, met, gaveWay(75), finish(1500)), ['RESUMES'], 'the other had ended by then');
+});
+
 test('RESUMES: without voters, a second history may lose its quorum only once it has heard the first', (t) => {
   t.deepEqual(broken(unstated, secondHistory, finish(1500)), ['RESUMES']);
   t.deepEqual(broken(unstated, secondHistory, heal(50), isolate(100, 'c'), finish(1500)), []);

@@ -144,3 +144,21 @@ test.serial('a seed of the simulation of one history gives the same facts each t
   t.deepEqual(one.world.facts, other.world.facts);
   t.true(only(one.world.facts, 'ended').length > 0);
 });
+
+test.serial('a loser that stops for its logs counts as stopping for as long as its leave takes', async (t) => {
+  const played = await play(2, { ...plain, setup: 'dynamic', disks: true, durable: true }, async (world) => {
+    world.setCuts(links('ab', 'ac'));
+    await begin(world);
+    await world.wait(5000);
+    world.setCuts([]);
+    const stops = (): boolean =>
+      world.domain.log.some((line) => / a error .* stops, because it cannot keep/.test(line));
+    await world.wait(30_000, stops);
+    world.setCuts(links('ab', 'ac'));
+    await world.wait(30_000, () => !world.running.has('a'));
+  });
+  expectOneHistory(t, played);
+  const [stop, end] = only(played.world.facts, 'stopping', 'ended');
+  t.like([stop, end], [{ process: 'a1' }, { process: 'a1', how: 'displaced' }]);
+  t.true(end!.at - stop!.at > 1000, 'its leave has taken over a second');
+});

@@ -44,6 +44,16 @@ export const mutants: readonly Mutant[] = [
   },
   {
     rule: 'Q5',
+    name: 'a voter without memory stays in the empty lineage that it has fetched',
+    why: 'All voters run, and wait for each other in two lineages.',
+    file: 'lib/membership/restart/answering.ts',
+    find: 'dropEmptyLineage(m, domain, now);',
+    replace: '',
+    test: 'test/verification/history/lineages.test.ts',
+    title: 'Q5: voters without votes do not wait *',
+  },
+  {
+    rule: 'Q5',
     name: 'restarted voters never found anew',
     why: 'Two crashes of three need an operator.',
     file: 'lib/membership/restart/ending.ts',
@@ -181,6 +191,16 @@ export const mutants: readonly Mutant[] = [
     replace: 'isForeign',
     test: 'test/verification/history/memory.test.ts',
     title: 'a state that an operator has given up is set aside when its holder comes back',
+  },
+  {
+    rule: 'H3',
+    name: 'a copy loses its rank when the domain forgets its lineage',
+    why: 'The group resumes from an older copy.',
+    file: 'lib/node/former.ts',
+    find: '!isForeign || (copy.heir !== undefined && bootstrappers.includes(copy.heir))',
+    replace: '!isForeign',
+    test: 'test/verification/history/lineages.test.ts',
+    title: 'H3: a copy keeps its rank *',
   },
   {
     rule: 'H3',
