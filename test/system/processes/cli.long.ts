@@ -55,6 +55,7 @@ test.serial('a command refuses unknown words and options with status 2 and the r
     [['member', '--domain', 'd', '--group', 'g', '--transport', 'pigeon'], /pigeon.*Allowed choices are local/],
     [['member', '--domain', 'd', '--group', 'g', '--multicast', 'nowhere'], /ADDR:PORT/],
     [['member', '--domain', 'd', '--group', 'g', '--voters', '0'], /--voters.*whole number from 1 to 255/],
+    [['member', '--domain', 'd', '--group', 'g', '--weight', 'heavy'], /--weight.*whole number/],
     [['demo', '--nodes', '2'], /whole number from 3/],
     [['check'], /missing required argument/],
     [['member', '--domian', 'd', '--group', 'g'], /unknown option '--domian'\n.*--domain/],
@@ -74,7 +75,6 @@ test.serial('a command ends with status 1 and names a value that the node refuse
   const cases: [string[], RegExp][] = [
     [[...member, ''], /needs a name/],
     [[...member, 'Liste/日本語'], /Liste\/日本語/],
-    [[...member, 'g', '--weight', 'heavy'], /--weight.*whole number/],
     [[...member, 'g', '--heartbeat', '300', '--timeout', '500'], /timeout \(500 ms\) must be .* \(300 ms\)/],
     [
       [...member, 'g', '--trace', '/nowhere/a.jsonl'],

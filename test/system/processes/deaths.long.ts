@@ -69,25 +69,28 @@ for (const names of [
   });
 }
 
-test.serial('a process that was frozen and excluded goes on with its state once the others are dead', async (t) => {
-  const [a, b, c] = await startThree(t);
-  t.true((await a.run('set k 1'))['ok']);
-  const before = (await c.run('stat'))['view'];
-  const mark = c.events.length;
-  const { length } = a.events;
-  c.child.kill('SIGSTOP');
-  await a.view(['a', 'b'], length);
-  t.true((await a.run('set k 2'))['ok']);
-  for (const each of [a, b]) each.child.kill('SIGKILL');
-  await Promise.all([a.exited, b.exited]);
-  c.child.kill('SIGCONT');
-  await statusOf(c, 'excluded', mark);
-  await statusOf(c, 'active', mark);
-  await c.view(['c'], mark);
-  t.not((await c.run('stat'))['view'], before);
-  t.is((await c.run('get k'))['value'], '1', 'only the dead had the second write');
-  t.true(c.log.some((line) => /warn 'g' goes on with the state of c#/.test(line)));
-});
+test.serial(
+  'a process that was frozen and excluded goes on without its old state once the others are dead',
+  async (t) => {
+    const [a, b, c] = await startThree(t);
+    t.true((await a.run('set k 1'))['ok']);
+    const before = (await c.run('stat'))['view'];
+    const mark = c.events.length;
+    const { length } = a.events;
+    c.child.kill('SIGSTOP');
+    await a.view(['a', 'b'], length);
+    t.true((await a.run('set k 2'))['ok']);
+    for (const each of [a, b]) each.child.kill('SIGKILL');
+    await Promise.all([a.exited, b.exited]);
+    c.child.kill('SIGCONT');
+    await statusOf(c, 'excluded', mark);
+    await statusOf(c, 'active', mark);
+    await c.view(['c'], mark);
+    t.not((await c.run('stat'))['view'], before);
+    t.is((await c.run('get k'))['value'], null, 'only the dead had the second write (D24)');
+    t.true(c.log.some((line) => /error nobody has a state of 'g' any more/.test(line)));
+  },
+);
 
 test.serial('a process that was frozen goes on from the directory that it shares with the dead one', async (t) => {
   const stage = stageOf(t);
