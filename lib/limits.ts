@@ -43,6 +43,11 @@ export const senderForgottenAfter = 100;
 export const nakDelay = 2;
 /** The longest time between two requests for the same gap. */
 export const nakDelayMax = 200;
+/**
+ * Over a lossless transport, a member waits this long for a frame that only others have got. That is longer than a busy
+ * machine keeps the sender from its queue, and short against the failure detector.
+ */
+export const queuedFrameWait = 200;
 /** If something is unstable and makes no progress for this long, a member reminds all others of it. */
 export const repeatDelay = 40;
 /** The longest time between two reminders of what is unstable. */

@@ -65,6 +65,11 @@ export interface Transport {
   readonly isProtected?: boolean;
   /** True if each node is a process of its own on this machine, so that the system can tell who is dead. Default: false. */
   readonly isLoopback?: boolean;
+  /**
+   * True if the datagrams of each node arrive in order, and are lost only with a connection. A node then waits for a
+   * datagram that others already have, and does not ask for it at once. Default: false.
+   */
+  readonly isLossless?: boolean;
   /** True if it may have been told of nodes on other machines. It then counts as reaching them, also if `isLocal`. Default: false. */
   readonly hasRemoteSeeds?: boolean;
   /** The largest datagram it takes, in bytes. */

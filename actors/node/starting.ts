@@ -86,6 +86,7 @@ export function startCore(host: Host, former?: FormerNode): void {
       quorum: quorumOf(host, transport),
       relayAbove: defaults.relayAbove,
       datagramBytesMax: transport.datagramBytesMax - (rekeying ? encryptedSectionBytes : 0),
+      isLossless: transport.isLossless === true,
       windowBytes: options.windowBytes ?? Math.min(windowBytesMax, Math.max(windowBytesMin, share)),
       farFrom: defaults.farFrom,
       slabBytes: defaults.slabBytes,

@@ -14,6 +14,7 @@ import {
   nakRangesMax,
   nakTriesOverDatagrams,
   piecesAnswerBytesMax,
+  queuedFrameWait,
   resendWindow,
   safeDatagramBytes,
 } from '../limits.js';
@@ -35,6 +36,7 @@ export function askForGaps(node: Node, group: Group, state: ViewState): void {
   for (let rank = 0; rank < state.size; rank++) {
     const stream = must(state.streams[rank], 'stream');
     if (rank === state.rank || stream.frozen || stream.received >= stream.known) continue;
+    if (node.options.isLossless && awaitSender(node, state, rank)) continue;
     if (roundTripOf(node, state, rank) > 0) askFarSender(node, group, state, rank);
     else if (stream.nakAt === Infinity) {
       stream.nakDelay = nakDelay;
@@ -49,6 +51,22 @@ export function askForGaps(node: Node, group: Group, state: ViewState): void {
       stream.nakAt = node.now + stream.nakDelay;
     }
   }
+}
+
+/**
+ * Over a lossless transport, a frame of which only other members have told still waits in its sender's queue for this
+ * member (W8). True while this member waits for it: until the sender itself shows a gap, or nothing has come for long.
+ */
+function awaitSender({ now }: Node, state: ViewState, rank: Rank): boolean {
+  const stream = must(state.streams[rank], 'stream');
+  if (state.stability.received(rank, rank) > stream.received) {
+    if (stream.rumouredAt !== Infinity) stream.nakAt = stream.rumouredAt = Infinity;
+    return false;
+  }
+  stream.rumouredAt = Math.min(stream.rumouredAt, now);
+  const until = stream.rumouredAt + queuedFrameWait;
+  if (now < until) stream.nakAt = until;
+  return now < until;
 }
 
 function roundTripOf(node: Node, state: ViewState, rank: Rank): Millis {
@@ -203,7 +221,8 @@ function answer(node: Node, group: Group, state: ViewState, asked: RepairRequest
     const key = isAgain ? `${asked.rank} ${chunk.first} ${asked.way} ${source}` : `${asked.rank} ${chunk.first}`;
     const before = state.resent.get(key);
     if (asked.tag === 0 && (before === 'all' || (isAgain && before !== undefined))) continue;
-    if (isAgain && chunk.bytes.length > safeDatagramBytes && shrinkDatagrams(node.out, node.now)) {
+    const mayBeTooLarge = isAgain && chunk.bytes.length > safeDatagramBytes && !node.options.isLossless;
+    if (mayBeTooLarge && shrinkDatagrams(node.out, node.now)) {
       log(
         node,
         'warn',

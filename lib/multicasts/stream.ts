@@ -56,7 +56,7 @@ export class Stream {
   nakTries = 0;
   /** The spans with gaps, oldest first, if the sender is far. */
   spans: Span[] = [];
-  /** Since when only other members than the far sender have told of what is missing; Infinity: they have not. */
+  /** Since when only other members than the sender have told of what is missing; Infinity: they have not. */
   rumouredAt = Infinity;
   /** Until when the answer of a far member to a flush's request may be under way. */
   fetchingUntil = -Infinity;

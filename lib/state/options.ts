@@ -46,6 +46,8 @@ export interface NodeOptions extends ControlOptions {
   readonly isTapped?: () => boolean;
   /** The largest datagram that this node sends. */
   readonly datagramBytesMax: number;
+  /** True if the transport keeps the datagrams of each node in order, and loses them only with a connection. */
+  readonly isLossless: boolean;
   /** Above this many unstable bytes, of all senders and groups together, nobody sends anything new. */
   readonly windowBytes: number;
   /** Replaces the limit of this name, so that light traffic uses channels too (A3). */
@@ -88,6 +90,7 @@ export const defaults = {
   discovery: 400,
   discoveryMax: 1500,
   datagramBytesMax: 60_000,
+  isLossless: false,
   windowBytes: 512 * 1024,
   farFrom: 20,
   slabBytes: 256 * 1024,

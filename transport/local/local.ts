@@ -31,12 +31,6 @@ import { fingerprintOf, userHandshakes } from './user-handshake.js';
 const scanMillis = { node: 5000, observer: 100 };
 
 /**
- * What a Unix socket holds with Linux's default for net.core.wmem_default. Node.js cannot raise it. With a larger window,
- * packets wait at their sender for so long that the receivers ask each other for them.
- */
-const socketBytes = 208 * 1024;
-
-/**
  * The default transport, for the processes of one machine. They need only the domain's name to find each other.
  *
  * On Linux it uses Unix sockets, and no other user can read or send anything. With a key it encrypts, and lets in the
@@ -147,7 +141,7 @@ async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
   await seedsSettled(mesh);
   return {
     ...running,
-    receiveBufferBytes: socketBytes,
+    isLossless: true,
     isLocal: true,
     isLoopback: true,
     description: `${keyring === undefined ? 'private' : 'encrypted'} Unix sockets, as ${address}`,
