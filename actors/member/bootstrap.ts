@@ -7,7 +7,7 @@ import { hasState } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
 import { isPromise } from '../host/callbacks/calls.js';
 import { noteBreak } from '../host/replica/system-state.js';
-import type { LocalMember } from '../host/host.js';
+import type { FormerState, LocalMember } from '../host/host.js';
 import type { Membership } from '../host/replica/membership.js';
 import type { Undelivered } from '../queues/mailbox.js';
 import { abortCall } from './composing/effects.js';
@@ -42,8 +42,7 @@ export function bootstrapState(
       : former.wasAlone
         ? 'nobody else was a member when it was excluded'
         : 'it is the latest that a running node has';
-    // the placement of a process that holds no shards has no writes to lack
-    if (member.sharded?.isHost !== false)
+    if (mayLackWrites(member, former))
       member.log[isSoleSurvivor ? 'warn' : 'error'](
         `'${group}' goes on with the state of ${member.host.incarnation.id}: ${why}. Check whether it lacks writes`,
       );
@@ -74,6 +73,11 @@ export function bootstrapState(
   if (isPromise(state)) return state.then(begin);
   begin(state);
   return undefined;
+}
+
+/** False for an empty state that nobody else has had, and for the placement of a process that holds no shards. */
+function mayLackWrites({ behavior, sharded }: LocalMember, { wasAlone, previous }: FormerState): boolean {
+  return sharded?.isHost !== false && !(wasAlone && isEmpty(behavior.isEmpty, previous));
 }
 
 /** The state of an earlier membership, with the multicasts that the membership has left undelivered. They have no other effect. */

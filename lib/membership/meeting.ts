@@ -236,6 +236,7 @@ export function refuseDirectory(m: Control, config: Config, running: DomainId): 
     `${what}. Nothing was changed. This directory may hold confirmed writes that the running nodes lack, so keep it. ` +
     'To go on with its state, stop them first, set their directories aside, start this node before them, and run ' +
     'nact-groups force if it still waits. Only if their state is the newer one, join them with a new directory. ' +
-    'To run both, give this node another domain name and a new directory';
+    'To run both, give this node another domain name and a new directory. ' +
+    'If the running processes have no directory, stop them, and give them this one';
   endOrLeave(m, { kind: 'refused', why });
 }

@@ -58,6 +58,10 @@ export class LimitState implements Machine<LimitOp, never> {
     return this.opened > 0;
   }
 
+  get isTransient(): boolean {
+    return true;
+  }
+
   apply(op: LimitOp, _session: string, { time }: LimitMoment): WindowCount | Full | undefined {
     if (op[0] === 'take') return this.#take(op, time);
     if (op[0] === 'clear') return void this.limits.get(op[1])?.forEach((counter) => this.#remove(counter));

@@ -100,7 +100,7 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
       snapshot,
       restore: (pages: AsyncIterable<unknown>) => restore(create(), pages),
       summary: ({ machine }) => machine.summary(timeOf(this), this.explained),
-      isEmpty: ({ machine }) => machine.isWritten !== true,
+      isEmpty: ({ machine }) => machine.isWritten !== true || (machine.isTransient === true && !durable),
       setAside: ({ machine }) => machine.contents?.(env.codec),
       waitForHolders: create().isWritten !== undefined,
       whileWedged: 'queue',

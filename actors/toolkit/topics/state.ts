@@ -74,6 +74,10 @@ export class TopicState implements Machine<TopicOp, Post> {
     return this.bytes > 0;
   }
 
+  get isTransient(): boolean {
+    return true;
+  }
+
   apply(op: TopicOp, session: string, turn: Turn<Post>): TopicBacklog | undefined {
     if (op[0] === 'unsubscribe') return void this.#unsubscribe(session, op[1]);
     if (op[0] === 'subscribe') {

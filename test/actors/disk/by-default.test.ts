@@ -189,6 +189,27 @@ for (const [title, [options, given]] of Object.entries(callers)) {
   });
 }
 
+test('the rate limits, topics and locks of a process that starts first keep no server out', async (t) => {
+  const { domain, start } = machine(t);
+  await domain.until(raiseAll(spawnAll(await start('a'))));
+  await domain.leave('a');
+  const front = await start('b', {});
+  const limiter = rateLimit(front, 'api', { limit: 5, window: 600_000 });
+  const door = lock(front, 'door');
+  await domain.until(Promise.all([limiter.take('ann'), topic(front, 'news').publish('hello'), door.run(() => 1)]));
+  await domain.advance(3000);
+
+  const server = await start('a');
+  t.deepEqual(await domain.until(raiseAll(spawnAll(server))), Array(6).fill(2));
+  t.is(await domain.until(spawnShards(front, { replica: false }).wallet.add(1)), 3);
+  t.like(await domain.until(limiter.take('ann')), { left: 3 });
+  t.is(await domain.until(door.run(() => 2)), 2);
+  t.deepEqual(
+    domain.log.filter((line) => line.includes(' error ')),
+    [],
+  );
+});
+
 test('a replica without a directory is refused with the remedy, and can still call', async (t) => {
   const { domain, start } = machine(t);
   await domain.until(raiseAll(spawnAll(await start('a'))));
