@@ -8,7 +8,6 @@
 import { assert, assertNever } from '../assert.js';
 import { nodeId, type ConfigNumber, type NodeId, type ViewId } from '../ids.js';
 import { creationsPerProposalMax, groupIdsPerConfig, groupsMax, joinsPerProposalMax, nodesMax } from '../limits.js';
-import { isDurable } from './group-modes.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
 import { membershipIn, profileOf, sameSettings } from './configuration.js';
 import type { Change, ConfigChange, Config, GroupState, Holder, LeaveCause, NodeInfo } from './configuration.js';
@@ -136,7 +135,6 @@ function enter(draft: Draft, { group: name, node: id, settings }: Change & { kin
     if (draft.creations >= creationsPerProposalMax || draft.groups.size >= groupsMax) return false;
     const groupId = draft.number * groupIdsPerConfig + draft.creations;
     draft.creations += 1;
-    draft.isFounded ||= isDurable(settings);
     draft.groups.set(name, { id: groupId, name, settings, view: draft.view, members: [member] });
     return true;
   }

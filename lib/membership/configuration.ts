@@ -161,7 +161,7 @@ export interface Config {
   readonly groups: ReadonlyMap<string, GroupState>;
   /** What the configuration remembers of nodes that are not in it, if anything. */
   readonly roster?: Roster | undefined;
-  /** Set once the lineage has been founded, or has had a durable group: see `founding.ts`. */
+  /** Set once the lineage has been founded: see `founding.ts`. */
   readonly isFounded?: true;
   /** The first turn of sharded actors, by their name. See `sequencers.ts`. Never empty. */
   readonly turns?: ReadonlyMap<string, number> | undefined;

@@ -5,11 +5,11 @@
  * may have all data. So a lineage that brings no history along is founded only when all voters are in it. From then on
  * the configuration says so, and a majority is enough, also after a restart.
  *
- * A lineage with the logs of durable groups, from a backup or from an earlier lineage, needs only a majority: its groups
- * resume from logs, and never begin empty (P9, P13). An operator's `force` founds a lineage at once.
+ * A lineage that is restored from a backup needs only a majority: its groups resume from logs, and never begin empty (P13).
+ * An operator's `force` founds a lineage at once.
  *
- * A lineage in which no node states a number needs no founding, and only a durable group gives it one. So a stray process
- * that starts first takes no voter's place. Once a node with a number is in, the groups that run go on, and new ones wait.
+ * A lineage in which no node states a number needs no founding, and gets none. So a stray process that starts first takes
+ * no voter's place. Once a node with a number is in, the groups that run go on, and new ones wait.
  */
 import type { Millis } from '../ids.js';
 import { joiningToldAfter, restartToldEvery } from '../limits.js';
@@ -19,6 +19,7 @@ import { domainTag, isComponent } from './domain-ids.js';
 import { adviceToForce } from './force-advice.js';
 import { isVoter, votersOf } from './quorum.js';
 import type { RecoveryWait } from './restart/presence.js';
+import { hasOnlyBackup } from './restart/provisional.js';
 
 /** The number of voters that have to found this lineage; 0 if it is founded, or if none of its nodes states a number. */
 export function foundersOf(config: Config): number {
@@ -30,8 +31,7 @@ export function foundersOf(config: Config): number {
 export function mayFound(m: Control, config: Config): boolean {
   const needed = foundersOf(config);
   if (needed === 0) return false;
-  const hasLogs = m.isWritten && m.ledger.groupRecords.size > 0;
-  return hasLogs ? votersOf(config) > 0 : votersPresent(m, config).length >= needed;
+  return hasOnlyBackup(m, config) ? votersOf(config) > 0 : votersPresent(m, config).length >= needed;
 }
 
 /** True if this node asks to found its lineage, because an operator has forced it on. */

@@ -16,7 +16,12 @@ export const provisionalPrecedence: Precedence = { isWritten: true, isMajority: 
 
 /** True if the lineage of this configuration is provisional, as far as this node knows. */
 export function isProvisional(m: Control, config: Config): boolean {
-  return m.isWritten && !m.complete && config.groups.size === 0 && isOfRestore(m.ledger);
+  return !m.complete && hasOnlyBackup(m, config);
+}
+
+/** True if the lineage of this configuration has the logs of a backup, and no group yet. */
+export function hasOnlyBackup(m: Control, config: Config): boolean {
+  return m.isWritten && config.groups.size === 0 && isOfRestore(m.ledger);
 }
 
 /** True if a lineage with a quorum says by this precedence that it is provisional. */

@@ -98,25 +98,30 @@ test('Q13: a node that states no number does not stand in for a voter', async (t
   t.regex(site.waits('a'), /all 3 voters, to found the domain: start the other 1/);
 });
 
-/** Starts a process without `voters` and without a directory, which has no group, or one of its own. */
-async function startStray(site: Site, hasGroup: boolean): Promise<void> {
-  const usual = { ...site.options };
-  Object.assign(site.options, { voters: undefined, directory: undefined });
+const strayGroups = ['no group', 'a group', 'a durable group'] as const;
+
+/** Starts a process without `voters`. If it has a group of its own, it writes to that. */
+async function startStray(site: Site, group: (typeof strayGroups)[number]): Promise<void> {
+  const usual = { directory: undefined, ...site.options };
+  Object.assign(site.options, { voters: undefined, directory: group === 'a durable group' ? 'data' : undefined });
   site.domain.startApart('n', 'n');
   Object.assign(site.options, usual);
-  if (hasGroup) site.spawn('n', 'own');
+  if (group !== 'no group') {
+    site.spawn('n', 'own', group === 'a durable group');
+    await site.write('n', 'stray', 'own');
+  }
   await site.domain.advance(4000);
 }
 
 for (const [title, options] of setups)
-  for (const hasGroup of [false, true]) {
-    const stray = `a node without the number that has ${hasGroup ? 'a' : 'no'} group, ${title}`;
+  for (const group of strayGroups) {
+    const stray = `a node without the number that has ${group}, ${title}`;
 
     test(`Q13: an empty majority does not begin anew beside ${stray}`, async (t) => {
       const site = await Site.written('abc', options);
       site.split('a', 'bcn');
       lose(site, 'bc');
-      await startStray(site, hasGroup);
+      await startStray(site, group);
       site.start('bc');
       await site.form('bcn');
       t.false(await site.confirms('b'));
@@ -131,7 +136,7 @@ for (const [title, options] of setups)
     test(`Q13: the last voter or an operator founds a domain that began with ${stray}`, async (t) => {
       for (const isForced of [false, true]) {
         const site = await Site.open('', options);
-        await startStray(site, hasGroup);
+        await startStray(site, group);
         site.start('ab');
         await site.form('abn');
         if (isForced) await site.found('abn');
@@ -143,7 +148,7 @@ for (const [title, options] of setups)
 
 test('Q13: a voter that waits for the founding beside running groups leaves when its grace is over', async (t) => {
   const site = await Site.open('', onDisk);
-  await startStray(site, true);
+  await startStray(site, 'a group');
   site.start('a');
   await site.form('an');
   site.send('a', 'never').catch(() => undefined);
@@ -193,10 +198,13 @@ test('Q13: a founding that a power cut interrupts ends when all voters are back'
   }
 });
 
-test('Q13: directories of a domain without voters go on with a majority of the new number', async (t) => {
+test('Q13: directories of a domain without voters go on when all of the new number are there', async (t) => {
   const site = await Site.written('ab', { directory: 'data' });
   await site.stop('ab');
   site.start('ab', { voters: 3 });
+  await site.domain.advance(4000);
+  t.regex(site.waits('a'), /all 3 voters, to found the domain: start the other 1/);
+  site.start('c', { voters: 3 });
   t.deepEqual(await site.list('a'), ['first']);
 });
 

@@ -86,8 +86,7 @@ export class Site {
     this.spawn(machine, 'all');
   }
 
-  spawn(machines: string, group: string): void {
-    const durable = this.#isDurable(group);
+  spawn(machines: string, group: string, durable = this.#isDurable(group)): void {
     for (const machine of machines) {
       const { system, actors } = this.domain.node(machine);
       actors.lists.set(
