@@ -68,15 +68,15 @@ export function inheritVotes(host: Host): void {
   poll(disk.votes ? [disk.votes] : []);
 }
 
-/** The node's directory as it tells the others of it; null if it has none, or if the directory has vanished. */
-export function dataDirectoryOf({ disk, runtime }: Host): DataDirectory | null {
-  if (!disk) return null;
-  const directory = dirname(disk.folder.path);
-  const id = ifPossible(() => runtime.identify(directory));
+/** The node's directory as it tells the others of it; null if it has none. One that does not exist equals no other. */
+export function dataDirectoryOf({ options, runtime }: Host): DataDirectory | null {
+  const directory = options.statedDirectory;
+  if (directory === undefined) return null;
+  const id = ifPossible(() => runtime.identify(directory)) ?? '';
   let path = directory;
   for (let cut = 1; Buffer.byteLength(path) > directoryBytesMax; cut++)
     path = `…${directory.slice(cut).toWellFormed()}`;
-  return id === undefined ? null : { id, path };
+  return { id, path };
 }
 
 /**

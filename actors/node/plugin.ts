@@ -52,7 +52,7 @@ export function groups(options: GroupsOptions): Plugin {
 
 /** The same as {@link groups}, with clock, timers and random numbers from `runtime`. */
 export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
-  const options = resolveOptions(given);
+  const options = resolveOptions(given, (path) => runtime.files.resolve(path));
   return (system) => {
     const nactSystem = system as unknown as NactSystem;
     refuseForeignNact(nactSystem);

@@ -9,7 +9,7 @@ import { assert, assertNever } from '../assert.js';
 import { nodeId, type ConfigNumber, type NodeId, type ViewId } from '../ids.js';
 import { creationsPerProposalMax, groupIdsPerConfig, groupsMax, joinsPerProposalMax, nodesMax } from '../limits.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
-import { membershipIn, profileOf, sameSettings } from './configuration.js';
+import { directoriesIn, hasFolder, membershipIn, profileOf, sameSettings } from './configuration.js';
 import type { Change, ConfigChange, Config, GroupState, Holder, LeaveCause, NodeInfo } from './configuration.js';
 import { turnsAfter } from './sequencers.js';
 
@@ -50,7 +50,14 @@ export function applyConfigChange(config: Config, configChange: ConfigChange): C
   const next = { id, number: configChange.number, rules, nodes, groups };
   const roster = rosterAfter(config, nodes, draft.holders ?? [], draft.inherited);
   const turns = turnsAfter(config, groups);
-  return { ...next, ...(roster && { roster }), ...(isFounded && { isFounded }), ...(turns && { turns }) };
+  const lastDirectory = nodes.some(hasFolder) ? undefined : directoriesIn(config)[0];
+  return {
+    ...next,
+    ...(roster && { roster }),
+    ...(isFounded && { isFounded }),
+    ...(lastDirectory && { lastDirectory }),
+    ...(turns && { turns }),
+  };
 }
 
 /** Applies one change; false if it changes nothing. */

@@ -163,6 +163,8 @@ export interface Config {
   readonly roster?: Roster | undefined;
   /** Set once the lineage has been founded: see `founding.ts`. */
   readonly isFounded?: true;
+  /** Set while no node has a folder: the directory of the last that had one. See `directories.ts`. */
+  readonly lastDirectory?: DataDirectory;
   /** The first turn of sharded actors, by their name. See `sequencers.ts`. Never empty. */
   readonly turns?: ReadonlyMap<string, number> | undefined;
 }
@@ -275,6 +277,11 @@ export function profileOf(node: Profile): Profile {
 /** True if the node keeps its votes on disk. */
 export function hasFolder(node: Profile): boolean {
   return node.hasFolder;
+}
+
+/** The directories in which the nodes have their folders, or else the last such directory. */
+export function directoriesIn({ nodes, lastDirectory }: Config): DataDirectory[] {
+  return lastDirectory ? [lastDirectory] : nodes.filter(hasFolder).flatMap(({ dataDirectory }) => dataDirectory ?? []);
 }
 
 /** True if a node has the name or the address of an earlier one, and so takes its place. That proves no end (J14). */

@@ -2,18 +2,23 @@
  * One domain, one directory (D25). On one machine, two unrelated programs may use the same domain name. Their data
  * directories tell them apart. So a node without stated voters joins only a domain that uses its directory, or none.
  *
- * A node without a directory, such as a script, gets in anywhere. Stated voters have a directory each, also if they
- * imitate several machines on one.
+ * A node without a directory gets in anywhere. A script may name one, which is compared and not used. Stated voters have a
+ * directory each, also if they imitate several machines on one.
  */
 import type { DomainId } from '../ids.js';
-import type { Config, DataDirectory, Profile } from './configuration.js';
+import { directoriesIn, hasFolder, type Config, type DataDirectory, type Profile } from './configuration.js';
 import type { Control } from './control.js';
 import { isSurelyGone } from './suspicion.js';
 
-/** The directories of the domain's nodes, each once. None if all nodes with a directory have crashed. */
-export function directoriesOf(m: Control, { nodes }: Config): DataDirectory[] {
-  if (nodes.every(({ id, dataDirectory }) => dataDirectory === null || isSurelyGone(m, id))) return [];
-  const all = nodes.flatMap(({ dataDirectory }) => dataDirectory ?? []);
+/**
+ * The directories of the domain, each once. A domain without durable groups is bound to them only while their nodes live.
+ * One with durable groups needs their logs, so it stays bound.
+ */
+export function directoriesOf(m: Control, config: Config): DataDirectory[] {
+  const hasLogs = m.ledger.groupRecords.size > 0;
+  const users = config.nodes.filter(hasFolder);
+  if (!hasLogs && users.every(({ id }) => isSurelyGone(m, id))) return [];
+  const all = directoriesIn(config);
   return [...new Map(all.map((directory) => [directory.id, directory])).values()];
 }
 

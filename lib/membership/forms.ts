@@ -164,6 +164,7 @@ const spelledConfig = struct({
   groups: list(group, groupsMax),
   roster: nullable(spelledRoster),
   isFounded: bool,
+  lastDirectory: nullable(dataDirectory),
   turns: list(struct({ name: groupName, turn: uint(groupsMax) }), groupsMax),
 });
 
@@ -197,11 +198,12 @@ const config: WireCodec<Config> = {
       groups: [...value.groups.values()].map((one) => ({ ...one, members: spell(one) })),
       roster: value.roster ? spellRoster(value.roster, value.groups) : null,
       isFounded: value.isFounded === true,
+      lastDirectory: value.lastDirectory ?? null,
       turns: Array.from(value.turns ?? [], ([name, turn]) => ({ name, turn })),
     });
   },
   read: (r) => {
-    const { groups, roster, isFounded, turns, ...rest } = spelledConfig.read(r);
+    const { groups, roster, isFounded, lastDirectory, turns, ...rest } = spelledConfig.read(r);
     const nodes = rest.nodes.map((info): NodeInfo => ({ id: nodeId(info.name, info.incarnation), ...info }));
     if (nodes.length === 0) throw new Malformed('a domain without nodes');
     mustDiffer('a node twice', nodes, ({ incarnation }) => incarnation);
@@ -212,6 +214,7 @@ const config: WireCodec<Config> = {
     return {
       ...rest,
       ...(isFounded && { isFounded }),
+      ...(lastDirectory && { lastDirectory }),
       nodes,
       groups: new Map(groups.map((one) => [one.name, readGroup(one, nodes)])),
       ...(roster && { roster: readRoster(roster, groups) }),

@@ -3,6 +3,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { hostname } from 'node:os';
+import { resolve } from 'node:path';
 import { inspect } from 'node:util';
 import { isMainThread, threadId } from 'node:worker_threads';
 import type { Logger } from 'winston';
@@ -77,8 +78,8 @@ const knownTimes = [
   'discovery',
 ] as const satisfies readonly (keyof DetectorOptions)[];
 
-/** Checks options. Throws {@link InvalidOption}. */
-export function resolveOptions(options: GroupsOptions) {
+/** Checks options, and makes the directory absolute, as the process may change its own later. Throws {@link InvalidOption}. */
+export function resolveOptions(options: GroupsOptions, resolvePath: (path: string) => string = resolve) {
   checkKeys('groups()', options, known);
   const { limits = {}, detector = {} } = options;
   checkKeys('limits', limits, knownLimits);
@@ -88,6 +89,8 @@ export function resolveOptions(options: GroupsOptions) {
   const voters = options.voters === undefined ? 0 : count('voters', options.voters, 1, votersMax);
   const quorum = optional('quorum', options.quorum, isQuorum, "'majority' or 'verified-deaths'");
   const isScript = checkedFlag('script', options.script ?? false);
+  const path = optional('directory', options.directory, isPath, "the path of a folder, such as '/srv/shop/data'");
+  const directory = path === undefined ? undefined : resolvePath(path);
   const resolved = {
     domain: nameOption('domain', options.domain),
     isScript,
@@ -103,7 +106,9 @@ export function resolveOptions(options: GroupsOptions) {
     metadata: claimsOption(options.metadata, options.groups),
     /** 0 if the user has stated no number. */
     voters,
-    directory: optional('directory', options.directory, isPath, "the path of a folder, such as '/srv/shop/data'"),
+    directory,
+    /** The same, but a script keeps it: its domain must be the one that uses this directory. */
+    statedDirectory: directory,
     disposable: checkedFlag('disposable', options.disposable ?? false),
     weight: weightOption(options.weights, name),
     isNamed: options.name !== undefined,

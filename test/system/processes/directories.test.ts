@@ -37,7 +37,7 @@ test.serial('another path to the same directory gets in, and so does a script', 
   symlinkSync(books, teas);
   const others = [
     start('link', { directory: relative(root, teas) }),
-    start('script', { directory: 'x', script: true }),
+    start('script', { directory: books, script: true }),
   ];
   for (const other of await Promise.all(others)) t.like(await call(other, 'fetch ann'), { value: 'in' });
 });
