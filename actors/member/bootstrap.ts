@@ -6,7 +6,7 @@ import type { GroupItem } from '../../lib/events.js';
 import { hasState } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
 import { isPromise } from '../host/callbacks/calls.js';
-import { noteBreak } from '../host/replica/system-state.js';
+import { hasPending, noteBreak } from '../host/replica/system-state.js';
 import type { FormerState, LocalMember } from '../host/host.js';
 import type { Membership } from '../host/replica/membership.js';
 import type { Undelivered } from '../queues/mailbox.js';
@@ -56,12 +56,9 @@ export function bootstrapState(
     if (resumes && former.membership) return withRest(member, former.membership).then(resume);
     return resume({ ...former, state: former.previous });
   }
-  if (former?.hadState) noteBegunAnew(member);
-  // the library's own groups, such as the placement of durable shards, count as empty
-  if (former?.hadState && !isEmpty(member.behavior.isEmpty, former.previous)) {
-    member.log.error(
-      `nobody has a state of '${group}' any more, and the one that this node had is from before its exclusion. Its data is lost: a durable group would keep it on disk`,
-    );
+  if (former?.hadState) {
+    noteBegunAnew(member);
+    logLoss(member, former);
   }
   adoptVersion(member);
   // if this throws, the member has no state
@@ -73,6 +70,15 @@ export function bootstrapState(
   if (isPromise(state)) return state.then(begin);
   begin(state);
   return undefined;
+}
+
+/** Says that a group begins anew. Of sharded actors, each shard says so, and not their placement. */
+function logLoss({ behavior, group, log, sharded }: LocalMember, { previous, systemState }: FormerState): void {
+  if (sharded) return;
+  const why = `nobody has a state of '${group}' any more, and the one that this node had is from before its exclusion`;
+  if (isEmpty(behavior.isEmpty, previous) && !hasPending(systemState))
+    log.warn(`${why}. That one was empty, but whatever the others have written since is lost`);
+  else log.error(`${why}. Its data is lost: a durable group would keep it on disk`);
 }
 
 /** False for an empty state that nobody else has had, and for the placement of a process that holds no shards. */

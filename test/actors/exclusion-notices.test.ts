@@ -86,6 +86,19 @@ for (const durable of [true, false]) {
   });
 }
 
+test('a process that wakes alone names a map that was empty as it stalled', async (t) => {
+  const { domain, signOut, annAt } = await machine(t, 2);
+  const [first, second] = ['a', 'b'].map((name) => sharedMap<number>(domain.node(name).system, 'fresh'));
+  await domain.until(Promise.all([first?.ready(), second?.ready()]));
+  domain.pause('b');
+  await signOut('a');
+  await domain.until(Promise.resolve(first?.set('n', 1)));
+  domain.crash('a');
+  domain.resume('b');
+  await annAt('b');
+  t.regex(domain.log.join('\n'), / b warn nobody has a state of '.*fresh'.*written since is lost/);
+});
+
 test('no read that the survivor makes as it wakes gives the old value', async (t) => {
   const { domain, at, signOut } = await machine(t, 2);
   const { sessions } = at('b');
