@@ -215,9 +215,8 @@ function wait(m: Control, recovered: RecoveredState, config: Config, now: Millis
   recovered.isWaiting = true;
   if (now < recovered.tellAt || !isOutside(m)) return;
   recovered.tellAt = now + restartToldEvery;
-  const missing = restartWait(m);
-  const { what, who } = missing ?? { what: "more nodes with the domain's options; here", who: [m.id] };
-  const remedy = missing ? remedyFor(config, recovered) : 'Start such nodes, or run npx nact-groups force';
+  const { what, who } = restartWait(m) ?? { what: "more nodes with the domain's options; here", who: [m.id] };
+  const remedy = who.includes(m.id) ? 'Start such nodes, or run npx nact-groups force' : remedyFor(config, recovered);
   const changed = changedOptions(config, callerOf(m)).join(', ');
   const hint = changed === '' ? '' : `. This node's options differ from the domain's: ${changed}`;
   log(m, 'warn', `the restart waits for ${what}: ${who.join(', ')}. ${remedy}${hint}`, { founding: config.id });
