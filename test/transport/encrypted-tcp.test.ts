@@ -14,8 +14,8 @@ import { tcp } from '../../transport/tcp/tcp.js';
 import type { TcpOptions } from '../../transport/tcp/tcp-options.js';
 import type { TransportFactory } from '../../transport/transport.js';
 import { flip } from '../lib/packets.js';
-import { compliance, freshDomain } from './compliance.js';
-import { keyOf, ringOf, under } from './keyed.js';
+import { compliance, freshDomain, nodes } from './compliance.js';
+import { asObserver, keyOf, ringOf, under } from './keyed.js';
 import { bytesOf, listen, pattern, textOf, type Listener } from './listener.js';
 
 function network(): TransportFactory {
@@ -80,7 +80,8 @@ async function eavesdropper(t: ExecutionContext) {
 test('tcp under a key: a node does not answer a peer without the key or of another domain', async (t) => {
   const domain = freshDomain();
   const ring = ringOf('a');
-  const a = await node(t, domain, ring);
+  // unlisted, as on another machine: the others would stop at once
+  const [a] = await nodes(t, under(ring, asObserver(tcp())), 1, domain);
   const tag = domainTag(domain);
   const encryption = { keyring: ring, tag, address: '127.0.0.1:9', magic: meshMagic };
   const { handshakeMessage } = new ConnectingHandshake(encryption);
@@ -94,7 +95,7 @@ test('tcp under a key: a node does not answer a peer without the key or of anoth
   }
   t.true((a.transport.statistics()['connectionsRefused'] ?? 0) > handshakeMessage.length / 2);
   const others = [ringOf('b'), undefined].map((keyring) =>
-    listen((name, handlers) => tcp({ seeds: [a.address] })(name, handlers, keyring, true), domain),
+    listen((name, handlers) => asObserver(tcp({ seeds: [a.address] }))(name, handlers, keyring), domain),
   );
   for (const other of await Promise.all(others)) {
     t.teardown(() => other.transport.close());

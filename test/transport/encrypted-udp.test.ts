@@ -16,7 +16,7 @@ import { ConnectingHandshake } from '../../transport/connections/encrypted-hands
 import { udpMulticast } from '../../transport/udp/udp-multicast.js';
 import { cutOff, flip } from '../lib/packets.js';
 import { compliance, freshDomain, nodes } from './compliance.js';
-import { introduced, keyOf, proven, ringOf, under } from './keyed.js';
+import { asObserver, introduced, keyOf, proven, ringOf, under } from './keyed.js';
 import { bytesOf, listen, textOf, type Listener } from './listener.js';
 
 compliance({
@@ -101,6 +101,8 @@ function dropped(node: Listener): number {
 }
 
 const open = udpMulticast();
+/** As on another machine: a process with another key does not stop for it. */
+const unlisted = asObserver(open);
 const text = 'x'.repeat(60);
 
 // alone, because its last datagram must arrive within ten seconds of being encrypted
@@ -173,9 +175,9 @@ test('udp under a key: a replayed packet has no effect at any node, however late
 
 test('udp under a key: a node hears no peers with another key, another domain or no key', async (t) => {
   const domain = freshDomain();
-  const [a] = await nodes(t, under(ringOf('a'), open), 1, domain);
-  const [b] = await nodes(t, under(ringOf('b'), open), 1, domain);
-  const [plain] = await nodes(t, open, 1, domain);
+  const [a] = await nodes(t, under(ringOf('a'), unlisted), 1, domain);
+  const [b] = await nodes(t, under(ringOf('b'), unlisted), 1, domain);
+  const [plain] = await nodes(t, unlisted, 1, domain);
   const others = [b, plain];
   for (const each of others) {
     const before = dropped(a);
@@ -317,7 +319,7 @@ test('udp under keys: nodes lose nothing while a key is installed, used and remo
   const domain = freshDomain();
   const rings = [ringOf('old'), ringOf('old')] as const;
   const opened: Listener[] = [];
-  const tables = rings.map((ring) => under(ring, open));
+  const tables = rings.map((ring) => under(ring, unlisted));
   const joint = introducedOf(tables);
   for (const _ of rings) {
     const each = await listen(joint, domain);

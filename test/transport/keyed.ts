@@ -19,6 +19,11 @@ export function under(ring: Keyring, open: TransportFactory): TransportFactory {
   return (domain, handlers) => open(domain, handlers, ring);
 }
 
+/** The same transport as a command opens it. No other process of this machine takes it for a node. */
+export function asObserver(open: TransportFactory): TransportFactory {
+  return (domain, handlers, keyring) => open(domain, handlers, keyring, true, false, true);
+}
+
 /** How many senders a transport believes. */
 export function proven(transport: Transport): number {
   return transport.statistics()['sendersProven'] ?? 0;

@@ -9,23 +9,17 @@ import { raiseBeacon, readBeacons } from '../../transport/beacons/beacon.js';
 import { Listing } from '../../transport/beacons/listing.js';
 import type { Handshake, HandshakeMessage } from '../../transport/connections/handshake.js';
 import { drawShare, type Share } from '../../transport/encryption/key-agreement.js';
-import { TransportError } from '../../transport/errors.js';
 import { local } from '../../transport/local/local.js';
 import { socketName } from '../../transport/local/unix-medium.js';
 import { userHandshakes } from '../../transport/local/user-handshake.js';
 import type { TransportFactory } from '../../transport/transport.js';
-import { udpMulticast } from '../../transport/udp/udp-multicast.js';
 import { eventually } from '../harness/waiting.js';
 import { compliance, freshDomain, nodes } from './compliance.js';
-import { keyOf, ringOf, under } from './keyed.js';
+import { asObserver, keyOf, ringOf, under } from './keyed.js';
 import { bytesOf, listen, textOf } from './listener.js';
 
 compliance({ name: 'local', network: () => local() });
 compliance({ name: 'local with a key', network: () => under(ringOf('one'), local()) });
-
-const asObserver = (open: TransportFactory): TransportFactory => {
-  return (domain, handlers, keyring) => open(domain, handlers, keyring, true, false, true);
-};
 
 async function node(t: ExecutionContext, open: TransportFactory, domain: string) {
   return (await nodes(t, open, 1, domain))[0];
@@ -83,14 +77,12 @@ test('local: an observer finds nodes that start after it, and no node waits for 
   t.is(observer.datagrams[0]?.from, a.address);
 });
 
-test('local: nodes with other keys stay apart, and say so', async (t) => {
+test('local: processes with other keys get no message from each other', async (t) => {
   const domain = freshDomain();
-  const opens = [local(), under(ringOf('one'), local()), under(ringOf('two'), local())];
-  const all = await Promise.all(opens.map((open) => node(t, open, domain)));
-  for (const each of all) t.deepEqual([each.transport.look?.(), each.transport.look?.()], ['nobody', 'nobody']);
-  await Promise.all(all.map((each) => each.until(() => each.errors.length > 0)));
-  t.regex(String(all[0]?.errors), /has a key, and this process has none: give all the same key/);
-  t.regex(String(all[1]?.errors), /has another key, or none/);
+  // as nodes, all but one would stop
+  const open = asObserver(local());
+  const opens = [open, under(ringOf('one'), open), under(ringOf('two'), open)];
+  const all = await Promise.all(opens.map((each) => node(t, each, domain)));
   for (const from of all) {
     const others = all.filter((each) => each !== from);
     for (const to of others) from.transport.stream(to.address, bytesOf('secret'));
@@ -109,23 +101,6 @@ test('local: after a rotation, a newcomer with only the new key finds the nodes'
   await a.until(() => a.datagrams.length === 1);
   t.deepEqual(new Listing('local', domain, ringOf('old')).nodesIn(readBeacons()), []);
 });
-
-for (const [first, second, remedy] of [
-  [local(), udpMulticast(), /over the default transport: leave the option transport out/],
-  [udpMulticast(), local(), /over udpMulticast\(\): give this process that transport too/],
-] as const) {
-  test(`local: the default and multicast on loopback never run one domain side by side: ${remedy.source}`, async (t) => {
-    const domain = freshDomain();
-    await node(t, asObserver(second), domain);
-    const running = await node(t, first, domain);
-    for (const open of [second, asObserver(second)])
-      await t.throwsAsync(listen(open, domain), { instanceOf: TransportError, message: remedy });
-    // these never found each other
-    await node(t, under(ringOf('one'), second), domain);
-    await running.transport.close();
-    await t.notThrowsAsync(node(t, second, domain));
-  });
-}
 
 test('local: a beacon takes another port if one of its addresses is in use', async (t) => {
   const ports: number[] = [];

@@ -96,8 +96,13 @@ const row = /^ *\d+: ([\dA-F]{8}):([\dA-F]{4})(?: +\S+){5} +(\d+) /gm;
  * closes meanwhile, so one reading does not prove an absence.
  */
 export function readBeacons(): Sighting[] {
+  return parseSocketTable(readFileSync(socketTable, 'latin1'));
+}
+
+/** The beacons in the text of the kernel's table. Skips what is no row of a socket on loopback. */
+export function parseSocketTable(table: string): Sighting[] {
   const sightings = new Map<string, Sighting & { readonly hosts: Set<string> }>();
-  for (const [, address = '', port = '', uid = ''] of readFileSync(socketTable, 'latin1').matchAll(row)) {
+  for (const [, address = '', port = '', uid = ''] of table.matchAll(row)) {
     // the system prints an address as a word in the machine's own byte order
     const bytes = Buffer.from(address, 'hex');
     if (endianness() === 'LE') bytes.reverse();

@@ -1,56 +1,89 @@
 /**
- * How the nodes of a domain list themselves on their machine. A node's beacon shows an address for each of its keys, or
- * one for having none, and last the domain's *mark*. Two nodes belong together if they show the same mark and share one of
- * the other addresses.
- *
- * A node lists itself first, and looks for others afterwards. So of two that start at once, at least one sees the other.
+ * How the nodes of a domain list themselves on their machine. A node's beacon shows its transport, the places where it
+ * meets others, the keys that it accepts and the one that it uses, and last the domain's *mark*.
  */
-import { TransportError } from '../errors.js';
 import type { Keyring } from '../keyring.js';
 import { hostOf, type Sighting } from './beacon.js';
 
-/** The transports on which the nodes of one machine find each other by the domain's name alone. */
-type ListedTransport = 'local' | 'multicast';
+const listedTransports = ['local', 'udp', 'tcp'] as const;
 
-/** The entries of one domain on one transport. */
+/** The transports whose nodes list themselves, by their names on the command line. */
+export type ListedTransport = (typeof listedTransports)[number];
+
+/** Why a process could not reach a node of its domain's name: that node's transport, or what it has for a key. */
+export type Obstacle = ListedTransport | 'a key' | 'no key' | 'another key';
+
+const noKey = 'no key';
+
+/** Each place takes a socket, and a list of seeds may be long. */
+const placesShownMax = 4;
+
+/** The entry of one process, and how it reads those of others. */
 export class Listing {
-  readonly mark: string;
-  readonly #name: string;
-
+  /** `places`: where the process meets others, such as a multicast group, or its own address and its seeds. */
   constructor(
-    transport: ListedTransport,
-    domain: string,
+    readonly transport: ListedTransport,
+    readonly domain: string,
     private readonly keyring: Keyring | undefined,
-  ) {
-    this.#name = `${transport}\0${domain}`;
-    this.mark = hostOf(this.#name);
+    private readonly places: readonly string[] = ['this machine'],
+  ) {}
+
+  /** The addresses that a node's beacon shows, for the keys that it has now. */
+  get hosts(): string[] {
+    return [
+      this.#host('transport', this.transport),
+      ...this.places.slice(0, placesShownMax).map((place) => this.#host('place', place)),
+      ...this.#accepted.map((key) => this.#host('accepts', key)),
+      this.#host('uses', this.#used),
+      this.#host('mark'),
+    ];
   }
 
-  /** The addresses for the keys that this node has now. */
-  get credentials(): string[] {
-    const names = this.keyring?.keys.map(({ name }) => name) ?? ['no key'];
-    return names.map((name) => hostOf(`${this.#name}\0${name}`));
-  }
-
-  /** The nodes of this domain's name, whatever their keys. */
+  /** The nodes of this domain's name, whatever their transports and keys. */
   namesakesIn(sightings: readonly Sighting[]): Sighting[] {
-    return sightings.filter(({ hosts }) => hosts.has(this.mark));
+    const mark = this.#host('mark');
+    // one address alone has too few bits to tell domains apart
+    return sightings.filter((node) => node.hosts.has(mark) && this.#transportOf(node) !== undefined);
   }
 
-  /** The nodes of this domain's name that share a key with this one, or have none either. */
+  /** The namesakes on this transport that share a key with this process, or have none either. */
   nodesIn(sightings: readonly Sighting[]): Sighting[] {
-    const { credentials } = this;
-    return this.namesakesIn(sightings).filter(({ hosts }) => credentials.some((host) => hosts.has(host)));
+    return this.namesakesIn(sightings).filter(
+      (node) => this.#transportOf(node) === this.transport && this.#shows(node, 'accepts', this.#accepted),
+    );
   }
-}
 
-/** The error for a process whose user runs the domain on the other transport. They would be two domains. */
-export function runsElsewhere(domain: string, other: ListedTransport): TransportError {
-  const remedy =
-    other === 'local'
-      ? 'the default transport: leave the option transport out here too (on the command line, --transport)'
-      : 'udpMulticast(): give this process that transport too (on the command line, --transport udp)';
-  return new TransportError(
-    `domain '${domain}' already runs on this machine over ${remedy}. To change the transport, stop all its processes first`,
-  );
+  /**
+   * What keeps this process from a namesake, if anything does. At other places of the same transport keys do not count:
+   * the user has named these places, and may mean two domains.
+   */
+  obstacleTo(node: Sighting): Obstacle | undefined {
+    const transport = this.#transportOf(node);
+    if (transport !== this.transport) return transport;
+    if (!this.#shows(node, 'place', this.places)) return undefined;
+    if (this.#shows(node, 'accepts', [this.#used]) && this.#shows(node, 'uses', this.#accepted)) return undefined;
+    if (this.keyring === undefined) return 'a key';
+    return this.#shows(node, 'uses', [noKey]) ? 'no key' : 'another key';
+  }
+
+  get #accepted(): string[] {
+    return this.keyring?.keys.map(({ name }) => name) ?? [noKey];
+  }
+
+  get #used(): string {
+    return this.keyring?.used.name ?? noKey;
+  }
+
+  #transportOf(node: Sighting): ListedTransport | undefined {
+    return listedTransports.find((transport) => this.#shows(node, 'transport', [transport]));
+  }
+
+  /** True if the node shows this fact with one of these values. */
+  #shows({ hosts }: Sighting, fact: string, values: readonly string[]): boolean {
+    return values.some((value) => hosts.has(this.#host(fact, value)));
+  }
+
+  #host(fact: string, value = ''): string {
+    return hostOf(`${fact}\0${value}\0${this.domain}`);
+  }
 }

@@ -9,6 +9,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { inspect } from 'node:util';
 import { domainTag } from '../addresses.js';
+import { admit } from '../beacons/admission.js';
 import { type Beacon, hostOf, raiseBeacon, readBeacons, socketTable } from '../beacons/beacon.js';
 import { meshMagic } from '../connections/handshake.js';
 import { drawShare } from '../encryption/key-agreement.js';
@@ -38,7 +39,7 @@ const scanMillis = { node: 5000, observer: 100 };
  * closes to other users.
  *
  * The factory rejects with a `TransportError` if the system forbids what it needs, or if this user already runs the
- * domain over `udpMulticast()`.
+ * domain on this machine with another transport or key.
  *
  * @example
  * ```ts
@@ -91,7 +92,7 @@ async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
   const { listing } = neighbours;
   const share = keyring === undefined ? drawShare() : undefined;
   const proof = share ? fingerprintOf(share.bytes) : [hostOf('has a key')];
-  const showAll = () => beacon.show(isObserver ? proof : [...proof, ...listing.credentials, listing.mark]);
+  const show = (hosts: readonly string[]) => beacon.show(isObserver ? proof : [...proof, ...hosts]);
 
   await beacon.show(proof);
   const address = addressAt(beacon.port);
@@ -102,10 +103,11 @@ async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
   const identity = { address, tag, magic: meshMagic, keyring, handshakes };
   const mesh = new Mesh({ ...identity, server, medium: unixMedium(tag), handlers, reporter, logsSeeds: false });
   try {
-    await showAll();
     checkVisible(beacon, proof);
+    // root's observer learns whose domain it means
+    if (isObserver) neighbours.scan();
+    await admit({ listing, uid: neighbours.owner, isObserver, show });
     neighbours.scan();
-    neighbours.refuseSecondDomain();
     if (purpose === 'command' && !isObserver) neighbours.refuseDomainOfUser(address);
   } catch (error) {
     await mesh.close();
@@ -126,7 +128,9 @@ async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
   };
   const timer = setInterval(rescan, isObserver ? scanMillis.observer : scanMillis.node).unref();
   const unwatch = keyring?.watch(() => {
-    showAll().catch((error: unknown) => reporter.report('beacon', `cannot list a new key: ${messageOf(error)}`));
+    show(listing.hosts).catch((error: unknown) =>
+      reporter.report('beacon', `cannot list a new key: ${messageOf(error)}`),
+    );
   });
   async function close(): Promise<void> {
     clearInterval(timer);

@@ -11,7 +11,7 @@
 import { readFileSync } from 'node:fs';
 import { seedDialsMax } from '../../lib/limits.js';
 import { readBeacons, type Sighting } from '../beacons/beacon.js';
-import { Listing, runsElsewhere } from '../beacons/listing.js';
+import { Listing } from '../beacons/listing.js';
 import { TransportError } from '../errors.js';
 import type { Keyring } from '../keyring.js';
 import type { Reporter } from '../reporter.js';
@@ -38,12 +38,9 @@ export class Neighbours {
   own: readonly string[] = [];
   /** Those of other users' nodes that claim to have a key of this domain. */
   others: readonly string[] = [];
-  readonly #multicast: Listing;
   /** Undefined while root's observer has seen no domain of this name. */
   #owner: number | undefined;
   #sightings: readonly Sighting[] = [];
-  /** The number of scans in a row that have shown a node of the owner with other keys. */
-  #mismatches = 0;
   #hasToldOfUser = false;
 
   /** Throws a {@link TransportError} if this process could not tell its user from others. */
@@ -53,10 +50,14 @@ export class Neighbours {
   ) {
     const { domain, keyring, isObserver } = identity;
     this.listing = new Listing('local', domain, keyring);
-    this.#multicast = new Listing('multicast', domain, keyring);
     const uid = process.geteuid?.();
     if (uid === overflowUid && keyring === undefined) checkUserNamespace();
     this.#owner = uid === root && isObserver && keyring === undefined ? undefined : uid;
+  }
+
+  /** The user whose domain this process means, as far as the last scan could tell. */
+  get owner(): number | undefined {
+    return this.#owner;
   }
 
   /** Reads the beacons anew. Throws the system's error if that fails, or a {@link TransportError} if root has to choose. */
@@ -67,14 +68,7 @@ export class Neighbours {
     const others = this.identity.keyring === undefined ? [] : nodes.filter((node) => !this.#isOwn(node));
     this.own = nodes.filter(this.#isOwn).map(({ port }) => addressAt(port));
     this.others = others.slice(0, othersMax).map(({ port }) => addressAt(port));
-    this.#reviewKeys();
     if (this.identity.keyring === undefined) this.#reviewUsers(nodes);
-  }
-
-  /** Throws a {@link TransportError} if the last scan has shown that the owner runs this domain over multicast. */
-  refuseSecondDomain(): void {
-    if (this.#multicast.nodesIn(this.#sightings).some(this.#isOwn))
-      throw runsElsewhere(this.identity.domain, 'multicast');
   }
 
   /** Throws a {@link TransportError} if this process is root's, and by the last scan only other users run this domain. */
@@ -106,7 +100,7 @@ export class Neighbours {
 
   /** The users who run a domain of this name, in rising order. */
   #usersOfName(): number[] {
-    const namesakes = [this.listing, this.#multicast].flatMap((listing) => listing.namesakesIn(this.#sightings));
+    const namesakes = this.listing.namesakesIn(this.#sightings);
     return [...new Set(namesakes.map(({ uid }) => uid))].sort((a, b) => a - b);
   }
 
@@ -134,16 +128,6 @@ export class Neighbours {
     if (this.own.length > (isObserver ? 0 : 1)) return;
     const remedy = 'to reach it, run this process as that user, or give all processes one key';
     this.reporter.report('user', `user ${other.uid} runs a separate domain '${domain}' on this machine: ${remedy}`);
-  }
-
-  /** One scan is not enough to warn: it may have seen only a part of a beacon. */
-  #reviewKeys(): void {
-    const { domain, keyring } = this.identity;
-    const isMismatch = this.listing.namesakesIn(this.#sightings).filter(this.#isOwn).length > this.own.length;
-    this.#mismatches = isMismatch ? this.#mismatches + 1 : 0;
-    if (this.#mismatches !== 2) return;
-    const what = keyring === undefined ? 'a key, and this process has none' : 'another key, or none';
-    this.reporter.report('keys', `a node of domain '${domain}' on this machine has ${what}: give all the same key`);
   }
 }
 

@@ -8,6 +8,8 @@
 import { createServer, type AddressInfo } from 'node:net';
 import { datagramBacklogBytesMax, streamMessageBytesMax } from '../../lib/limits.js';
 import { canonicalAddress, isLoopback, type HostPort, domainTag, parseAddress } from '../addresses.js';
+import { admitToNetwork } from '../beacons/admission.js';
+import { Listing } from '../beacons/listing.js';
 import { meshMagic } from '../connections/handshake.js';
 import { listen } from '../connections/listener.js';
 import { socketOptions, tcpMedium, type Medium } from '../connections/medium.js';
@@ -30,7 +32,8 @@ import { besideServer, checkTcpOptions, type TcpOptions } from './tcp-options.js
  *
  * The factory rejects with a `TransportError` if it cannot listen there, if an address is not valid, or if it cannot
  * tell which address to advertise. It rejects with an `ExposedError`, before it listens, if the domain has neither a
- * `key` nor `insecure`. That holds on loopback too, which all users of a machine share.
+ * `key` nor `insecure`. That holds on loopback too, which all users of a machine share. On Linux it also rejects if this
+ * user runs the domain on this machine over another transport, or at these seeds with another key.
  *
  * Seeds that are not there are no error: they are tried again and again, and logged once. Addresses that cannot work
  * together are no error either: the log names them, with the remedy.
@@ -42,7 +45,14 @@ import { besideServer, checkTcpOptions, type TcpOptions } from './tcp-options.js
  * ```
  */
 export function tcp(options: TcpOptions = {}): TransportFactory {
-  return async (domain, handlers, keyring, insecure = false, isScript = false): Promise<Transport> => {
+  return async (
+    domain,
+    handlers,
+    keyring,
+    insecure = false,
+    isScript = false,
+    isObserver = false,
+  ): Promise<Transport> => {
     const checked = isScript ? besideServer(checkTcpOptions(options)) : checkTcpOptions(options);
     const reporter = createReporter((error) => handlers.error(error));
     // until there is a mesh, the seeds only help to choose this node's address
@@ -102,7 +112,13 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
       });
     };
     follow(discovery.endpoints);
-    await seek();
+    const listing = new Listing('tcp', domain, keyring, [address, ...(await seek()).map(canonicalAddress)]);
+    const newcomer = { keyring, isObserver, isScript, isLocal: isLocal && discovery.isOnlyLoopback };
+    const unlist = await admitToNetwork(listing, newcomer).catch(async (error: unknown) => {
+      stop();
+      await running.close();
+      throw error;
+    });
     await seedsSettled(mesh);
 
     const { seeds, dns, file } = checked;
@@ -122,6 +138,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
         return mesh.datagramsPending;
       },
       close() {
+        unlist();
         stop();
         return running.close();
       },

@@ -86,10 +86,7 @@ export function multicastPlaceOf(options: UdpMulticastOptions, domain: string) {
   const multicast: HostPort = { host: given?.host ?? derived.address, port: port ?? derived.port, family: on.family };
   /** The user has named the interface, and not one of its addresses. */
   const isByName = options.interface === on.name;
-  /** Processes of this machine need only the domain's name to meet here, as on the default transport. */
-  const isByDomainAlone =
-    on.loopback && on.family === 4 && multicast.host === derived.address && multicast.port === derived.port;
-  return { on, isByName, isByDomainAlone, multicast, unicastPort, ttl, datagramBytesMax };
+  return { on, isByName, multicast, unicastPort, ttl, datagramBytesMax };
 }
 
 function checkNumber(name: string, value: number, min: number, max: number): void {

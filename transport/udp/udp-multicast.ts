@@ -16,6 +16,8 @@ import type { RemoteInfo } from 'node:dgram';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { channelsMax } from '../../lib/limits.js';
 import { formatAddress, type HostPort, endpointOf, domainTag, isLoopback } from '../addresses.js';
+import { admitToNetwork } from '../beacons/admission.js';
+import { Listing } from '../beacons/listing.js';
 import { streamsMagic } from '../connections/handshake.js';
 import { tcpMedium } from '../connections/medium.js';
 import { DatagramsIn } from '../encryption/datagrams-in.js';
@@ -29,7 +31,6 @@ import type { Transport, TransportFactory } from '../transport.js';
 import { channelEndpoint, hasChannels } from './channels.js';
 import { DatagramsOut } from './datagrams-out.js';
 import { GroupMembership } from './group-membership.js';
-import { listOnLoopback } from './loopback-listing.js';
 import { multicastPlaceOf, type UdpMulticastOptions } from './multicast-options.js';
 import { lookForUnread } from './stall-probe.js';
 import { TcpStreams } from './streams.js';
@@ -47,6 +48,8 @@ const introductionMillis = 20;
  * The factory rejects with a `TransportError` if there is no such interface, the address or the port cannot
  * be used, or an option makes no sense. It rejects with an `ExposedError`, before it has
  * opened a socket, if the domain has neither a `key` nor `insecure`. That holds on loopback too, which all users of a machine share.
+ * On Linux it also rejects if this user runs the domain on this machine over another transport, or in this multicast group
+ * with another key.
  *
  * `receiveBufferBytes` is what the smaller of the two sockets was granted. Linux charges at least 832 bytes per datagram
  * against twice that (measured, kernel 6.18): datagrams from 1 KB up fit to about nine tenths of it or more, but of 100 byte ones
@@ -71,9 +74,12 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
     const { on, multicast } = place;
     const where = `UDP multicast ${formatAddress(multicast.host, multicast.port)} on ${on.address} (${on.name})`;
     refuseExposure(where, on.loopback, keyring, insecure);
-    const unlist = place.isByDomainAlone ? await listOnLoopback(domain, keyring, isObserver) : undefined;
+    const listing = new Listing('udp', domain, keyring, [
+      `${formatAddress(multicast.host, multicast.port)} ${on.name}`,
+    ]);
+    const unlist = await admitToNetwork(listing, { keyring, isObserver, isScript, isLocal: on.loopback });
     const sockets = await openSockets(place).catch((error: unknown) => {
-      unlist?.();
+      unlist();
       throw error;
     });
     const { unicast, server } = sockets;
@@ -136,7 +142,7 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
 
     async function close(): Promise<void> {
       isClosing = true;
-      unlist?.();
+      unlist();
       reporter.close();
       await Promise.all([out.close(), streams.close()]);
       await Promise.all([membership.close(), closeSocket(unicast)]);

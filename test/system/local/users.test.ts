@@ -100,5 +100,5 @@ laterAsRoot('users: with a key, the processes of several users form one domain',
   await a.run('set color green');
   t.is(await valueAt(startMember(stage, 'of-nobody', domain, [], { prefix: [...nobody, ...keyed] }), 'color'), 'green');
   t.is(await nodesSeen(keyed, domain), 'of-daemon,of-nobody');
-  t.regex(await nodesSeen(daemon, domain, 2), /has a key, and this process has none/);
+  t.regex(await nodesSeen(daemon, domain, 2), /with a key, and this process has none/);
 });

@@ -1,5 +1,6 @@
 /** What is fuzzed: every parser of what comes from outside a process. */
 import { deepStrictEqual, strictEqual } from 'node:assert/strict';
+import { isIPv4 } from 'node:net';
 import { streamMessageBytesMax } from '../../../lib/limits.js';
 import { NotDecodable } from '../../../actors/types/errors.js';
 import { PacketTap, followedMax } from '../../../actors/inspector/packet-tap.js';
@@ -34,6 +35,7 @@ import { Section, tagOf, whose } from '../../../lib/wire/packet.js';
 import { takeApart } from '../../../lib/wire/parts.js';
 import type { WireCodec } from '../../../lib/wire/schema.js';
 import { addressFault, domainTag, parseAddress } from '../../../transport/addresses.js';
+import { parseSocketTable } from '../../../transport/beacons/beacon.js';
 import { encodeHandshake, HandshakeReader, meshMagic } from '../../../transport/connections/handshake.js';
 import { messageKindMax, MessageReader, unitsOf } from '../../../transport/connections/messages.js';
 import { KeyPair } from '../../../transport/encryption/key-agreement.js';
@@ -217,6 +219,33 @@ const users: Target = {
         if (kind === 'hello') throw new Error('a handshake has passed without a proof');
       }
     }
+  },
+};
+
+const socketRow = (address: string, uid: number): string =>
+  ` 1234: ${address} 00000000:0000 07 00000000:00000000 00:00000000 00000000 ${uid}        0 98765 2 0000000000000000 0\n`;
+
+/** The kernel's table of UDP sockets, whose rows any user of a machine can add to. */
+const beacons: Target = {
+  name: 'beacons',
+  shows: 'tables of sockets: only addresses on loopback are taken, and no row changes what another says',
+  bytesMax: 1024,
+  codeMin: 300,
+  words: wordsOf('\n', ' ', ':', '7F', '0100007F', '4294967295'),
+  seeds: () => [
+    text.encode(socketRow('7F09097F:1F90', 1000) + socketRow('7F0A097F:1F90', 0) + socketRow('00000000:0035', 0)),
+  ],
+  run(input) {
+    const factsIn = (table: string): string[] =>
+      parseSocketTable(table).flatMap(({ uid, port, hosts }) =>
+        [...hosts].map((host) => {
+          if (!isIPv4(host) || !host.startsWith('127.') || !(uid >= 0 && port <= 65_535))
+            throw new Error(`${host}:${port} of user ${uid} was taken`);
+          return `${uid} ${host}:${port}`;
+        }),
+      );
+    const table = Buffer.from(input).toString('latin1');
+    deepStrictEqual(new Set(factsIn(table)), new Set(table.split('\n').flatMap(factsIn)));
   },
 };
 
@@ -588,6 +617,7 @@ export const targets: readonly Target[] = [
   messages,
   streams,
   users,
+  beacons,
   encrypted,
   rekeyed,
   codec,
