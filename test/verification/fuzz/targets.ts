@@ -15,7 +15,7 @@ import { readSummaries } from '../../../actors/host/reports/summaries.js';
 import { flushMessage } from '../../../lib/wire/flush-messages.js';
 import { routingMessage } from '../../../lib/wire/routing-messages.js';
 import { linkContext, linkMessage } from '../../../lib/links/messages.js';
-import { nodeId, type DomainId } from '../../../lib/ids.js';
+import { nodeId, type ConfigNumber, type DomainId, type GroupId } from '../../../lib/ids.js';
 import { noticeForm } from '../../../lib/membership/notices.js';
 import { controlMessage } from '../../../lib/membership/messages.js';
 import type { Config, NodeInfo } from '../../../lib/membership/configuration.js';
@@ -33,7 +33,7 @@ import { rosters } from './rosters.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import { Section, tagOf, whose } from '../../../lib/wire/packet.js';
 import { takeApart } from '../../../lib/wire/parts.js';
-import type { WireCodec } from '../../../lib/wire/schema.js';
+import { encode, type WireCodec } from '../../../lib/wire/schema.js';
 import { addressFault, domainTag, parseAddress } from '../../../transport/addresses.js';
 import { parseSocketTable } from '../../../transport/beacons/beacon.js';
 import { encodeHandshake, HandshakeReader, meshMagic } from '../../../transport/connections/handshake.js';
@@ -144,13 +144,19 @@ const codecs = [
   noticeForm,
 ] as const;
 
+/** No packet holds a notice of exclusion. */
+const notice = { incarnation: 7, number: 300 as ConfigNumber, groups: [1, 200] as GroupId[], isFinal: false };
+
 /** The messages of both planes. */
 const messages: Target = {
   name: 'messages',
-  shows: 'control, flush and link messages: what is read is written again as the same bytes',
+  shows: 'control, flush and link messages, and notices of exclusion: what is read is written again as the same bytes',
   bytesMax: 4096,
   words: [],
-  seeds: () => recorded().flatMap((packets) => codecs.map((_, i) => Uint8Array.of(i, ...packets.subarray(4)))),
+  seeds: () => [
+    ...recorded().flatMap((packets) => codecs.map((_, i) => Uint8Array.of(i, ...packets.subarray(4)))),
+    Uint8Array.of(codecs.indexOf(noticeForm), ...encode(noticeForm, notice)),
+  ],
   run: (input) => rewritten(codecs[(input[0] ?? 0) % codecs.length] as WireCodec<unknown>, input.subarray(1)),
 };
 
