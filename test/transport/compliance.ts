@@ -308,7 +308,8 @@ function streamTests({ name, network }: Spec): void {
     const a = await open(domain, handlers, undefined, true);
     t.teardown(() => a.close());
     await b.transport.close();
-    a.stream(b.address, bytesOf('first'));
+    // a mesh is connected already, and may have told of the close
+    if (downs.length === 0) a.stream(b.address, bytesOf('first'));
     await c.until(() => c.messages.length === 1);
     t.deepEqual(downs, [b.address, b.address, b.address]);
   });
