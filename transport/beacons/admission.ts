@@ -21,8 +21,7 @@ const explanations: Readonly<Record<Obstacle, string>> = {
   local: 'over the default transport: leave the option transport out here too (on the command line, --transport)',
   udp: 'over udpMulticast(): give this process that transport too (on the command line, --transport udp)',
   tcp: 'over tcp(): give this process that transport too (on the command line, --transport tcp and --seeds)',
-  'a key':
-    'with a key, and this process has none: give it that key, by the option key, NACT_GROUPS_KEY or NACT_GROUPS_KEY_FILE',
+  'a key': 'with a key, and this process has none: give it that key (on the command line, --key-file)',
   'no key':
     'without a key, and this process has one: leave out the option key, NACT_GROUPS_KEY and NACT_GROUPS_KEY_FILE',
   'another key': 'with another key: give this process the same keys, in the same order',

@@ -1,4 +1,5 @@
 /** The processes of one user in one network namespace form one domain, whatever else sets them apart. */
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
@@ -71,6 +72,19 @@ laterAsRoot(
     }
   },
 );
+
+test.serial('one domain: a member with a key, or on TCP, stops beside the running one', async (t) => {
+  const domain = freshDomain();
+  await firstView(startMember(stageOf(t), 'a', domain, patient));
+  const member = ['member', '--domain', domain, '--group', 'g'];
+  const [keyed, overTcp] = await Promise.all([
+    runBehind(['env', `NACT_GROUPS_KEY=${randomBytes(32).toString('hex')}`], ...member),
+    runBehind([], ...member, '--transport', 'tcp', '--insecure'),
+  ]);
+  t.regex(keyed.stderr, /^error: .*already runs on this machine without a key, and this process has one/m);
+  t.regex(overTcp.stderr, /^error: .*already runs on this machine over the default transport/m);
+  t.deepEqual([keyed.code, overTcp.code], [1, 1]);
+});
 
 secondTier.serial('one domain: processes that start together never found two', async (t) => {
   const stage = stageOf(t);

@@ -123,7 +123,7 @@ test.serial(
     t.like(objectsIn(json), [{ id: 'one', data: 'ann', error: 'Error: no \x1bann' }]);
     t.regex(locks.stdout, /lock 'till' +a /);
     t.is(own.stdout, '{"$bigint":"8"}\n');
-    t.regex(stranger.stderr, /no node of domain .* answers: .* key/);
+    t.regex(stranger.stderr, /already runs on this machine with another key/);
     t.regex(unjudged.stderr, /authorize refuses jobs.pause: operators only/);
     t.regex(unasked.stderr, /not deleted: nobody has answered; in a script, add --yes/);
     t.false(await mails.isPaused());
