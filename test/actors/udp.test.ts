@@ -122,7 +122,7 @@ const outward = outwardAddress('an interface but loopback');
     t.regex(error?.message ?? '', /insecure: true/);
     const b = system(t, memoryHub(), 'b', { ...options, insecure: true });
     await ready(b);
-    await ready(system(t, memoryHub(), 'c', { ...options, key: 'ab'.repeat(32) }));
+    await ready(system(t, memoryHub(), 'c', { ...options, domain: freshDomain(), key: 'ab'.repeat(32) }));
     // it shows where it is, and is in
     await ready(system(t, memoryHub(), 'd', { ...options, insecure: true }));
     const { nodes } = await first(domain(b).views, ({ nodes: all }) => all.length > 1);
