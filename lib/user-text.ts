@@ -18,7 +18,11 @@ export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 /** A file has a fault in a line. */
 export class LineFault extends Error {
   /** `line` counts from 1. `why` says what is wrong, and what to do. */
-  constructor(file: string, line: number, why: string) {
+  constructor(
+    file: string,
+    line: number,
+    readonly why: string,
+  ) {
     super(`${file}:${line}: ${why}`);
   }
 }

@@ -1,5 +1,5 @@
 /** Cuts the text of a CSV file into records, with the lines on which they begin. It holds one piece of text at a time. */
-import { CsvError, parse } from 'csv-parse';
+import { CsvError, parse, type Parser } from 'csv-parse';
 import { breaksIn } from '../../lib/user-text.js';
 import type { Cell } from './csv-cells.js';
 import type { Layout } from './row-layout.js';
@@ -20,50 +20,74 @@ export async function* recordsOf(
   layout: Layout,
   columnAt: (at: number) => string | number,
 ): AsyncGenerator<CsvRecord> {
-  // a stream that fails drops what it has not handed out, but the records before a fault may have an earlier fault
-  const records: CsvRecord[] = [];
-  let cells: Cell[] = [];
-  let line = 1;
-  const parser = parse({
-    delimiter: layout.separator,
-    record_delimiter: ['\r\n', '\n', '\r'],
-    relax_column_count: true,
-    ltrim: layout.isSpaced,
-    cast: (text, { quoting: isQuoted }) => cells.push({ text, isQuoted }),
-    on_record: () => {
-      records.push({ line, cells });
-      // the parser counts CRLF in a cell as two lines
-      line += cells.reduce((lines, cell) => lines + (cell.isQuoted ? breaksIn(cell.text) : 0), 1);
-      cells = [];
-      return null;
-    },
-  });
-  // the callbacks of `write` and `end` get the error too
-  parser.on('error', () => undefined);
-  const faultInCell = (why: string): Error => faultAt(file, { line }, `${why}: ${quoting}`, columnAt(cells.length));
+  const cutter = new RecordCutter(file, layout, columnAt);
+  for await (const piece of pieces) yield* cutter.take(piece);
+  yield* cutter.end();
+}
 
-  /** Parses a piece, or without one the rest. */
-  async function* feed(piece?: string): AsyncGenerator<CsvRecord> {
-    const error = await new Promise<Error | null | undefined>((resolve) =>
-      piece === undefined ? parser.end(resolve) : parser.write(piece, resolve),
-    );
-    yield* records.splice(0);
+/**
+ * Feeds the parser, and collects its records through its callbacks. Reading it as a stream would not do: a stream that fails
+ * drops what it has not handed out, but the records before a fault may have an earlier fault.
+ */
+class RecordCutter {
+  readonly #parser: Parser;
+  /** Those that are complete, and not handed out yet. */
+  readonly #records: CsvRecord[] = [];
+  /** The record that is being read. Its length counts only whole pieces. */
+  #open = { line: 1, cells: [] as Cell[], length: 0 };
+
+  constructor(
+    private readonly file: string,
+    layout: Layout,
+    private readonly columnAt: (at: number) => string | number,
+  ) {
+    this.#parser = parse({
+      delimiter: layout.separator,
+      record_delimiter: ['\r\n', '\n', '\r'],
+      relax_column_count: true,
+      ltrim: layout.isSpaced,
+      cast: (text, { quoting: isQuoted }) => this.#open.cells.push({ text, isQuoted }),
+      on_record: () => this.#endRecord(),
+    });
+    // the callbacks of `write` and `end` get the error too
+    this.#parser.on('error', () => undefined);
+  }
+
+  /** The records that this piece completes. */
+  async *take(piece: string): AsyncGenerator<CsvRecord> {
+    this.#open.length += piece.length;
+    yield* this.#handOut(await new Promise((resolve) => this.#parser.write(piece, resolve)));
+    if (this.#open.length > rowLengthMax)
+      throw this.#faultInCell(`the row has more than ${rowLengthMax} characters, so a quote may never be closed`);
+  }
+
+  /** The last record, which needs no line break. */
+  async *end(): AsyncGenerator<CsvRecord> {
+    yield* this.#handOut(await new Promise((resolve) => this.#parser.end(resolve)));
+  }
+
+  /** Returns null, so that the parser keeps nothing. */
+  #endRecord(): null {
+    const { line, cells } = this.#open;
+    this.#records.push({ line, cells });
+    // the parser's own count takes CRLF in a cell for two lines
+    const breaks = cells.reduce((sum, { text, isQuoted }) => sum + (isQuoted ? breaksIn(text) : 0), 0);
+    this.#open = { line: line + breaks + 1, cells: [], length: 0 };
+    return null;
+  }
+
+  /** Yields the complete records, and then throws the parser's error, if it has one. */
+  *#handOut(error: unknown): Generator<CsvRecord> {
+    yield* this.#records.splice(0);
     if (!error) return;
     if (!(error instanceof CsvError)) throw error;
-    throw faultInCell(
-      error.code === 'CSV_QUOTE_NOT_CLOSED'
-        ? 'its quote is never closed, so the file may be cut off'
-        : 'it has a quote that neither begins nor ends the cell',
-    );
+    if (error.code === 'CSV_QUOTE_NOT_CLOSED')
+      throw this.#faultInCell('its quote is never closed, so the file may be cut off');
+    throw this.#faultInCell('it has a quote that neither begins nor ends the cell');
   }
 
-  let rowLength = 0;
-  for await (const piece of pieces) {
-    const before = line;
-    yield* feed(piece);
-    rowLength = line === before ? rowLength + piece.length : 0;
-    if (rowLength > rowLengthMax)
-      throw faultInCell(`the row has more than ${rowLengthMax} characters, so a quote may never be closed`);
+  #faultInCell(why: string): Error {
+    const { line, cells } = this.#open;
+    return faultAt(this.file, { line }, `${why}: ${quoting}`, this.columnAt(cells.length));
   }
-  yield* feed();
 }

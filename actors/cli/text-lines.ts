@@ -10,22 +10,25 @@ const lineLengthMax = 256 * 1024 * 1024;
 /** The text in pieces, none of which ends between CR and LF. Throws {@link LineFault}. */
 export async function* piecesOf(chunks: Chunks, file: string): AsyncGenerator<string> {
   let reader: TextReader | undefined;
-  let head: Uint8Array = new Uint8Array();
+  for await (const chunk of withWholeSignature(chunks)) {
+    reader ??= new TextReader(file, encodingOf(chunk, file));
+    yield reader.take(chunk);
+  }
+  if (reader) yield reader.end();
+}
+
+/** The same bytes, in chunks of which the first is long enough to show the encoding, or is the whole file. */
+async function* withWholeSignature(chunks: Chunks): AsyncGenerator<Uint8Array> {
+  let head = Buffer.alloc(0);
   for await (const chunk of chunks) {
-    if (reader) {
-      yield reader.take(chunk);
-      continue;
+    if (head.length >= signatureBytes) {
+      yield chunk;
+    } else {
+      head = Buffer.concat([head, chunk]);
+      if (head.length >= signatureBytes) yield head;
     }
-    head = Buffer.concat([head, chunk]);
-    if (head.length < signatureBytes) continue;
-    reader = new TextReader(file, encodingOf(head, file));
-    yield reader.take(head);
   }
-  if (!reader) {
-    reader = new TextReader(file, encodingOf(head, file));
-    yield reader.take(head);
-  }
-  yield reader.end();
+  if (head.length < signatureBytes) yield head;
 }
 
 /** The lines with their numbers from 1, without ends and byte order marks. Throws {@link LineFault}. */
