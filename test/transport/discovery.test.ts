@@ -234,7 +234,7 @@ test('a node reads a file in any common encoding, and names the line that it can
   }
   t.deepEqual(found.faults, []);
   writeFileSync(file, Buffer.from('\ufeff10.0.0.1:7000\n', 'utf16le').subarray(2));
-  await found.fault(/^file .*nodes:1: it is UTF-16 without a byte order mark.*what was known before holds$/);
+  await found.fault(/^file [^:]*nodes: it is UTF-16 without a byte order mark.*what was known before holds$/);
   // what a comment is written in is nobody's affair
   writeFileSync(file, Buffer.from('10.0.0.3:7000 # in Orl\u00ed\n', 'latin1'));
   await found.found('10.0.0.3:7000');

@@ -1,7 +1,8 @@
 /** Peer discovery by a file with one 'host:port' a line. '#' begins a comment. */
 import { readFile, stat } from 'node:fs/promises';
+import { getSystemErrorMessage } from 'node:util';
 import { endpointsMax } from '../../lib/limits.js';
-import { readAsciiText } from '../../lib/user-text.js';
+import { LineFault, readAsciiText } from '../../lib/user-text.js';
 import type { Reporter } from '../reporter.js';
 import { endpointsOf } from './names.js';
 import { type AddressSource, LastAnswer } from './source.js';
@@ -25,7 +26,9 @@ export function fileSource(file: string, refreshMillis: number, reporter: Report
     what: `file ${file}`,
     millis: fileMillis,
     async read() {
-      const text = await readList(file);
+      const text = await readList(file).catch((error: unknown) => {
+        throw withoutPath(error);
+      });
       if (text !== known) {
         lines = text.split('\n').flatMap((line, i) => {
           const address = line.replace(/#.*/s, '').trim();
@@ -62,4 +65,11 @@ async function readList(file: string): Promise<string> {
     );
   }
   return readAsciiText(await readFile(file), file);
+}
+
+/** The same fault without the name of the file, since the log begins its line with that. */
+function withoutPath(error: unknown): unknown {
+  if (error instanceof LineFault) return new Error(error.why);
+  const { code, errno } = error as NodeJS.ErrnoException;
+  return errno === undefined ? error : new Error(`${code}: ${getSystemErrorMessage(errno)}`);
 }
