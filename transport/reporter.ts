@@ -13,9 +13,17 @@ export interface Reporter {
   close(): void;
 }
 
+/** A reporter as its owner has it. */
+export interface OwnedReporter extends Reporter {
+  /** Gives the failures that are held back their line now. */
+  flush(): void;
+}
+
 interface Window {
   held: number;
   last: string;
+  /** True if all that are held back have the text `last`. */
+  areAlike: boolean;
   fields: object | undefined;
   cancel: () => void;
 }
@@ -30,7 +38,7 @@ export function createReporter(
   error: (error: Error, fields?: object) => void,
   defer: (task: () => void) => unknown = setImmediate,
   after: SetTimer = inRealTime,
-): Reporter {
+): OwnedReporter {
   const windows = new Map<string, Window>();
   let closed = false;
 
@@ -38,13 +46,21 @@ export function createReporter(
     if (!closed) error(new Error(message), fields);
   };
 
+  const tellHeld = (window: Window): void => {
+    const { held, last, areAlike, fields } = window;
+    if (held === 0) return;
+    window.held = 0;
+    const count = areAlike
+      ? `${held} times in the last second`
+      : `${held - 1} more of this kind left out in the last second`;
+    tell(held === 1 ? last : `${last} (${count})`, fields);
+  };
+
   const windowEnds = (kind: string): void => {
     const window = windows.get(kind);
     if (window === undefined) return;
     if (window.held === 0) return void windows.delete(kind);
-    const times = window.held === 1 ? '' : ` (${window.held} times in the last second)`;
-    tell(`${window.last}${times}`, window.fields);
-    window.held = 0;
+    tellHeld(window);
     window.cancel = after(logWindowMillis, () => windowEnds(kind));
   };
 
@@ -54,15 +70,17 @@ export function createReporter(
       if (windows.size >= logKindsMax && !windows.has(kind)) kind = 'other';
       const window = windows.get(kind);
       if (window !== undefined) {
+        window.areAlike = window.held === 0 || (window.areAlike && window.last === message);
         window.held += 1;
         window.last = message;
         window.fields = fields;
         return;
       }
       const cancel = after(logWindowMillis, () => windowEnds(kind));
-      windows.set(kind, { held: 0, last: message, fields, cancel });
+      windows.set(kind, { held: 0, last: message, areAlike: true, fields, cancel });
       defer(() => tell(message, fields));
     },
+    flush: () => windows.forEach(tellHeld),
     close() {
       closed = true;
       for (const window of windows.values()) window.cancel();

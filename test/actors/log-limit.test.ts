@@ -12,14 +12,23 @@ test('a thousand lines of one kind become two, and the second has the count', as
   const log = limitedLog(logger);
   t.teardown(() => log.close());
   for (let i = 1; i <= 1000; i++) log.note('error', 'undecodable g', `a message cannot be decoded: ${i}`);
-  for (let i = 1; i <= 3; i++) log.note('warn', 'direct g', `dropped: ${i}`);
+  for (let i = 1; i <= 3; i++) log.note('warn', 'direct g', 'dropped');
   await eventually(() => lines.length >= 4, 'the counts');
   t.deepEqual(lines.toSorted(), [
     'error a message cannot be decoded: 1',
-    'error a message cannot be decoded: 1000 (999 times in the last second)',
-    'warn dropped: 1',
-    'warn dropped: 3 (2 times in the last second)',
+    'error a message cannot be decoded: 1000 (998 more of this kind left out in the last second)',
+    'warn dropped',
+    'warn dropped (2 times in the last second)',
   ]);
+});
+
+test('a log that closes within the second still says how many lines it has left out', async (t) => {
+  const { logger, lines } = rememberingLogger();
+  const log = limitedLog(logger);
+  for (const name of 'abcd') log.note('error', 'gateway', `${name} has failed`);
+  await setImmediate();
+  log.close();
+  t.deepEqual(lines, ['error a has failed', 'error d has failed (2 more of this kind left out in the last second)']);
 });
 
 test('the first line of a kind is written before any other event, so a node that stops next does not lose it', async (t) => {

@@ -13,7 +13,7 @@ export interface LimitedLog {
    * kind has its own limit.
    */
   note(level: 'error' | 'warn', kind: string, message: string, fields?: object): void;
-  /** Logs nothing more. */
+  /** Logs the counts that are still due, and then nothing more. */
   close(): void;
 }
 
@@ -26,8 +26,10 @@ export function limitedLog(log: Logger, after?: SetTimer): LimitedLog {
   return {
     note: (level, kind, message, fields) => reporters[level].report(kind, message, fields),
     close() {
-      reporters.error.close();
-      reporters.warn.close();
+      for (const reporter of Object.values(reporters)) {
+        reporter.flush();
+        reporter.close();
+      }
     },
   };
 }
