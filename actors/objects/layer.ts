@@ -97,7 +97,6 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
   /** By method: the keys that are in memory for their due letters. */
   readonly admitted = new Map<string, number>();
   readonly quota: Quota;
-  readonly lastingQuota: Quota;
   readonly receiptBudget: ReceiptBudget;
   readonly lastingBudget: LastingBudget;
   readonly notices: Notices;
@@ -138,7 +137,6 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     );
     this.slots = new Slots(type);
     this.quota = new Quota(type);
-    this.lastingQuota = new Quota(type);
     this.receiptBudget = new ReceiptBudget(this, registry.layers);
     this.lastingBudget = new LastingBudget(this, registry.layers);
     this.notices = new Notices(type);

@@ -19,8 +19,6 @@ export interface TypeRuntime {
   readonly port: FullPort;
   readonly store: RowStore;
   readonly quota: Quota;
-  /** The same for calls with lasting keys, which the room for those bounds. */
-  readonly lastingQuota: Quota;
   readonly notices: Notices;
   readonly pauses: Runner['pauses'];
   readonly turns: Turns;

@@ -1,13 +1,14 @@
 /** What becomes of a journal at the end of a run, and what the caller learns (rules I4, I5 and I7). */
 import { InvalidOption } from '../../api/index.js';
 import { pack, unpack } from '../../common/packing.js';
-import type { Thrown } from '../../common/thrown.js';
+import { summaryOf, type Thrown } from '../../common/thrown.js';
 import { upgradeErrors, withoutWaiting } from '../../common/upgrade-errors.js';
 import { type Answer, dataIn, errorAnswer, errorIn, isError, isTransient } from '../model/answer.js';
 import { assert } from '../model/assert.js';
 import { forUser, framesIn, whereFailed } from '../model/describing.js';
 import { CallFailed, failedAfter, listed } from '../model/errors.js';
 import { causeOf, type Origin } from '../model/origin.js';
+import { reservationFor } from '../replica/lasting-receipts.js';
 import {
   type Entry,
   type Failure,
@@ -66,8 +67,8 @@ export function endJournal(calls: JournaledCalls, outcome: Outcome, hasCaller: b
 export function whyFailed(error: Error | undefined, tookEffect: readonly string[] = []): string {
   const isSaid = tookEffect.length === 0 || (error instanceof CallFailed && error.tookEffect !== undefined);
   const cause = error instanceof CallFailed && error.code === 'conflict' ? error.cause : undefined;
-  if (cause instanceof Error) return `${String(error)}. The run has ended with ${String(cause)}`;
-  return isSaid ? String(error) : `${String(error)}. These took effect: ${listed(tookEffect)}`;
+  if (cause instanceof Error) return `${summaryOf(error)}. The run has ended with ${summaryOf(cause)}`;
+  return isSaid ? summaryOf(error) : `${summaryOf(error)}. These took effect: ${listed(tookEffect)}`;
 }
 
 /** A failed call whose caller comes back leaves the operators' list. */
@@ -147,9 +148,11 @@ function keepForRetry({ journal }: JournaledCalls, failure: Failure): Effect[] {
   if (journal.outer.source.kind !== 'key') return [{ kind: 'journal-fail', id, failure }];
   // the memos at its targets stay too
   const { runtime, type } = journal.coordinator;
-  const quota = isLasting(type, journal.origin) ? runtime.lastingQuota : runtime.quota;
-  quota.charge(owner, keep, 2 * Math.max(0, journal.bytes - journal.chargedBytes));
-  return [{ kind: 'journal-fail', id, failure, ticks: ticksFor(keep) }];
+  const ticks = ticksFor(keep);
+  const failing: Effect = { kind: 'journal-fail', id, failure, ticks };
+  if (isLasting(type, journal.origin)) return [failing, reservationFor(owner, id, 2 * journal.bytes, ticks)];
+  runtime.quota.charge(owner, keep, 2 * Math.max(0, journal.bytes - journal.chargedBytes));
+  return [failing];
 }
 
 function keepAsFailed({ journal, run }: JournaledCalls, failure: Failure): Effect[] {

@@ -198,6 +198,7 @@ function keepReceipt(codec: Codec, rows: Rows, effect: EffectOf<'receipt' | 'new
     answer: receipt.answer,
     until: rows.counters.tick + receipt.until,
     ...(receipt.lead !== undefined && { lead: receipt.lead }),
+    ...(receipt.reserved !== undefined && { reserved: receipt.reserved }),
   };
   if (isLastingHolder(user)) {
     if (effect.kind === 'receipt') dropLastingReceipt(codec, rows, id);

@@ -9,6 +9,7 @@ import type { Codec } from '../../api/index.js';
 import { pack, unpack } from '../../common/packing.js';
 import { bytesOf } from './receipts.js';
 import type { LastingTotals, Receipt } from './records/receipts.js';
+import type { Effect } from './records/shard.js';
 import { areas, under } from './rows/areas.js';
 import { moveBackReference, tagOf } from './rows/back-references.js';
 import type { Rows } from './rows/rows.js';
@@ -40,7 +41,16 @@ export function isLastingHolder(holder: unknown): boolean {
 
 /** What a lasting receipt counts, which is about what it takes on disk. Snapshots hold sums of this, so it cannot change. */
 export function lastingBytesOf(receipt: Receipt): number {
-  return extraBytes + bytesOf(receipt);
+  return extraBytes + bytesOf(receipt) + (receipt.reserved ?? 0);
+}
+
+/**
+ * The effect that counts the journal of a failed call for so many ticks. A *reservation* is a receipt that answers no call.
+ * It replaces the one of the same journal's last failure.
+ */
+export function reservationFor(user: string, journal: string, bytes: number, ticks: number): Effect {
+  const receipt = { digest: '', answer: ['result', 0], until: ticks, reserved: bytes } as const;
+  return { kind: 'receipt', user: lastingHolderOf(user), id: `${journal} journal`, receipt };
 }
 
 /** The bytes of a holder, if its account is one of the shard's largest; otherwise 0. It needs no load. */

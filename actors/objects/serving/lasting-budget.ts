@@ -5,14 +5,14 @@
  */
 import type { Environment } from '../../api/index.js';
 import type { FullPort } from '../../sharding/index.js';
-import { type Quota, tooManyRemembered } from '../coordinator/quota.js';
-import { assert } from '../model/assert.js';
+import { tooManyRemembered } from '../coordinator/quota.js';
 import type { ObjectType } from '../model/definition.js';
 import { lastingHolderOf, residentBytesOf } from '../replica/lasting-receipts.js';
 import { heapPerByte } from '../replica/receipts.js';
 import { isBlank } from '../replica/rows/blank.js';
 import type { RowStore } from '../replica/rows/rows.js';
-import { heapBytesForReceipts, recount } from './receipt-budget.js';
+import { heapBytesForReceipts } from './receipt-budget.js';
+import { recount, RoomCount } from './room-count.js';
 
 const shareOfDisk = 1 / 10;
 
@@ -24,9 +24,7 @@ interface Usage {
 
 /** The room as one type sees it. */
 export class LastingBudget {
-  /** Those of receipts whose commits are not confirmed yet. */
-  #draftedBytes = 0;
-  #credit = { bytes: 0, until: 0 };
+  readonly count = new RoomCount();
   #disk = { room: 0, until: -Infinity };
   readonly #inHeapMax = heapBytesForReceipts() / heapPerByte;
 
@@ -37,22 +35,14 @@ export class LastingBudget {
       readonly type: ObjectType;
       readonly port: FullPort;
       readonly store: RowStore;
-      readonly lastingQuota: Quota;
     },
     private readonly runtimes: ReadonlyMap<string, { readonly lastingBudget: LastingBudget }>,
   ) {}
 
-  /** Counts a receipt that no replica has yet. A negative number takes that back. */
-  draft(bytes: number): void {
-    this.#draftedBytes += bytes;
-    this.#credit.bytes -= Math.max(0, bytes);
-    assert(this.#draftedBytes >= 0, 'a draft is taken back once');
-  }
-
   /** Why this user gets no further lasting key. Undefined if there is room. */
   whyFull(user: string): string | undefined {
     const { env, type } = this.runtime;
-    if (this.#credit.bytes > 0 && env.elapsed() < this.#credit.until) return undefined;
+    if (this.count.hasCredit(env)) return undefined;
     const own = this.#usageFor(user);
     if (own.bytes >= type.lasting.bytesMax) return tooManyRemembered;
     const all = { ...own };
@@ -69,13 +59,12 @@ export class LastingBudget {
     }
     if (all.inHeap >= this.#inHeapMax)
       return 'its process remembers too many idempotency keys for its heap; install classic-level, or lower rememberFor';
-    // below half of the room no user can be at the limit
     const spare = Math.min(
       type.lasting.bytesMax / 2 - own.bytes,
       onDisk / 2 - all.bytes,
       this.#inHeapMax / 2 - all.inHeap,
     );
-    if (spare > 8 * recount.bytes) this.#credit = { bytes: recount.bytes, until: env.elapsed() + recount.millis };
+    this.count.noteSpare(env, spare);
     return undefined;
   }
 
@@ -90,8 +79,8 @@ export class LastingBudget {
 
   /** The usage of this type, in which that of one user counts twice. */
   #usageFor(user: string): Usage {
-    const { type, port, store, lastingQuota } = this.runtime;
-    const usage = { bytes: this.#draftedBytes + lastingQuota.bytesFor(user), inHeap: 0 };
+    const { type, port, store } = this.runtime;
+    const usage = { bytes: this.count.draftedBytes, inHeap: 0 };
     const holder = lastingHolderOf(user);
     for (let shard = 0; type.isDurable && shard < type.shards; shard++) {
       const shared = port.sharedOf(shard);

@@ -9,18 +9,16 @@ import { getHeapStatistics } from 'node:v8';
 import type { Environment } from '../../api/index.js';
 import type { FullPort } from '../../sharding/index.js';
 import { tooManyRemembered } from '../coordinator/quota.js';
-import { assert } from '../model/assert.js';
 import type { ObjectType } from '../model/definition.js';
 import { heapBytesOf, heapPerByte } from '../replica/receipts.js';
 import { isBlank } from '../replica/rows/blank.js';
 import type { Rows, RowStore } from '../replica/rows/rows.js';
+import { RoomCount } from './room-count.js';
 
 /** The rest is for states, for snapshots, and for what other coordinators let in. */
 const shareOfHeap = 1 / 4;
 /** Node.js counts so much for young objects into the heap's limit. Receipts cannot stay there. */
 const youngBytes = 96 * 1024 * 1024;
-/** While the room is nearly empty, a count holds for so long, and for so many new bytes. */
-export const recount = { millis: 50, bytes: 128 * 1024 };
 
 function heapLimit(): number {
   // Bun's heap has no limit of its own
@@ -42,9 +40,7 @@ interface Usage {
 
 /** The room as one type sees it. */
 export class ReceiptBudget {
-  /** Those of receipts whose commits are not confirmed yet. */
-  #draftedBytes = 0;
-  #credit = { bytes: 0, until: 0 };
+  readonly count = new RoomCount();
   readonly #heapBytesMax = heapBytesForReceipts();
 
   /** `runtimes` has all types of the system, this one too. */
@@ -63,17 +59,10 @@ export class ReceiptBudget {
     return Math.min(this.runtime.type.limits.rememberBytesMax, expiry ? Infinity : this.#heapBytesMax / heapPerByte);
   }
 
-  /** Counts a receipt that no replica has yet. A negative number takes that back. */
-  draft(bytes: number): void {
-    this.#draftedBytes += bytes;
-    this.#credit.bytes -= Math.max(0, bytes);
-    assert(this.#draftedBytes >= 0, 'a draft is taken back once');
-  }
-
   /** Why this user gets no further receipt. Undefined if there is room. */
   whyFull(user: string): string | undefined {
     const { env, type } = this.runtime;
-    if (this.#credit.bytes > 0 && env.elapsed() < this.#credit.until) return undefined;
+    if (this.count.hasCredit(env)) return undefined;
     const { bytes } = this.usageFor(user);
     if (bytes >= type.limits.rememberBytesMax) return tooManyRemembered;
     let heap = 0;
@@ -82,16 +71,15 @@ export class ReceiptBudget {
       const remedy = 'try again later, lower rememberFor, or raise --max-old-space-size, which bounds rememberBytesMax';
       return `its process remembers too many calls for its heap; ${remedy}`;
     }
-    // below half of the room no user can be at the limit
     const spare = Math.min(type.limits.rememberBytesMax / 2 - bytes, (this.#heapBytesMax / 2 - heap) / heapPerByte);
-    if (spare > 8 * recount.bytes) this.#credit = { bytes: recount.bytes, until: env.elapsed() + recount.millis };
+    this.count.noteSpare(env, spare);
     return undefined;
   }
 
   /** The usage of this type, in which that of one user counts twice. */
   usageFor(user: string): Usage {
     const { type, port, store } = this.runtime;
-    const usage = { bytes: this.#draftedBytes, heap: heapPerByte * this.#draftedBytes };
+    const usage = { bytes: this.count.draftedBytes, heap: heapPerByte * this.count.draftedBytes };
     for (let shard = 0; shard < type.shards; shard++) {
       const shared = port.sharedOf(shard);
       if (!shared || isBlank(shared)) continue;

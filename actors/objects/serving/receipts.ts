@@ -19,8 +19,7 @@ import { type Effect, tickMillis } from '../replica/records/shard.js';
 import { failure, type Outcome } from '../run/outcome.js';
 import type { LastingBudget } from './lasting-budget.js';
 import type { ReceiptBudget } from './receipt-budget.js';
-
-type Room = ReceiptBudget | LastingBudget;
+import type { RoomCount } from './room-count.js';
 
 /** The receipts of calls that have not committed get only so much of the room. */
 const uncommittedShare = 1 / 8;
@@ -41,7 +40,7 @@ export class Receipts {
   /** Those whose commits are not confirmed yet. */
   readonly #drafted = new Map<string, Receipt>();
   /** Their bytes, by the room that counts them. */
-  readonly #draftedBytes = new Map<Room, number>();
+  readonly #draftedBytes = new Map<RoomCount, number>();
   /** See `Tables.authors`. */
   readonly #authors: StagedRows<string>;
 
@@ -141,7 +140,7 @@ export class Receipts {
     if (coordinator.isOver) return;
     if (serial) this.#authors.set(callName(serial, serial.number), owner);
     this.#drafted.set(id, receipt);
-    const room = lasts ? this.lastingBudget : this.budget;
+    const room = (lasts ? this.lastingBudget : this.budget).count;
     const bytes = lasts ? lastingBytesOf(receipt) : bytesOf(receipt);
     this.#draft(room, bytes);
     coordinator.whenConfirmed(() => {
@@ -157,7 +156,7 @@ export class Receipts {
     return lasting ?? receiptIn(rows, origin.owner, origin.id);
   }
 
-  #draft(room: Room, bytes: number): void {
+  #draft(room: RoomCount, bytes: number): void {
     this.#draftedBytes.set(room, (this.#draftedBytes.get(room) ?? 0) + bytes);
     room.draft(bytes);
   }

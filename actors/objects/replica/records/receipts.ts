@@ -11,6 +11,8 @@ export interface Receipt {
   readonly lead?: string;
   /** Describes the answer in the row `lead`: see replica/withheld.ts. */
   readonly withheld?: { readonly isError: boolean; readonly bytes: number };
+  /** The bytes of a failed call's journal, if it stands for one: see replica/lasting-receipts.ts. */
+  readonly reserved?: number;
 }
 
 /** What stays in memory of a shard's lasting receipts: see replica/lasting-receipts.ts. */

@@ -32,8 +32,8 @@ function spawnWallets(system: Ref<never>, props: ObjectProps = {}) {
     state: () => 0,
     methods: {
       add: (ctx, padding = 0) => (++ctx.state, padding > 0 ? 'x'.repeat(padding) : ctx.state),
-      async charge(ctx) {
-        await ctx.step('charge', () => ++bank.charges);
+      async charge(ctx, padding = 0) {
+        await ctx.step('charge', () => `${++bank.charges}${'x'.repeat(padding)}`);
         if (bank.isDown) throw new Error('no receipt yet');
         return ++ctx.state;
       },
@@ -148,6 +148,33 @@ test('beyond a tenth of the disk only new own keys are refused, and one user get
   t.is(await domain.until(read(wallets.of('ann0'), Number)), 1);
   await domain.advance(25 * hour);
   t.is(await domain.until(as('new').add()), 3);
+});
+
+test('the journals of failed calls keep their part of the disk through a restart, for as long as they last', async (t) => {
+  const { domain } = await shop(t);
+  domain.disk('a').capacity = 40_000_000;
+  const fail = (key: string): Promise<Error | undefined> => {
+    const { as, bank } = domain.node('a').actors;
+    bank.isDown = true;
+    return t.throwsAsync(domain.until(as(key, 'ann', key).charge(100_000)));
+  };
+  const isFull = async (): Promise<boolean> => /share of its disk/.test(String(await fail('new')));
+  // a journal counts once, however often its call is repeated
+  for (let round = 0; round < 3; round++) {
+    for (let key = 0; key < 10; key++) t.regex(String(await fail(`${key}`)), /no receipt yet/);
+    await domain.advance(2000);
+  }
+  t.true(await isFull());
+  domain.losePower();
+  domain.start('a');
+  await domain.expectConverged();
+  t.true(await isFull());
+  await domain.advance(20 * hour);
+  for (let key = 0; key < 10; key++) t.regex(String(await fail(`${key}`)), /no receipt yet/);
+  await domain.advance(20 * hour);
+  t.true(await isFull());
+  await domain.advance(6 * hour);
+  t.false(await isFull());
 });
 
 test('keys outlast a crash of all, a split and a move', async (t) => {
