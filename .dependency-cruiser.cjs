@@ -176,12 +176,12 @@ module.exports = {
         'adapters',
         { path: '^actors/adapters/' },
         [
-          '^actors/(adapters/|legacy/limiter-names|(toolkit/)?index)',
+          '^actors/(adapters/|common/contents|legacy/limiter-names|(toolkit/)?index)',
           packages('nact', 'express-session', 'socket.io-adapter'),
         ],
         { builtins: true },
       ),
-      comment: 'adapters use the public API, and the packages whose classes they extend',
+      comment: "adapters use the public API, the marks of users' data, and the packages whose classes they extend",
     },
     {
       ...only(

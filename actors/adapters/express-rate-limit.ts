@@ -4,6 +4,7 @@
  * @module nact-groups/express-rate-limit
  */
 import type { Ref } from 'nact';
+import { withoutContents } from '../common/contents.js';
 import { environment, type GroupsOptions } from '../index.js';
 import { formerCounts } from '../legacy/limiter-names.js';
 import {
@@ -177,5 +178,7 @@ function termsOf(options: { readonly windowMs: number }): string {
 
 /** Callers of some methods expect no failure, so a rejection would end their process. It becomes a warning. */
 async function unawaited(change: Promise<unknown>): Promise<void> {
-  await change.catch((error: unknown) => process.emitWarning(`a rate limit was not lowered: ${String(error)}`));
+  await change.catch((error: unknown) =>
+    process.emitWarning(`a rate limit was not lowered: ${withoutContents(String(error))}`),
+  );
 }

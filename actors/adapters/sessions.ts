@@ -7,6 +7,7 @@
  */
 import { callbackify } from 'node:util';
 import type { Ref } from 'nact';
+import { withoutContents } from '../common/contents.js';
 import type { GroupsOptions } from '../index.js';
 import type { MapEntry, ShardOptions, SharedMapOptions } from '../toolkit/index.js';
 import { StoreMap } from './maps.js';
@@ -234,7 +235,8 @@ function withLifetime(json: string, { expires, originalMaxAge }: Lifetime): stri
 
 /** Passes the outcome of some work to a callback. Without a callback, a failure becomes a warning. */
 export function settle<T>(done: ((error: unknown, result?: T) => void) | undefined, work: Promise<T>): void {
-  const warn = (error: Error | null) => error && process.emitWarning(`a session was not changed: ${String(error)}`);
+  const warn = (error: Error | null) =>
+    error && process.emitWarning(`a session was not changed: ${withoutContents(String(error))}`);
   // what a callback throws is then an uncaught exception, as with every store, and no rejection
   callbackify(() => work)(done ?? warn);
 }

@@ -3,7 +3,7 @@ import type { Ref } from 'nact';
 import { isOnlyDelayed } from '../../lib/membership/sole-survivor.js';
 import { restoreClockOffset } from '../../lib/group/clock.js';
 import { defaultCodec } from '../codec/codec.js';
-import { simulatedCodecs } from '../common/thrown.js';
+import { simulatedCodecs, summaryOf } from '../common/thrown.js';
 import { applyingMember } from '../host/callbacks/calls.js';
 import { followClock, clockOffsetIn, withGroup } from '../host/clock.js';
 import type { Host } from '../host/host.js';
@@ -217,6 +217,6 @@ function callLogged({ log }: Host, owner: string, run: () => void): void {
   try {
     run();
   } catch (error) {
-    log.error(`a function that was given to ${owner} threw: ${String(error)}`);
+    log.error(`a function that was given to ${owner} threw: ${summaryOf(error)}`);
   }
 }

@@ -13,7 +13,7 @@ import { isUtf8 } from 'node:buffer';
 import { createRequire } from 'node:module';
 import type * as Cbor from 'cbor-x';
 import { depthMax, itemsMax } from '../../lib/limits.js';
-import { messageOf } from '../../transport/errors.js';
+import { messageOfThrown } from '../common/thrown.js';
 import { NotDecodable } from '../types/errors.js';
 import { Tag, arrayTagsKnown, longBytes, recordTag, type RefCodec } from './wire-format.js';
 
@@ -104,7 +104,7 @@ function read(bytes: Uint8Array, length: number, refCodec: RefCodec, reader: Val
     if (buffers.length === 0) return decoder.decode(bytes, length);
     return decoder.decode(withTags(bytes, length, buffers), length + tagBytes * buffers.length);
   } catch (error) {
-    throw error instanceof NotDecodable ? error : new NotDecodable(messageOf(error));
+    throw error instanceof NotDecodable ? error : new NotDecodable(messageOfThrown(error));
   } finally {
     refs = refsBefore;
   }

@@ -5,6 +5,7 @@
  * whose values are encoded as they come and passed on at the other end as soon as their last byte is there.
  */
 import { depthMax } from '../../lib/limits.js';
+import { summaryOf } from '../common/thrown.js';
 import { NotEncodable } from '../types/errors.js';
 import { Content, headBytes, refusalMark, snapshotVersion, refusalCharsMax } from './snapshot-format.js';
 import { SnapshotWriter } from './snapshot-writer.js';
@@ -74,7 +75,7 @@ function encoderOf(content: number, source: SnapshotSource, refs: RefCodec): Sna
       return writing?.next().done === false ? { chunk: writer.take(), last: false } : undefined;
     } catch (error) {
       const name = content === Content.state ? 'state' : 'a value of the snapshot';
-      throw unsendable(value, name, refs, error instanceof NotEncodable ? undefined : String(error));
+      throw unsendable(value, name, refs, error instanceof NotEncodable ? undefined : summaryOf(error));
     }
   }
 

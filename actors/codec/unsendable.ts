@@ -1,5 +1,6 @@
 /** Finds out why a value cannot be sent: walks it again, slowly, to find the path to the culprit. */
 import { depthMax, itemsMax } from '../../lib/limits.js';
+import { summaryOf } from '../common/thrown.js';
 import { NotEncodable } from '../types/errors.js';
 import { homePrototype, lostKeys } from './realms.js';
 import { arrayTags, extraKeys, type RefCodec } from './wire-format.js';
@@ -88,7 +89,7 @@ function checkField(value: object, key: string, path: string, inside: readonly u
   try {
     check(Reflect.get(value, key), path, inside, walk);
   } catch (error) {
-    throw error instanceof NotEncodable ? error : new NotEncodable(path, `reading it throws ${String(error)}`);
+    throw error instanceof NotEncodable ? error : new NotEncodable(path, `reading it throws ${summaryOf(error)}`);
   }
 }
 

@@ -55,7 +55,7 @@ export function thrownOf(
   if (outer.includes(error)) return '[Circular]';
   try {
     const isError = error instanceof Error || Error.isError(error);
-    if (!isError) return short(typeof error === 'string' ? error : textOfThrown(error));
+    if (!isError) return short(typeof error === 'string' ? error : textOfValue(error));
     const { name, message, stack = '', cause, code, errors } = error as Error & Record<string, unknown>;
     const fields = Object.entries<unknown>({
       ...error,
@@ -93,9 +93,31 @@ export function thrownOf(
   }
 }
 
-/** The text of a thrown value that is no error. An object may be anything, such as a message, so it counts as data. */
-export function textOfThrown(value: unknown): string {
+/** A thrown value that is no error, as the message that its caller gets. An object is only quoted there. */
+function textOfValue(value: unknown): string {
   return typeof value === 'object' && value !== null ? asContents(inspect(value)) : inspect(value);
+}
+
+/** The error that stands for a thrown value that is no error. Its message is that value, and its stack marks it as data. */
+export function errorOfText(text: string): Error {
+  const error = new Error(text);
+  error.stack = `Error: ${asContents(text)}`;
+  return error;
+}
+
+/** The message of an error, for the log. Marks it if the error is from {@link errorOfText}, or is a copy of such a one. */
+function messageToLog({ message, stack }: Pick<Error, 'message' | 'stack'>): string {
+  const marked = asContents(message);
+  return stack?.startsWith(`Error: ${marked}`) ? marked : message;
+}
+
+/**
+ * The message of whatever was thrown, for a text that may reach the log. A value that is no error may be anything, such as an
+ * argument, so it counts as data. Never throws.
+ */
+export function messageOfThrown(error: unknown): string {
+  const thrown = thrownOf(error);
+  return typeof thrown === 'string' ? asContents(thrown) : messageToLog(thrown);
 }
 
 /** The codecs of simulated nodes. */
@@ -123,16 +145,18 @@ function withEvenStacks(thrown: Thrown): Thrown {
   };
 }
 
-/** One line about whatever was thrown. */
+/** As {@link messageOfThrown}, with the name of an error before its message. */
 export function summaryOf(error: unknown): string {
   const thrown = thrownOf(error);
-  return typeof thrown === 'string' ? thrown : `${thrown.name}: ${thrown.message}`;
+  if (typeof thrown === 'string') return asContents(thrown);
+  return thrown.message === '' ? thrown.name : `${thrown.name}: ${messageToLog(thrown)}`;
 }
 
 /** The stack of an error, followed by those of its causes. */
 export function stackOf(thrown: Thrown): string {
-  if (typeof thrown === 'string') return thrown;
-  const { name, message, code, cause, errors = [] } = thrown;
+  if (typeof thrown === 'string') return asContents(thrown);
+  const { name, code, cause, errors = [] } = thrown;
+  const message = messageToLog(thrown);
   const stack = thrown.stack.trimEnd();
   const own = stack.includes(message) && stack !== '' ? stack : `${name}: ${message}\n${stack}`.trimEnd();
   const causes = [...(cause === undefined ? [] : [cause]), ...errors].map((each) => `Caused by: ${stackOf(each)}`);
@@ -189,6 +213,6 @@ export function revive(thrown: Thrown, reviver?: Reviver): unknown {
 }
 
 /** A text that a message can hold. */
-function short(text: unknown, length = textMax): string {
+export function short(text: unknown, length = textMax): string {
   return Buffer.from(String(text).slice(0, length)).toString();
 }

@@ -5,6 +5,7 @@
 import type { GroupItem } from '../../lib/events.js';
 import { hasState } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
+import { summaryOf } from '../common/thrown.js';
 import { isPromise } from '../host/callbacks/calls.js';
 import { hasPending, noteBreak } from '../host/replica/system-state.js';
 import type { FormerState, LocalMember } from '../host/host.js';
@@ -96,7 +97,7 @@ async function withRest(member: LocalMember, membership: Membership): Promise<Me
     } catch (error) {
       abortCall(earlier);
       member.log.error(
-        `'${member.group}' leaves out a message of its last life, as its function threw: ${String(error)}`,
+        `'${member.group}' leaves out a message of its last life, as its function threw: ${summaryOf(error)}`,
       );
     }
   }

@@ -13,6 +13,7 @@
 import type { GroupItem, NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { isGone, isLeaving } from '../../lib/member/phase.js';
+import { summaryOf } from '../common/thrown.js';
 import type { LocalMember, Waiter } from '../host/host.js';
 import { renewed } from '../messages/payload.js';
 import {
@@ -125,8 +126,8 @@ export function sendDispatched(member: LocalMember): void {
     try {
       actor.dispatch(message);
     } catch (error) {
-      log.error(`a message to '${group}' is dropped: ${String(error)}`);
-      noteDrop(member, `a dispatch was dropped: ${String(error)}`);
+      log.error(`a message to '${group}' is dropped: ${summaryOf(error)}`);
+      noteDrop(member, `a dispatch was dropped: ${summaryOf(error)}`);
     }
   }
   // these reads came after the messages, so they wait for them
@@ -151,7 +152,7 @@ function neverSent(
       const bytes = renewed(member, payload, node);
       events.push({ kind: 'multicast', group, message: number, payload: bytes, ...ofClass(kind) });
     } catch (error) {
-      const why = `it cannot be sent in another life: ${String(error)}`;
+      const why = `it cannot be sent in another life: ${summaryOf(error)}`;
       log.error(`multicast ${number} of '${group}' is dropped: ${why}`);
       failUnsent(former, number, why);
       noteLoss(member, `multicast ${number} was dropped: ${why}`, former);

@@ -1,6 +1,7 @@
 /** What the log says about an actor that throws: the message, the error, and what becomes of the actor. */
 import { inspect } from 'node:util';
 import { asContents } from '../common/contents.js';
+import { summaryOf } from '../common/thrown.js';
 import type { Host } from '../host/host.js';
 import type { NactActor, NactParent, NactRef } from '../host/nact/nact-internals.js';
 import { logFieldsOf } from '../host/registry.js';
@@ -31,7 +32,7 @@ export function faultLine(outcome: string, ref: NactRef, message: unknown, error
   const isMessage = item === undefined || item.kind === 'delivery' || item.kind === 'direct';
   const received = isMessage && { received: brief(message) };
   const fields = { ...logFieldsOf(ref), ...(item && placeOf(item)), ...received, stack };
-  return { line: `${outcome}: ${textOf(error)}`, fields };
+  return { line: `${outcome}: ${summaryOf(error)}`, fields };
 }
 
 /**
@@ -71,24 +72,12 @@ export function logFaults({ system, log }: Host, own: NactActor): void {
   };
 }
 
-/** The text of an error. A function can throw any value. */
-export function textOf(error: unknown): string {
-  try {
-    if (Error.isError(error) || error instanceof Error) return String(error);
-    if (typeof error === 'string') return error;
-    // an object may be anything, such as the message
-    return typeof error === 'object' ? brief(error) : inspect(error);
-  } catch {
-    return brief(error);
-  }
-}
-
 /** The beginning of a message, short enough for a log line. Only the level `debug` shows it. */
 export function brief(message: unknown): string {
   try {
     return asContents(inspect(message, { depth: 2, breakLength: Infinity, maxArrayLength: 10, maxStringLength: 200 }));
   } catch (error) {
     // a message can have its own function for `inspect`, and that can throw
-    return `cannot be shown: ${String(error)}`;
+    return `cannot be shown: ${summaryOf(error)}`;
   }
 }

@@ -18,6 +18,7 @@ import {
   kindVersions,
 } from '../codec/internal.js';
 import { bootstrapTable, openTable } from '../codec/structures.js';
+import { messageOfThrown, summaryOf } from '../common/thrown.js';
 import { isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { clearOmissions } from '../host/replica/membership.js';
@@ -39,7 +40,6 @@ import { tellUpTo } from './composing/telling.js';
 import { warnOfEndedTimer } from './composing/warnings.js';
 import { applyInternal, messageIn } from './replaying.js';
 import { account, deliver, direct } from './deliveries.js';
-import { textOf } from './fault-log.js';
 import { noteAway, noteBack, noteUnsettled, settleFlush } from './flushes.js';
 import { bootstrapState, rememberFormer } from './bootstrap.js';
 import { advance, beginLeave, catchUp, finish } from './lifecycle.js';
@@ -125,7 +125,7 @@ function handleInternal(member: LocalMember, item: Delivery): void {
     else applyInternal(member, item);
     if (kind === kindRelayed) markerApplied(member, item);
   } catch (error) {
-    const what = `a message from ${item.from.name} to the members of '${member.group}' cannot be understood: ${String(error)}`;
+    const what = `a message from ${item.from.name} to the members of '${member.group}' cannot be understood: ${summaryOf(error)}`;
     noteOf(member, 'error', 'internal', what);
   }
 }
@@ -158,7 +158,7 @@ export function crash(member: LocalMember, item: Taken, message: unknown, error:
   }
   const kept = item.kind === 'delivery' && keepIfStopped(member, item) ? '; the message is kept as failed' : '';
   abortCall(member);
-  const threw = `its function threw: ${error instanceof Error ? error.message : textOf(error)}${kept}`;
+  const threw = `its function threw: ${messageOfThrown(error)}${kept}`;
   if (item.kind === 'delivery' || item.kind === 'view') noteThrown(member, item.kind === 'view' ? item.view : item);
   // with an `onCrash`, that function may still answer the query
   const refuse = item.kind === 'delivery' && !member.behavior.isSupervised ? querierOf(member, item) : undefined;
@@ -184,7 +184,7 @@ export function crash(member: LocalMember, item: Taken, message: unknown, error:
   return decided.then(() => {
     // a member without a state cannot go on, whatever the supervisor decided
     if (member.phase.replica === 'awaited' && (isJoined(member) || isLeaving(member)))
-      beginLeave(member, `it has no state: ${textOf(error)}`);
+      beginLeave(member, `it has no state: ${summaryOf(error)}`);
   });
 }
 
@@ -195,7 +195,7 @@ export function leaveOutUnreadable(
   error: unknown,
 ): void {
   member.dropped += 1;
-  const what = `a message to '${member.group}' cannot be decoded and is dropped: ${String(error)}`;
+  const what = `a message to '${member.group}' cannot be decoded and is dropped: ${summaryOf(error)}`;
   noteOf(member, 'error', 'undecodable', what);
   if (item.kind === 'direct') return;
   account(member, item);

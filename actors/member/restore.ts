@@ -13,6 +13,7 @@ import { looksLikeShard } from '../../lib/shard-names.js';
 import { Feed } from '../codec/feed.js';
 import { isPage } from '../codec/page-mark.js';
 import { SnapshotDecoder, StateRefused } from '../codec/snapshot.js';
+import { summaryOf } from '../common/thrown.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { IncomingTransfer } from '../host/replica/membership.js';
 import { nameClash } from '../host/shard-route.js';
@@ -88,7 +89,7 @@ function takeChunk(member: LocalMember, chunk: Uint8Array, last: boolean): Promi
     incoming.values.push(...values);
   } catch (error) {
     const why =
-      error instanceof StateRefused ? `${incoming.token.donor} cannot give it: ${error.message}` : String(error);
+      error instanceof StateRefused ? `${incoming.token.donor} cannot give it: ${error.message}` : summaryOf(error);
     abandonState(member, why);
     throw error instanceof StateRefused ? new TransferInterrupted(member.group, why) : error;
   }
@@ -182,7 +183,7 @@ export function reportProgress(
   member.host.transferSteps += 1;
   const { onTransfer } = member.behavior;
   if (!onTransfer) return;
-  const failed = (error: unknown) => member.log.warn(`onTransfer of '${member.group}' threw: ${String(error)}`);
+  const failed = (error: unknown) => member.log.warn(`onTransfer of '${member.group}' threw: ${summaryOf(error)}`);
   try {
     const result: unknown = onTransfer({ from: donor, to: joiner, bytes, done });
     if (result instanceof Promise) result.catch(failed);

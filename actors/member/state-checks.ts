@@ -3,9 +3,9 @@
  * what has changed, in the background, and throws the bytes away.
  */
 import { isSettled } from '../../lib/member/phase.js';
-import { messageOf } from '../../transport/errors.js';
 import { type SnapshotEncoder, snapshotEncoder, stateEncoder } from '../codec/snapshot.js';
 import { SnapshotWriter } from '../codec/snapshot-writer.js';
+import { messageOfThrown } from '../common/thrown.js';
 import type { Host, LocalMember } from '../host/host.js';
 
 /** A check begins so long after a change, and encodes one chunk at each step. In milliseconds. */
@@ -111,7 +111,7 @@ function* faultIn(create: () => SnapshotEncoder): Generator<void, string | undef
       encoder.cancel();
     }
   } catch (error) {
-    return messageOf(error);
+    return messageOfThrown(error);
   }
   return undefined;
 }

@@ -17,6 +17,7 @@
 import { groupsLeftMax } from '../../lib/limits.js';
 import { setRecent } from '../../lib/lists.js';
 import { hasState } from '../../lib/member/phase.js';
+import { summaryOf } from '../common/thrown.js';
 import { isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
 import type { NactActor, NactRef } from '../host/nact/nact-internals.js';
@@ -25,7 +26,7 @@ import { purgesFirst } from '../host/shard-route.js';
 import { waitingMessages } from '../messages/payload.js';
 import type { Taken } from '../queues/mailbox.js';
 import { cancelAll } from './composing/effects.js';
-import { faultLine, items, kindCharsMax, textOf } from './fault-log.js';
+import { faultLine, items, kindCharsMax } from './fault-log.js';
 import { initialState } from './initial-state.js';
 import { beginLeave, beginRejoin } from './lifecycle.js';
 import { installState } from './stepping.js';
@@ -41,11 +42,11 @@ export async function faulted(member: LocalMember, item: Taken, message: unknown
   try {
     decision = await actor.onCrash(message, error, ctx);
   } catch (failure) {
-    member.log.error(`onCrash of '${member.group}' threw: ${textOf(failure)}; the actor stops`);
+    member.log.error(`onCrash of '${member.group}' threw: ${summaryOf(failure)}; the actor stops`);
     decision = ctx['stop'];
   }
   const { parent } = actor;
-  const fault = `${item.kind === 'state' ? 'it has no state' : 'its function threw'}: ${textOf(error)}`;
+  const fault = `${item.kind === 'state' ? 'it has no state' : 'its function threw'}: ${summaryOf(error)}`;
   const siblings = () => [...(parent?.children.values() ?? [])];
   switch (decision) {
     case ctx['stop']:
@@ -91,7 +92,7 @@ export function keepState(message: unknown, error: unknown, ctx: unknown, child?
   const say = (outcome: string) => {
     const { line, fields } = faultLine(outcome, member.ref, message, error, item);
     // limited, because somebody may send thousands of such messages
-    member.host.notes.note('error', `fault ${member.group} ${textOf(error).slice(0, kindCharsMax)}`, line, fields);
+    member.host.notes.note('error', `fault ${member.group} ${summaryOf(error).slice(0, kindCharsMax)}`, line, fields);
   };
   if (child) {
     say(`a child stops, as what it threw was escalated: '${(child as NactRef).name}'`);
@@ -99,13 +100,13 @@ export function keepState(message: unknown, error: unknown, ctx: unknown, child?
   }
   if (!hasState(member)) {
     // the holders tell of their purge, and the joiner tries again
-    if (!textOf(error).includes(purgesFirst)) say('an actor without an onCrash stops, as it threw and has no state');
+    if (!summaryOf(error).includes(purgesFirst)) say('an actor without an onCrash stops, as it threw and has no state');
     return stop;
   }
   const isView = item?.kind === 'view';
   if (isView) say(`'${member.group}' goes on with the state that it has, as its onView threw`);
   else say(`a message to '${member.group}' is left out, and its state kept, as its function threw`);
-  const why = `its ${isView ? 'onView' : 'function'} threw: ${textOf(error)}`;
+  const why = `its ${isView ? 'onView' : 'function'} threw: ${summaryOf(error)}`;
   setRecent(member.host.skipped, member.group, why, groupsLeftMax);
   return resume;
 }
@@ -134,7 +135,7 @@ export async function resetMember(member: LocalMember): Promise<void> {
     // awaits only a promise, so that otherwise the new state is there when the call returns
     installState(member, isPromise(state) ? await state : state);
   } catch (error) {
-    member.log.error(`the initial state of '${member.group}' cannot be made: ${textOf(error)}; the actor stops`);
-    beginLeave(member, `its initial state cannot be made: ${textOf(error)}`);
+    member.log.error(`the initial state of '${member.group}' cannot be made: ${summaryOf(error)}; the actor stops`);
+    beginLeave(member, `its initial state cannot be made: ${summaryOf(error)}`);
   }
 }

@@ -25,6 +25,7 @@ import {
   type SnapshotEncoder,
   stateEncoder,
 } from '../codec/snapshot.js';
+import { summaryOf } from '../common/thrown.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
 import { Budget, nextRound } from '../host/runtime/run-loop.js';
@@ -97,9 +98,9 @@ export function refusing(member: LocalMember, encoder: SnapshotEncoder): Snapsho
 /** The last chunk for a joiner that cannot get the state. It holds the reason. */
 function refuse(member: LocalMember, error: unknown): SnapshotChunk {
   if (member.host.routes.get(member.group)?.purge()) return refusalOf(purgesFirst);
-  const what = `the state of '${member.group}' cannot be sent, so nodes that want to join are turned away: ${String(error)}`;
+  const what = `the state of '${member.group}' cannot be sent, so nodes that want to join are turned away: ${summaryOf(error)}`;
   noteOf(member, 'error', 'snapshot', what);
-  return refusalOf(String(error));
+  return refusalOf(summaryOf(error));
 }
 
 /** At the bootstrap of a group, logs an error if its initial state cannot be sent, before any node tries to join. */
@@ -110,7 +111,7 @@ export function tryState(member: LocalMember): void {
     stateEncoder(membership.state, host.refs).next();
   } catch (error) {
     log.error(
-      `nobody will be able to join '${group}', as its initial state cannot be sent: ${String(error)}. Give the actor a 'snapshot' and a ` +
+      `nobody will be able to join '${group}', as its initial state cannot be sent: ${summaryOf(error)}. Give the actor a 'snapshot' and a ` +
         `'restore', or keep plain values`,
     );
   }

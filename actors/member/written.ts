@@ -5,6 +5,7 @@
 import type { Deliveries } from '../../lib/events.js';
 import { hasState, isCurrent } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
+import { summaryOf } from '../common/thrown.js';
 import { ifPossible } from '../disk/failures.js';
 import { hasPending } from '../host/replica/system-state.js';
 import { type LocalMember, tell } from '../host/host.js';
@@ -64,7 +65,7 @@ export function setLosingAside(member: LocalMember, isAsked: boolean): void {
   log.info(`the losing state of '${group}' is in domain(system).setAside until this process ends`);
   writer?.copyAside().then(
     (path) => log.warn(`the log of the losing state of '${group}' is kept as ${path}`),
-    (error: unknown) => log.error(`the log of the losing state of '${group}' cannot be kept: ${String(error)}`),
+    (error: unknown) => log.error(`the log of the losing state of '${group}' cannot be kept: ${summaryOf(error)}`),
   );
 }
 
@@ -73,7 +74,7 @@ function worthKeeping({ behavior, group, log }: LocalMember, state: unknown): un
   try {
     return behavior.setAside(state);
   } catch (error) {
-    log.warn(`setAside of '${group}' threw: ${String(error)}`);
+    log.warn(`setAside of '${group}' threw: ${summaryOf(error)}`);
     return state;
   }
 }

@@ -11,7 +11,7 @@ import type { GroupItem } from '../../lib/events.js';
 import { nameOf } from '../../lib/ids.js';
 import { isJoined, isSettled } from '../../lib/member/phase.js';
 import { Queue } from '../../lib/queue.js';
-import { messageOf } from '../../transport/errors.js';
+import { messageOfThrown, summaryOf } from '../common/thrown.js';
 import { ifPossible } from '../disk/failures.js';
 import { objectionTo } from '../host/callbacks/authorizing.js';
 import { apart, isPromise } from '../host/callbacks/calls.js';
@@ -23,7 +23,6 @@ import { bodyOf, kindBatch, kindOf, kindProbe } from '../codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../codec/send-batch.js';
 import { admitUrgent, hold, isCongested, mustWait, returnRequests } from './backpressure.js';
 import { AdmittedBatch, answerInquiry, judgeBatch, passOnBatch } from './batch-admission.js';
-import { textOf } from '../host/logging/logging.js';
 import { decodeRequest } from './payload.js';
 import { checkLength, passOn } from './sending.js';
 import { setRecent } from '../../lib/lists.js';
@@ -112,7 +111,7 @@ function judge(member: LocalMember, { previous, request, payload, incarnation }:
   try {
     message = decodeRequest(member, payload);
   } catch (error) {
-    return `it cannot be decoded: ${messageOf(error)}`;
+    return `it cannot be decoded: ${messageOfThrown(error)}`;
   }
   try {
     return apart(() => accept({ message, from: { name: nameOf(client), id: client } }));
@@ -146,7 +145,7 @@ function answerProbe(member: LocalMember, client: RequestItem['request']['client
 
 function thrown(member: LocalMember, error: unknown): string {
   if (error instanceof GroupFull) return error.message;
-  const why = textOf(error);
+  const why = summaryOf(error);
   noteOf(member, 'error', 'accept', `accept of '${member.group}' threw: ${why}`);
   return 'accept threw an error';
 }

@@ -4,16 +4,15 @@
  */
 import type { RequestHead } from '../../lib/events.js';
 import { nameOf, type NodeId } from '../../lib/ids.js';
-import { messageOf } from '../../transport/errors.js';
 import { internal, kindClose, kindOpen, kindSent } from '../codec/internal.js';
 import { unpackInquiry } from '../codec/precedents.js';
 import { packHeader, prefixBytes, sectionsOf, type SendBatch, shortened, unpackBatch } from '../codec/send-batch.js';
 import { messageAt } from '../codec/trace-context.js';
 import { decodePart } from '../codec/values.js';
+import { messageOfThrown, summaryOf } from '../common/thrown.js';
 import { ifPossible } from '../disk/failures.js';
 import { apart, isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
-import { textOf } from '../host/logging/logging.js';
 import { noteOf } from '../host/registry.js';
 import type { SystemState } from '../host/replica/system-state.js';
 import { queuedBytes } from '../queues/receipts.js';
@@ -42,7 +41,7 @@ export function judgeBatch(member: LocalMember, client: NodeId, payload: Uint8Ar
     if (sectionsOf(batch.header).some(({ part }) => part >= width)) return `'${member.group}' does not hold that shard`;
     return judgeRest(member, client, new AdmittedBatch(batch));
   } catch (error) {
-    return messageOf(error);
+    return messageOfThrown(error);
   }
 }
 
@@ -79,7 +78,7 @@ function judgeSend({ behavior: { accept }, host }: LocalMember, id: NodeId, payl
 
 /** An `accept` that throws {@link GroupFull} makes the send wait. Any other error refuses it. */
 function verdictOn(error: unknown): GroupFull | string {
-  return error instanceof GroupFull ? error : `accept threw: ${textOf(error)}`;
+  return error instanceof GroupFull ? error : `accept threw: ${summaryOf(error)}`;
 }
 
 function refused(member: LocalMember, source: string, verdict: unknown): Uint8Array {

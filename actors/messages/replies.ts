@@ -7,7 +7,7 @@
 import type { RequestHead, RequestId } from '../../lib/events.js';
 import { replyBytesMax, replyReasonLengthMax } from '../../lib/limits.js';
 import { isGone } from '../../lib/member/phase.js';
-import { messageOf } from '../../transport/errors.js';
+import { messageOfThrown } from '../common/thrown.js';
 import { MessageTooLarge, NotEncodable } from '../types/errors.js';
 import { tell, type LocalMember } from '../host/host.js';
 import { withFirst } from '../codec/pool.js';
@@ -39,7 +39,7 @@ export function sendReply(
     send(member, me, request, payload, isSpare);
     return payload;
   } catch (error) {
-    sendFailure(member, me, request, `its reply cannot be sent: ${messageOf(error)}`);
+    sendFailure(member, me, request, `its reply cannot be sent: ${messageOfThrown(error)}`);
     throw error;
   }
 }
@@ -108,6 +108,6 @@ export function readReply(codec: Codec, payload: Uint8Array): { readonly value: 
   try {
     return { value: codec.decode(rest) };
   } catch (error) {
-    return { why: `its reply cannot be decoded: ${messageOf(error)}` };
+    return { why: `its reply cannot be decoded: ${messageOfThrown(error)}` };
   }
 }

@@ -3,6 +3,7 @@
  * and while targets confirm what its groups have sent. Beyond it, the node stays only to hand over a last copy.
  */
 import { sleep } from '../common/sleep.js';
+import { summaryOf } from '../common/thrown.js';
 import { isSource } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { delayMax, type Timer } from '../host/runtime/runtime.js';
@@ -125,7 +126,7 @@ function askAll(host: Host): Promise<unknown>[] {
     try {
       return finish() ?? [];
     } catch (error) {
-      host.log.error(`a function that was given to onLeave threw: ${String(error)}`);
+      host.log.error(`a function that was given to onLeave threw: ${summaryOf(error)}`);
       return [];
     }
   });

@@ -3,6 +3,7 @@
  * and goes to the other servers as a command. Rooms stay with the server that has the socket.
  */
 import { Adapter, type BroadcastOptions, type Room, type Session } from 'socket.io-adapter';
+import { withoutContents } from '../../common/contents.js';
 import type { Command, NamespaceOperation, SocketIoPacket } from './commands.js';
 import type { ServerLink, SocketIoServer } from './link.js';
 import type { Socket } from './recovery/recovery.js';
@@ -245,7 +246,8 @@ export class NamespaceAdapter extends Adapter {
       () => (this.#isFailing = false),
       (error: unknown) => {
         if (this.listenerCount('error') > 0) this.emit('error', error);
-        else if (!this.#isFailing) process.emitWarning(`Socket.IO has reached only its own clients: ${String(error)}`);
+        else if (!this.#isFailing)
+          process.emitWarning(`Socket.IO has reached only its own clients: ${withoutContents(String(error))}`);
         this.#isFailing = true;
       },
     );

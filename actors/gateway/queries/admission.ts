@@ -2,7 +2,7 @@
 import { type Environment, InvalidOption } from '../../index.js';
 import type { User } from '../../objects/index.js';
 import { GatewayGroup } from '../../common/gateway-group.js';
-import { stackOf, thrownOf } from '../../common/thrown.js';
+import { stackOf, summaryOf, thrownOf } from '../../common/thrown.js';
 import type { ChangeWarner } from '../changed-values.js';
 import type { Exposure } from '../exposing.js';
 import { validated } from '../input.js';
@@ -53,7 +53,7 @@ export async function admitQuery(host: QueriesHost, { user, name, key, args }: A
     // the slip may be the rule's, and the bounds are not for the client to see
     host.env.warn(
       `gateway input of ${title}`,
-      `${title} has refused an input: ${String(error)}; let its schema refuse such input, or mend its range`,
+      `${title} has refused an input: ${summaryOf(error)}; let its schema refuse such input, or mend its range`,
     );
     throw new Problem('invalid', `this input makes no key for ${title}: give a shorter or well-formed one`);
   }

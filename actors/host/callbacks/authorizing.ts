@@ -8,11 +8,11 @@ import type { Authorize } from '../../../lib/membership/authorizing.js';
 import { markedBy } from '../../../lib/membership/restart/ledger.js';
 import { unplaced } from '../../../lib/membership/shards.js';
 import type { ObserverIdentity } from '../../../lib/state/options.js';
+import { summaryOf } from '../../common/thrown.js';
 import { ifPossible } from '../../disk/failures.js';
 import type { AuthorizeRequest } from '../../types/options.js';
 import { type Claims, claimsFrom } from '../options/claims.js';
 import type { Host } from '../host.js';
-import { textOf } from '../logging/logging.js';
 import { lastOwnerAt, mayBeUnplaced, ownerAt } from '../shards/shard-owners.js';
 
 /** Returns the function with which the core asks whether a node may join the domain or enter a group. */
@@ -103,7 +103,7 @@ function decide(host: Host, request: AuthorizeRequest): string | null {
   try {
     verdict = authorize(request);
   } catch (error) {
-    const text = `authorize threw for ${request.kind} of ${request.node.name}: ${textOf(error)}`;
+    const text = `authorize threw for ${request.kind} of ${request.node.name}: ${summaryOf(error)}`;
     host.notes.note('error', 'authorize', text, fields);
     return 'authorize threw an error';
   }

@@ -20,6 +20,7 @@ import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindDigest } from '../../codec/internal.js';
 import { sizeOf } from '../../codec/snapshot.js';
 import { noRefs } from '../../codec/wire-format.js';
+import { summaryOf } from '../../common/thrown.js';
 import { outlineOf } from '../../host/replica/system-state.js';
 import type { Digests, LocalMember } from '../../host/host.js';
 import { sendInternal } from '../../messages/sending.js';
@@ -100,7 +101,7 @@ function digestOfState(member: LocalMember, digests: Digests): string {
     try {
       return behavior.digest(state).slice(0, digestLengthMax);
     } catch (error) {
-      member.log.error(`the digest of '${group}' threw: ${String(error)}`);
+      member.log.error(`the digest of '${group}' threw: ${summaryOf(error)}`);
       return 'none';
     }
   }

@@ -1,6 +1,7 @@
 /** Notes the results of a member's function, for the other replicas (rounds.ts) and for its log (logged.ts). */
 import { inspect } from 'node:util';
 import { hashOfBytes, hashOfText, hintsIn, mixed, type Path, type Print } from '../../codec/fingerprint.js';
+import { asContents } from '../../common/contents.js';
 import type { StagedEffect } from '../../host/replica/effect-state.js';
 import type { Host, LocalMember } from '../../host/host.js';
 import type { Comparing } from '../../host/replica/membership.js';
@@ -87,7 +88,9 @@ export function placeOf({ host, group, membership }: LocalMember, position: numb
   const key = path[0] ?? (keys.includes(position) ? keys[keys.indexOf(position) + 1] : undefined);
   if (key === undefined) return `at position ${position}`;
   const steps = route ? [route.label(String(key))] : path;
-  return `of key ${steps.map((step) => inspect(step, { maxStringLength: 100 })).join('.')} at position ${position}`;
+  const shown = steps.map((step) => inspect(step, { maxStringLength: 100 })).join('.');
+  // a path within a state may name the key of a map or of a session
+  return `of key ${route ? shown : asContents(shown)} at position ${position}`;
 }
 
 /** A token bucket for each node, which limits the work on samples. */

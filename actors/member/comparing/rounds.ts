@@ -11,6 +11,7 @@ import type { GroupItem, ViewInfo } from '../../../lib/events.js';
 import { incarnationOf, nameOf, type NodeId } from '../../../lib/ids.js';
 import { isSettled } from '../../../lib/member/phase.js';
 import { mayBeEqual, type Path, type Print, printAt, printsOf } from '../../codec/fingerprint.js';
+import { summaryOf } from '../../common/thrown.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { firstMismatch, Results } from '../../queues/results.js';
@@ -60,7 +61,7 @@ export function takeOutOfBand(member: LocalMember, { from, view, payload }: Grou
   try {
     take(member, from, view, messageIn(payload));
   } catch (error) {
-    noteOf(member, 'warn', 'comparing', `'${member.group}' cannot compare with ${from}: ${String(error)}`);
+    noteOf(member, 'warn', 'comparing', `'${member.group}' cannot compare with ${from}: ${summaryOf(error)}`);
   }
 }
 

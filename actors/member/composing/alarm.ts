@@ -8,8 +8,8 @@
 import { backoff } from '../../../lib/backoff.js';
 import type { Delivery } from '../../../lib/events.js';
 import { hasState, isSending, isSettled } from '../../../lib/member/phase.js';
-import { messageOf } from '../../../transport/errors.js';
 import { internal, kindFire } from '../../codec/internal.js';
+import { messageOfThrown } from '../../common/thrown.js';
 import { Alarm } from '../../host/replica/effect-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
@@ -91,7 +91,7 @@ function deadlineOf(member: LocalMember): Deadline<unknown> | undefined {
 }
 
 function noteFault(member: LocalMember, what: string, error: unknown): void {
-  noteOf(member, 'error', 'deadline', `${what}: ${messageOf(error)}`);
+  noteOf(member, 'error', 'deadline', `${what}: ${messageOfThrown(error)}`);
 }
 
 function ring(member: LocalMember, alarm: Alarm): void {

@@ -2,6 +2,7 @@
 import { dispatch } from 'nact';
 import type { Delivery } from '../../../lib/events.js';
 import { decodeValue } from '../../codec/values.js';
+import { summaryOf } from '../../common/thrown.js';
 import type { LocalMember } from '../../host/host.js';
 import { type NactRef, outside } from '../../host/nact/nact-internals.js';
 import { deadLetter, reach, RemoteRef } from '../../messages/remote.js';
@@ -32,7 +33,7 @@ export function tellingOf(
       if (to instanceof RemoteRef) reach(host, to).dispatch(value);
       else dispatch(outside(to), value);
     } catch (error) {
-      deadLetter(host, 'ctx.send', String(to.path), String(error));
+      deadLetter(host, 'ctx.send', String(to.path), summaryOf(error));
     }
   };
   // if a crash lost the cause, it could come again, as a timer does

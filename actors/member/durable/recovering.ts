@@ -8,6 +8,7 @@ import type { Deliveries, Delivery, TransferToken, ViewInfo } from '../../../lib
 import { isDiscarding } from '../../../lib/member/phase.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
 import { Queue } from '../../../lib/queue.js';
+import { summaryOf } from '../../common/thrown.js';
 import type { LocalMember } from '../../host/host.js';
 import type { Journal, OpenLog } from '../../host/journal/journal.js';
 import { emitStatus } from '../../host/replica/observables.js';
@@ -66,7 +67,7 @@ export function recoverFrom(member: LocalMember, journal: Journal, log: OpenLog,
     } catch (error) {
       if (error instanceof DiskFailed) journal.fail(error);
       else if (checksum === undefined) throw error;
-      else recovery.fault = `its snapshot cannot be restored: ${String(error)}`;
+      else recovery.fault = `its snapshot cannot be restored: ${summaryOf(error)}`;
     } finally {
       membership.isRecovering = false;
       membership.stepsAhead = undefined;
@@ -185,11 +186,11 @@ function skippingFaults<Item extends Delivery | ViewInfo>(
     const wasTaken = 'members' in item ? position < log.cursor.applied : position <= log.cursor.applied;
     if (wasTaken && !log.cursor.thrown.has(position)) {
       if (recovery.fault === undefined && error instanceof Error) member.log.error(error.stack ?? error.message);
-      recovery.fault ??= `the function throws at position ${position}, which it has taken before: ${String(error)}`;
+      recovery.fault ??= `the function throws at position ${position}, which it has taken before: ${summaryOf(error)}`;
       return;
     }
     noteThrown(member, item);
-    const line = `'${member.group}' leaves out position ${item.position} of its log, as its function threw: ${String(error)}`;
+    const line = `'${member.group}' leaves out position ${item.position} of its log, as its function threw: ${summaryOf(error)}`;
     member.host.notes.note('error', `recovering ${member.group}`, line, { group: member.group });
   };
   try {

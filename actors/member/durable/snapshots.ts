@@ -7,6 +7,7 @@ import { servedAt, type Cursor } from '../../../lib/durable/cursor.js';
 import { type LogRecordOf } from '../../../lib/durable/records.js';
 import { hasState, isCurrent, isDiscarding, isLeaving } from '../../../lib/member/phase.js';
 import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../codec/snapshot.js';
+import { summaryOf } from '../../common/thrown.js';
 import { outlineOf } from '../../host/replica/system-state.js';
 import { type LocalMember, schedule } from '../../host/host.js';
 import { append, type Journal, type OpenLog } from '../../host/journal/journal.js';
@@ -220,5 +221,5 @@ function drop({ log, group }: LocalMember, journal: Journal, error: unknown): vo
   if (!journal.current || journal.isOver || journal.checkpoints?.isSlowed) return journal.fail(error);
   journal.dropDraft();
   journal.snapshotFrom = 2 * journal.current.cursor.messages;
-  log.error(`'${group}' cannot write a snapshot, so its log grows: ${String(error)}`);
+  log.error(`'${group}' cannot write a snapshot, so its log grows: ${summaryOf(error)}`);
 }

@@ -5,8 +5,8 @@ import { carriedBytesMax } from '../../../lib/limits.js';
 import { hasState, isGone } from '../../../lib/member/phase.js';
 import { bodyOf, internal, kindCarried } from '../../codec/internal.js';
 import { SnapshotDecoder, snapshotEncoder, stateEncoder } from '../../codec/snapshot.js';
+import { summaryOf } from '../../common/thrown.js';
 import { type LocalMember, recordMerging } from '../../host/host.js';
-import { textOf } from '../../host/logging/logging.js';
 import type { CarriedState, Merging } from '../../host/replica/merging.js';
 import { nextRound, type Scheduler } from '../../host/runtime/run-loop.js';
 import { NotDecodable } from '../../types/errors.js';
@@ -33,7 +33,7 @@ export async function carryState(member: LocalMember, merging: Merging): Promise
     merging.carried = [...earlier, { id, members, contents, chunks: await chunksOf(member, carriedBytesMax - used) }];
     if (isGone(member)) reportLoss(member, { id, members }, 'this member ends before that');
   } catch (error) {
-    reportLoss(member, { id, members }, `it cannot be sent: ${textOf(error)}`);
+    reportLoss(member, { id, members }, `it cannot be sent: ${summaryOf(error)}`);
   }
 }
 

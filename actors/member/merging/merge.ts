@@ -1,9 +1,9 @@
 /** Calls the user's `merge` for the states that a member has brought back from its component. */
 import type { Delivery } from '../../../lib/events.js';
 import { isGone } from '../../../lib/member/phase.js';
+import { summaryOf } from '../../common/thrown.js';
 import { call } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/host.js';
-import { textOf } from '../../host/logging/logging.js';
 import type { CarriedState, Merging } from '../../host/replica/merging.js';
 import { endCall } from '../composing/effects.js';
 import { contextOf } from '../context.js';
@@ -28,7 +28,7 @@ export async function takeCarried(member: LocalMember, merging: Merging, item: D
     try {
       await mergeOne(member, merging, item, other);
     } catch (error) {
-      reportLoss(member, other, `its merge failed: ${textOf(error)}`);
+      reportLoss(member, other, `its merge failed: ${summaryOf(error)}`);
       errors.push(error);
     }
     noteMerged(member, other.contents);

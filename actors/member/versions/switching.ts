@@ -4,12 +4,12 @@
  */
 import type { Delivery } from '../../../lib/events.js';
 import { switchIn } from '../../codec/version-marks.js';
+import { summaryOf } from '../../common/thrown.js';
 import { type LocalMember, schedule } from '../../host/host.js';
 import { lackOf } from '../../host/callbacks/versioning.js';
 import { GroupRefused } from '../../types/errors.js';
 import { kindOf, kindSwitch } from '../../codec/internal.js';
 import { isInternal } from '../../messages/payload.js';
-import { textOf } from '../fault-log.js';
 
 /** A failed upgrade is tried again after so many milliseconds, since somebody may have mended the state. */
 const retryMillis = 30_000;
@@ -85,7 +85,7 @@ export function rehearse(member: LocalMember, version: number): boolean {
 /** Notes that `upgrade` has thrown, and logs a new reason. */
 export function noteFailedUpgrade({ membership, group, host, log }: LocalMember, error: unknown): void {
   // the round trip mends half a surrogate pair, which no announcement can hold
-  const why = Buffer.from(textOf(error).slice(0, 300)).toString();
+  const why = Buffer.from(summaryOf(error).slice(0, 300)).toString();
   const failure = `'${group}' stays at version ${membership.version}, as its upgrade threw: ${why}`;
   if (failure !== membership.rehearsal?.failure) log.error(failure);
   membership.rehearsal = { version: 0, endedAt: host.runtime.now(), failure };

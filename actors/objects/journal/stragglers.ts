@@ -2,7 +2,7 @@
  * Inner calls that their method has not awaited, such as the loser of a race. The shard keeps each until it has an
  * outcome, so that no crash loses it. Its ticket keeps it from running twice.
  */
-import { framesOf, thrownOf } from '../../common/thrown.js';
+import { framesOf, summaryOf, thrownOf } from '../../common/thrown.js';
 import { isDeparture } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { errorIn } from '../model/answer.js';
@@ -49,7 +49,7 @@ function resendStraggler(coordinator: Coordinator, key: string, straggler: Strag
       return resendStraggler(coordinator, key, straggler);
     }
     const error = reply instanceof CallFailed ? reply : errorIn(coordinator.env.codec, reply.answer);
-    if (error) warn(coordinator, key, straggler, `that has failed: ${String(error)}${framesOf(thrownOf(error))}`);
+    if (error) warn(coordinator, key, straggler, `that has failed: ${summaryOf(error)}${framesOf(thrownOf(error))}`);
     endStraggler(coordinator, key, straggler);
   });
 }

@@ -1,7 +1,7 @@
 /** A method's result or error as it is stored and sent. */
 import type { Codec } from '../../api/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
-import { summaryOf, type Thrown, thrownFor } from '../../common/thrown.js';
+import { short, summaryOf, type Thrown, thrownFor } from '../../common/thrown.js';
 import type { ErrorCodec } from './error-codec.js';
 import { CallFailed, errorOf } from './errors.js';
 
@@ -28,7 +28,9 @@ export function errorAnswer(codec: Codec, error: unknown, errors?: ErrorCodec): 
   const isOwn = typeof thrown === 'object' && thrown.name === 'CallFailed' && error instanceof CallFailed;
   const titles: unknown = isOwn ? Object.getOwnPropertyDescriptor(error, 'tookEffect')?.value : undefined;
   if (!isOwn || !Array.isArray(titles)) return ['error', pack(codec, thrown)];
-  const tookEffect = [...(titles as unknown[])].slice(0, 100).map(summaryOf);
+  const tookEffect = [...(titles as unknown[])]
+    .slice(0, 100)
+    .map((title) => (typeof title === 'string' ? short(title) : summaryOf(title)));
   return ['error', pack(codec, { ...thrown, tookEffect })];
 }
 

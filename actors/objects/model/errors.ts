@@ -1,6 +1,6 @@
 /** How a call of an object fails. */
 import { ErrorClasses } from '../../common/error-classes.js';
-import { revive, type Reviver, type Thrown } from '../../common/thrown.js';
+import { errorOfText, revive, type Reviver, type Thrown } from '../../common/thrown.js';
 import { NotUnique } from './not-unique.js';
 
 /**
@@ -57,7 +57,7 @@ export const ownClasses = new ErrorClasses(ownErrors);
 
 /** The error for a caller. */
 export function errorOf(thrown: Thrown, reviver: Reviver = ownClasses): Error {
-  const error = typeof thrown === 'string' ? new Error(thrown) : (revive(thrown, reviver) as Error);
+  const error = typeof thrown === 'string' ? errorOfText(thrown) : (revive(thrown, reviver) as Error);
   // any error may call itself so
   if (error instanceof CallFailed && !Array.isArray(error.tookEffect)) Reflect.deleteProperty(error, 'tookEffect');
   return error;

@@ -1,9 +1,9 @@
 /** Runs the `upgrade` of a state or a row, and tells the errors of stored values that this code cannot read. */
 import type { Packed } from '../../common/packing.js';
-import { summaryOf } from '../../common/thrown.js';
+import { summaryOf, thrownOf } from '../../common/thrown.js';
 import { unawaited } from '../../common/unawaited.js';
 import { upgradeErrors } from '../../common/upgrade-errors.js';
-import { CallFailed } from './errors.js';
+import { CallFailed, errorOf } from './errors.js';
 
 const failures = new WeakSet<CallFailed>();
 const failuresByCause = new WeakMap<Error, CallFailed>();
@@ -25,7 +25,7 @@ export function unreadable(why: string, options?: ErrorOptions): CallFailed {
 export function asThrown(error: unknown): unknown {
   if (!isUnreadable(error) || !('cause' in error)) return error;
   const { cause } = error;
-  const thrown = Error.isError(cause) ? cause : new Error(summaryOf(cause));
+  const thrown = Error.isError(cause) ? cause : errorOf(thrownOf(cause));
   failuresByCause.set(thrown, error);
   upgradeErrors.set(thrown, true);
   return thrown;

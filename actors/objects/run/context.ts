@@ -174,7 +174,7 @@ export class RunContext implements Context {
 
   get step(): Context['step'] {
     return (name, action) =>
-      this.#beforeAction(`the step '${summaryOf(name)}'`, () => {
+      this.#beforeAction(`the step '${typeof name === 'string' ? name : summaryOf(name)}'`, () => {
         this.#steps ??= new Steps(this.#run);
         return this.#steps.begin(name, action);
       }) as Promise<never>;

@@ -8,6 +8,7 @@
  */
 import { Queue } from '../../../lib/queue.js';
 import { sleep } from '../../common/sleep.js';
+import { summaryOf } from '../../common/thrown.js';
 import { send } from '../../messages/sending.js';
 import { type Deferred, deferred } from '../../queues/deferred.js';
 import { queuedBytes, receiptFor } from '../../queues/receipts.js';
@@ -147,7 +148,7 @@ export class Tenure extends Service {
       this.#fresh = send(this.member, message, 'total', true, true);
     } catch (error) {
       this.#fresh = 0;
-      this.member.log.info(`the coordinator of '${this.member.group}' begins anew: ${String(error)}`);
+      this.member.log.info(`the coordinator of '${this.member.group}' begins anew: ${summaryOf(error)}`);
       this.check(false);
     }
   }

@@ -4,9 +4,8 @@
  */
 import { sleep } from '../../common/sleep.js';
 import { hash } from 'node:crypto';
-import { messageOf } from '../../../transport/errors.js';
 import { encodeValue } from '../../codec/values.js';
-import { stackOf, summaryOf, thrownOf } from '../../common/thrown.js';
+import { messageOfThrown, stackOf, summaryOf, thrownOf } from '../../common/thrown.js';
 import { GroupWedged, MessageTooLarge, NotAMember } from '../../types/errors.js';
 import type { Connection } from '../layer.js';
 import { labelOf } from '../node/sharding.js';
@@ -218,7 +217,7 @@ export class Watched extends Service {
       if (bytes.length > bytesMax) throw new MessageTooLarge(bytes.length, bytesMax);
       return bytes;
     } catch (error) {
-      return Buffer.from(messageOf(error)).toString();
+      return Buffer.from(messageOfThrown(error)).toString();
     }
   }
 }

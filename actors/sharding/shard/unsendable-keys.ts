@@ -3,10 +3,10 @@
  * to another process, and then all replicas drop them at one point of the order.
  */
 import { inspect } from 'node:util';
-import { messageOf } from '../../../transport/errors.js';
 import { SnapshotWriter } from '../../codec/snapshot-writer.js';
 import { unsendable } from '../../codec/unsendable.js';
 import type { RefCodec } from '../../codec/wire-format.js';
+import { messageOfThrown } from '../../common/thrown.js';
 import type { LocalMember } from '../../host/host.js';
 import type { Settings } from '../settings.js';
 
@@ -38,7 +38,7 @@ export function described(found: ReadonlyMap<string, unknown>, { label }: Settin
     try {
       return `key ${inspect(label(key))}: ${unsendable(state, 'state', refs).message}`;
     } catch (error) {
-      return `a key at which a proxy throws: ${messageOf(error)}`;
+      return `a key at which a proxy throws: ${messageOfThrown(error)}`;
     }
   });
   return lines.join('; ') + (found.size > namedMax ? `; and ${found.size - namedMax} more` : '');

@@ -1,6 +1,6 @@
 /** Gives the group of a shard the versions of its keyed actors. */
 import { inspect } from 'node:util';
-import { messageOf } from '../../../transport/errors.js';
+import { messageOfThrown } from '../../common/thrown.js';
 import type { Runtime } from '../../host/runtime/runtime.js';
 import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import { upgraded, type Version } from '../../host/callbacks/versioning.js';
@@ -82,7 +82,7 @@ async function convertedPart<Own extends Part>(
       const next = await convert(actor, key);
       actors.set(key, next === undefined ? actor : next);
     } catch (cause) {
-      throw new Error(`key ${inspect(label(key))}: ${messageOf(cause)}`, { cause });
+      throw new Error(`key ${inspect(label(key))}: ${messageOfThrown(cause)}`, { cause });
     }
     if (!budget.spend()) continue;
     await nextRound(scheduler);

@@ -1,10 +1,9 @@
 /** One attempt at a job: calls the user's function, enforces the time limit, and reports the outcome. */
-import { thrownText } from '../base/errors.js';
 import { LateSignal } from '../base/late-signal.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { ignore } from '../base/waiting.js';
 import type { ToolLink } from '../link/link.js';
-import { stackOf, thrownFor } from '../../common/thrown.js';
+import { stackOf, summaryOf, thrownFor } from '../../common/thrown.js';
 import { packDetails } from './results.js';
 import { type JobPool, UnfitModule, Unsendable } from './pool/pool.js';
 import type { End, RunJob } from './records.js';
@@ -128,7 +127,7 @@ export class Attempt extends LateSignal {
       this.link.measure(['late', this.id, 'done', outcome, this.ticket, this.addedAt, '']);
       return ['done', outcome, ''];
     } catch (error) {
-      const why = `the work is done, but its result cannot be sent: ${thrownText(error)}`;
+      const why = `the work is done, but its result cannot be sent: ${summaryOf(error)}`;
       env.warn(`result ${group}`, `${this.#title}: ${why}`);
       return ['done', pack(env.codec, undefined), packDetails(env.codec, why)];
     }
@@ -144,7 +143,7 @@ export class Attempt extends LateSignal {
     const thrown = thrownFor(env.codec, error);
     const details = packDetails(env.codec, thrown);
     env.warn(`job ${group}`, `${this.#title}: ${stackOf(thrown)}`);
-    return ['threw', thrownText(error), sizeOf(details) < env.messageBytesMax / 4 ? details : ''];
+    return ['threw', summaryOf(error), sizeOf(details) < env.messageBytesMax / 4 ? details : ''];
   }
 
   #progress(progress: Packed, isLast = false): void {

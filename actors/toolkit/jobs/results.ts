@@ -98,7 +98,7 @@ export class Results implements ToolListener {
         const options = thrown === undefined ? {} : { cause: revive(thrown, new ErrorClasses()) };
         settler.reject(new JobFailed(id, outcome === cancelled ? 'cancelled' : how, String(outcome), options));
       } else if (thrown === undefined) settler.resolve(unpack(codec, outcome));
-      else settler.reject(new JobFailed(id, 'unsendable', stackOf(thrown)));
+      else settler.reject(new JobFailed(id, 'unsendable', typeof thrown === 'string' ? thrown : stackOf(thrown)));
     }
     if (early.length > 0) this.#waiting.set(id, early);
     else this.#waiting.delete(id);

@@ -1,5 +1,6 @@
 /** Runs a user's function for the jobs that the group gives to this process, and follows them through an exclusion. */
 import { type Environment, NotAMember } from '../../api/index.js';
+import { summaryOf } from '../../common/thrown.js';
 import { nextNumber } from '../base/one-per.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
 import { Attempt, type AttemptOutcome, interrupted, type JobWork } from './attempt.js';
@@ -167,7 +168,7 @@ export class Worker implements ToolListener {
     this.#handBack();
     if (this.#isRetired) return;
     const share = this.#places ? `only ${this.#places} of ${this.concurrency}` : 'no';
-    env.error(`module ${group}`, `this process takes ${share} jobs of '${group}': ${String(why)}`);
+    env.error(`module ${group}`, `this process takes ${share} jobs of '${group}': ${summaryOf(why)}`);
     this.#cancelLoad?.();
     this.#cancelLoad = env.after(loadMillis, () => void this.#load(this.f as JobPool));
   }

@@ -3,11 +3,11 @@ import type { Ref } from 'nact';
 import { distinctUntilChanged, type Observable, type Subscriber } from 'rxjs';
 import { domain } from '../../api/index.js';
 import { checkFunction, checkOptions } from '../../common/checks.js';
+import { summaryOf } from '../../common/thrown.js';
 import { Handle } from '../link/handle.js';
 import type { ToolLink } from '../link/link.js';
 import { nameOf, nodeOf } from '../link/machine.js';
 import { onePer } from '../base/one-per.js';
-import { thrownText } from '../base/errors.js';
 import type { Tool, ToolOptions } from '../base/types.js';
 import { ignore, none } from '../base/waiting.js';
 import type { LockState, LockNotice } from './state.js';
@@ -127,7 +127,7 @@ class LeaderCandidate extends Handle<LockState> implements Candidacy {
       await this.#f({ signal, term: grant.fence });
       await ended;
     } catch (cause) {
-      const why = `${this.title} gives up the lead, because its function threw ${thrownText(cause)}`;
+      const why = `${this.title} gives up the lead, because its function threw ${summaryOf(cause)}`;
       if (!signal.aborted) this.env.warn('leader', why);
       pause = signal.aborted ? 0 : pauseMillis;
       use.lose(new Error(why, { cause }));

@@ -11,6 +11,7 @@ import {
   invalidData,
   onlyGiven,
 } from '../../common/checks.js';
+import { asContents } from '../../common/contents.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, none, type Settler, waitNames } from '../base/waiting.js';
@@ -128,7 +129,12 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
       const answered = (sum: number | Full | null) => {
         if (typeof sum === 'number') resolve(sum);
         else if (sum) reject(this.fullError(sum));
-        else reject(new InvalidOption(`'${key}' of ${this.title} is not a number; set it to one, or use update`));
+        else
+          reject(
+            new InvalidOption(
+              `${asContents(`'${key}'`)} of ${this.title} is not a number; set it to one, or use update`,
+            ),
+          );
       };
       this.send(['add', key, by, ttl], options, { resolve: answered, reject });
     });

@@ -1,6 +1,7 @@
 /** An operator's actions on a map. They use an object that the program has opened, and so change no setting. */
 import { domain, NotAMember, type OperatorAction, serveOperators } from '../../api/index.js';
 import { checkCount, checkKey, checkMillis } from '../../common/checks.js';
+import { asContents } from '../../common/contents.js';
 import { nextTurn } from '../../common/sleep.js';
 import { nextNumber } from '../base/one-per.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
@@ -35,7 +36,7 @@ export function serveMap(map: OperatedMap): void {
     ...mapWrites(map),
     'map.import': {
       changes: ({ rows }: { rows: readonly OperatedEntry[] }) =>
-        `imports ${rows.length} entries into ${title}, from ${quoted(rows[0]?.[0])} to ${quoted(rows.at(-1)?.[0])}`,
+        `imports ${rows.length} entries into ${title}, from ${asContents(quoted(rows[0]?.[0]))} to ${asContents(quoted(rows.at(-1)?.[0]))}`,
       run: ({ rows }: { rows: readonly OperatedEntry[] }) => importRows(map, rows),
     },
   });
@@ -88,12 +89,12 @@ function mapWrites(map: OperatedMap): Record<string, OperatorAction> {
   const { env, title } = map;
   return {
     'map.set': {
-      changes: ({ key }: { key: string }) => `sets the key ${quoted(key)} of ${title}`,
+      changes: ({ key }: { key: string }) => `sets the key ${asContents(quoted(key))} of ${title}`,
       run: ({ key, value, ttl }: { key: string; value: Uint8Array; ttl: number | null }) =>
         map.set(key, env.codec.decode(value), { ...patience, ttl: ttl ?? Infinity }).then(() => null),
     },
     'map.delete': {
-      changes: ({ key }: { key: string }) => `deletes the key ${quoted(key)} of ${title}`,
+      changes: ({ key }: { key: string }) => `deletes the key ${asContents(quoted(key))} of ${title}`,
       run: ({ key }: { key: string }) => map.delete(key, patience),
     },
     'map.clear': { changes: () => `clears ${title}`, run: () => map.clear(patience).then(() => null) },

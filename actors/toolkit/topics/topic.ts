@@ -3,8 +3,8 @@ import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
 import { type SendTarget, sendTo } from '../../api/index.js';
 import { checkCount, checkFunction, checkOptions, invalid } from '../../common/checks.js';
-import { thrownText } from '../base/errors.js';
 import { pack, unpack } from '../../common/packing.js';
+import { summaryOf } from '../../common/thrown.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, none } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
@@ -112,7 +112,7 @@ class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
       this.send(['post', name, data, this.#keep, this.#maxBytes], options, { resolve, reject });
     });
     published.catch((error) =>
-      env.warn('publish', `a message to ${this.title} has failed: ${thrownText(error)}; await publish to handle that`),
+      env.warn('publish', `a message to ${this.title} has failed: ${summaryOf(error)}; await publish to handle that`),
     );
     return published;
   }

@@ -43,6 +43,16 @@ test.serial('operator: the command line names the groups of tools as the toolkit
   for (const name of ['carts', 'a b/ü', 'x'.repeat(200)]) t.is(groupOfTool('map', name), groupFor('map', name));
 });
 
+test.serial('operator: the log names each change of a map, and none of its keys', async (t) => {
+  const { shop, ask } = await opened(t, openStock);
+  const value = encodeShown(1);
+  await ask(stock, 'map.import', { rows: [['hunter2', value, null]] });
+  await ask(stock, 'map.set', { key: 'hunter2', value, ttl: null });
+  await ask(stock, 'map.delete', { key: 'hunter2' });
+  t.regex(shop.log.join('\n'), /imports 1 entries into map 'stock'[^]*sets the key[^]*deletes the key/);
+  t.false(shop.log.join().includes('hunter2'));
+});
+
 secondTier.serial(
   'operator: sets, gets and deletes values of megabytes, and keeps the limits of the map',
   async (t) => {
@@ -66,7 +76,7 @@ secondTier.serial(
     );
     t.regex(
       shop.log.join('\n'),
-      /operator a#\d+ sets the key 'tea' of map 'stock'[^]*has failed: [^]*deletes the key 'tea'/,
+      /operator a#\d+ sets the key ‹hidden› of map 'stock'[^]*has failed: [^]*deletes the key ‹hidden›/,
     );
   },
 );
@@ -144,7 +154,7 @@ test.serial('operator: a request that is lost, repeated or replayed takes effect
 
 test.serial('operator: a read goes on at another node, and a change without an answer is never repeated', async (t) => {
   const { shop, c, ask } = await opened(t, openStock);
-  const changes = () => shop.log.filter((line) => line.includes("sets the key 'tea'")).length;
+  const changes = () => shop.log.filter((line) => line.includes('sets the key')).length;
   intercept(shop.node('b').system, (send) => changes() === 0 && send());
   const set = ask(stock, 'map.set', { key: 'tea', value: encodeShown(5), ttl: null }, 500);
   await t.throwsAsync(set, {

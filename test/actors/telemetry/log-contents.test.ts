@@ -47,6 +47,9 @@ const account = defineObject({
     note: (ctx, key: unknown, value: unknown): void => void ctx.collections.notes.set(key as string, value as number),
     refuse: (_, _given: unknown): void => fail(),
     rethrow: (_, given: unknown): void => rethrow(given),
+    async relay(ctx, given: unknown): Promise<void> {
+      await ctx.objects(account).of('inner').rethrow(given);
+    },
     misdirect: (ctx, given: unknown): void => void ctx.after(given as number, ctx.key as never),
     async wrap(ctx, change: object): Promise<void> {
       const inner = ctx.objects(account).of('inner');
@@ -64,6 +67,17 @@ function sending(method: string, ...args: unknown[]): Failure[1] {
     const accounts = spawnObjects(system, { ...account }, name, { shards: 1, attempts: 1 });
     await accounts.of('owner').set({ mail: secret });
     dispatch(accounts.of('k'), [method, ...args] as never);
+  };
+}
+
+function atGateway(method: 'set' | 'rethrow', argument: unknown): Failure[1] {
+  return (system, name) => {
+    const methods = { set: { input: [z.looseObject({})] }, rethrow: { input: [z.string()] } } as const;
+    const accounts = expose(spawnObjects(system, { ...account }, name, { shards: 1 }), { methods });
+    const headers = { 'content-type': 'application/json' };
+    const body = JSON.stringify([argument]);
+    const request = new Request(`http://localhost/api/accounts/${method}?key=k`, { method: 'POST', headers, body });
+    return gateway(system, { authenticate: 'public', expose: { accounts } }).fetch(request);
   };
 }
 
@@ -118,15 +132,41 @@ const failures: Record<string, Failure> = {
     /wrapped: .*state.age is ‹hidden›/,
     (system, name) => dispatch(spawnObjects(system, account, name, { shards: 1 }).of('k'), ['wrap', { age: secret }]),
   ],
-  'a call at a gateway fails': [
-    /has failed at the gateway.*state.age is ‹hidden›/,
-    (system, name) => {
-      const methods = { set: { input: [z.looseObject({})] } } as const;
-      const accounts = expose(spawnObjects(system, { ...account }, name, { shards: 1 }), { methods });
-      const headers = { 'content-type': 'application/json' };
-      const body = JSON.stringify([{ age: secret }]);
-      const request = new Request('http://localhost/api/accounts/set?key=k', { method: 'POST', headers, body });
-      return gateway(system, { authenticate: 'public', expose: { accounts } }).fetch(request);
+  'a call at a gateway fails': [/has failed at the gateway.*state.age is ‹hidden›/, atGateway('set', { age: secret })],
+  'a replicated function throws a string': [/threw: ‹hidden›/, replicated(() => rethrow(secret))],
+  'it throws a symbol': [/threw: ‹hidden›/, replicated(() => rethrow(Symbol(secret)))],
+  'a plain actor throws a string': [
+    /threw: ‹hidden›/,
+    (system, name) =>
+      dispatch(
+        spawn(system, (_: unknown, given: string) => rethrow(given), name),
+        secret,
+      ),
+  ],
+  'a method throws a string': [/failed for good.*‹hidden›/, sending('rethrow', secret)],
+  'an inner call throws a string': [
+    /has failed.*‹hidden›/,
+    (system, name) => dispatch(spawnObjects(system, account, name, { shards: 1 }).of('k'), ['relay', secret]),
+  ],
+  'a method behind a gateway throws a string': [/has failed at the gateway.*‹hidden›/, atGateway('rethrow', secret)],
+  'a job throws a string': [
+    /at job .*‹hidden›/,
+    (system, name) => jobs(system, name, rethrow).add(secret, { attempts: 1 }).done.catch(String),
+  ],
+  'onView throws a string': [
+    /‹hidden›/,
+    (system, name) =>
+      dispatch(spawnReplicated(system, Number, name, { initialState: 0, onView: () => rethrow(secret) }), data),
+  ],
+  'an actor adds to an entry of a map that is no number': [
+    /‹hidden› of map .* is not a number/,
+    async (system, name) => {
+      const map = sharedMap(system, name);
+      await map.set(secret, 'text');
+      dispatch(
+        spawn(system, () => map.increment(secret), name),
+        data as never,
+      );
     },
   ],
   'an actor gives a map no proper entries': [

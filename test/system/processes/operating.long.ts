@@ -80,7 +80,7 @@ test.serial('map: reads, writes, exports and imports, and never joins the domain
   t.true(again.stdout === readFileSync(file, 'utf8'));
   t.deepEqual(copy.get('\x1b[2Jann'), [new Date(5), 7n]);
   t.deepEqual([got.stdout, [...carts.keys()]], ['"a\\r\\nb"\n', ['\x1b[2Jann', 'bob']]);
-  t.regex(lines.join('\n'), /operator eve#\d+ sets the key 'bob' of map 'carts'/);
+  t.regex(lines.join('\n'), /operator eve#\d+ sets the key ‹hidden› of map 'carts'/);
   t.deepEqual(new Set(views.map(({ nodes }) => nodes.length)), new Set([1]));
   await leaveDomain(system);
   t.false((await runCli('domains')).stdout.includes(domain));

@@ -11,6 +11,7 @@
  */
 import { randomInt, randomUUID } from 'node:crypto';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
+import { withoutContents } from '../../../common/contents.js';
 import type { RecoveryRpc } from '../commands.js';
 import { bytesOf, owned, type PackedCommand } from '../format.js';
 import type { Answering } from '../servers.js';
@@ -237,7 +238,7 @@ export class Handover {
   /** Prints the first failure of a series, which the next backup ends. */
   #warn(error: unknown): undefined {
     if (!this.#isFailing && !this.#isClosing)
-      process.emitWarning(`Socket.IO has failed to copy sessions between servers: ${String(error)}`);
+      process.emitWarning(`Socket.IO has failed to copy sessions between servers: ${withoutContents(String(error))}`);
     this.#isFailing = true;
   }
 

@@ -8,6 +8,7 @@
  */
 import { inspect } from 'node:util';
 import { type Environment, type FullEnvironment, InvalidOption, type View } from '../../../api/index.js';
+import { asContents } from '../../../common/contents.js';
 import { nextTurn } from '../../../common/sleep.js';
 import { nextNumber } from '../../base/one-per.js';
 import type { ToolStatus } from '../../base/types.js';
@@ -61,7 +62,7 @@ function combining<Value>(
       value.catch(ignore);
       throw new InvalidOption('merge must return the value itself, not a promise');
     } catch (why) {
-      const where = `${inspect(key, { maxStringLength: 60 })} of map '${name}'`;
+      const where = `${asContents(inspect(key, { maxStringLength: 60 }))} of map '${name}'`;
       error(`merge ${name}`, `merge has failed for ${where}, so the last write stays: ${stackOf(thrownOf(why))}`);
       return last;
     }
