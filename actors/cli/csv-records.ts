@@ -11,6 +11,9 @@ export interface CsvRecord {
   readonly cells: readonly Cell[];
 }
 
+/** What a stream gives the callback of a write. */
+type Failure = Error | null | undefined;
+
 const quoting = 'put the whole cell in quotes, and write each quote in it twice';
 
 /** The records in these pieces of text. `columnAt` names a column in errors. Throws `LineFault`. */
@@ -56,14 +59,14 @@ class RecordCutter {
   /** The records that this piece completes. */
   async *take(piece: string): AsyncGenerator<CsvRecord> {
     this.#open.length += piece.length;
-    yield* this.#handOut(await new Promise((resolve) => this.#parser.write(piece, resolve)));
+    yield* this.#handOut(await new Promise<Failure>((resolve) => this.#parser.write(piece, resolve)));
     if (this.#open.length > rowLengthMax)
       throw this.#faultInCell(`the row has more than ${rowLengthMax} characters, so a quote may never be closed`);
   }
 
   /** The last record, which needs no line break. */
   async *end(): AsyncGenerator<CsvRecord> {
-    yield* this.#handOut(await new Promise((resolve) => this.#parser.end(resolve)));
+    yield* this.#handOut(await new Promise<Failure>((resolve) => this.#parser.end(resolve)));
   }
 
   /** Returns null, so that the parser keeps nothing. */
@@ -77,7 +80,7 @@ class RecordCutter {
   }
 
   /** Yields the complete records, and then throws the parser's error, if it has one. */
-  *#handOut(error: unknown): Generator<CsvRecord> {
+  *#handOut(error: Failure): Generator<CsvRecord> {
     yield* this.#records.splice(0);
     if (!error) return;
     if (!(error instanceof CsvError)) throw error;

@@ -70,6 +70,6 @@ async function readList(file: string): Promise<string> {
 /** The same fault without the name of the file, since the log begins its line with that. */
 function withoutPath(error: unknown): unknown {
   if (error instanceof LineFault) return new Error(error.why);
-  const { code, errno } = error as NodeJS.ErrnoException;
+  const { code = '', errno } = error as NodeJS.ErrnoException;
   return errno === undefined ? error : new Error(`${code}: ${getSystemErrorMessage(errno)}`);
 }
