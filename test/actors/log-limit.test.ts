@@ -47,7 +47,7 @@ test('the log tells only a limited number of kinds apart', async (t) => {
   const log = limitedLog(logger);
   t.teardown(() => log.close());
   for (let i = 1; i <= 10_000; i++) log.note('warn', `kind ${i}`, `line ${i}`);
-  await eventually(() => lines.some((line) => line.includes('times in the last second')), 'the counts');
+  await eventually(() => lines.some((line) => line.includes('left out in the last second')), 'the counts');
   t.true(lines.length <= 2 * 65, `${lines.length} lines`);
 });
 
