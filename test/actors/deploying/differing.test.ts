@@ -115,6 +115,14 @@ const setting =
     return state;
   };
 
+/** What the replicas know of their differences, with the keys that the log hides. */
+function differencesIn({ domain }: Fleet): string {
+  const members = domain.nodes.map(({ actors }) => memberOf(actors.all));
+  return members
+    .flatMap(({ membership }) => [...(membership.comparing.differences?.values() ?? [])].map(({ why }) => why))
+    .join();
+}
+
 for (const props of [{}, { snapshot: structuredClone }])
   secondTier(
     `the sweep finds one entry of a large state${'snapshot' in props ? ' with a snapshot' : ''}`,
@@ -125,7 +133,8 @@ for (const props of [{}, { snapshot: structuredClone }])
       await fleet.roll(program(2), 'a');
       await fleet.ask('');
       await fleet.domain.until(() => fleet.errors.length > 0, 30_000);
-      t.regex(fleet.errors[0] ?? '', /of key 'rows'.'k17000'/);
+      t.regex(fleet.errors[0] ?? '', /of key ‹hidden›/);
+      t.regex(differencesIn(fleet), /of key ‹'rows'.'k17000'›/);
     },
   );
 
@@ -135,8 +144,17 @@ test('a replay compares the entry of a large state that a message names', async 
   const fleet = await Fleet.open(t, program(1), 1);
   await fleet.ask('k9000', 'a');
   await fleet.domain.advance(300);
-  await fleet.reboot(program(2), 'a');
-  t.regex(fleet.errors[0] ?? '', /of key 'rows'.'k9000'/);
+  // the test kit's log has no level that shows the key
+  const wholeLines: unknown[] = [];
+  await fleet.reboot((system) => {
+    const spawned = program(2)(system);
+    const { log } = memberOf(spawned.all);
+    const error = log.error.bind(log);
+    log.error = (line: unknown) => (wholeLines.push(line), error(line as string));
+    return spawned;
+  }, 'a');
+  t.regex(fleet.errors[0] ?? '', /of key ‹hidden›/);
+  t.regex(String(wholeLines[0]), /of key ‹'rows'.'k9000'›/);
 });
 
 for (const [keep, losers, state] of [
@@ -295,7 +313,7 @@ async function split(t: ExecutionContext, stateOf: (n: number) => unknown, props
 test('the sweep looks into a large map with keys of type bigint', async (t) => {
   const { fleet } = await split(t, (n) => new Map(Array.from({ length: 500 }, (_, i) => [BigInt(i), i === 7 ? n : 0])));
   await fleet.domain.advance(5000);
-  t.regex(fleet.errors.join(), /of key '7n'/);
+  t.regex(differencesIn(fleet), /of key ‹'7n'›/);
 });
 
 test('a repair looks into a large set of objects', async (t) => {

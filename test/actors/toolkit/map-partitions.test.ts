@@ -73,7 +73,7 @@ test.serial('three sides call merge only for keys that several have changed, and
   );
   t.deepEqual(await healed(shop), { same: 'o', one: 'b', half: '-c', all: 'abc', bad: 'c' });
   t.deepEqual([...asked].sort(), ['all', 'bad', 'half', 'none']);
-  t.regex(shop.log.join('\n'), /merge has failed for 'bad' of map 'm', so the last write stays: Error: no idea/);
+  t.regex(shop.log.join('\n'), /merge has failed for ‹hidden› of map 'm', so the last write stays: Error: no idea/);
 });
 
 for (const [seed, ...sides] of sweep([

@@ -63,7 +63,7 @@ test.serial('every key and value arrives as it was, and no change of an object r
   await fails(a.set('x'.repeat(4097), 1), 'InvalidOption', /at most 4096 characters/);
   await fails(a.setMany([['x'.repeat(4097), 1]]), 'InvalidOption', /at most 4096 characters/);
   await fails(a.set('f', open), 'NotEncodable');
-  await fails(a.increment('ann'), 'InvalidOption', /'ann' of map 'stock' is not a number/);
+  await fails(a.increment('ann'), 'InvalidOption', /‹'ann'› of map 'stock' is not a number/);
   t.deepEqual(await now(Promise.all([b.delete(''), b.delete('')])), [true, false]);
   t.is((await now(Promise.all([b.clear(), b.count()])))[1], 0);
   await shop.expectConverged();
