@@ -94,10 +94,8 @@ async function refill(fleet: Fleet, enough: number): Promise<void> {
 /** Plays one round for each blow on the same directories. The seed decides all but the timing. Throws at a fault. */
 export async function playSeries(stage: Stage, setup: Setup, seed: number, course: readonly Blow[]): Promise<Series> {
   const fleet = new Fleet(stage, setup, createRandom(seed));
-  // nodes with empty directories cannot know of each other, so one begins
-  await fleet.start(pick(fleet.random, fleet.seats));
-  await working(fleet);
-  await refill(fleet, 1);
+  // voters found their domain only when all are there (Q13)
+  await refill(fleet, setup.isApart ? fleet.seats.length : 1);
   let bytesMax = 0;
   for (const [round, blow] of course.entries()) {
     try {
