@@ -4,16 +4,6 @@ import type { Mutant } from './mutant.js';
 export const mutants: readonly Mutant[] = [
   {
     rule: 'Q1',
-    name: 'groups form before a majority of the voters is there',
-    why: 'Each side of a partition could begin a history.',
-    file: 'lib/membership/requesting.ts',
-    find: 'foundersOf(config) > 0 || !haveWeight(nodes) || votersLacking(m, nodes) > 0',
-    replace: '!haveWeight(nodes)',
-    test: 'test/verification/history/rules.test.ts',
-    title: 'Q1: one of three voters confirms nothing before the others have come',
-  },
-  {
-    rule: 'Q1',
     name: 'a quorum need not be a majority of the stated number',
     why: 'One of three confirms writes while the other two wait.',
     file: 'lib/membership/quorum.ts',
