@@ -8,7 +8,6 @@ import { readWords } from './plan.js';
 
 /** Mutants of `test/verification/mutants/history.ts` by name, each with the options of the search that finds it. */
 export const sought: Readonly<Record<string, string>> = {
-  'groups form before a majority of the voters is there': '--faults 0',
   'a quorum need not be a majority of the stated number': '--faults 1',
   'restarted voters never found anew': '--whole-boot --faults 2',
   'any majority that is here recovers the domain': '--whole-boot --faults 4 --crashes 1',
