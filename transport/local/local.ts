@@ -32,6 +32,12 @@ import { fingerprintOf, userHandshakes } from './user-handshake.js';
 const scanMillis = { node: 5000, observer: 100 };
 
 /**
+ * What may be under way to a node, for a window of 1 MiB. A Unix socket holds only 208 KiB, and the rest waits at the
+ * sender. With less, the sender stops for acknowledgements. With more, packets wait long enough to cause full collections.
+ */
+const receiveBufferBytes = 1280 * 1024;
+
+/**
  * The default transport, for the processes of one machine. They need only the domain's name to find each other.
  *
  * On Linux it uses Unix sockets, and no other user can read or send anything. With a key it encrypts, and lets in the
@@ -145,6 +151,7 @@ async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
   await seedsSettled(mesh);
   return {
     ...running,
+    receiveBufferBytes,
     isLossless: true,
     isLocal: true,
     isLoopback: true,
