@@ -24,7 +24,9 @@ for (const [system, rules, lock] of [
     const { stdout, stderr } = await runOn(rules, twoNodes, join(stageOf(t).folder, 'data'));
     t.is(stderr, '');
     const files = ['c', 'c/N.votes', 'c/count.N.log', `c/${lock}`];
-    t.deepEqual(JSON.parse(stdout), { isHeld: true, refused: 0, count: 30, files, errors: [] });
+    // on Linux the default transport sends no datagrams
+    const datagrams = system.startsWith('Linux') ? {} : { refused: 0 };
+    t.deepEqual(JSON.parse(stdout), { isHeld: true, ...datagrams, count: 30, files, errors: [] });
   });
 }
 
