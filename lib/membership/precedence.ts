@@ -11,7 +11,7 @@ import type { DomainId, Millis } from '../ids.js';
 import type { Control } from './control.js';
 import { bootstrapperOf, isComponent } from './domain-ids.js';
 import { hasEnded } from './fates.js';
-import { foundersOf } from './founding.js';
+import { foundersOf, statesVoters } from './founding.js';
 import { isQuorate } from './suspicion.js';
 import { scoreOf, type DiscoveredDomain, type Precedence } from './peers.js';
 import { isQuorum, votersOf } from './quorum.js';
@@ -24,15 +24,15 @@ export function precedenceOf(m: Control, config: Config, now: Millis): Precedenc
   if (isComponent(config.id)) return null;
   if (isProvisional(m, config)) return provisionalPrecedence;
   const isRunning = isQuorate(m);
-  const nodes = isRunning || mayLive(m, config, now) ? config.nodes.length : 0;
-  // the writes are those of nodes without a number, and must not displace a founded lineage (Q13)
-  if (m.isWritten && foundersOf(config) > 0) return { isWritten: true, isMajority: false, isComplete: false, nodes };
+  // before the founding, all writes are those of nodes without a number (Q13)
+  const mayBeStray = m.isWritten && foundersOf(config) > 0;
   return {
     isWritten: m.isWritten,
     // a majority that still listens may have missed the writes of the domain that it hears (Q6)
-    isMajority: isRunning && votersOf(config) > 0 && (m.complete || !m.isWritten),
+    isMajority: isRunning && votersOf(config) > 0 && (m.complete || !m.isWritten) && !mayBeStray,
+    isOfVoters: m.isWritten && config.isFounded === true && statesVoters(config),
     isComplete: m.config === null ? config.groups.size > 0 || votersOf(config) > 0 : m.complete,
-    nodes,
+    nodes: isRunning || mayLive(m, config, now) ? config.nodes.length : 0,
   };
 }
 

@@ -102,7 +102,7 @@ const strayGroups = ['no group', 'a group', 'a durable group'] as const;
 
 /** Starts a process without `voters`. If it has a group of its own, it writes to that. */
 async function startStray(site: Site, group: (typeof strayGroups)[number]): Promise<void> {
-  const usual = { directory: undefined, ...site.options };
+  const usual = { voters: undefined, directory: undefined, ...site.options };
   Object.assign(site.options, { voters: undefined, directory: group === 'a durable group' ? 'data' : undefined });
   site.domain.startApart('n', 'n');
   Object.assign(site.options, usual);
@@ -173,6 +173,20 @@ for (const directory of ['data', undefined])
     t.true(await site.confirms('b', 'later'));
     t.deepEqual(await site.list('b'), ['first', 'a', 'b', 'c']);
   });
+
+test('Q13: a domain that is being given voters does not give way to a smaller one', async (t) => {
+  const site = await Site.written('abc', {});
+  await site.stop('a');
+  site.start('a', { voters: 3 });
+  await site.write('a', 'second');
+  site.split('abc', 'n');
+  await startStray(site, 'a group');
+  site.spawn('n', 'all');
+  await site.write('n', 'stray');
+  site.split();
+  await site.form('abcn');
+  t.deepEqual(await site.list('b'), ['first', 'second']);
+});
 
 test('Q13: a majority restarts by itself, also if the domain has never had a group', async (t) => {
   const shop = await testDomain({ groups: onDisk, spawn: () => undefined });
