@@ -82,9 +82,9 @@ function logLoss({ behavior, group, log, sharded }: LocalMember, { previous, sys
   else log.error(`${why}. Its data is lost: a durable group would keep it on disk`);
 }
 
-/** False for an empty state that nobody else has had, and for the placement of a process that holds no shards. */
+/** False for an empty or transient state that nobody else has had, and for the placement of a process that holds no shards. */
 function mayLackWrites({ behavior, sharded }: LocalMember, { wasAlone, previous }: FormerState): boolean {
-  return sharded?.isHost !== false && !(wasAlone && isEmpty(behavior.isEmpty, previous));
+  return sharded?.isHost !== false && !(wasAlone && (behavior.isTransient || isEmpty(behavior.isEmpty, previous)));
 }
 
 /** The state of an earlier membership, with the multicasts that the membership has left undelivered. They have no other effect. */

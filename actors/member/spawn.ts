@@ -32,6 +32,7 @@ import { upgraded, type Version, versionsIn } from '../host/callbacks/versioning
 import { rolloutOf } from './versions/rollout.js';
 import { keepsOnDisk } from '../common/durability.js';
 import { onHold } from '../common/held.js';
+import { transient } from '../common/transient.js';
 import { synchronous } from '../common/unawaited.js';
 
 const groupOrders: readonly GroupOrder[] = ['fifo', 'causal', 'total'];
@@ -309,6 +310,7 @@ function behaviorOf(kind: GroupSettings['kind'], f: Behavior['f'], props: AnyPro
     digest: synchronous(props.digest),
     deadline: synchronous(props.deadline),
     onHold: Reflect.get(props, onHold) as Behavior['onHold'],
+    isTransient: Reflect.get(props, transient) === true,
     isEmpty: synchronous(props.isEmpty),
     setAside: synchronous(props.setAside),
     accept: props.accept,

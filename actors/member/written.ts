@@ -13,8 +13,9 @@ import { isInternal } from '../messages/payload.js';
 import { isIndirect } from './composing/receiving.js';
 
 /** True if the node has yet to hear of a write, and this member could have one. A state that is merged is never lost. */
-function isWatched({ host, settings, merging }: LocalMember): boolean {
-  return host.incarnation.core?.membership.isWritten === false && settings.kind === 'replicated' && !merging;
+function isWatched({ host, settings, merging, behavior }: LocalMember): boolean {
+  if (host.incarnation.core?.membership.isWritten !== false) return false;
+  return settings.kind === 'replicated' && !merging && !behavior.isTransient;
 }
 
 /** Notes whether the actor is about to get messages of users. */

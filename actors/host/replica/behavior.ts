@@ -22,6 +22,8 @@ export interface Behavior extends Required<
   readonly restore: ((snapshot: unknown, earlier: Earlier<unknown, unknown>) => unknown) | undefined;
   /** Only shards and tools have it: see common/held.ts. */
   readonly onHold?: ((state: unknown, isHeld: boolean, mark: string) => void) | undefined;
+  /** True if the messages count as no writes when two domains meet. Only rate limits and topics in memory have it. */
+  readonly isTransient?: boolean;
   /** True if the user has given an `onCrash`. */
   readonly isSupervised: boolean;
   /** False if the function has no parameter for the context: see messages/unanswered.ts. */

@@ -42,10 +42,7 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
   /** True if this replica has applied an operation whose effect outlasts its session. Locks have none. */
   readonly isWritten?: boolean;
-  /**
-   * True if later operations soon replace such effects. In memory they then count as no writes when two domains meet, so a
-   * front end that starts first does not keep its servers out.
-   */
+  /** True if later operations soon replace such effects: see the prop `transient`. */
   readonly isTransient?: boolean;
   /** What users have stored, in a form that they can read; undefined if there is nothing. */
   contents?(codec: Codec): unknown;

@@ -39,6 +39,7 @@ import {
   type ToolState,
 } from './sessions.js';
 import { onHold } from '../../common/held.js';
+import { transient } from '../../common/transient.js';
 import { followRules, stepsOf } from '../../legacy/tools/rules.js';
 
 const lossText = 'has lost its earlier state, confirmed writes included: the domain has gone on without it';
@@ -100,7 +101,8 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
       snapshot,
       restore: (pages: AsyncIterable<unknown>) => restore(create(), pages),
       summary: ({ machine }) => machine.summary(timeOf(this), this.explained),
-      isEmpty: ({ machine }) => machine.isWritten !== true || (machine.isTransient === true && !durable),
+      isEmpty: ({ machine }) => machine.isWritten !== true,
+      ...(!durable && { [transient]: create().isTransient }),
       setAside: ({ machine }) => machine.contents?.(env.codec),
       waitForHolders: create().isWritten !== undefined,
       whileWedged: 'queue',

@@ -8,6 +8,7 @@ import {
   groupRef,
   multicast,
   read,
+  readiness,
   ready,
   spawnMember,
   spawnReplicated,
@@ -208,6 +209,14 @@ test('the rate limits, topics and locks of a process that starts first keep no s
     domain.log.filter((line) => line.includes(' error ')),
     [],
   );
+});
+
+test('the only copy of a rate limit still keeps its process from stopping', async (t) => {
+  const { domain, start } = machine(t);
+  const system = await start('a');
+  await start('b');
+  await domain.until(rateLimit(system, 'logins', { limit: 1 }).take('ann'));
+  t.like(readiness(system), { canStop: false });
 });
 
 test('a replica without a directory is refused with the remedy, and can still call', async (t) => {
