@@ -68,7 +68,7 @@ export function inheritVotes(host: Host): void {
   poll(disk.votes ? [disk.votes] : []);
 }
 
-/** The node's directory as it tells the others of it; null if it has none. One that does not exist equals no other. */
+/** The node's directory as it tells the others of it; null if it has none. One that does not exist has the id ''. */
 export function dataDirectoryOf({ options, runtime }: Host): DataDirectory | null {
   const directory = options.statedDirectory;
   if (directory === undefined) return null;

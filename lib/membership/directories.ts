@@ -23,14 +23,19 @@ export function directoriesOf(m: Control, config: Config): DataDirectory[] {
 }
 
 /** Why a node must not join a domain that uses these directories; null if it may. */
-export function directoryFault({ voters, dataDirectory: own }: Profile, used: readonly DataDirectory[]): string | null {
+export function directoryFault({ voters, dataDirectory: own }: Pick<Profile, 'voters' | 'dataDirectory'>, used: readonly DataDirectory[]): string | null {
   const [other] = used;
-  if (voters > 0 || own === null || other === undefined || used.some(({ id }) => id === own.id)) return null;
+  if (voters > 0 || own === null || other === undefined || used.some((each) => isSame(each, own))) return null;
   const where = other.path === own.path ? 'another directory with that path' : `'${other.path}'`;
   return (
     `this node has the directory '${own.path}', and the running domain has ${where}. If they belong to different ` +
     'projects, give each a domain name of its own. Otherwise give all processes one directory'
   );
+}
+
+/** A script may have started before its directory was made. It then knows only the path. */
+function isSame(used: DataDirectory, own: DataDirectory): boolean {
+  return own.id === '' ? used.path === own.path : used.id === own.id;
 }
 
 /**

@@ -5,6 +5,7 @@ import { resolveOptions } from '../../actors/host/options/options.js';
 import { ready } from '../../actors/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { sharedMap } from '../../actors/toolkit/index.js';
+import { directoryFault } from '../../lib/membership/directories.js';
 
 /** One machine, on which `a` runs with this directory. */
 async function machine(t: ExecutionContext, directory: string | undefined) {
@@ -53,6 +54,12 @@ test('D25: a domain without a directory takes on that of one of two newcomers', 
   const { domain, start } = await machine(t, undefined);
   const outcomes = await domain.until(Promise.all([start('b', 'books'), start('c', 'teas')]));
   t.deepEqual(outcomes.map((outcome) => outcome.split(':')[0]).sort(), ['DomainRefused', 'in']);
+});
+
+test('D25: a script that has started before its directory was made gets in by the path', (t) => {
+  const script = { voters: 0, dataDirectory: { id: '', path: '/srv/books' } };
+  t.is(directoryFault(script, [{ id: '1:2', path: '/srv/books' }]), null);
+  t.regex(String(directoryFault(script, [{ id: '1:2', path: '/srv/teas' }])), /running domain has '.srv.teas'/);
 });
 
 test('a relative directory is that of the moment at which the options are given', (t) => {

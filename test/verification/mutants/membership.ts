@@ -117,7 +117,7 @@ export const mutants: readonly Mutant[] = [
     name: 'a node with another directory gets in',
     why: 'Two projects of one machine share their data.',
     file: 'lib/membership/directories.ts',
-    find: 'used.some(({ id }) => id === own.id)',
+    find: 'used.some((each) => isSame(each, own))',
     replace: 'true',
     test: 'test/actors/directories.test.ts',
     title: 'D25: *',
