@@ -23,7 +23,10 @@ export function directoriesOf(m: Control, config: Config): DataDirectory[] {
 }
 
 /** Why a node must not join a domain that uses these directories; null if it may. */
-export function directoryFault({ voters, dataDirectory: own }: Pick<Profile, 'voters' | 'dataDirectory'>, used: readonly DataDirectory[]): string | null {
+export function directoryFault(
+  { voters, dataDirectory: own }: Pick<Profile, 'voters' | 'dataDirectory'>,
+  used: readonly DataDirectory[],
+): string | null {
   const [other] = used;
   if (voters > 0 || own === null || other === undefined || used.some((each) => isSame(each, own))) return null;
   const where = other.path === own.path ? 'another directory with that path' : `'${other.path}'`;

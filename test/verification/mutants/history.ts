@@ -103,6 +103,16 @@ export const mutants: readonly Mutant[] = [
     title: 'Q13: an empty majority does not begin anew beside a node without the number that has a group, *',
   },
   {
+    rule: 'J9',
+    name: 'a founding by voters does not count',
+    why: 'A front end and two empty voters outnumber the voter that has the data, and displace it.',
+    file: 'lib/membership/peers.ts',
+    find: '2 * Number(isOfVoters)',
+    replace: '0 * Number(isOfVoters)',
+    test: 'test/verification/history/founding.test.ts',
+    title: 'Q13: an empty majority does not begin anew beside a node without the number that has a group, *',
+  },
+  {
     rule: 'Q13',
     name: 'writes before the founding count in full',
     why: 'One write of a front end lets two empty voters displace the voter that has the data.',
