@@ -125,8 +125,8 @@ export interface Transport {
   readonly datagramsPending: number;
   /** Counts since the transport was opened, by name: of datagrams that were lost here rather than on the way, and the like. */
   statistics(): Readonly<Record<string, number>>;
-  /** Gives the system what was written, then closes everything. */
-  close(): Promise<void>;
+  /** Gives the system what was written, then closes everything. After `millisMax` it drops what a peer has not taken. */
+  close(millisMax?: number): Promise<void>;
 }
 
 /**

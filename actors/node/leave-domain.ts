@@ -17,6 +17,9 @@ import { endForcing } from './forcing.js';
  */
 export const leaveMillisMax = 8000;
 
+/** How long the last bytes may take beyond that limit, in milliseconds. A frozen peer never takes them. */
+const lastBytesMillis = 1000;
+
 /**
  * Makes nact's `stop(system)` leave the domain. nact's own stop follows at once, so the system takes no more messages.
  */
@@ -76,7 +79,8 @@ export function endHost(host: Host, error: Error | undefined): void {
   // the folder stays locked until all logs are synced and closed
   const journals = Promise.all([...(disk?.journals.values() ?? [])].map((journal) => journal.close()));
   const stores = journals.then(() => disk?.stores.close());
-  void Promise.all([transport?.close(), next?.close(), stores.then(() => disk?.folder.close())])
+  const millisMax = Math.max(0, host.leaveBy - host.runtime.now()) + lastBytesMillis;
+  void Promise.all([transport?.close(millisMax), next?.close(millisMax), stores.then(() => disk?.folder.close())])
     .catch((failure: unknown) => host.log.info('the transport did not close', { why: String(failure) }))
     .then(() => host.left.resolve());
   host.transport = undefined;

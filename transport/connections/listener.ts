@@ -85,11 +85,11 @@ export class Listener {
    * Stops accepting. Once `isWritten` holds or that has taken too long, destroys all connections, also those that this
    * node has `dialled`. Resolves when nothing is open any more.
    */
-  async close(dialled: Iterable<Socket>, isWritten: () => boolean): Promise<void> {
+  async close(dialled: Iterable<Socket>, isWritten: () => boolean, millisMax = Infinity): Promise<void> {
     const closed = new Promise((resolve) => this.options.server.close(resolve));
     // another process may take over the address now, and must not be able to relay a handshake to this one
     for (const socket of this.#strangers.keys()) socket.destroy();
-    await pollUntil(closeMillisMax, isWritten);
+    await pollUntil(Math.min(millisMax, closeMillisMax), isWritten);
     for (const socket of [...dialled, ...this.sockets]) socket.destroy();
     await closed;
   }

@@ -138,12 +138,12 @@ async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
       reporter.report('beacon', `cannot list a new key: ${messageOf(error)}`),
     );
   });
-  async function close(): Promise<void> {
+  async function close(millisMax?: number): Promise<void> {
     clearInterval(timer);
     unwatch?.();
     reporter.close();
     // connections that carry this node's last messages may still have to check its proof
-    await Promise.all([beacon.show(proof), running.close()]);
+    await Promise.all([beacon.show(proof), running.close(millisMax)]);
     beacon.close();
   }
   let closed: Promise<void> | undefined;
@@ -163,7 +163,7 @@ async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
     get datagramsPending() {
       return mesh.datagramsPending;
     },
-    close: () => (closed ??= close()),
+    close: (millisMax) => (closed ??= close(millisMax)),
   };
 }
 

@@ -40,10 +40,10 @@ export function runMesh(mesh: Mesh): MeshTransport {
     },
     probe: (to) => mesh.dialler.probe(to),
     statistics: () => ({ datagramsDropped: mesh.droppedCount, connectionsRefused: mesh.listener.refused }),
-    close() {
+    close(millisMax) {
       clearInterval(timer);
       flush(mesh);
-      return (closed ??= mesh.close());
+      return (closed ??= mesh.close(millisMax));
     },
   };
 }

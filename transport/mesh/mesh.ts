@@ -106,10 +106,10 @@ export class Mesh {
   }
 
   /** Writes what is queued and calls no handler any more. Call it once. */
-  close(): Promise<void> {
+  close(millisMax?: number): Promise<void> {
     this.#unwatch?.();
     this.isClosing = true;
-    return this.listener.close(this.dialler.sockets, () => this.#finishIdle());
+    return this.listener.close(this.dialler.sockets, () => this.#finishIdle(), millisMax);
   }
 
   /** The peer of this address. */

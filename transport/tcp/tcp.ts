@@ -137,10 +137,10 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
       get datagramsPending() {
         return mesh.datagramsPending;
       },
-      close() {
+      close(millisMax) {
         unlist();
         stop();
-        return running.close();
+        return running.close(millisMax);
       },
     };
   };

@@ -104,7 +104,7 @@ export class TcpStreams {
   }
 
   /** Writes what is left, then closes everything. No handler is called from the moment of the call. Call it once. */
-  async close(): Promise<void> {
+  async close(millisMax?: number): Promise<void> {
     this.#isClosing = true;
     this.tether([]);
     this.#unwatch?.();
@@ -113,9 +113,8 @@ export class TcpStreams {
       if (out.isUp || out.hasMessages) this.#flush(out);
       else out.connection?.drop();
     }
-    await this.#listener.close(this.dialler.sockets, () =>
-      all.every((out) => out.connection?.socket.destroyed ?? true),
-    );
+    const isWritten = (): boolean => all.every((out) => out.connection?.socket.destroyed ?? true);
+    await this.#listener.close(this.dialler.sockets, isWritten, millisMax);
     this.#outgoing.clear();
     this.#incoming.clear();
   }

@@ -140,11 +140,11 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
       reporter.report('outside', `multicast from ${from.address}: not from this machine; dropped`);
     }
 
-    async function close(): Promise<void> {
+    async function close(millisMax?: number): Promise<void> {
       isClosing = true;
       unlist();
       reporter.close();
-      await Promise.all([out.close(), streams.close()]);
+      await Promise.all([out.close(), streams.close(millisMax)]);
       await Promise.all([membership.close(), closeSocket(unicast)]);
     }
 
@@ -212,7 +212,7 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
         ...incoming.statistics(),
         multicastRejoined: membership.rejoined,
       }),
-      close: () => (closed ??= close()),
+      close: (millisMax) => (closed ??= close(millisMax)),
     };
   };
 }
