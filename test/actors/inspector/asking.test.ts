@@ -73,7 +73,7 @@ test('a change passes authorize and is logged; other actions of the nodes are ou
   t.regex((await post(url, changes[1], by(token))).text, /authorize refuses map\.delete: nobody deletes/);
   t.is((await post(url, set, by(token))).status, 200);
   t.is(map.get('ada'), 'coffee');
-  t.regex(logged().join('\n'), /^warn operator ada#\d+ sets the key ‹hidden› of .*carts'$/);
+  t.regex(logged().join('\n'), /^warn operator ada#\d+ sets the key ‹hidden› of .*carts'\ndebug [^\n]*‹'ada'›[^\n]*$/);
 });
 
 test('the token does not help another origin, another host name or another method', async (t) => {
