@@ -97,8 +97,7 @@ function whyNot(m: Control, nodes: readonly string[]): string | null {
  * younger, so it loses a tie. It begins with one node: all others, named or not, may turn to the other lineage first.
  */
 function whyInVain(m: Control, config: Config): string | null {
-  const isOfVoters = m.isWritten && m.profile.voters > 0;
-  const score = scoreOf({ isWritten: m.isWritten, isMajority: false, isOfVoters, isComplete: true, nodes: 1 });
+  const score = scoreOf({ isWritten: m.isWritten, isComplete: true, isMajority: false, nodes: 1 });
   const rival = rivalsOf(m, config).find(({ precedence }) => precedence && scoreOf(precedence) >= score);
   if (rival === undefined) return null;
   return (

@@ -27,11 +27,6 @@ export function foundersOf(config: Config): number {
   return votersOf(config) || Math.max(...config.nodes.map(({ voters }) => voters));
 }
 
-/** True if the lineage, or any of its nodes, states a number of voters. */
-export function statesVoters(config: Config): boolean {
-  return votersOf(config) > 0 || config.nodes.some(({ voters }) => voters > 0);
-}
-
 /** True if this node, as the proposer, knows of enough voters to found its lineage. */
 export function mayFound(m: Control, config: Config): boolean {
   const needed = foundersOf(config);

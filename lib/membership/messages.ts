@@ -14,13 +14,7 @@ const { profileFields, changes, configChange, configChanges, config, ballot, vot
 const incarnations = list(incarnation, nodesMax);
 
 /** What counts when domains meet: see `precedence.ts`. */
-const precedence = struct({
-  isWritten: bool,
-  isMajority: bool,
-  isOfVoters: bool,
-  isComplete: bool,
-  nodes: uint(nodesMax),
-});
+const precedence = struct({ isWritten: bool, isMajority: bool, isComplete: bool, nodes: uint(nodesMax) });
 
 /** The messages between nodes that need not be in one domain. */
 const outward = {

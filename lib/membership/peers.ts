@@ -111,8 +111,6 @@ export interface Precedence {
   readonly isWritten: boolean;
   /** True if a majority of a stated number of voters runs in it. No other lineage can run beside it. */
   readonly isMajority: boolean;
-  /** True if it has writes, and stated voters have founded it. */
-  readonly isOfVoters: boolean;
   /** True if it may have groups. */
   readonly isComplete: boolean;
   /** The number of its nodes; 0 if too many of them have ended for it to go on. */
@@ -120,7 +118,6 @@ export interface Precedence {
 }
 
 /** A precedence as a number that orders precedences. */
-export function scoreOf({ isWritten, isMajority, isOfVoters, isComplete, nodes }: Precedence): number {
-  const rank = 8 * Number(isWritten) + 4 * Number(isMajority) + 2 * Number(isOfVoters) + Number(isComplete);
-  return rank * (nodesMax + 1) + nodes;
+export function scoreOf({ isWritten, isMajority, isComplete, nodes }: Precedence): number {
+  return (4 * Number(isWritten) + 2 * Number(isMajority) + Number(isComplete)) * (nodesMax + 1) + nodes;
 }

@@ -11,7 +11,6 @@ import type { DomainId, Millis } from '../ids.js';
 import type { Control } from './control.js';
 import { bootstrapperOf, isComponent } from './domain-ids.js';
 import { hasEnded } from './fates.js';
-import { foundersOf, statesVoters } from './founding.js';
 import { isQuorate } from './suspicion.js';
 import { scoreOf, type DiscoveredDomain, type Precedence } from './peers.js';
 import { isQuorum, votersOf } from './quorum.js';
@@ -24,13 +23,10 @@ export function precedenceOf(m: Control, config: Config, now: Millis): Precedenc
   if (isComponent(config.id)) return null;
   if (isProvisional(m, config)) return provisionalPrecedence;
   const isRunning = isQuorate(m);
-  // before the founding, all writes are those of nodes without a number (Q13)
-  const mayBeStray = m.isWritten && foundersOf(config) > 0;
   return {
     isWritten: m.isWritten,
     // a majority that still listens may have missed the writes of the domain that it hears (Q6)
-    isMajority: isRunning && votersOf(config) > 0 && (m.complete || !m.isWritten) && !mayBeStray,
-    isOfVoters: m.isWritten && config.isFounded === true && statesVoters(config),
+    isMajority: isRunning && votersOf(config) > 0 && (m.complete || !m.isWritten),
     isComplete: m.config === null ? config.groups.size > 0 || votersOf(config) > 0 : m.complete,
     nodes: isRunning || mayLive(m, config, now) ? config.nodes.length : 0,
   };

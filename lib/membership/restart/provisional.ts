@@ -12,13 +12,7 @@ import type { Ledger } from './ledger.js';
 import { isShardMark } from '../shards.js';
 
 /** The lowest precedence with writes. No other lineage states it while it has a quorum. */
-export const provisionalPrecedence: Precedence = {
-  isWritten: true,
-  isMajority: false,
-  isOfVoters: false,
-  isComplete: false,
-  nodes: 0,
-};
+export const provisionalPrecedence: Precedence = { isWritten: true, isMajority: false, isComplete: false, nodes: 0 };
 
 /** True if the lineage of this configuration is provisional, as far as this node knows. */
 export function isProvisional(m: Control, config: Config): boolean {

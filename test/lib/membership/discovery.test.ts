@@ -277,7 +277,7 @@ function besideAnotherDomain(): { w: World; a: Process; hearOfIt: (size: number)
       strangers: [],
       isEstablished: false,
     } as const;
-    const precedence = { isWritten: false, isMajority: false, isOfVoters: false, isComplete: true, nodes: size };
+    const precedence = { isWritten: false, isMajority: false, isComplete: true, nodes: size };
     w.step(a, () => receive(a.membership, from, { ...heartbeat, precedence }, w.now));
   };
   return { w, a, hearOfIt };

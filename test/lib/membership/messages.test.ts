@@ -106,7 +106,7 @@ const samples: readonly ControlMessage[] = [
     suspected: [18],
     lag: 250,
     strangers: [19, 20],
-    precedence: { isWritten: true, isMajority: false, isOfVoters: false, isComplete: true, nodes: 2 },
+    precedence: { isWritten: true, isMajority: false, isComplete: true, nodes: 2 },
     isEstablished: true,
   },
   {

@@ -129,8 +129,13 @@ for (const [title, options] of setups)
       t.regex(readiness(site.domain.node('b').system).reasons.join(), /to found the domain/);
       site.split();
       await site.domain.advance(10_000);
-      if (options === onDisk) await site.domain.until(domain(site.domain.node('a').system).forceOn(['a']));
-      t.deepEqual(await site.list('b'), ['first']);
+      if (options === onDisk) {
+        // the logs on lost disks need an operator. The voter with the data has joined the others if they have writes too
+        t.false(await site.confirms('b'));
+        const heard = group === 'no group' ? ['a'] : ['a', 'b', 'c', 'n'];
+        await site.domain.until(domain(site.domain.node('a').system).forceOn(heard));
+      }
+      t.is((await site.list('b'))[0], 'first');
     });
 
     test(`Q13: the last voter or an operator founds a domain that began with ${stray}`, async (t) => {
