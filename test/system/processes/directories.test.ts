@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import type { EventProcess } from '../../harness/event-process.js';
+import { freePort } from '../../harness/ports.js';
 import { root } from '../../harness/stage.js';
 import { secondTier } from '../../harness/tiers.js';
 import { call, kill, machineOf, told } from './sessions.js';
@@ -70,17 +71,29 @@ secondTier.serial('of two projects that start together, one runs', async (t) => 
 
 const brisk = { detector: { heartbeat: 50, timeout: 400 } };
 
+async function threePorts(): Promise<[number, number, number]> {
+  return [await freePort(), await freePort(), await freePort()];
+}
+
+/** A transport that hears only its seeds, and those whose seed it is. */
+function apart(port: number, ...seeds: number[]) {
+  const at = (each: number): string => `127.0.0.1:${each}`;
+  return { over: { listen: at(port), seeds: seeds.map(at) }, insecure: true };
+}
+
 secondTier.serial('of processes that share a directory and start together unheard, one runs', async (t) => {
   const { run, books } = projects(t, brisk);
   mkdirSync(books);
-  const all = ['a', 'b', 'c'].map((name) => run(name, { directory: books, key: name.repeat(64) }));
+  const ports = await threePorts();
+  const all = ports.map((port) => run(`at ${port}`, { directory: books, ...apart(port) }));
   const outcomes = await Promise.all(all.map(outcomeOf));
   t.deepEqual(outcomes.map(String).sort(), ['DomainRefused', 'DomainRefused', 'ready']);
 });
 
 secondTier.serial('a process joins no second domain beside the one that uses its directory', async (t) => {
   const { join: start, run, books } = projects(t, brisk);
-  await Promise.all([start('a', { directory: books, key: 'a'.repeat(64) }), start('b', { key: 'b'.repeat(64) })]);
-  const failure = await told(run('c', { directory: books, key: 'b'.repeat(64) }), 'failure');
+  const [a, b, c] = await threePorts();
+  await Promise.all([start('a', { directory: books, ...apart(a) }), start('b', apart(b))]);
+  const failure = await told(run('c', { directory: books, ...apart(c, b) }), 'failure');
   t.regex(String(failure['message']), /in use by a process that it cannot hear/);
 });
