@@ -114,6 +114,13 @@ export interface Transport {
    * With a node's address and process id, it may answer for that node alone.
    */
   look?(address?: string, pid?: number): Found;
+  /** Shows the machine's other processes which data directories the domain runs on, also while this process stalls. */
+  readonly directories?: {
+    /** Shows the directories with these ids, in place of those of the last call. */
+    show(ids: readonly string[]): void;
+    /** True if nodes of the domain show directories, and none shows the one with this id. */
+    showOnlyOthers(id: string): boolean;
+  };
   /** Bytes that were given to `stream` for this address and that the system has not taken yet. */
   streamBacklog(to: string): number;
   /**

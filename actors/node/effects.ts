@@ -5,7 +5,7 @@ import { assertNever } from '../../lib/assert.js';
 import { groupsLeftMax } from '../../lib/limits.js';
 import { setRecent } from '../../lib/lists.js';
 import type { Effect } from '../../lib/events.js';
-import type { Config } from '../../lib/membership/configuration.js';
+import { type Config, directoriesIn } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
 import type { Transport } from '../../transport/transport.js';
 import { type Host, tell } from '../host/host.js';
@@ -104,6 +104,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         config = effect.config;
         rekeying?.follow(config);
         transport.setNodes(config.nodes.map(({ address }) => address));
+        transport.directories?.show(directoriesIn(config).map(({ id }) => id));
         warnOfSetup(host, config, host.domain.value);
         watchUnspawned(host);
         watchIdleLogs(host);

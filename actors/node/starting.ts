@@ -72,6 +72,7 @@ export function startCore(host: Host, former?: FormerNode): void {
       letterbox: host.letterbox?.address ?? '',
       dataDirectory: transport.isLocal ? dataDirectoryOf(host) : null,
       claimsDirectory: () => claimDirectory(host),
+      showsOnlyOtherDirectories: (id) => transport.directories?.showOnlyOthers(id) === true,
       isLocal: transport.isLocal,
       hasFolder: options.directory !== undefined && !options.isScript,
       isReturning: former !== undefined,

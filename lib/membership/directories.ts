@@ -52,6 +52,17 @@ export function invitationFault(m: Control, domain: DomainId, used: readonly Dat
   return neighbours.length === 0 || neighbours.includes(domain) ? null : unheardNeighbour;
 }
 
+/**
+ * True if the machine shows a running domain that would refuse this newcomer, and that has not answered yet. The newcomer
+ * waits for the answer. If it recovered its own lineage meanwhile, it could displace a domain that only stalls.
+ */
+export function awaitsRefusal({ profile, options, discoveredDomains }: Control): boolean {
+  const { voters, dataDirectory: own } = profile;
+  if (voters > 0 || own === null || options.former) return false;
+  const isInvited = discoveredDomains.values().some(({ contact }) => contact !== null);
+  return !isInvited && options.showsOnlyOtherDirectories?.(own.id) === true;
+}
+
 /** Why a node stops whose directory belongs to a running domain that it cannot join. */
 export const unheardNeighbour =
   'its directory is in use by a process that it cannot hear: give both the same transport, key, user and network ' +

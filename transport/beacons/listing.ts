@@ -1,6 +1,7 @@
 /**
  * How the nodes of a domain list themselves on their machine. A node's beacon shows its transport, the places where it
- * meets others, the keys that it accepts and the one that it uses, and last the domain's *mark*.
+ * meets others, the keys that it accepts and the one that it uses, the data directories of its domain, and last the
+ * domain's *mark*.
  */
 import type { Keyring } from '../keyring.js';
 import { hostOf, type Sighting } from './beacon.js';
@@ -20,6 +21,9 @@ const placesShownMax = 4;
 
 /** The entry of one process, and how it reads those of others. */
 export class Listing {
+  /** The ids of the data directories that this node's domain runs on. Empty until the node is a member. */
+  directories: readonly string[] = [];
+
   /** `places`: where the process meets others, such as a multicast group, or its own address and its seeds. */
   constructor(
     readonly transport: ListedTransport,
@@ -35,6 +39,8 @@ export class Listing {
       ...this.places.slice(0, placesShownMax).map((place) => this.#host('place', place)),
       ...this.#accepted.map((key) => this.#host('accepts', key)),
       this.#host('uses', this.#used),
+      ...this.directories.map((id) => this.#host('directory', id)),
+      ...(this.directories.length > 0 ? [this.#host('has a directory')] : []),
       this.#host('mark'),
     ];
   }
@@ -64,6 +70,12 @@ export class Listing {
     if (this.#shows(node, 'accepts', [this.#used]) && this.#shows(node, 'uses', this.#accepted)) return undefined;
     if (this.keyring === undefined) return 'a key';
     return this.#shows(node, 'uses', [noKey]) ? 'no key' : 'another key';
+  }
+
+  /** True if some of these nodes show directories, and none shows the one with this id. */
+  showOnlyOtherDirectories(nodes: readonly Sighting[], id: string): boolean {
+    const showing = nodes.filter((node) => this.#shows(node, 'has a directory', ['']));
+    return showing.length > 0 && !showing.some((node) => this.#shows(node, 'directory', [id]));
   }
 
   get #accepted(): string[] {

@@ -7,7 +7,7 @@
  */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { inspect } from 'node:util';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import { domainTag } from '../addresses.js';
 import { admit } from '../beacons/admission.js';
 import { type Beacon, hostOf, raiseBeacon, readBeacons, socketTable } from '../beacons/beacon.js';
@@ -133,11 +133,13 @@ async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
     }
   };
   const timer = setInterval(rescan, isObserver ? scanMillis.observer : scanMillis.node).unref();
-  const unwatch = keyring?.watch(() => {
+  const relist = (what: string): void => {
+    if (closed !== undefined) return;
     show(listing.hosts).catch((error: unknown) =>
-      reporter.report('beacon', `cannot list a new key: ${messageOf(error)}`),
+      reporter.report('beacon', `cannot list ${what}: ${messageOf(error)}`),
     );
-  });
+  };
+  const unwatch = keyring?.watch(() => relist('a new key'));
   async function close(millisMax?: number): Promise<void> {
     clearInterval(timer);
     unwatch?.();
@@ -159,6 +161,14 @@ async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
     look(peer) {
       if (peer === undefined) return rescan() ? lookAtAll(mesh, neighbours) : 'silence';
       return neighbours.own.includes(peer) ? lookAt(mesh, peer) : 'silence';
+    },
+    directories: {
+      show(ids) {
+        if (isDeepStrictEqual(ids, listing.directories)) return;
+        listing.directories = ids;
+        relist('the directory');
+      },
+      showOnlyOthers: (id) => rescan() && neighbours.showOnlyOtherDirectories(id),
     },
     get datagramsPending() {
       return mesh.datagramsPending;

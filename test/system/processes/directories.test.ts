@@ -1,6 +1,7 @@
 /** On one machine, a domain has one directory, and a directory has one domain (D25). */
 import { cpSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import type { EventProcess } from '../../harness/event-process.js';
 import { freePort } from '../../harness/ports.js';
@@ -53,6 +54,22 @@ secondTier.serial('a refused project keeps its older data, and does not displace
   t.like(await call(first, 'fetch bob'), { value: null });
   await kill(first);
   t.like(await call(await start('teas', { directory: teas }), 'fetch bob'), { value: 'in' });
+});
+
+secondTier.serial('a project with older data does not displace one that stalls', async (t) => {
+  const { join: start, run, books, teas } = projects(t);
+  const earlier = await start('teas', { directory: teas });
+  await call(earlier, 'set bob in');
+  await kill(earlier);
+  const first = await start('books', { directory: books });
+  await call(first, 'set ann in');
+  first.child.kill('SIGSTOP');
+  const outcome = outcomeOf(run('teas', { directory: teas }));
+  // enough time to recover the older data, if the newcomer tried
+  await Promise.race([outcome, sleep(4000)]);
+  first.child.kill('SIGCONT');
+  t.is(await outcome, 'DomainRefused');
+  t.like(await call(first, 'fetch ann'), { value: 'in' });
 });
 
 secondTier.serial('a copy of the directory is another one', async (t) => {
