@@ -599,6 +599,8 @@ export const logsShownMax = 1024;
 export const restartToldEvery = 30_000;
 /** A group that waits for logs first says so after this time, in milliseconds. */
 export const resumeToldAfter = 2000;
+/** It says so this much later while a node of the domain may be opening them. A call times out only after that. */
+export const resumeToldLater = 20_000;
 /** A node gives up after so many timeouts without a word from a living process that shares its directory. */
 export const timeoutsToHearNeighbour = 8;
 /** The most bytes of a directory's identity, and of its path. Two paths and a remedy fit into a refusal. */

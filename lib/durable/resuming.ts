@@ -6,12 +6,12 @@
  * do.
  */
 import { must } from '../assert.js';
-import { incarnationOf, type DomainId, type NodeId } from '../ids.js';
-import { inheritEvery, logsShownMax, restartToldEvery, resumeToldAfter } from '../limits.js';
+import { incarnationOf, nameOf, type DomainId, type NodeId } from '../ids.js';
+import { inheritEvery, logsShownMax, restartToldEvery, resumeToldAfter, resumeToldLater } from '../limits.js';
 import { lastResort } from '../membership/control.js';
 import { adviceForGroup } from '../membership/force-advice.js';
 import { emptyGroupRecord, type GroupRecord } from '../membership/restart/ledger.js';
-import { hasFolder } from '../membership/configuration.js';
+import { hasFolder, membershipIn } from '../membership/configuration.js';
 import { restartWait, startThem } from '../membership/restart/presence.js';
 import type { Group } from '../state/group.js';
 import type { Durability } from '../state/durability.js';
@@ -20,6 +20,9 @@ import type { AgreedView } from '../state/view.js';
 import type { StateCopy, DurableInstall, Holdings, Obstacle } from '../wire/durable-messages.js';
 import type { InstallRecord, FlushReport } from '../wire/flush-messages.js';
 import { bestOf, choose, isRestored, type Choice } from './choosing.js';
+
+/** A wait names so many nodes that have not opened the group. */
+const unseenNamedMax = 4;
 
 /** The past of a durable group, as this node's ledger has it. */
 export function groupRecordOf(node: Node, group: Group): GroupRecord {
@@ -139,6 +142,12 @@ function isTooSoon(node: Node, group: Group, target: AgreedView, choice: Choice 
   return waited < (mayJoin ? lastResort(node.membership) : node.options.timeout);
 }
 
+/** The nodes of the domain whose folders the group has not seen. They may be opening its logs, or have none. */
+function unseenNodes({ domain }: Node, { name }: Group): readonly NodeId[] {
+  const group = domain?.groups.get(name);
+  return domain?.nodes.filter((other) => hasFolder(other) && !membershipIn(group, other.id)).map(({ id }) => id) ?? [];
+}
+
 /** Notes why the group cannot resume, or that it can. Tells the runner if a damaged log cannot be replaced. */
 export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null): void {
   const durability = must(group.durability, 'a durable group');
@@ -147,7 +156,8 @@ export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null
   durability.readySince = obstacle === null ? (durability.readySince ?? node.now) : null;
   if (obstacle === null) return;
   if (obstacle.lost.length > 0) group.items.push({ kind: 'irreplaceable', incarnations: obstacle.lost });
-  if (node.now < durability.warnAt) return;
+  const mayBeOpening = unseenNodes(node, group).length > 0;
+  if (node.now < durability.warnAt + (mayBeOpening ? resumeToldLater : 0)) return;
   durability.warnAt = node.now + restartToldEvery;
   const withoutLogs =
     obstacle.position === null
@@ -157,23 +167,32 @@ export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null
     obstacle.missing.length > 0
       ? `${startThem}. If one runs already, let it spawn the group. If their logs are lost, ${withoutLogs}`
       : `Start a node that has one. If none is left, ${withoutLogs}`;
-  log(node, 'warn', `'${group.name}' waits for ${spellWait(resumeWait(node, obstacle))}. ${remedy}`, {
-    group: group.name,
-  });
+  const caution = mayBeOpening ? 'Do not force while a node of the domain is still opening its directory. ' : '';
+  const wait = spellWait(resumeWait(node, group, obstacle));
+  log(node, 'warn', `'${group.name}' waits for ${wait}. ${caution}${remedy}`, { group: group.name });
 }
 
 /** The folders or logs for which a member waits before it can have a state; null if there are none. */
-export function diskWait(node: Node, durability: Durability | null): { what: string; who: readonly NodeId[] } | null {
-  if (durability?.obstacle) return resumeWait(node, durability.obstacle);
+export function diskWait(node: Node, group: Group): { what: string; who: readonly NodeId[] } | null {
+  const { durability } = group;
+  if (durability?.obstacle) return resumeWait(node, group, durability.obstacle);
   if (durability === null || durability.readySince === null) return restartWait(node.membership);
   const who = node.domain?.nodes.map(({ id }) => id) ?? [];
   return { what: 'a moment, in case a node that is starting brings a longer log; here', who };
 }
 
 /** What a group waits for that cannot resume, and what an operator would give up. */
-function resumeWait(node: Node, { missing, position }: Obstacle): { what: string; who: readonly NodeId[] } {
+function resumeWait(
+  node: Node,
+  group: Group,
+  { missing, position }: Obstacle,
+): { what: string; who: readonly NodeId[] } {
   const loss = position === null ? 'the whole state' : `every message after position ${position}`;
-  const advice = adviceForGroup(node, loss);
+  const unseen = unseenNodes(node, group).map(nameOf);
+  // the command line cuts a long text, and would lose the advice
+  const names = unseen.length > unseenNamedMax ? `${unseen.length} nodes` : unseen.join(', ');
+  const where = unseen.length > 0 ? `, which may be at ${names}, where the group is not open yet` : '';
+  const advice = where + adviceForGroup(node, loss);
   if (missing.length === 0) return { what: `a log with the group's state${advice}; none is at`, who: [node.self] };
   return { what: `the logs of the group's last members${advice}; missing`, who: missing };
 }

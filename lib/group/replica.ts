@@ -100,7 +100,7 @@ function setStatus(node: Node, group: Group, status: GroupStatus, why: string): 
 /** Works out the member's status and tells the actor of a change. */
 export function updateStatus(node: Node, group: Group): void {
   if (group.ended) return;
-  const wait = diskWait(node, group.durability) ?? holderWait(node, group);
+  const wait = diskWait(node, group) ?? holderWait(node, group);
   if (wait) setStatus(node, group, 'joining', `waits for ${spellWait(wait)}`);
   else if (!group.current) setStatus(node, group, 'joining', 'waits for its first view');
   else if (!node.quorate && isPartitionable(group.settings)) {

@@ -181,7 +181,7 @@ function nodesOf(members: readonly { readonly node: NodeId }[]): NodeId[] {
 /** The folders that a restart waits for, and the disks that a durable group waits for. */
 function explainDisks(node: Node, group: Group, add: AddWait): void {
   const { durability, current, position } = group;
-  const wait = diskWait(node, durability) ?? holderWait(node, group);
+  const wait = diskWait(node, group) ?? holderWait(node, group);
   // with one age for all that are missing, they share one entry at every node
   if (wait) return add(wait.what, wait.who, `folder ${wait.who.join()}`);
   if (!durability) return;

@@ -1,6 +1,8 @@
-/** What keeps a restart of durable shards short. */
+/** What keeps a restart of durable shards short and quiet. */
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
+import { explain } from '../../../actors/index.js';
+import type { SimulatedDisk } from '../../../actors/testkit/disk.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
 import { phrases } from '../../harness/phrases.js';
 import { secondTier, sweep } from '../../harness/tiers.js';
@@ -88,4 +90,52 @@ secondTier.serial('a joiner fetches a state that costs less than the replay of i
   await domain.join('c');
   await settled(domain);
   t.notRegex(domain.log.join('\n'), phrases('from its disk'));
+});
+
+/** Three voters whose power has failed after `a` has left. So the log of `a` is outdated. */
+async function stoppedInTurn(t: ExecutionContext): Promise<TestDomain<Lists>> {
+  const domain = await started(t, {
+    nodes: 3,
+    groups: { directory: 'data', voters: 3 },
+    spawn: (system) => lists(system, { durable: true, shards: 1 }),
+  });
+  await domain.leave('a');
+  await writeAll(domain, ['k'], 'tea');
+  domain.losePower();
+  return domain;
+}
+
+/** Starts all three, while `b` and `c` cannot read their logs until the result is called. */
+function startSlowly(domain: TestDomain<Lists>): () => void {
+  const releases = ['b', 'c'].map((name) =>
+    (domain.disk(name) as SimulatedDisk).hold(({ kind, path }) => kind === 'read' && path.includes('lists')),
+  );
+  for (const name of ['a', 'b', 'c']) domain.start(name);
+  return () => releases.forEach((release) => release());
+}
+
+/** What the placement and the shard wait for at `a`. */
+function waitsAtA(domain: TestDomain<Lists>): string {
+  const members = [...hostOf(domain.node('a').system).members.values()];
+  return members.flatMap(({ ref }) => explain(ref as never).waiting).join('\n');
+}
+
+test.serial('no line advises force while the nodes with the latest logs take some seconds to open them', async (t) => {
+  const domain = await stoppedInTurn(t);
+  const release = startSlowly(domain);
+  await domain.advance(15_000);
+  t.regex(waitsAtA(domain), /the logs of the group's last members/);
+  release();
+  t.deepEqual(await readAll(domain, ['k']), [['tea']]);
+  t.notRegex(domain.log.join('\n'), phrases('forceOn', 'nact-groups force'));
+});
+
+test.serial('a long wait for logs names the nodes of the domain that have not opened the group', async (t) => {
+  const domain = await stoppedInTurn(t);
+  startSlowly(domain);
+  await domain.advance(28_000);
+  const named = /last members, which may be at (b, c|c, b), where the group is not open yet/;
+  t.regex(waitsAtA(domain), named);
+  t.regex(domain.log.find((line) => line.includes(' a warn ')) ?? '', named);
+  t.regex(domain.log.join('\n'), /Do not force while a node of the domain is still opening/);
 });
