@@ -129,8 +129,8 @@ export function noteEnded(ledger: Ledger, ended: readonly DomainId[]): void {
  */
 export function addUnknown(ledger: Ledger, other: Ledger, isRunning = false): boolean {
   const { groupRecords } = ledger;
+  let isNews = other.ended.some((id) => !ledger.ended.includes(id));
   noteEnded(ledger, other.ended);
-  let isNews = false;
   for (const group of [...other.groupRecords.keys()].flatMap((name) => deletedGroupOf(name) ?? [])) {
     const theirs = tombstoneOf(other, group);
     const mayTake = groupRecords.has(group) ? !isRunning : groupRecords.size < groupsMax;
