@@ -3,11 +3,15 @@
  */
 import test from 'ava';
 import { secondTier } from '../../harness/tiers.js';
+import { playOn } from '../scenarios/player.js';
+import { readScript } from '../scenarios/script.js';
+import { createStage, processOf } from '../scenarios/stage.js';
 import { libraryChecker, libraryCore } from './library.js';
 import { cutKinds } from './plan.js';
 import { run } from './run.js';
 import { summarize } from './statistics.js';
 import { play } from './play.js';
+import { ask } from './world.js';
 
 const seeds = (from: number, count: number): number[] => Array.from({ length: count }, (_, index) => from + index);
 
@@ -57,14 +61,25 @@ test('H3: a request that only the copy of an excluded member has taken counts as
 });
 
 test('R5: a request takes effect again if its client retries it at a state that has been through a force', (t) => {
-  const { world, result } = run(1_052_552_464, libraryCore, libraryChecker);
-  t.deepEqual(result.violations, []);
-  const course = world.trace.flatMap((one) => {
-    if (!one.p.startsWith('c#') || !('g' in one) || one.g !== 'stock2') return [];
+  const stage = createStage(libraryCore);
+  const perform = (...steps: string[]): void => {
+    t.deepEqual(playOn(stage, readScript(['# Steps.', ...steps].join('\n'))), []);
+  };
+  perform('nodes a b c', 'group stock replicated', 'group other replicated', 'start a b c', 'join stock c');
+  perform('join other a b', 'send a m1 to other', 'run until calm', 'drop packets from c to *');
+  const how = { asMember: false, replies: 1, timeout: 10_000, bytes: 8, order: 'total', uniform: true } as const;
+  ask(stage.world, processOf(stage, 'a'), 'stock', how);
+  perform('run 50', 'partition a b | c', 'pass packets from c to *', 'run until wedged c', 'force c at c', 'run 1000');
+  perform('mend', 'run until domain of a b c', 'run 1000');
+
+  const { trace, failures } = stage.world;
+  t.deepEqual([failures, libraryChecker(trace, { quiesced: false, alive: [], limits: {} }).violations], [[], []]);
+  const course = trace.flatMap((one) => {
+    if (!one.p.startsWith('c#') || !('g' in one) || one.g !== 'stock') return [];
     if (one.e === 'excluded') return one.why?.includes('forced') ? 'forced' : 'gives way';
-    return one.e === 'deliver' && one.r === 'a#1:6' && one.repeated !== true ? 'applies' : [];
+    return one.e === 'deliver' && one.r !== undefined && one.repeated !== true ? 'applies' : [];
   });
-  t.deepEqual(course.slice(0, 4), ['applies', 'forced', 'gives way', 'applies']);
+  t.deepEqual(course, ['applies', 'forced', 'gives way', 'applies']);
 });
 
 test('J13: after two domains have given way to each other, their nodes form one by themselves', (t) => {
