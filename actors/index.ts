@@ -6,3 +6,5 @@
 
 export * from './api/index.js';
 export { backup, restore } from './api/backups.js';
+export { inspector } from './inspector/inspector.js';
+export type { Inspector, InspectorOptions } from './inspector/inspector.js';

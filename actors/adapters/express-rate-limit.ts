@@ -5,7 +5,7 @@
  */
 import type { Ref } from 'nact';
 import { withoutContents } from '../common/contents.js';
-import { environment, type GroupsOptions } from '../index.js';
+import { environment, type GroupsOptions } from '../api/index.js';
 import { formerCounts } from '../legacy/limiter-names.js';
 import {
   type Allowance,

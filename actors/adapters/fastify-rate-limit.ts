@@ -5,7 +5,7 @@
  */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
-import { environment, type GroupsOptions } from '../index.js';
+import { environment, type GroupsOptions } from '../api/index.js';
 import {
   type Allowance,
   rateLimit,

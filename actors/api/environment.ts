@@ -13,7 +13,7 @@ import { hostOf } from '../host/registry.js';
 import { stopListenersOf } from '../host/nact/stop-listeners.js';
 import { onLeave } from '../node/finishing.js';
 import { extendEarlyRefs } from '../messages/references.js';
-import type { Codec } from '../types/props.js';
+import type { Codec } from '../codec/own-codec.js';
 import { nextRound } from '../host/runtime/run-loop.js';
 import { delayMax } from '../host/runtime/runtime.js';
 

@@ -3,7 +3,7 @@
  * events that the parent gives it, and reports which of them are on all disks.
  */
 import { start } from 'nact';
-import { digestOf, flush, groups, leaveDomain, multicast, read, ready, spawnReplicated, views } from '../index.js';
+import { digestOf, flush, groups, leaveDomain, multicast, read, ready, spawnReplicated, views } from '../api/index.js';
 import { apply, emptyBoard, rowsOf, type Board, type BoardMessage } from './demo-board.js';
 import { eventOf, readInput } from './demo-input.js';
 import { demoNetwork } from './demo-network.js';

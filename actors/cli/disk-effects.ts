@@ -5,7 +5,7 @@ import { decodePart } from '../codec/values.js';
 import { timeUnder } from '../common/held.js';
 import type { Membership } from '../host/replica/membership.js';
 import { shownRefs } from '../operating/offline.js';
-import type { Codec } from '../types/props.js';
+import type { Codec } from '../codec/own-codec.js';
 
 /** A line for each pending timer, in the order in which they fire, and for each unconfirmed send. */
 export function* pendingLines({ systemState }: Membership, codec: Codec): Iterable<object> {

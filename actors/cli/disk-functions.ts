@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import type { ShardedProps } from '../sharding/types.js';
 import type { Context } from '../types/context.js';
-import type { Codec } from '../types/props.js';
+import type { Codec } from '../codec/own-codec.js';
 import type { Settings } from '../sharding/settings.js';
 import { shardFunction, shardProps } from '../sharding/shard/shard.js';
 import type { ShardState } from '../sharding/shard/state.js';

@@ -1,7 +1,7 @@
 /** The commands `send` and `ask` of `nact-groups member`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ask, AskFailed, AskTimedOut, GroupFull, multicast } from '../index.js';
-import type { AskOptions, GroupRef, Order, Receipt, Reply, Unanswered } from '../index.js';
+import { ask, AskFailed, AskTimedOut, GroupFull, multicast } from '../api/index.js';
+import type { AskOptions, GroupRef, Order, Receipt, Reply, Unanswered } from '../api/index.js';
 import type { MemberMessage } from './member-state.js';
 
 const orders = ['fifo', 'causal', 'total', 'barrier'] as const;

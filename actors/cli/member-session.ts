@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { start } from 'nact';
 import { defaults } from '../../lib/state/options.js';
-import { domain, explain, type GroupRef, groups } from '../index.js';
-import { type GroupsOptions, leaveDomain, ready, spawnReplicated, status, views } from '../index.js';
+import { domain, explain, type GroupRef, groups } from '../api/index.js';
+import { type GroupsOptions, leaveDomain, ready, spawnReplicated, status, views } from '../api/index.js';
 import { unwatched } from '../queues/deferred.js';
 import type { Context } from '../types/context.js';
 import { emptyState, copyState, applyMessage, type MemberMessage, type MemberState } from './member-state.js';

@@ -4,7 +4,7 @@ import { votersMax } from '../../lib/limits.js';
 import { defaults } from '../../lib/state/options.js';
 import { usableInterfaces } from '../../transport/addresses.js';
 import { keySource } from '../host/options/keys.js';
-import type { GroupsOptions } from '../index.js';
+import type { GroupsOptions } from '../api/index.js';
 import { endpoint, wholeNumber } from './arguments.js';
 import { transportOf, type TransportFlags } from './transport-flags.js';
 

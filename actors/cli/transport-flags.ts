@@ -24,7 +24,7 @@ export interface TransportFlags extends Pick<TcpOptions, 'listen' | 'advertise' 
 export function transportOf(flags: TransportFlags): TransportFactory {
   if (flags.transport === 'local') return localFor('command');
   if (flags.transport === 'nats')
-    return async (...args) => (await import('../nats.js')).nats(natsOptions(flags))(...args);
+    return async (...args) => (await import('../../transport/nats/nats.js')).nats(natsOptions(flags))(...args);
   if (flags.transport === 'udp') return udpMulticast({ interface: flags.interface, ...flags.multicast });
   const { listen, advertise, seeds, dns, seedsFile } = flags;
   return tcp({ listen, advertise, seeds, dns, file: seedsFile });

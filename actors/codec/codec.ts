@@ -1,7 +1,7 @@
 /** The codec of a group: the library's, or a user's whose results are checked. */
 import { types } from 'node:util';
-import { NotEncodable } from '../types/errors.js';
-import type { Codec } from '../types/props.js';
+import { NotEncodable } from './errors.js';
+import type { Codec } from './own-codec.js';
 import { codecName, decodePart, encodeValue } from './values.js';
 import type { RefCodec } from './wire-format.js';
 

@@ -14,7 +14,7 @@ import { createRequire } from 'node:module';
 import type * as Cbor from 'cbor-x';
 import { depthMax, itemsMax } from '../../lib/limits.js';
 import { messageOfThrown } from '../common/thrown.js';
-import { NotDecodable } from '../types/errors.js';
+import { NotDecodable } from './errors.js';
 import { Tag, arrayTagsKnown, longBytes, recordTag, type RefCodec } from './wire-format.js';
 
 const cbor = ownInstance();

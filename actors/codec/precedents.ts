@@ -1,6 +1,6 @@
 /** The probe by which a group asks an ancestor about the sends from before their split (rule M14). */
 import { concat } from '../../lib/wire/bytes.js';
-import { NotDecodable } from '../types/errors.js';
+import { NotDecodable } from './errors.js';
 import { decode } from './decoder.js';
 import { encode } from './encoder.js';
 import { isCount, ProbeQuestion } from './send-batch.js';

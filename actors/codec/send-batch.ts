@@ -9,7 +9,7 @@
  * position of its own, and carries two bytes beyond its message. Integers are big-endian.
  */
 import { concat } from '../../lib/wire/bytes.js';
-import { NotDecodable } from '../types/errors.js';
+import { NotDecodable } from './errors.js';
 import { decode } from './decoder.js';
 import { encode } from './encoder.js';
 import { kindBatch, kindSent } from './internal.js';

@@ -6,7 +6,7 @@
  * the text of its chunk in memory; in total that is never more than the text of the snapshot.
  */
 import { announcedBytesMax, depthMax } from '../../lib/limits.js';
-import { NotDecodable } from '../types/errors.js';
+import { NotDecodable } from './errors.js';
 import { copyOf } from './pool.js';
 import { headBytes, Tag, Content, refusalCharsMax, refusalMark, snapshotVersion } from './snapshot-format.js';
 import { decodeValue } from './values.js';

@@ -6,7 +6,7 @@
  */
 import { depthMax } from '../../lib/limits.js';
 import { Writer } from '../../lib/wire/bytes.js';
-import { NotEncodable } from '../types/errors.js';
+import { NotEncodable } from './errors.js';
 import { CapturedMap } from './captured-map.js';
 import { KeyTrie } from './key-trie.js';
 import { chunkBytes, headBytes, shapeKeysMax, shapesMax, Tag, wholeBytesMax } from './snapshot-format.js';

@@ -6,7 +6,7 @@
  */
 import { depthMax } from '../../lib/limits.js';
 import { summaryOf } from '../common/thrown.js';
-import { NotEncodable } from '../types/errors.js';
+import { NotEncodable } from './errors.js';
 import { Content, headBytes, refusalMark, snapshotVersion, refusalCharsMax } from './snapshot-format.js';
 import { SnapshotWriter } from './snapshot-writer.js';
 import { unsendable } from './unsendable.js';

@@ -16,7 +16,7 @@
 import { structureCharactersMax, structureKeysMax, structuresCharactersMax, structuresMax } from '../../lib/limits.js';
 import { createReader, decode, type ValueReader } from './decoder.js';
 import { encode } from './encoder.js';
-import { NotDecodable } from '../types/errors.js';
+import { NotDecodable } from './errors.js';
 import { KeyTrie } from './key-trie.js';
 import { noRefs } from './wire-format.js';
 

@@ -6,7 +6,7 @@
  * The core does not know about it. Members without telemetry skip it, and contacts of clients pass it on.
  */
 import { concat } from '../../lib/wire/bytes.js';
-import { NotDecodable } from '../types/errors.js';
+import { NotDecodable } from './errors.js';
 import { kindTraced } from './internal.js';
 import { Marker } from './wire-format.js';
 

@@ -1,7 +1,7 @@
 /** Finds out why a value cannot be sent: walks it again, slowly, to find the path to the culprit. */
 import { depthMax, itemsMax } from '../../lib/limits.js';
 import { summaryOf } from '../common/thrown.js';
-import { NotEncodable } from '../types/errors.js';
+import { NotEncodable } from './errors.js';
 import { homePrototype, lostKeys } from './realms.js';
 import { arrayTags, extraKeys, type RefCodec } from './wire-format.js';
 

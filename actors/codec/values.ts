@@ -14,7 +14,7 @@
  */
 import { decode, decodeRecord } from './decoder.js';
 import { encode } from './encoder.js';
-import { NotDecodable } from '../types/errors.js';
+import { NotDecodable } from './errors.js';
 import { notFlat, readFlat, readFlatRecord } from './flat.js';
 import { copyOf, withFirst } from './pool.js';
 import { structureOf, type StructureTable } from './structures.js';

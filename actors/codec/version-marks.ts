@@ -1,5 +1,5 @@
 /** How processes, states and logs tell their version. docs/internals/disk-format.md describes the bytes. */
-import { NotDecodable } from '../types/errors.js';
+import { NotDecodable } from './errors.js';
 import { decode } from './decoder.js';
 import { encode } from './encoder.js';
 import { bodyOf } from './internal.js';

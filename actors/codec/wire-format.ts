@@ -17,7 +17,7 @@
  * - A value that is a long byte string as a whole is a Buffer if it is CBOR at all: a Uint8Array has {@link Marker.raw}.
  */
 import { endianness } from 'node:os';
-import { NotDecodable } from '../types/errors.js';
+import { NotDecodable } from './errors.js';
 
 /** Our own tags, in a range that nobody has registered. */
 export const Tag = {

@@ -1,7 +1,7 @@
 /** Checks of what users pass to the tools. Each throws {@link InvalidOption} with the value and what is wanted. */
 import { inspect } from 'node:util';
 import { asContents } from './contents.js';
-import { InvalidOption } from '../api/index.js';
+import { InvalidOption } from '../types/errors.js';
 
 /** The error for a setting that is not what `name` takes. */
 export function invalid(name: string, wanted: string, value: unknown): InvalidOption {

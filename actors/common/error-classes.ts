@@ -9,11 +9,9 @@ import {
   AskTimedOut,
   BacklogFull,
   CannotForce,
-  DiskFailed,
   DomainRefused,
   DuplicateMember,
   EffectRefused,
-  ExposedError,
   FlushFailed,
   GroupFull,
   GroupRefused,
@@ -31,10 +29,12 @@ import {
   ShardLost,
   SystemNameTaken,
   TransferInterrupted,
-  TransportError,
   Unreachable,
   WouldDeadlock,
-} from '../api/index.js';
+} from '../types/errors.js';
+import { DiskFailed } from '../types/disk-failed.js';
+import { ExposedError } from '../../transport/encryption/exposure.js';
+import { TransportError } from '../../transport/errors.js';
 import type { ErrorData, Reviver } from './thrown.js';
 import { JobFailed, ToolFull, WaitTimedOut } from './tool-errors.js';
 

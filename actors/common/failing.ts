@@ -1,4 +1,5 @@
 /** What objects tell their gateway and their shards about failures, beyond the public API. */
+import type { ShownRetry } from '../host/shard-route.js';
 
 /** The key of a {@link CallTitle} in the result of `spawnObjects`. */
 export const titleOfCall = Symbol('titleOfCall');
@@ -8,15 +9,6 @@ export type CallTitle = (key: string, method?: string, user?: { readonly id: str
 
 /** The key of a {@link RetryMonitor}'s method. */
 export const retriesIn = Symbol('retriesIn');
-
-/** A send or timer that keeps failing. */
-export interface ShownRetry {
-  /** Its object and its method. */
-  readonly title: string;
-  readonly bytes: number;
-  /** The number of its failures, in words that follow the title. The inspector shows them without its token. */
-  readonly why: string;
-}
 
 /** A layer's monitor that knows such messages. */
 export interface RetryMonitor {

@@ -2,7 +2,7 @@
  * Serializes users' values for the tools. A call encodes its value at once, so a bad value fails only that call, and
  * later changes of the object reach no replica. Only a process that reads a value decodes it.
  */
-import type { Codec } from '../api/index.js';
+import type { Codec } from '../codec/own-codec.js';
 
 /**
  * A number or a string unchanged, or any other value encoded. A short encoding is a Latin-1 string after a NUL, which

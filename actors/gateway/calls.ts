@@ -1,6 +1,6 @@
 /** Serves calls and reads. */
 import { AsyncResource } from 'node:async_hooks';
-import type { Environment } from '../index.js';
+import type { Environment } from '../api/index.js';
 import { type Caller, CallFailed } from '../objects/index.js';
 import { stackOf, thrownOf } from '../common/thrown.js';
 import type { Limits } from './budget.js';

@@ -1,7 +1,7 @@
 /** Checks what a program lists, and gives objects, actors and maps one form. Nothing else can be reached. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { filter, firstValueFrom, map, Observable, throwError, timeout } from 'rxjs';
-import { events, type GroupEvent, type GroupRef, InvalidOption, NotAMember, read } from '../index.js';
+import { events, type GroupEvent, type GroupRef, InvalidOption, NotAMember, read } from '../api/index.js';
 import {
   callAs,
   type Caller,

@@ -1,7 +1,7 @@
 /** `gateway`: checks the options, and gives a server to each mount. */
 import type { IncomingMessage } from 'node:http';
 import type { Ref } from 'nact';
-import { environment, InvalidOption } from '../index.js';
+import { environment, InvalidOption } from '../api/index.js';
 import { checkName, checkOptions, invalid } from '../common/checks.js';
 import { limitsIn } from './budget.js';
 import { Exposure } from './exposing.js';

@@ -1,5 +1,5 @@
 /** The rule `errors` of a method: a name releases an error's message, and a class also its fields. */
-import { InvalidOption } from '../index.js';
+import { InvalidOption } from '../api/index.js';
 import { invalid } from '../common/checks.js';
 import { type ErrorClass, type ErrorClasses, errorClassesOf, listedErrorsOf } from '../common/error-classes.js';
 import { fieldKeysOf, textMax } from '../common/thrown.js';

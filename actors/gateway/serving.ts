@@ -1,5 +1,5 @@
 /** Serves a request, whichever framework has passed it on. See docs/reference/wire.md. */
-import type { Environment } from '../index.js';
+import type { Environment } from '../api/index.js';
 import type { User } from '../objects/index.js';
 import { invalid } from '../common/checks.js';
 import { stackOf, thrownOf } from '../common/thrown.js';

@@ -2,7 +2,6 @@
 import type { Config } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
 import { groupAtOrBelow, isAddress, ownerOfGroup, shardAt, type ShardName } from '../../lib/shard-names.js';
-import type { ShownRetry } from '../common/failing.js';
 import type { RowTransfers } from '../store/row-transfers.js';
 import type { Explanation } from '../types/domain.js';
 import type { ReadContext, ReadOptions } from '../types/reading.js';
@@ -128,4 +127,13 @@ export interface IdleLogs {
   readonly domain: string;
   /** The last view of each log; 0 if that is forgotten, or was in another lineage. */
   readonly logs: readonly (readonly [shard: number, view: number])[];
+}
+
+/** A send or timer that keeps failing. */
+export interface ShownRetry {
+  /** Its object and its method. */
+  readonly title: string;
+  readonly bytes: number;
+  /** The number of its failures, in words that follow the title. The inspector shows them without its token. */
+  readonly why: string;
 }

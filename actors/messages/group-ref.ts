@@ -7,7 +7,7 @@ import { hostOf } from '../host/registry.js';
 import { outside } from '../host/nact/nact-internals.js';
 import { checkKeys } from '../host/options/options.js';
 import { refToGroup } from './references.js';
-import type { Codec } from '../types/props.js';
+import type { Codec } from '../codec/own-codec.js';
 import type { GroupRef } from '../types/group-ref.js';
 
 /**

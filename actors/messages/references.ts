@@ -21,7 +21,7 @@ import { outside, pathLike, pathOf, refWith, type NactActor, type NactRef } from
 import { deadLetter, reach, RemoteRef, temporaryRef, type RemoteTarget } from './remote.js';
 import { dispatchFromOutside, type OutsideGroup } from './requesting.js';
 import { sendTo, type SendTarget } from '../types/composing.js';
-import type { Codec } from '../types/props.js';
+import type { Codec } from '../codec/own-codec.js';
 import type { Member as ViewMember } from '../types/views.js';
 import { noRefs, type RefCodec } from '../codec/wire-format.js';
 

@@ -11,7 +11,7 @@ import { messageOfThrown } from '../common/thrown.js';
 import { MessageTooLarge, NotEncodable } from '../types/errors.js';
 import { tell, type LocalMember } from '../host/host.js';
 import { withFirst } from '../codec/pool.js';
-import type { Codec } from '../types/props.js';
+import type { Codec } from '../codec/own-codec.js';
 
 const valueMark = 0;
 const failureMark = 1;

@@ -20,7 +20,7 @@ import { finished, renewedRequest } from './payload.js';
 import { inSpan } from './sending.js';
 import { notDurable, OwnReceipt } from '../queues/own-receipt.js';
 import { endRequest, openRequest, type Passage, type RequestEnd, type PendingRequest } from '../queues/requests.js';
-import type { Codec } from '../types/props.js';
+import type { Codec } from '../codec/own-codec.js';
 import type { MulticastOptions, Receipt } from '../types/multicasts.js';
 import { codecName } from '../codec/values.js';
 import { isSharded } from '../../lib/membership/group-modes.js';

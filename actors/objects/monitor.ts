@@ -1,6 +1,7 @@
 /** What operators and the test kit see of objects. */
 import type { Codec } from '../api/index.js';
-import { retriesIn, type RetryMonitor, type ShownRetry } from '../common/failing.js';
+import { retriesIn, type RetryMonitor } from '../common/failing.js';
+import type { ShownRetry } from '../host/shard-route.js';
 import { type Packed, sizeOf, unpack } from '../common/packing.js';
 import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
 import type { ShardClient } from './client/shard-client.js';

@@ -11,7 +11,7 @@ import { noteRules } from '../legacy/views.js';
 import { viewOf } from '../member/views.js';
 import { anyRefs } from '../messages/references.js';
 import { sendTo, type ReplicatedContext, type SendTarget } from '../types/composing.js';
-import type { Codec } from '../types/props.js';
+import type { Codec } from '../codec/own-codec.js';
 import { ShownRef } from './values.js';
 
 /** Takes the refs of a log, and those of a node that the user's module may have started. */

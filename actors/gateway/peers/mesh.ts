@@ -4,7 +4,7 @@
  */
 import { dispatch } from 'nact';
 import { first } from 'rxjs';
-import { domain, type Environment, GroupRefused, read, spawnMember, status, type View } from '../../index.js';
+import { domain, type Environment, GroupRefused, read, spawnMember, status, type View } from '../../api/index.js';
 import { inEmptyContext } from '../../common/async-context.js';
 import { stackOf, thrownOf } from '../../common/thrown.js';
 import { Link, type Note, type Packet, type Peer } from './link.js';

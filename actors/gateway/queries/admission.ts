@@ -1,5 +1,5 @@
 /** Turns what a client asks for, `[query, { input, limit, cursor }]`, into a {@link Query}. No part of it is a bound. */
-import { type Environment, InvalidOption } from '../../index.js';
+import { type Environment, InvalidOption } from '../../api/index.js';
 import type { User } from '../../objects/index.js';
 import { GatewayGroup } from '../../common/gateway-group.js';
 import { stackOf, summaryOf, thrownOf } from '../../common/thrown.js';

@@ -6,7 +6,7 @@
  */
 import { inspect, isDeepStrictEqual } from 'node:util';
 import type { Observable, Subscription } from 'rxjs';
-import type { Codec } from '../../index.js';
+import type { Codec } from '../../api/index.js';
 import { CallFailed } from '../../objects/index.js';
 import { inEmptyContext } from '../../common/async-context.js';
 import type { Share } from '../budget.js';

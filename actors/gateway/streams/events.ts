@@ -3,7 +3,7 @@
  *
  * Invariant: a client never gets a cursor beyond an event that it may see, unless it has got that event or a gap.
  */
-import { ShardLost } from '../../index.js';
+import { ShardLost } from '../../api/index.js';
 import { type Emitted, listen, type Listening } from '../../objects/index.js';
 import { inEmptyContext } from '../../common/async-context.js';
 import { unavailable } from '../problem.js';

@@ -6,7 +6,7 @@
  */
 import type { AsyncResource } from 'node:async_hooks';
 import type { Observer, Subscription } from 'rxjs';
-import { ShardLost } from '../../index.js';
+import { ShardLost } from '../../api/index.js';
 import type { User } from '../../objects/index.js';
 import { inEmptyContext } from '../../common/async-context.js';
 import { isWorthLogging } from '../../common/failing.js';

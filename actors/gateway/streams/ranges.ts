@@ -1,7 +1,7 @@
 /** A watched range of a collection. Its argument is the percent-encoded JSON of `[collection, range]`. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Observable } from 'rxjs';
-import { InvalidOption } from '../../index.js';
+import { InvalidOption } from '../../api/index.js';
 import type { RowRange } from '../../objects/index.js';
 import { unawaited } from '../../common/unawaited.js';
 import { type WatchedRows, type WatchRows, watchRows } from '../../common/watched-rows.js';

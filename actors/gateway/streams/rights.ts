@@ -1,6 +1,6 @@
 /** Ends the streams of users whose rights have changed, also those that are still being admitted by the old rights. */
 import type { Subscription } from 'rxjs';
-import type { Environment } from '../../index.js';
+import type { Environment } from '../../api/index.js';
 import type { User } from '../../objects/index.js';
 import { GatewayGroup } from '../../common/gateway-group.js';
 import { sleep } from '../../common/sleep.js';
