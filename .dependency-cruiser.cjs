@@ -32,38 +32,35 @@ const within = (folder, layer) => (layer === '.' ? `^${folder}/[^/]+$` : `^${fol
 /** Arithmetic and containers that know nothing of nodes. What is built on the public API alone may use them too. */
 const plainHelpers = '^lib/(backoff|heap|sorted-list)\\.ts$';
 
+/** The public API, and what the folders that are built on it may use of the core besides. None of that knows a node's state. */
+const aboveTheApi = [
+  '^actors/core/(api/index|errors/|host/runtime/(async-context|sleep|unawaited))',
+  '^actors/storage/(semaphore|codec/(packed|thrown))',
+  '^lib/contents',
+  plainHelpers,
+];
+
 /** The readers and rules of old formats, each with the only files outside their folders that may import it. */
 const legacyDoors = {
-  'actors/legacy/files': 'actors/disk/(format|redo)',
-  'actors/legacy/sealing': 'actors/disk/folder',
-  'actors/legacy/views': 'actors/(member/composing/effects|member/durable/recovering|operating/offline)',
-  'actors/legacy/pages': 'actors/member/composing/system-pages',
+  'actors/legacy/files': 'actors/storage/disk/(format|redo)',
+  'actors/legacy/sealing': 'actors/storage/disk/folder',
+  'actors/legacy/views': 'actors/(core/member/(composing/effects|durable/recovering)|operations/offline)',
+  'actors/legacy/pages': 'actors/core/member/composing/system-pages',
   'actors/legacy/tools/rules': 'actors/toolkit/link/replica',
   'actors/legacy/memos': 'actors/objects/(serving/memos|replica/rows/derived)',
   'actors/legacy/receipt-pages': 'actors/objects/replica/stored/(receipts|stored-rows)',
-  'actors/legacy/limiter-names': 'actors/adapters/express-rate-limit',
-  'lib/legacy/rules': '(lib/durable/(records|cursor|replay)|actors/operating/offline)',
-  'lib/legacy/votes': '(actors/cli/disk-survey|lib/node/node)',
+  'actors/legacy/limiter-names': 'actors/web/adapters/express-rate-limit',
+  'lib/legacy/rules': '(lib/durable/(records|cursor|replay)|actors/operations/offline)',
+  'lib/legacy/votes': '(actors/operations/cli/disk-survey|lib/node/node)',
 };
 
 module.exports = {
   forbidden: [
-    ...upwards('actors', [
-      'types',
-      'disk',
-      'codec',
-      'store',
-      'queues',
-      'host',
-      'messages',
-      'member',
-      'operating',
-      'node',
-      'inspector',
-      'api',
-      '.',
-    ]),
-    ...upwards('actors/host', [
+    ...upwards('actors', ['storage', 'core', 'sharding', 'toolkit', 'objects', 'web', 'operations', 'testkit', '.']),
+    ...upwards('actors/storage', ['.', 'disk', 'codec', 'store']),
+    ...upwards('actors/core', ['types', 'errors', 'queues', 'host', 'messages', 'member', 'admin', 'node', 'api']),
+    ...upwards('actors/operations', ['.', 'checker', 'backup', 'telemetry', 'inspector', 'cli']),
+    ...upwards('actors/core/host', [
       ...['nact', 'runtime', 'logging', 'options', 'incarnation', 'journal', 'replica'],
       ...['.', 'shards', 'callbacks', 'reports'],
     ]),
@@ -135,7 +132,7 @@ module.exports = {
     {
       ...only(
         'actors',
-        { path: '^actors/', pathNot: '^actors/(cli|toolkit|gateway|inspector/page|telemetry|adapters)/' },
+        { path: '^actors/', pathNot: '^actors/(toolkit|web|operations/(cli|inspector/page|telemetry))/' },
         [
           '^actors/',
           '^lib/',
@@ -150,7 +147,7 @@ module.exports = {
     {
       ...only(
         'telemetry',
-        { path: '^actors/telemetry/' },
+        { path: '^actors/operations/telemetry/' },
         ['^actors/', '^lib/', '^transport/', packages('nact', '@opentelemetry/api', 'prom-client')],
         { builtins: true },
       ),
@@ -161,8 +158,8 @@ module.exports = {
         'toolkit',
         { path: '^actors/toolkit/' },
         [
-          '^actors/(toolkit/|common/|legacy/tools/|(api|sharding)/index)',
-          plainHelpers,
+          '^actors/(toolkit/|legacy/tools/|sharding/index|core/(host/options/durability|member/(composing/held|transient)))',
+          ...aboveTheApi,
           packages('nact', 'rxjs', 'croner'),
         ],
         {
@@ -174,9 +171,10 @@ module.exports = {
     {
       ...only(
         'adapters',
-        { path: '^actors/adapters/' },
+        { path: '^actors/web/adapters/' },
         [
-          '^actors/(adapters/|common/contents|legacy/limiter-names|(toolkit/)?index)',
+          '^actors/(web/adapters/|legacy/limiter-names|(toolkit|core/api)/index)',
+          '^lib/contents',
           packages('nact', 'express-session', 'socket.io-adapter'),
         ],
         { builtins: true },
@@ -186,87 +184,74 @@ module.exports = {
     {
       ...only(
         'objects',
-        { path: '^actors/(objects|common)/' },
+        { path: '^actors/objects/' },
         [
-          '^actors/(objects/|common/|legacy/(memos|receipt-pages)|(api|sharding)/index|api/tablets|store/tablet-types)',
-          plainHelpers,
+          '^actors/(objects/|legacy/(memos|receipt-pages)|sharding/(index|calling|failing|label|layer-browser))',
+          '^actors/(core/(api/tablets|admin/(census|object-records)|host/shard-route)|storage/store/tablet-types)',
+          ...aboveTheApi,
           packages('nact', 'rxjs', '@standard-schema/spec'),
         ],
         { builtins: true },
       ),
-      comment: 'objects use the public API and tablets alone, and so does what they share with the toolkit',
+      comment: 'objects use the public API, tablets, and the forms in which they answer operators',
     },
     {
       ...only(
         'gateway',
-        { path: '^actors/gateway/' },
+        { path: '^actors/web/gateway/' },
         [
-          '^actors/(gateway/|common/|(objects/|sharding/|toolkit/)?index)',
-          plainHelpers,
+          '^actors/(web/gateway/|(objects|sharding|toolkit)/index|objects/(model/|client/gateway-group)|sharding/failing)',
+          ...aboveTheApi,
           packages('nact', 'rxjs', '@standard-schema/spec'),
         ],
         { builtins: true },
       ),
-      comment: 'the gateway uses the public API alone',
+      comment: 'the gateway uses the public API, and the model of objects',
     },
     {
-      ...only('client', { path: '^actors/client/' }, ['^actors/client/'], { builtins: false }),
+      ...only('client', { path: '^actors/web/client/' }, ['^actors/web/client/'], { builtins: false }),
       comment: 'the client runs in browsers, and imports only itself',
     },
     {
       name: 'waiting-below-layers',
       comment: 'every layer of actors may sleep and take turns, so these two import none',
       severity: 'error',
-      from: { path: '^actors/common/(sleep|semaphore)\\.ts$' },
+      from: { path: '^actors/(core/host/runtime/sleep|storage/semaphore)\\.ts$' },
       to: { path: '^actors/' },
     },
     {
-      name: 'nodes-do-not-use-the-gateway',
-      comment: 'a process without a gateway loads nothing of it',
+      name: 'entries-load-no-more',
+      comment: 'a process that imports only the main entry loads no shards, objects, tools, gateway or command line',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(gateway|client)/' },
-      to: { path: '^actors/(gateway|client)/' },
+      from: { path: '^actors/([^/]+$|operations/([^/]+$|backup/|checker/|inspector/))' },
+      to: { path: '^actors/(sharding|toolkit|objects|web|testkit)/' },
     },
     {
-      name: 'nodes-do-not-use-objects',
-      comment: 'a process without objects loads nothing of them',
+      name: 'web-stands-apart',
+      comment: 'only users import the gateway, its client and the adapters',
       severity: 'error',
-      from: {
-        path: '^actors/',
-        pathNot: '^actors/(objects/|gateway/|testkit/|packing/|cli/disk-objects|legacy/(memos|receipt-pages))',
-      },
-      to: { path: '^actors/objects/' },
+      from: { path: '^actors/', pathNot: '^actors/web/' },
+      to: { path: '^actors/web/' },
+    },
+    {
+      ...only('checker', { path: '^actors/operations/checker/' }, ['^actors/operations/checker/', '^lib/'], {
+        builtins: false,
+      }),
+      comment: "the checker of traces also runs in the inspector's page",
     },
     {
       name: 'adapters-apart',
       comment: 'a user of one adapter need not install the packages of the others',
       severity: 'error',
-      from: { path: '^actors/adapters/([^/]+)' },
-      to: { path: '^actors/adapters/', pathNot: '^actors/adapters/($1|node|limiters|listening|maps|sessions)' },
-    },
-    {
-      name: 'nodes-do-not-use-the-toolkit',
-      comment: 'a process that uses no tool loads none',
-      severity: 'error',
-      from: {
-        path: '^actors/',
-        pathNot: '^actors/(toolkit/|adapters/|gateway/|packing/|legacy/(tools/|limiter-names))',
-      },
-      to: { path: '^actors/(toolkit|adapters)/' },
+      from: { path: '^actors/web/adapters/([^/]+)' },
+      to: { path: '^actors/web/adapters/', pathNot: '^actors/web/adapters/($1|node|limiters|listening|maps|sessions)' },
     },
     {
       name: 'the-gateway-loads-no-tool',
       comment: 'it needs only the types of maps',
       severity: 'error',
-      from: { path: '^actors/gateway/' },
+      from: { path: '^actors/web/gateway/' },
       to: { path: '^actors/toolkit/', dependencyTypesNot: ['type-only'] },
-    },
-    {
-      name: 'nodes-do-not-use-sharding',
-      comment: 'a process without sharded actors loads nothing of them',
-      severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(sharding|objects|gateway|toolkit|adapters|cli|testkit|packing)/' },
-      to: { path: '^actors/sharding/' },
     },
     {
       name: 'tools-load-sharding-late',
@@ -279,27 +264,27 @@ module.exports = {
       name: 'prom-client-apart',
       comment: 'who uses one of OpenTelemetry and prom-client need not have the other',
       severity: 'error',
-      from: { path: '^actors/telemetry/', pathNot: '^actors/telemetry/prometheus' },
+      from: { path: '^actors/operations/telemetry/', pathNot: '^actors/operations/telemetry/prometheus' },
       to: { path: '^node_modules/prom-client/' },
     },
     {
       name: 'nodes-do-not-use-telemetry',
       comment: 'who does not import telemetry pays nothing for it, and need not have what it takes',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/telemetry/' },
-      to: { path: '^actors/telemetry/' },
+      from: { path: '^actors/', pathNot: '^actors/operations/telemetry/' },
+      to: { path: '^actors/operations/telemetry/' },
     },
     {
       name: 'page',
-      comment: 'what runs in the browser imports lib, its own files and types: there is no node there',
+      comment: 'what runs in the browser imports lib, the checker, its own files and types: there is no node there',
       severity: 'error',
-      from: { path: '^actors/inspector/page/' },
-      to: { pathNot: ['^actors/inspector/page/', '^lib/'], dependencyTypesNot: ['type-only'] },
+      from: { path: '^actors/operations/inspector/page/' },
+      to: { pathNot: ['^actors/operations/(inspector/page|checker)/', '^lib/'], dependencyTypesNot: ['type-only'] },
     },
     {
       ...only(
         'actors-tools',
-        { path: '^actors/cli/' },
+        { path: '^actors/operations/cli/' },
         [
           '^actors/',
           '^lib/',
@@ -316,7 +301,7 @@ module.exports = {
         { path: '^examples/' },
         [
           '^examples/',
-          '^(dist/)?actors/(client/|gateway/|objects/|sharding/|telemetry/|testkit/|toolkit/)?index\\.(js|d\\.ts|ts)$',
+          '^(dist/)?actors/(web/(client|gateway)/|objects/|sharding/|operations/telemetry/|testkit/|toolkit/)?index\\.(js|d\\.ts|ts)$',
           packages('nact', 'rxjs', '@opentelemetry', 'express', 'croner', 'zod'),
         ],
         { builtins: true },
@@ -330,20 +315,6 @@ module.exports = {
       severity: 'error',
       from: { path: '^examples/' },
       to: { path: '^(dist/)?actors/', dependencyTypes: ['local'], dependencyTypesNot: ['aliased'] },
-    },
-    {
-      name: 'actors-do-not-use-their-tools',
-      comment: 'the command line is a user of the library, not a part of it',
-      severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/cli/' },
-      to: { path: '^actors/cli/' },
-    },
-    {
-      name: 'nodes-do-not-use-the-test-kit',
-      comment: 'the test kit drives nodes, and no node needs it',
-      severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/testkit/' },
-      to: { path: '^actors/testkit/' },
     },
     {
       name: 'nothing-imports-test',
@@ -361,8 +332,8 @@ module.exports = {
       name: 'packing-is-loaded-late',
       comment: 'it stands above objects and the toolkit, so only import() may name it',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/packing/' },
-      to: { path: '^actors/packing/', dependencyTypesNot: ['dynamic-import'] },
+      from: { path: '^actors/', pathNot: '^actors/operations/packing/' },
+      to: { path: '^actors/operations/packing/', dependencyTypesNot: ['dynamic-import'] },
     },
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     { name: 'resolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },

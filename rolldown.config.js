@@ -18,14 +18,16 @@ export const entries = Object.entries(exports)
     name: key === '.' ? 'index' : path.posix.basename(key),
     module: path.posix.relative(dir, conditions.default).slice(0, -'.js'.length),
   }));
-const client = 'actors/client/index';
+const client = 'actors/web/client/index';
 
 /** Programs that share their modules with the library. */
-const programs = ['cli/cli', 'cli/demo-node', 'testkit/replay-process'].map((name) => `actors/${name}`);
+const programs = ['operations/cli/cli', 'operations/cli/demo-node', 'testkit/replay-process'].map(
+  (name) => `actors/${name}`,
+);
 
 /** Programs that need little of the library. Each is one file, so that it starts quickly. */
 const smallPrograms = [
-  'actors/store/engine/level-process',
+  'actors/storage/store/engine/level-process',
   'actors/testkit/parent-watch',
   'actors/toolkit/jobs/pool/entry',
   'actors/toolkit/jobs/pool/parent-watch',
@@ -38,10 +40,10 @@ const benchmarks = readdirSync('bench', { recursive: true })
 
 /** What the benchmarks import besides the entries. */
 const measured = [
-  'actors/cli/progress',
-  'actors/codec/structures',
-  'actors/codec/values',
-  'actors/codec/wire-format',
+  'actors/operations/cli/progress',
+  'actors/storage/codec/structures',
+  'actors/storage/codec/values',
+  'actors/storage/codec/wire-format',
   'actors/sharding/placement/actor',
   'actors/sharding/placement/state',
   'lib/assert',
@@ -55,14 +57,14 @@ const measured = [
 
 /** Each chunk takes these modules, and all that they import and that no chunk above it has taken. */
 const chunks = {
-  'actors/core': ['actors/index'],
+  // with what only the toolkit and objects use, since neither may load the other
+  'actors/core': ['actors/index', 'actors/core/errors/', 'actors/storage/codec/packed'],
   // this finds the pool's program beside itself
   'actors/toolkit/jobs/pool/starting': ['actors/toolkit/jobs/pool/options'],
-  'actors/common/common': ['actors/common/'],
   'actors/toolkit/toolkit': ['actors/toolkit/index'],
   'actors/sharding/sharding': ['actors/sharding/index'],
   'actors/objects/objects': ['actors/objects/index'],
-  'actors/gateway/gateway': ['actors/gateway/index'],
+  'actors/web/gateway/gateway': ['actors/web/gateway/index'],
 };
 
 /** The name of a compiled file below dist. */
@@ -97,11 +99,11 @@ const commonjsEntries = {
   },
 };
 
-/** Puts the other files of the inspector's page beside its script. See actors/inspector/files.ts. */
+/** Puts the other files of the inspector's page beside its script. See actors/operations/inspector/files.ts. */
 const pageFiles = {
   name: 'page-files',
   buildStart() {
-    const folder = 'actors/inspector/page';
+    const folder = 'actors/operations/inspector/page';
     const emit = (file, name = path.basename(file)) =>
       this.emitFile({ type: 'asset', fileName: `${folder}/${name}`, source: readFileSync(file, 'utf8') });
     for (const name of ['index.html', 'page.css', 'icon.svg']) emit(`${folder}/${name}`);
@@ -140,7 +142,7 @@ export default defineConfig([
     },
   }),
   ...[...smallPrograms, client].map((name) => bundleOf([name])),
-  bundleOf(['actors/inspector/page/main'], { plugins: [pageFiles] }),
+  bundleOf(['actors/operations/inspector/page/main'], { plugins: [pageFiles] }),
   bundleOf(benchmarks, {
     external: (specifier, importer = '') =>
       isPackage(specifier) || !nameOf(path.resolve(importer, '..', specifier)).startsWith('bench/'),

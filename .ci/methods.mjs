@@ -183,7 +183,7 @@ export const methods = {
   },
   releases: {
     what: "tests each adapter with its package's last two releases",
-    program: 'dist/test/actors/adapters/releases/main.js',
+    program: 'dist/test/actors/web/adapters/releases/main.js',
     needsRegistry: true,
   },
   nest: {

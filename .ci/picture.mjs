@@ -9,7 +9,7 @@ import { defineObject, spawnObjects } from '../dist/actors/objects/index.js';
 import { testDomain } from '../dist/actors/testkit/index.js';
 import { jobs, sharedMap } from '../dist/actors/toolkit/index.js';
 import { chromium } from 'playwright-core';
-import { listenAt } from '../dist/actors/inspector/server.js';
+import { listenAt } from '../dist/actors/operations/inspector/server.js';
 
 const text = (await playedTrace()).map((record) => `${JSON.stringify(record)}\n`).join('');
 const files = new Map([['trace.jsonl', () => text]]);

@@ -12,7 +12,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const compiler = fileURLToPath(new URL('../node_modules/@typescript/native/bin/tsc', import.meta.url));
 
 if (existsSync(compiler)) {
-  const parts = ['actors/inspector/page', 'bench'];
+  const parts = ['actors/operations/inspector/page', 'bench'];
   const { status } = spawnSync(process.execPath, [compiler, '-b', ...parts], { cwd: root, stdio: 'inherit' });
   process.exitCode = status ?? 1;
   if (status === 0) await import('./bundle.mjs');

@@ -77,7 +77,7 @@ export const steps = {
   packages: {
     minutes: 5,
     async jobs() {
-      const { packages } = await import('../dist/test/actors/adapters/releases/packages.js');
+      const { packages } = await import('../dist/test/actors/web/adapters/releases/packages.js');
       const adapter = jobOf('releases', `--only ${shuffled(packages)[0].name}`);
       return [jobOf('package'), shuffled([adapter, jobOf('nest'), jobOf('dev-servers'), jobOf('bundlers')])[0]];
     },

@@ -1,5 +1,5 @@
 /** Shows the progress of a measurement: a line for each step, and a bar on a terminal. */
-import { openProgress } from '../actors/cli/progress.js';
+import { openProgress } from '../actors/operations/cli/progress.js';
 
 /** Reports the progress of a measurement. */
 export interface Track {

@@ -14,9 +14,9 @@ import {
   openTable,
   StructureTable,
   takeWanted,
-} from '../actors/codec/structures.js';
-import { decodeValue, decodeWith, encodeValue, encodeWith } from '../actors/codec/values.js';
-import { noRefs } from '../actors/codec/wire-format.js';
+} from '../actors/storage/codec/structures.js';
+import { decodeValue, decodeWith, encodeValue, encodeWith } from '../actors/storage/codec/values.js';
+import { noRefs } from '../actors/storage/codec/wire-format.js';
 import { lookAtMachine } from './machine.js';
 
 const rounds = 7;

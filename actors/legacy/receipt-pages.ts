@@ -5,7 +5,7 @@
  *
  * Invariant: each receipt of a page has its print in `prints`. A print may outlast its receipt.
  */
-import { pack, unpack } from '../common/packing.js';
+import { pack, unpack } from '../storage/codec/packed.js';
 import { must } from '../objects/model/assert.js';
 import type { Receipt } from '../objects/replica/records/receipts.js';
 import type { PagedData, PagedReceipt, StoredShared } from '../objects/replica/stored/data.js';

@@ -7,12 +7,12 @@
  * writes anything. A directory without old files needs no seal.
  */
 import { join } from 'node:path';
-import { dataIn, headOf, nodeFolders, unlessGone } from '../disk/directory.js';
-import { guarded } from '../disk/failures.js';
-import { type FileLock, type FileSystem, withFile } from '../disk/file-system.js';
-import { encodeHead, newestFormat } from '../disk/format.js';
-import { draftOf, folderLock } from '../disk/names.js';
-import { DiskFailed } from '../types/disk-failed.js';
+import { dataIn, headOf, nodeFolders, unlessGone } from '../storage/disk/directory.js';
+import { guarded } from '../storage/disk/failures.js';
+import { type FileLock, type FileSystem, withFile } from '../storage/disk/file-system.js';
+import { encodeHead, newestFormat } from '../storage/disk/format.js';
+import { draftOf, folderLock } from '../storage/disk/names.js';
+import { DiskFailed } from '../storage/disk/disk-failed.js';
 import { firstRefusedFormat } from './files.js';
 
 /** No group's log has this name, since no node has the incarnation 0. */

@@ -1,7 +1,7 @@
 /** Indexes, journals and unreadable objects, as the inspector shows them. */
-import type { Codec } from '../api/index.js';
-import type { BrowsedJournal, LayerBrowser } from '../common/browsing.js';
-import { unpack } from '../common/packing.js';
+import type { Codec } from '../core/api/index.js';
+import type { BrowsedJournal, LayerBrowser } from '../sharding/layer-browser.js';
+import { unpack } from '../storage/codec/packed.js';
 import { indexKeyAt, indexOf } from './indexes/handle.js';
 import type { Groups } from './indexes/scatter-gather.js';
 import { dataIn, errorIn } from './model/answer.js';

@@ -1,8 +1,8 @@
 /** What operators and the test kit see of objects. */
-import type { Codec } from '../api/index.js';
-import { retriesIn, type RetryMonitor } from '../common/failing.js';
-import type { ShownRetry } from '../host/shard-route.js';
-import { type Packed, sizeOf, unpack } from '../common/packing.js';
+import type { Codec } from '../core/api/index.js';
+import { retriesIn, type RetryMonitor } from '../sharding/failing.js';
+import type { ShownRetry } from '../core/host/shard-route.js';
+import { type Packed, sizeOf, unpack } from '../storage/codec/packed.js';
 import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
 import type { ShardClient } from './client/shard-client.js';
 import type { ExecutorServices } from './executor/execution.js';

@@ -1,10 +1,10 @@
 /** `spawnObjects`: puts a process's calls, its replicas and its coordinators on keyed actors. */
 import type { Ref } from 'nact';
 import { map, Observable } from 'rxjs';
-import { type Environment, environment, type Previous } from '../api/index.js';
-import { tabletsOf } from '../api/tablets.js';
-import { checkFunction, checkName, checkOptions, invalid } from '../common/checks.js';
-import { type CallTitle, titleOfCall } from '../common/failing.js';
+import { type Environment, environment, type Previous } from '../core/api/index.js';
+import { tabletsOf } from '../core/api/tablets.js';
+import { checkFunction, checkName, checkOptions, invalid } from '../core/errors/checks.js';
+import { type CallTitle, titleOfCall } from '../sharding/failing.js';
 import { spawnSharded } from '../sharding/index.js';
 import { watchRowsAt } from './client/ranges.js';
 import type { ShardClient } from './client/shard-client.js';

@@ -2,17 +2,17 @@
 import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { messageOf } from '../../transport/errors.js';
-import { keepsOnDisk } from '../common/durability.js';
-import { guardedLabel } from '../common/label.js';
-import { encodeValue } from '../codec/values.js';
-import { claimsFrom } from '../host/options/claims.js';
-import type { RefCodec } from '../codec/wire-format.js';
-import type { Runtime } from '../host/runtime/runtime.js';
-import { checkedFlag, checkKeys, type ResolvedOptions } from '../host/options/options.js';
-import { InvalidOption } from '../types/errors.js';
+import { keepsOnDisk } from '../core/host/options/durability.js';
+import { guardedLabel } from './label.js';
+import { encodeValue } from '../storage/codec/values.js';
+import { claimsFrom } from '../core/host/options/claims.js';
+import type { RefCodec } from '../storage/codec/wire-format.js';
+import type { Runtime } from '../core/host/runtime/runtime.js';
+import { checkedFlag, checkKeys, type ResolvedOptions } from '../core/host/options/options.js';
+import { InvalidOption } from '../core/errors/errors.js';
 import type { Terms } from './placement/state.js';
 import type { KeyedFunc, ShardedProps } from './types.js';
-import { type Version, versionsIn } from '../host/callbacks/versioning.js';
+import { type Version, versionsIn } from '../core/host/callbacks/versioning.js';
 import { shardsMax } from '../../lib/limits.js';
 
 const replicasMax = 9;

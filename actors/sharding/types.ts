@@ -1,8 +1,8 @@
 /** Sharded actors as their users see them. */
 import type { Observable } from 'rxjs';
-import type { ReplicatedContext } from '../types/composing.js';
-import type { GroupRef } from '../types/group-ref.js';
-import type { VersionProps } from '../types/versions.js';
+import type { ReplicatedContext } from '../core/types/composing.js';
+import type { GroupRef } from '../core/types/group-ref.js';
+import type { VersionProps } from '../core/types/versions.js';
 import type { ShardLayer } from './layer.js';
 
 /**

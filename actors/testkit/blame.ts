@@ -1,11 +1,11 @@
 /** Tells the faults of a user's function from those of the library. */
 import { nameOf } from '../../lib/ids.js';
 import { ownerOfGroup } from '../../lib/shard-names.js';
-import { keyOf } from '../../lib/trace/copies.js';
-import { type Violation, violationsMax } from '../../lib/trace/finding.js';
+import { keyOf } from '../operations/checker/copies.js';
+import { type Violation, violationsMax } from '../operations/checker/finding.js';
 import type { Traced } from '../../lib/trace/format.js';
-import type { Of } from '../../lib/trace/history.js';
-import type { Host } from '../host/host.js';
+import type { Of } from '../operations/checker/history.js';
+import type { Host } from '../core/host/host.js';
 import { GuaranteeViolated, ReplicasDiffer } from './errors.js';
 
 /** What a run has shown about the user's functions. */

@@ -2,10 +2,10 @@
 import type { Ref } from 'nact';
 import { optionsFault } from '../../transport/options.js';
 import { between, fork, pick, shuffled } from '../../transport/simulation/random.js';
-import { isCount } from '../codec/send-batch.js';
-import { hostOf } from '../host/registry.js';
-import { describeVersions } from '../operating/versions.js';
-import { readiness } from '../api/writable.js';
+import { isCount } from '../storage/codec/send-batch.js';
+import { hostOf } from '../core/host/registry.js';
+import { describeVersions } from '../core/admin/versions.js';
+import { readiness } from '../core/api/writable.js';
 import { MembersStopped, Misused, NotInTime, show } from './errors.js';
 import type { TestNode } from './node.js';
 import type { Simulation } from './simulation.js';

@@ -5,10 +5,10 @@
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { bisect } from '../../lib/sorted-list.js';
-import { Semaphore } from '../common/semaphore.js';
-import { damagedCode, engineError, scanBytesMax } from '../disk/engine.js';
-import type { Batch, Database, DatabaseReader, Engine, OpenMode, Scan, Scanned } from '../disk/engine.js';
-import { bytesAt, type FileSystem, type OpenFile } from '../disk/file-system.js';
+import { Semaphore } from '../storage/semaphore.js';
+import { damagedCode, engineError, scanBytesMax } from '../storage/disk/engine.js';
+import type { Batch, Database, DatabaseReader, Engine, OpenMode, Scan, Scanned } from '../storage/disk/engine.js';
+import { bytesAt, type FileSystem, type OpenFile } from '../storage/disk/file-system.js';
 
 const headBytes = 512;
 /** An entry begins with the lengths of its key and its value. A deletion has the length -1. */

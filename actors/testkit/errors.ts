@@ -1,6 +1,6 @@
 /** The errors of the test kit. Each says what was found. Those of a simulated run also give its seed. */
 import { inspect } from 'node:util';
-import type { Violation } from '../../lib/trace/finding.js';
+import type { Violation } from '../operations/checker/finding.js';
 
 /** The environment variable with the seed of every run. */
 export const seedVariable = 'NACT_GROUPS_SEED';

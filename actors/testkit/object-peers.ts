@@ -1,5 +1,5 @@
 /** The objects under test that share a definition: their keys, indexes and unique values. */
-import type { Packed } from '../common/packing.js';
+import type { Packed } from '../storage/codec/packed.js';
 import type { Hit, IndexQuery } from '../objects/client/query-wire.js';
 import { indexQueryOf, queriesOf } from '../objects/indexes/handle.js';
 import { isAt, type Owner, valueAt } from '../objects/indexes/locked-get.js';

@@ -1,12 +1,12 @@
 /** `testObject`: one object without a domain. Its methods run and commit by the code that real objects use. */
-import { checkMillis, checkOptions } from '../common/checks.js';
-import { pack, type Packed, unpack } from '../common/packing.js';
-import { readItself } from '../messages/references.js';
+import { checkMillis, checkOptions } from '../core/errors/checks.js';
+import { pack, type Packed, unpack } from '../storage/codec/packed.js';
+import { readItself } from '../core/messages/references.js';
 import { plainUser } from '../objects/client/plain-user.js';
 import { ProgressReader } from '../objects/client/progress-reader.js';
 import { unlessThrown } from '../objects/indexes/unique-values.js';
 import { errorIn, isError, unwrap } from '../objects/model/answer.js';
-import { callFor } from '../common/calling.js';
+import { callFor } from '../sharding/calling.js';
 import { type Code, ObjectType } from '../objects/model/definition.js';
 import { methodOf } from '../objects/model/describing.js';
 import { CallFailed } from '../objects/model/errors.js';

@@ -7,18 +7,18 @@
  */
 import { Nobody, type ActorPath, type Logger, type Ref } from 'nact';
 import type { GroupOrder } from '../../lib/membership/configuration.js';
-import { decode } from '../codec/decoder.js';
-import { digestWith } from '../codec/digest.js';
-import { encode } from '../codec/encoder.js';
-import { spies } from '../host/callbacks/calls.js';
-import type { NactRef } from '../host/nact/nact-internals.js';
-import { hosts, memberBehind } from '../host/registry.js';
-import { createRandom } from '../member/random.js';
-import { multicast } from '../api/members.js';
-import { type ReplicatedContext, sendTo, type SendTarget } from '../types/composing.js';
-import type { Context } from '../types/context.js';
-import type { Member, View } from '../types/views.js';
-import { noRefs, type RefCodec } from '../codec/wire-format.js';
+import { decode } from '../storage/codec/decoder.js';
+import { digestWith } from '../storage/codec/digest.js';
+import { encode } from '../storage/codec/encoder.js';
+import { spies } from '../core/host/callbacks/calls.js';
+import type { NactRef } from '../core/host/nact/nact-internals.js';
+import { hosts, memberBehind } from '../core/host/registry.js';
+import { createRandom } from '../core/member/random.js';
+import { multicast } from '../core/api/members.js';
+import { type ReplicatedContext, sendTo, type SendTarget } from '../core/types/composing.js';
+import type { Context } from '../core/types/context.js';
+import type { Member, View } from '../core/types/views.js';
+import { noRefs, type RefCodec } from '../storage/codec/wire-format.js';
 import { type Call, type Calls, noteCall, noteOutward, watched, wrapSources } from './calls.js';
 import { show } from './errors.js';
 

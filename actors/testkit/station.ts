@@ -19,9 +19,9 @@ import {
 } from '../../transport/simulation/medium.js';
 import { isStreamCut } from '../../transport/simulation/network.js';
 import { integer, fork } from '../../transport/simulation/random.js';
-import type { FileSystem } from '../disk/file-system.js';
-import { afterCallback } from '../host/runtime/run-loop.js';
-import type { Runtime, Timer } from '../host/runtime/runtime.js';
+import type { FileSystem } from '../storage/disk/file-system.js';
+import { afterCallback } from '../core/host/runtime/run-loop.js';
+import type { Runtime, Timer } from '../core/host/runtime/runtime.js';
 import type { VirtualTimer, VirtualTimers } from './virtual-timers.js';
 
 /** Largest datagram of a simulated socket, as on a loopback interface, and size of its receive buffer, in bytes. */

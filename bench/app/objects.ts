@@ -2,7 +2,7 @@
 import type { RequestListener } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { firstValueFrom } from 'rxjs';
-import { expose, gateway } from '../../actors/gateway/index.js';
+import { expose, gateway } from '../../actors/web/gateway/index.js';
 import { defineObject, spawnObjects } from '../../actors/objects/index.js';
 import type { GroupedPlacement } from '../../actors/sharding/index.js';
 import { joinDomain, pollMillis, untilWhole } from './domain.js';

@@ -46,8 +46,8 @@ export async function openGroups({ domain: name, address, port }: Network): Prom
       return hold.fence;
     },
     async stores() {
-      const sessions = new (await import('../../actors/adapters/express-session.js')).SessionStore(system);
-      const counts = new (await import('../../actors/adapters/express-rate-limit.js')).RateLimitStore(system);
+      const sessions = new (await import('../../actors/web/adapters/express-session.js')).SessionStore(system);
+      const counts = new (await import('../../actors/web/adapters/express-rate-limit.js')).RateLimitStore(system);
       await Promise.all([sessions.ready(), counts.ready()]);
       return { sessions, counts };
     },

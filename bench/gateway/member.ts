@@ -1,5 +1,5 @@
 /** The process with all clients of one system. */
-import { connect, emitted } from '../../actors/client/index.js';
+import { connect, emitted } from '../../actors/web/client/index.js';
 import { millis } from '../clock.js';
 import { loadClient } from '../peers/channel.js';
 import { assignmentOf } from '../processes.js';

@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { type AddressInfo, Socket } from 'node:net';
 import { start } from 'nact';
 import { filter, firstValueFrom } from 'rxjs';
-import { expose, gateway } from '../../actors/gateway/index.js';
+import { expose, gateway } from '../../actors/web/gateway/index.js';
 import { groups, udpMulticast } from '../../actors/index.js';
 import { defineObject, spawnObjects } from '../../actors/objects/index.js';
 import type { Placement } from '../../actors/sharding/index.js';

@@ -37,6 +37,11 @@ export function buildCommit(commit: string): string {
   symlinkSync(path.join(root, 'node_modules'), path.join(folder, 'node_modules'));
   const programs = path.join(folder, build(folder), 'bench/');
   cpSync(fileURLToPath(ownPrograms), programs, { recursive: true });
+  // up to release 0.6.0, what these folders hold lay directly in `actors`
+  for (const name of ['web', 'operations', 'storage']) {
+    const place = path.join(programs, '../actors', name);
+    if (!existsSync(place)) symlinkSync('.', place);
+  }
   return pathToFileURL(programs).href;
 }
 

@@ -53,7 +53,7 @@ test('the command line gives the answers that the guide shows', (t) => {
   t.true(answers.length > 3);
   const cwd = mkdtempSync(path.join(tmpdir(), 'nact-groups-errors-'));
   t.teardown(() => rmSync(cwd, { recursive: true }));
-  const cli = fileURLToPath(new URL('dist/package/actors/cli/cli.js', root));
+  const cli = fileURLToPath(new URL('dist/package/actors/operations/cli/cli.js', root));
   for (const { names, cells } of answers) {
     const [command = ''] = names;
     const [answer = '', status = ''] = cells;

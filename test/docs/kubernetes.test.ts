@@ -111,7 +111,7 @@ test('a key as a Secret has it is refused, and taken once the init container has
   const directory = mkdtempSync(path.join(tmpdir(), 'kubernetes-'));
   t.teardown(() => rmSync(directory, { recursive: true }));
   const [secret, copy] = ['secret', 'copy'].map((name) => path.join(directory, name)) as [string, string];
-  const cli = fileURLToPath(new URL('dist/package/actors/cli/cli.js', root));
+  const cli = fileURLToPath(new URL('dist/package/actors/operations/cli/cli.js', root));
   writeFileSync(secret, execFileSync(process.execPath, [cli, 'keys', 'generate']));
   chmodSync(secret, 0o440);
   const list = (file: string) =>

@@ -4,8 +4,8 @@ import test from 'ava';
 import { start } from 'nact';
 import { Registry } from 'prom-client';
 import { groups, leaveDomain, memory, memoryHub } from '../../actors/index.js';
-import { metrics, type Metric } from '../../actors/telemetry/metrics.js';
-import { registerMetrics } from '../../actors/telemetry/prometheus.js';
+import { metrics, type Metric } from '../../actors/operations/telemetry/metrics.js';
+import { registerMetrics } from '../../actors/operations/telemetry/prometheus.js';
 import { sectionsOf } from './tables.js';
 
 const read = (page: string) => readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8');

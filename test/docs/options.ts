@@ -80,7 +80,7 @@ test('an option that is missing, has another default, or exists no more is found
 const ownFlags = ['--group', '--json', '--help'];
 
 test('a flag of the command line has the name of its option, or the guide says which option it sets', (t) => {
-  const cli = fileURLToPath(new URL('dist/package/actors/cli/cli.js', root));
+  const cli = fileURLToPath(new URL('dist/package/actors/operations/cli/cli.js', root));
   const { stdout } = spawnSync(process.execPath, [cli, 'member', '--help'], { encoding: 'utf8' });
   const flags = [...stdout.matchAll(/^ {2}(?:-\w, )?(--[\w-]+)/gm)].map(([, flag = '']) => flag);
   t.true(flags.length > 10);

@@ -11,12 +11,12 @@ const entries = [
   'nats',
   'sharding/index',
   'objects/index',
-  'gateway/index',
-  'client/index',
+  'web/gateway/index',
+  'web/client/index',
   'toolkit/index',
   'testkit/index',
-  'telemetry/index',
-  'telemetry/prometheus',
+  'operations/telemetry/index',
+  'operations/telemetry/prometheus',
 ].map((entry) => path.join(root, `actors/${entry}.ts`));
 
 /** A program with the checker that answers questions about it. */

@@ -1,5 +1,5 @@
 /** The command line of a simulation of whole nodes: plays seeds one by one, and ends with what went on in them. */
-import { openProgress } from '../../actors/cli/progress.js';
+import { openProgress } from '../../actors/operations/cli/progress.js';
 import { announce, readCommandLine, understood, wholeNumber } from './command-line.js';
 import { type Excused, type Excuses, Tally } from '../verification/excusing/tally.js';
 

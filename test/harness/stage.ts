@@ -13,7 +13,7 @@ import type { ExecutionContext } from 'ava';
 /** The root of the repository, seen from the compiled file. */
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
 /** The compiled command line. */
-export const cli = path.join(root, 'dist/package/actors/cli/cli.js');
+export const cli = path.join(root, 'dist/package/actors/operations/cli/cli.js');
 
 /** A folder and processes. */
 export interface Stage {

@@ -1,4 +1,4 @@
-/** Votes that release 0.6.0 has written read as what they meant. test/actors/disk/kept opens whole directories. */
+/** Votes that release 0.6.0 has written read as what they meant. test/actors/storage/disk/kept opens whole directories. */
 import test from 'ava';
 import { readStoredVotes } from '../../lib/legacy/votes.js';
 import { writeVotes } from '../../lib/membership/restart/votes-form.js';

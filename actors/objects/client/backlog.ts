@@ -1,5 +1,5 @@
 /** The latest values of a stream. The producer never waits: whoever reads too slowly finds that values are gone. */
-import { type Packed, sizeOf } from '../../common/packing.js';
+import { type Packed, sizeOf } from '../../storage/codec/packed.js';
 
 /** What a value takes in memory beside its data. */
 const overheadBytes = 32;

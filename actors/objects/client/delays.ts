@@ -1,6 +1,6 @@
 /** Asks a coordinator why a key keeps a call waiting, so that a time limit can say where the time went. */
-import type { Codec } from '../../api/index.js';
-import { pack, type Packed, unpack } from '../../common/packing.js';
+import type { Codec } from '../../core/api/index.js';
+import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import type { Connection } from '../../sharding/index.js';
 import type { DelayQuestion } from '../replica/records/transactions.js';
 import { encode } from './wire.js';

@@ -1,5 +1,5 @@
 /** The messages about events, and their cells. A `count` is a number of events of the whole shard. */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Cells } from '../../sharding/index.js';
 import { assertNever } from '../model/assert.js';
 

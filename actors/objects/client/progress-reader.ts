@@ -4,9 +4,9 @@
  *
  * Invariant: since the last `restart`, the values are those of one run, in order, with a `gap` wherever some are missing.
  */
-import { Scope } from '../../common/async-context.js';
-import { type Packed, unpack } from '../../common/packing.js';
-import { stackOf, thrownOf } from '../../common/thrown.js';
+import { Scope } from '../../core/host/runtime/async-context.js';
+import { type Packed, unpack } from '../../storage/codec/packed.js';
+import { stackOf, thrownOf } from '../../storage/codec/thrown.js';
 import type { ObjectType } from '../model/definition.js';
 import type { Caller, Progress } from '../model/types.js';
 import { Backlog } from './backlog.js';

@@ -1,6 +1,6 @@
 /** A process's queries of indexes, and of the census, to one shard's coordinator. */
-import type { FullEnvironment } from '../../api/index.js';
-import { unpack } from '../../common/packing.js';
+import type { FullEnvironment } from '../../core/api/index.js';
+import { unpack } from '../../storage/codec/packed.js';
 import type { Connection } from '../../sharding/index.js';
 import type { CensusQuery, GroupQuery, IndexMessage, QueryReply, ReplyTo } from './query-wire.js';
 import { encode } from './wire.js';

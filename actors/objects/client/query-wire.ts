@@ -1,6 +1,6 @@
 /** What a process asks a group about an index. It goes to the coordinator of the first shard. */
-import type { CensusReport, CensusWish } from '../../common/census.js';
-import type { Packed } from '../../common/packing.js';
+import type { CensusReport, CensusWish } from '../../core/admin/census.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Converting } from '../model/readability.js';
 import type { Pairing } from '../replica/index-entries.js';
 import type { Query } from '../replica/rows/queries.js';

@@ -1,6 +1,6 @@
 /** Watches a range of an object's collection at one of its holders. */
 import { map, type Observable } from 'rxjs';
-import type { WatchedRows } from '../../common/watched-rows.js';
+import type { WatchedRows } from '../model/watched-rows.js';
 import { queryOf } from '../replica/rows/queries.js';
 import { definitionOf, RowCodec } from '../replica/rows/row-codec.js';
 import type { PageWithState, View } from '../replica/views.js';

@@ -1,7 +1,7 @@
 /** A process's calls to the objects of one shard. It sends the open ones, in their order, to each new coordinator. */
-import { type FullEnvironment, GroupRefused, RequestRefused, ShardLost } from '../../api/index.js';
-import { isOfClosedShard } from '../../common/closed-shards.js';
-import { type Packed, unpack } from '../../common/packing.js';
+import { type FullEnvironment, GroupRefused, RequestRefused, ShardLost } from '../../core/api/index.js';
+import { isOfClosedShard } from '../../core/errors/closed-shards.js';
+import { type Packed, unpack } from '../../storage/codec/packed.js';
 import type { Connection, FullPort } from '../../sharding/index.js';
 import { assertNever } from '../model/assert.js';
 import type { ObjectType } from '../model/definition.js';

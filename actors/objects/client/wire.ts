@@ -1,5 +1,5 @@
 /** The messages between a process and a shard's coordinator, and their cells. */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Cells } from '../../sharding/index.js';
 import type { Answer } from '../model/answer.js';
 import { assertNever } from '../model/assert.js';

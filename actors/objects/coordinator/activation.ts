@@ -1,5 +1,5 @@
 /** An object in its coordinator's memory: its queue of tasks, and its state with the commits that are not confirmed yet. */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import { assert, must } from '../model/assert.js';
 import type { Effect } from '../replica/records/shard.js';
 import { ObjectItems } from '../replica/rows/object-items.js';

@@ -5,7 +5,7 @@
  * An object with a full inbox still takes calls, since one of them may be the cure. It only refuses a method that keeps
  * adding to full inboxes.
  */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Connection } from '../../sharding/index.js';
 import { encode } from '../client/wire.js';
 import type { ObjectType } from '../model/definition.js';

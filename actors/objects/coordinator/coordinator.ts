@@ -4,9 +4,9 @@
  *
  * Invariant: nothing but progress leaves for a caller before its round is confirmed.
  */
-import type { FullEnvironment } from '../../api/index.js';
-import { GatewayGroup } from '../../common/gateway-group.js';
-import type { Packed } from '../../common/packing.js';
+import type { FullEnvironment } from '../../core/api/index.js';
+import { GatewayGroup } from '../client/gateway-group.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import { assert, must } from '../model/assert.js';
 import type { Code, ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';

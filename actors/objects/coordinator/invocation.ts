@@ -1,5 +1,5 @@
 /** What a call, a letter or a transaction asks the executor to run. */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Origin } from '../model/origin.js';
 import type { Source } from '../replica/records/journals.js';
 import type { Ending } from '../run/outcome.js';

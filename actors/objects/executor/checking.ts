@@ -3,8 +3,8 @@
  * they begin again. The state itself is checked earlier, by `WorkingCopy.finish`. A participant passes these steps with its
  * intent, and not again when that commits.
  */
-import type { Packed } from '../../common/packing.js';
-import { sleep } from '../../common/sleep.js';
+import type { Packed } from '../../storage/codec/packed.js';
+import { sleep } from '../../core/host/runtime/sleep.js';
 import { claimValues } from '../indexes/ordinary-claims.js';
 import { gainedBy } from '../indexes/unique-values.js';
 import { CallFailed } from '../model/errors.js';

@@ -1,8 +1,8 @@
 /** Turns a part of an import into effects, by the rules that hold for a method's writes. It reads nothing that is stored. */
-import { InvalidOption } from '../../api/index.js';
-import { checkName } from '../../common/checks.js';
-import type { ImportPart, Versioned } from '../../common/object-records.js';
-import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { InvalidOption } from '../../core/api/index.js';
+import { checkName } from '../../core/errors/checks.js';
+import type { ImportPart, Versioned } from '../../core/admin/object-records.js';
+import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import { withDefaults } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';
 import type { Replaced } from '../model/schema.js';

@@ -3,8 +3,8 @@
  *
  * Invariant: an object appears or is replaced in one commit. Rows that do not fit wait in a *draft*, which nobody reads.
  */
-import type { ImportBatch, ImportPart, PartOutcome } from '../../common/object-records.js';
-import { type Packed, unpack } from '../../common/packing.js';
+import type { ImportBatch, ImportPart, PartOutcome } from '../../core/admin/object-records.js';
+import { type Packed, unpack } from '../../storage/codec/packed.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed } from '../model/errors.js';

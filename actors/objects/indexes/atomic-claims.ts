@@ -3,7 +3,7 @@
  * transaction's changes. So a value's lock keeps the earlier claimants as intents, and each rival is read through the transaction.
  * A taken value fails only the root, whose last visit makes the object claim again (rule UQ9).
  */
-import { type Packed, sizeOf } from '../../common/packing.js';
+import { type Packed, sizeOf } from '../../storage/codec/packed.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
 import { assert, must } from '../model/assert.js';
 import { CallFailed } from '../model/errors.js';

@@ -4,8 +4,8 @@
  *
  * Invariant: it waits for no method, since that may be waiting for the index.
  */
-import { isSame, type Packed } from '../../common/packing.js';
-import { Semaphore } from '../../common/semaphore.js';
+import { isSame, type Packed } from '../../storage/codec/packed.js';
+import { Semaphore } from '../../storage/semaphore.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Index } from '../model/index-functions.js';

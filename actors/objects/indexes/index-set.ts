@@ -2,8 +2,8 @@
  * The indexes in force at a shard. One whose function this process lacks is *remote*: a holder that has the function evaluates
  * it for each state (rule IX11).
  */
-import { isSame, type Packed } from '../../common/packing.js';
-import { sleep } from '../../common/sleep.js';
+import { isSame, type Packed } from '../../storage/codec/packed.js';
+import { sleep } from '../../core/host/runtime/sleep.js';
 import type { Cells, FullPort } from '../../sharding/index.js';
 import type { ObjectType } from '../model/definition.js';
 import { type Index, type IndexFunctions, uniqueTag } from '../model/index-functions.js';

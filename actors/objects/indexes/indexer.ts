@@ -3,8 +3,8 @@
  *
  * Invariant: the catalog names a set of indexes before any listing by that set commits.
  */
-import type { Packed } from '../../common/packing.js';
-import { sleep } from '../../common/sleep.js';
+import type { Packed } from '../../storage/codec/packed.js';
+import { sleep } from '../../core/host/runtime/sleep.js';
 import type { Agreement } from '../../sharding/index.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator, Lister } from '../coordinator/coordinator.js';

@@ -2,7 +2,7 @@
  * `get` of a unique index within a transaction (rule UQ10). The lock of the value keeps others from gaining it, and the lock
  * of its owner keeps that from dropping it.
  */
-import { isSame, type Packed } from '../../common/packing.js';
+import { isSame, type Packed } from '../../storage/codec/packed.js';
 import type { ShardClient } from '../client/shard-client.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';

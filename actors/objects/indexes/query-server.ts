@@ -4,8 +4,8 @@
  * Invariant: rows are read between two confirmations. The first brings all that anybody has seen, and after the second no
  * crash takes back what was read.
  */
-import { pack } from '../../common/packing.js';
-import { nextTurn } from '../../common/sleep.js';
+import { pack } from '../../storage/codec/packed.js';
+import { nextTurn } from '../../core/host/runtime/sleep.js';
 import type { Connection } from '../../sharding/index.js';
 import type { CensusQuery, GroupQuery, IndexMessage, QueryReply, ShardCensus } from '../client/query-wire.js';
 import { encode } from '../client/wire.js';

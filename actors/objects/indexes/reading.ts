@@ -4,8 +4,8 @@
  * Invariant: all that a page has of one shard is read at one moment. So no object is there twice, slips between two reads,
  * or has a state that belongs elsewhere.
  */
-import { sizeOf } from '../../common/packing.js';
-import { nextTurn } from '../../common/sleep.js';
+import { sizeOf } from '../../storage/codec/packed.js';
+import { nextTurn } from '../../core/host/runtime/sleep.js';
 import type { Hit } from '../client/query-wire.js';
 import type { Index } from '../model/index-functions.js';
 import { failedTag, objectKeyIn, unreadableTag } from '../model/listing.js';

@@ -1,6 +1,6 @@
 /** Reads the states of a shard in the order of their keys, some at a time. Builds, scrubs and the census go by it. */
-import { type Packed, sizeOf } from '../../common/packing.js';
-import type { Semaphore } from '../../common/semaphore.js';
+import { type Packed, sizeOf } from '../../storage/codec/packed.js';
+import type { Semaphore } from '../../storage/semaphore.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 
 /** A step takes so many objects at first and at most, and aims at so many bytes of states. */

@@ -3,7 +3,7 @@
  *
  * Invariant: a shard stays in doubt until a scan that began after its last unchecked entry has found no duplicate.
  */
-import { asContents } from '../../common/contents.js';
+import { asContents } from '../../../lib/contents.js';
 import { doubled } from '../../../lib/backoff.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed, listed } from '../model/errors.js';

@@ -1,5 +1,5 @@
 /** The values of unique indexes, and which of them a run gains: see docs/internals/unique.md. */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Index } from '../model/index-functions.js';
 import { positionsIn } from '../model/listing.js';
 import { digestOf } from '../model/origin.js';

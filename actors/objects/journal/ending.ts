@@ -1,8 +1,8 @@
 /** What becomes of a journal at the end of a run, and what the caller learns (rules I4, I5 and I7). */
-import { InvalidOption } from '../../api/index.js';
-import { pack, unpack } from '../../common/packing.js';
-import { summaryOf, type Thrown } from '../../common/thrown.js';
-import { upgradeErrors, withoutWaiting } from '../../common/upgrade-errors.js';
+import { InvalidOption } from '../../core/api/index.js';
+import { pack, unpack } from '../../storage/codec/packed.js';
+import { summaryOf, type Thrown } from '../../storage/codec/thrown.js';
+import { upgradeErrors, withoutWaiting } from '../model/upgrade-errors.js';
 import { type Answer, dataIn, errorAnswer, errorIn, isError, isTransient } from '../model/answer.js';
 import { assert } from '../model/assert.js';
 import { forUser, framesIn, whereFailed } from '../model/describing.js';

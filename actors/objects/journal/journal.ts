@@ -4,7 +4,7 @@
  * Invariants: no two entries have one id, and an id that has had an effect is never given again. Changes reach the
  * replicas in their order, so a call is never there without the answers that came before it.
  */
-import { type Packed, sizeOf } from '../../common/packing.js';
+import { type Packed, sizeOf } from '../../storage/codec/packed.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Invocation } from '../coordinator/invocation.js';

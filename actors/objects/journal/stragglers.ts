@@ -2,7 +2,7 @@
  * Inner calls that their method has not awaited, such as the loser of a race. The shard keeps each until it has an
  * outcome, so that no crash loses it. Its ticket keeps it from running twice.
  */
-import { framesOf, summaryOf, thrownOf } from '../../common/thrown.js';
+import { framesOf, summaryOf, thrownOf } from '../../storage/codec/thrown.js';
 import { isDeparture } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { errorIn } from '../model/answer.js';

@@ -1,7 +1,7 @@
 /** A method's result or error as it is stored and sent. */
-import type { Codec } from '../../api/index.js';
-import { pack, type Packed, unpack } from '../../common/packing.js';
-import { short, summaryOf, type Thrown, thrownFor } from '../../common/thrown.js';
+import type { Codec } from '../../core/api/index.js';
+import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
+import { short, summaryOf, type Thrown, thrownFor } from '../../storage/codec/thrown.js';
 import type { ErrorCodec } from './error-codec.js';
 import { CallFailed, errorOf } from './errors.js';
 

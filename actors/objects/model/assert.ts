@@ -1,6 +1,6 @@
 /** Assertions. A failed one is a bug in this library, never bad input or a fault of a method. */
-import { asContents } from '../../common/contents.js';
-import { ProtocolBug } from '../../store/tablet-types.js';
+import { asContents } from '../../../lib/contents.js';
+import { ProtocolBug } from '../../storage/store/tablet-types.js';
 
 /** What a failed assertion throws. */
 export class BrokenInvariant extends Error {

@@ -1,6 +1,6 @@
 /** `callAs`: calls for a user, and calls that any process may repeat. */
-import { callFor } from '../../common/calling.js';
-import { checkFunction, checkName, checkOptions, invalid, invalidData } from '../../common/checks.js';
+import { callFor } from '../../sharding/calling.js';
+import { checkFunction, checkName, checkOptions, invalid, invalidData } from '../../core/errors/checks.js';
 import type { Caller, MethodsOf, Results } from './types.js';
 
 /** A ref that makes calls for a {@link Caller}. */

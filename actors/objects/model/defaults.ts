@@ -1,7 +1,7 @@
 /** The `defaults` of states and rows. They are constants, so every process reads a stored value alike. */
-import type { Codec } from '../../api/index.js';
-import { invalid } from '../../common/checks.js';
-import { pack, unpack } from '../../common/packing.js';
+import type { Codec } from '../../core/api/index.js';
+import { invalid } from '../../core/errors/checks.js';
+import { pack, unpack } from '../../storage/codec/packed.js';
 import type { Code } from './code.js';
 import { isPlain } from './fields.js';
 import { defaultsOfFields } from './schema-text.js';

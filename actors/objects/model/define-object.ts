@@ -1,6 +1,6 @@
 /** `defineObject`, and what the compiler checks there. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { Any, Inferred } from '../../common/inferring.js';
+import type { Any, Inferred } from './inferring.js';
 import type { Code } from './code.js';
 import { checkCode } from './definition.js';
 import type { IndexDefinition, IndexKeys } from './index-types.js';

@@ -1,9 +1,9 @@
 /** Checks the code and the limits of a type of objects, and converts their states to bytes and back. */
-import { type Environment, InvalidOption, NotEncodable } from '../../api/index.js';
-import { checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../../common/checks.js';
-import { labelled } from '../../common/label.js';
-import { checkFormerly, MethodNames } from '../../common/method-names.js';
-import { pack, type Packed } from '../../common/packing.js';
+import { type Environment, InvalidOption, NotEncodable } from '../../core/api/index.js';
+import { checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../../core/errors/checks.js';
+import { labelled } from '../../sharding/label.js';
+import { checkFormerly, MethodNames } from './method-names.js';
+import { pack, type Packed } from '../../storage/codec/packed.js';
 import type { Code } from './code.js';
 import { checkCollections } from './collection.js';
 import { checkDefaults } from './defaults.js';

@@ -1,7 +1,7 @@
 /** The words in which errors and the log say where a method has failed. A key appears only through `ObjectType.title`. */
-import type { Codec } from '../../api/index.js';
-import { type Packed, unpack } from '../../common/packing.js';
-import { framesOf, simulatedCodecs, type Thrown } from '../../common/thrown.js';
+import type { Codec } from '../../core/api/index.js';
+import { type Packed, unpack } from '../../storage/codec/packed.js';
+import { framesOf, simulatedCodecs, type Thrown } from '../../storage/codec/thrown.js';
 import { type Answer, dataIn, erasedAnswer, isError } from './answer.js';
 import type { ObjectType } from './definition.js';
 import type { User } from './types.js';

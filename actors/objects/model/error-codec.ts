@@ -1,8 +1,8 @@
 /** Lets an error travel with its class and its fields. It only adds to the short form. */
-import { type Environment, InvalidOption } from '../../api/index.js';
-import { checkName, invalid } from '../../common/checks.js';
-import { ErrorClasses, type ErrorList, isBuiltIn, prototypesOf } from '../../common/error-classes.js';
-import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { type Environment, InvalidOption } from '../../core/api/index.js';
+import { checkName, invalid } from '../../core/errors/checks.js';
+import { ErrorClasses, type ErrorList, isBuiltIn, prototypesOf } from '../../core/errors/classes.js';
+import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import {
   type ErrorData,
   type Extras,
@@ -11,8 +11,8 @@ import {
   summaryOf,
   type Thrown,
   thrownFor,
-} from '../../common/thrown.js';
-import { upgradeErrors } from '../../common/upgrade-errors.js';
+} from '../../storage/codec/thrown.js';
+import { upgradeErrors } from './upgrade-errors.js';
 import { CallFailed, ownClasses, ownErrors } from './errors.js';
 
 /** What the fields of an error and of its causes may take beyond the short form. */

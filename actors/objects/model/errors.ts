@@ -1,6 +1,6 @@
 /** How a call of an object fails. */
-import { ErrorClasses } from '../../common/error-classes.js';
-import { errorOfText, revive, type Reviver, type Thrown } from '../../common/thrown.js';
+import { ErrorClasses } from '../../core/errors/classes.js';
+import { errorOfText, revive, type Reviver, type Thrown } from '../../storage/codec/thrown.js';
 import { NotUnique } from './not-unique.js';
 
 /**

@@ -1,5 +1,5 @@
 /** The types by which the compiler infers a definition's methods: see docs/internals/objects.md. */
-import type { Any } from '../../common/inferring.js';
+import type { Any } from './inferring.js';
 import type { ObjectDefinition } from './types.js';
 
 /**

@@ -1,5 +1,5 @@
 /** How a call fails that wants a taken value. */
-import { asContents } from '../../common/contents.js';
+import { asContents } from '../../../lib/contents.js';
 
 /**
  * Another object has this value in a `unique` index, so the method's own changes are dropped. The error does not name that object.

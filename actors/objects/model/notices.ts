@@ -1,5 +1,5 @@
 /** Warnings that go to the log, and that `explain` then repeats for a while. */
-import { withoutFrames } from '../../common/thrown.js';
+import { withoutFrames } from '../../storage/codec/thrown.js';
 import type { ObjectType } from './definition.js';
 
 /** `explain` shows so many, each for so many milliseconds. */

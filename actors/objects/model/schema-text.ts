@@ -1,6 +1,6 @@
 /** Texts that stand for a schema in stamps. They may miss a change, such as one in a function that the schema calls. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { offeredJsonSchemaOf } from '../../common/json-schema-of.js';
+import { offeredJsonSchemaOf } from './json-schema-of.js';
 import { isPlain } from './fields.js';
 
 /** A description goes no deeper, and has no more parts. */

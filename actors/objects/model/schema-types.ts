@@ -1,6 +1,6 @@
 /** What the compiler makes of a definition's schema, and of its `previous`. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { Any } from '../../common/inferring.js';
+import type { Any } from './inferring.js';
 import type { IndexDefinition, IndexKeys } from './index-types.js';
 import type { Method } from './inference.js';
 import type { ArgsOf, ObjectContext, ObjectDefinition, WithDefaults } from './types.js';

@@ -6,11 +6,11 @@
  */
 import { inspect } from 'node:util';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { asContents } from '../../common/contents.js';
-import { type Codec, InvalidOption } from '../../api/index.js';
-import { invalid } from '../../common/checks.js';
-import { isSame, pack, unpack } from '../../common/packing.js';
-import { summaryOf } from '../../common/thrown.js';
+import { asContents } from '../../../lib/contents.js';
+import { type Codec, InvalidOption } from '../../core/api/index.js';
+import { invalid } from '../../core/errors/checks.js';
+import { isSame, pack, unpack } from '../../storage/codec/packed.js';
+import { summaryOf } from '../../storage/codec/thrown.js';
 import {
   Comparison,
   type Field,

@@ -14,7 +14,7 @@ export interface Serial extends ClosedCalls {
 
 const form = /^serial:([\da-z]{28}):(\d{1,15}):((?:\d{1,15}\.){0,20})(\d{1,15})$/;
 
-/** Reads what `actors/client/serials.ts` writes. Undefined for any other text. */
+/** Reads what `actors/web/client/serials.ts` writes. Undefined for any other text. */
 export function serialIn(text: string): Serial | undefined {
   const [, client, digits, distances = '', last] = form.exec(text) ?? [];
   if (client === undefined) return undefined;

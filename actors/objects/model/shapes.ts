@@ -1,8 +1,8 @@
 /** What states and rows have in common: a stored value is upgraded, filled and checked as it is read, and checked as it is written. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { type Codec, InvalidOption } from '../../api/index.js';
-import { isSame, pack, type Packed, unpack } from '../../common/packing.js';
-import { framesOf, thrownOf } from '../../common/thrown.js';
+import { type Codec, InvalidOption } from '../../core/api/index.js';
+import { isSame, pack, type Packed, unpack } from '../../storage/codec/packed.js';
+import { framesOf, thrownOf } from '../../storage/codec/thrown.js';
 import { withDefaults } from './defaults.js';
 import type { CallFailed } from './errors.js';
 import { type Field, isPlain, partAt, partsLike, partsOf, spell } from './fields.js';

@@ -1,6 +1,6 @@
 /** What every replica of a shard does with its messages and commits. It is deterministic, and no user's code runs here. */
-import { type Codec, sendTo } from '../../api/index.js';
-import { pack, type Packed, unpack } from '../../common/packing.js';
+import { type Codec, sendTo } from '../../core/api/index.js';
+import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import { assertNever } from '../model/assert.js';
 import { partsOf } from '../model/origin.js';

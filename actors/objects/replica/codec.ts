@@ -1,6 +1,6 @@
 /** Effects as commits and logs hold them. The basic and the frequent ones are tuples; others stay records. */
-import type { Codec } from '../../api/index.js';
-import { pack, type Packed, unpack } from '../../common/packing.js';
+import type { Codec } from '../../core/api/index.js';
+import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import type { FullTerm } from '../../sharding/index.js';
 import type { Answer } from '../model/answer.js';
 import { assertNever } from '../model/assert.js';

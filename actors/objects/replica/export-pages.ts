@@ -1,8 +1,8 @@
 /** Reads the committed objects of one shard in pages, from a replica or a backup. It keeps nothing between two pages. */
-import type { Codec } from '../../api/index.js';
-import { checkCount } from '../../common/checks.js';
-import type { ObjectPage, ObjectRecord, PageQuery, RowRecord, TimerRecord } from '../../common/object-records.js';
-import { bytesOf, type Packed, sizeOf } from '../../common/packing.js';
+import type { Codec } from '../../core/api/index.js';
+import { checkCount } from '../../core/errors/checks.js';
+import type { ObjectPage, ObjectRecord, PageQuery, RowRecord, TimerRecord } from '../../core/admin/object-records.js';
+import { bytesOf, type Packed, sizeOf } from '../../storage/codec/packed.js';
 import { decodeKeys } from '../model/row-keys.js';
 import { dueAt, sendsOf, timersOf } from './paused-letters.js';
 import { type Letter, type Slot, weightOf } from './records/shard.js';

@@ -1,6 +1,6 @@
 /** Applies the logs of objects without a running system, in either form of a shard. */
-import type { Codec } from '../../api/index.js';
-import type { Packed } from '../../common/packing.js';
+import type { Codec } from '../../core/api/index.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { KeyedContext, ShardLayer } from '../../sharding/index.js';
 import { commit, receive } from './apply.js';
 import { type Commit, decodeEffect } from './codec.js';

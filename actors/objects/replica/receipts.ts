@@ -1,5 +1,5 @@
 /** The receipts of a shard, as the replicas keep them. */
-import { sizeOf } from '../../common/packing.js';
+import { sizeOf } from '../../storage/codec/packed.js';
 import { dataIn } from '../model/answer.js';
 import { assert } from '../model/assert.js';
 import type { Receipt } from './records/receipts.js';

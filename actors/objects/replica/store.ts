@@ -1,6 +1,6 @@
 /** Lets a shard wait for rows that are not in memory: before it applies a message, and when somebody reads a state. */
-import type { Codec } from '../../api/index.js';
-import type { Packed } from '../../common/packing.js';
+import type { Codec } from '../../core/api/index.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { KeyedContext, LayerStore } from '../../sharding/index.js';
 import { commit, receive } from './apply.js';
 import { type Commit, decodeEffect } from './codec.js';

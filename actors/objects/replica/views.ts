@@ -1,5 +1,5 @@
 /** What a replica gives to those who read rows without a method: watchers and operators. */
-import { type Packed, unpack } from '../../common/packing.js';
+import { type Packed, unpack } from '../../storage/codec/packed.js';
 import type { ObjectType } from '../model/definition.js';
 import { decodeKeys } from '../model/row-keys.js';
 import type { Effect } from './records/shard.js';

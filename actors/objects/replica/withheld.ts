@@ -4,8 +4,8 @@
  *
  * Invariants: that row ends with its mark. The mark alone, as after a restore, keeps the call from running twice.
  */
-import type { Codec } from '../../api/index.js';
-import { pack, sizeOf, unpack } from '../../common/packing.js';
+import type { Codec } from '../../core/api/index.js';
+import { pack, sizeOf, unpack } from '../../storage/codec/packed.js';
 import { dataIn, erasedAnswer, isError } from '../model/answer.js';
 import { type Entry, type JournalRecord, type JournalRow, unseenAmong } from './records/journals.js';
 import type { Receipt } from './records/receipts.js';

@@ -1,5 +1,5 @@
 /** `detached`: code that a method sets off, but that is no part of it. */
-import { checkFunction } from '../../common/checks.js';
+import { checkFunction } from '../../core/errors/checks.js';
 import { scopes } from './run.js';
 
 /**

@@ -4,7 +4,7 @@
  *
  * An *input* is a top-level field of the state. The input `null` is the names of the fields, or a state that has none.
  */
-import { isSame, pack, type Packed, unpack } from '../../common/packing.js';
+import { isSame, pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import { digestOf } from '../model/origin.js';
 import type { Footprint } from '../replica/records/journals.js';
 import type { Run } from './run.js';

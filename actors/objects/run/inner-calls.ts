@@ -1,5 +1,5 @@
 /** How a run reaches other objects and the world outside. A journal and a transaction each do that in their own way. */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { ShardClient } from '../client/shard-client.js';
 import type { Answer } from '../model/answer.js';
 import type { ObjectType } from '../model/definition.js';

@@ -1,6 +1,6 @@
 /** Removes an object without running any of its code. A flag of the origin asks for that, so no message can. */
-import { InvalidOption } from '../../api/index.js';
-import { pack } from '../../common/packing.js';
+import { InvalidOption } from '../../core/api/index.js';
+import { pack } from '../../storage/codec/packed.js';
 import type { ShardClient } from '../client/shard-client.js';
 import { unwrap } from '../model/answer.js';
 import { CallFailed } from '../model/errors.js';

@@ -1,7 +1,7 @@
 /** `rightsChanged`: tells all gateways to judge a user's subscriptions again. */
 import type { Ref } from 'nact';
-import { invalidData } from '../../common/checks.js';
-import { GatewayGroup } from '../../common/gateway-group.js';
+import { invalidData } from '../../core/errors/checks.js';
+import { GatewayGroup } from '../client/gateway-group.js';
 import type { ObjectContext } from '../model/types.js';
 import { RunContext } from './context.js';
 

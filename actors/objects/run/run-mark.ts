@@ -1,5 +1,5 @@
 /** What promises and errors keep of their run. A program may cache them for long, so they must not keep the run's state. */
-import { stackOf, thrownOf } from '../../common/thrown.js';
+import { stackOf, thrownOf } from '../../storage/codec/thrown.js';
 import type { ObjectType } from '../model/definition.js';
 import { titleOfRun } from '../model/describing.js';
 import type { Guarded } from './rejection-guard.js';

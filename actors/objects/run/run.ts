@@ -10,8 +10,8 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { types } from 'node:util';
-import { invalidData } from '../../common/checks.js';
-import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { invalidData } from '../../core/errors/checks.js';
+import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import type { Term } from '../../sharding/index.js';
 import { resultAnswer } from '../model/answer.js';
 import { assert, must } from '../model/assert.js';

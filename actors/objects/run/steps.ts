@@ -8,9 +8,9 @@
  * - An action that changes an object, or whose result cannot be kept, ends the run. No `catch` gets that error: it would
  *   take the step for one that has done nothing.
  */
-import { InvalidOption } from '../../api/index.js';
-import { checkFunction, checkName } from '../../common/checks.js';
-import { summaryOf } from '../../common/thrown.js';
+import { InvalidOption } from '../../core/api/index.js';
+import { checkFunction, checkName } from '../../core/errors/checks.js';
+import { summaryOf } from '../../storage/codec/thrown.js';
 import { type Answer, errorAnswer, resultAnswer } from '../model/answer.js';
 import { must } from '../model/assert.js';
 import { digestOf } from '../model/origin.js';

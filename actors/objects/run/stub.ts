@@ -1,6 +1,6 @@
 /** What a method of a ref does. That depends on who calls it: ordinary code, a run, or code that has outlived its run. */
-import { InvalidOption, NotEncodable } from '../../api/index.js';
-import { pack, type Packed, sizeOf } from '../../common/packing.js';
+import { InvalidOption, NotEncodable } from '../../core/api/index.js';
+import { pack, type Packed, sizeOf } from '../../storage/codec/packed.js';
 import { plainUser } from '../client/plain-user.js';
 import { ProgressReader } from '../client/progress-reader.js';
 import type { ShardClient } from '../client/shard-client.js';

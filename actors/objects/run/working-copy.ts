@@ -1,5 +1,5 @@
 /** A run's private copy of its object: the state, the written rows, and the effects that the method has asked for. */
-import { isSame, type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { isSame, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import { assert, must } from '../model/assert.js';
 import { watchDefaults, withDefaults } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';

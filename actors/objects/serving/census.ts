@@ -4,10 +4,10 @@
  *
  * Invariant: a walk begins behind all work that is under way. So nothing that earlier code has begun commits behind it.
  */
-import { type CensusWish, distinctVersions } from '../../common/census.js';
-import type { Packed } from '../../common/packing.js';
-import { Semaphore } from '../../common/semaphore.js';
-import { summaryOf } from '../../common/thrown.js';
+import { type CensusWish, distinctVersions } from '../../core/admin/census.js';
+import type { Packed } from '../../storage/codec/packed.js';
+import { Semaphore } from '../../storage/semaphore.js';
+import { summaryOf } from '../../storage/codec/thrown.js';
 import type { CensusQuery, ShardCensus } from '../client/query-wire.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Indexer } from '../indexes/indexer.js';

@@ -1,8 +1,8 @@
 /** One attempt of a send or timer. Its commit takes the letter out, postpones it, or keeps it as failed. */
 import { backoff } from '../../../lib/backoff.js';
-import { unpack } from '../../common/packing.js';
-import type { Thrown } from '../../common/thrown.js';
-import { isOfUpgrade } from '../../common/upgrade-errors.js';
+import { unpack } from '../../storage/codec/packed.js';
+import type { Thrown } from '../../storage/codec/thrown.js';
+import { isOfUpgrade } from '../model/upgrade-errors.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Executor } from '../executor/executor.js';
 import { unlisted, whyFailed } from '../journal/ending.js';

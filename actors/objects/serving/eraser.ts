@@ -5,8 +5,8 @@
  * Invariant: no answer goes while a process or a journal may be waiting for it.
  */
 import { doubled } from '../../../lib/backoff.js';
-import type { Packed } from '../../common/packing.js';
-import { stackOf, thrownOf } from '../../common/thrown.js';
+import type { Packed } from '../../storage/codec/packed.js';
+import { stackOf, thrownOf } from '../../storage/codec/thrown.js';
 import type { Connection } from '../../sharding/index.js';
 import { type Awaiting, encode } from '../client/wire.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

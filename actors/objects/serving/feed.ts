@@ -2,7 +2,7 @@
  * Brings confirmed events to their subscribers. A shard numbers its events, and its replicas keep the last ones. So a
  * subscriber resumes at the next coordinator, or learns of a gap.
  */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Connection } from '../../sharding/index.js';
 import { encode, type Recall, type ToFeed } from '../client/event-wire.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

@@ -1,8 +1,8 @@
 /** What `nact-groups import` asks of a node. Only these calls have `isImport`, so no message and no page can make one. */
-import { serveOperators } from '../../api/index.js';
-import type { ImportBatch, ImportPart, PartOutcome, PlainRow } from '../../common/object-records.js';
-import { pack, sizeOf } from '../../common/packing.js';
-import { summaryOf } from '../../common/thrown.js';
+import { serveOperators } from '../../core/api/index.js';
+import type { ImportBatch, ImportPart, PartOutcome, PlainRow } from '../../core/admin/object-records.js';
+import { pack, sizeOf } from '../../storage/codec/packed.js';
+import { summaryOf } from '../../storage/codec/thrown.js';
 import type { TypeRuntime } from '../coordinator/runtime.js';
 import type { ImportCall } from '../executor/importing.js';
 import { isTransient, unwrap } from '../model/answer.js';

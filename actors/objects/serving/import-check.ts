@@ -1,8 +1,8 @@
 /** Checks the parts or the plain rows of an import with a node's newest code. It writes nothing. */
-import { InvalidOption } from '../../api/index.js';
-import type { ImportCheck, ImportPart, ImportWarning, PlainRow, Versioned } from '../../common/object-records.js';
-import { unpack } from '../../common/packing.js';
-import { summaryOf } from '../../common/thrown.js';
+import { InvalidOption } from '../../core/api/index.js';
+import type { ImportCheck, ImportPart, ImportWarning, PlainRow, Versioned } from '../../core/admin/object-records.js';
+import { unpack } from '../../storage/codec/packed.js';
+import { summaryOf } from '../../storage/codec/thrown.js';
 import { contentsOf } from '../executor/import-contents.js';
 import { withDefaults } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';

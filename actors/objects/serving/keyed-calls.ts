@@ -2,7 +2,7 @@
  * The calls with an idempotency key (rule B7). The tries of one call that meet at a coordinator share a *flight*: one
  * place in the key's queue, one run and one answer.
  */
-import { type Packed, sizeOf } from '../../common/packing.js';
+import { type Packed, sizeOf } from '../../storage/codec/packed.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { tooManyRemembered } from '../coordinator/quota.js';

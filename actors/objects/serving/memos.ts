@@ -5,7 +5,7 @@
  * Invariants: a call runs at most once with each ticket, and never with a lower one than its memo has. One that has
  * returned with effects never runs again.
  */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Reply } from '../client/wire.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

@@ -1,6 +1,6 @@
 /** Sends a transcript to one caller, as fast as its connection takes it. */
-import type { Environment } from '../../api/index.js';
-import type { Packed } from '../../common/packing.js';
+import type { Environment } from '../../core/api/index.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Connection } from '../../sharding/index.js';
 import { cursorIn, textOf } from '../client/progress-cursor.js';
 import { type CallMessage, encode } from '../client/wire.js';

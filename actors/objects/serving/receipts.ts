@@ -3,7 +3,7 @@
  * which answers each repetition from any process. A receipt stays until its client has closed the call, or else for its
  * whole time. So where there is no room, calls are refused. The receipts of lasting keys have a room of their own.
  */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { StagedRows } from '../coordinator/staged-rows.js';
 import { isError } from '../model/answer.js';

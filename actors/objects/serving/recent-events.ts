@@ -4,7 +4,7 @@
  *
  * Invariant: it has every event of a key above `floorOf(key)`.
  */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import { bytesOfEvent, eventBytesMax } from '../replica/events.js';
 import type { KeptEvent } from '../replica/records/shard.js';
 import { tagOf } from '../replica/rows/back-references.js';

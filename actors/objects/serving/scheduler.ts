@@ -4,8 +4,8 @@
  *
  * Invariant: a key has at most one *drain* at a time, which lasts until its commits are confirmed.
  */
-import { sizeOf } from '../../common/packing.js';
-import { nextTurn } from '../../common/sleep.js';
+import { sizeOf } from '../../storage/codec/packed.js';
+import { nextTurn } from '../../core/host/runtime/sleep.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Backpressure } from '../coordinator/backpressure.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

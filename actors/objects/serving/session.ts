@@ -2,7 +2,7 @@
  * A coordinator's part in the calls of one process (rule B2). A caller sends its open calls again to each new
  * coordinator, so a commit holds its answer until the caller has it. A call that a method has made has a memo instead.
  */
-import { unpack } from '../../common/packing.js';
+import { unpack } from '../../storage/codec/packed.js';
 import type { Cells, Connection } from '../../sharding/index.js';
 import { type CallMessage, encode, notToOverhear, type Reply } from '../client/wire.js';
 import type { Activation, Task, Work } from '../coordinator/activation.js';

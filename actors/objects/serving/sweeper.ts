@@ -6,9 +6,9 @@
  *
  * Invariant: the count has caught up before any effect reads it, and never runs ahead of the timer.
  */
-import { ask, type GroupRef } from '../../api/index.js';
-import type { Packed } from '../../common/packing.js';
-import { stackOf, thrownOf } from '../../common/thrown.js';
+import { ask, type GroupRef } from '../../core/api/index.js';
+import type { Packed } from '../../storage/codec/packed.js';
+import { stackOf, thrownOf } from '../../storage/codec/thrown.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { dependentsIn } from '../replica/codec.js';
 import { firstLastingEnd } from '../replica/lasting-receipts.js';

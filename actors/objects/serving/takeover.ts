@@ -3,7 +3,7 @@
  *
  * Invariant: such a run is the first task of its key, so it finds the state with which the earlier run began.
  */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import { notToOverhear } from '../client/wire.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

@@ -1,6 +1,6 @@
 /** What the roots and the participants of one term share. */
 import { randomBytes } from 'node:crypto';
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Backpressure } from '../coordinator/backpressure.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

@@ -1,6 +1,6 @@
 /** Takes the messages of transactions from one coordinator to others. Each may arrive more than once. */
-import { pack, type Packed, unpack } from '../../common/packing.js';
-import { sleep } from '../../common/sleep.js';
+import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
+import { sleep } from '../../core/host/runtime/sleep.js';
 import type { Cells } from '../../sharding/index.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

@@ -3,7 +3,7 @@
  *
  * Invariant: once the lock is in a commit, only the root's word frees it, or a restore without the root's type.
  */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Deadline } from '../coordinator/shedding.js';
 import { errorAnswer, resultAnswer } from '../model/answer.js';

@@ -4,7 +4,7 @@
  *
  * Invariant: it ends once, when the end of its call is staged, or by an abort.
  */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Deadline } from '../coordinator/shedding.js';
 import { assert, must } from '../model/assert.js';

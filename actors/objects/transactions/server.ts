@@ -1,5 +1,5 @@
 /** Serves the messages of other coordinators' transactions, and keeps the participants that their visits leave. */
-import { pack, unpack } from '../../common/packing.js';
+import { pack, unpack } from '../../storage/codec/packed.js';
 import type { Connection } from '../../sharding/index.js';
 import type { Delay } from '../client/delays.js';
 import { encode, type TransactMessage } from '../client/wire.js';

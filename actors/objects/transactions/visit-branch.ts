@@ -1,5 +1,5 @@
 /** One call at a participant. If the attempt cannot go on, the reply to its visit tells the root why. */
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Deadline } from '../coordinator/shedding.js';
 import { must } from '../model/assert.js';
 import type { AttemptOptions, LockedObject, RestartReason, Side, Visit } from '../replica/records/transactions.js';

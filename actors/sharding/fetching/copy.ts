@@ -4,14 +4,14 @@
  *
  * Invariant: a copy writes only to a volume that it has created. Any other belongs to a log that may still be needed.
  */
-import type { Host } from '../../host/host.js';
-import { copyRows } from '../../member/durable/cloning.js';
-import type { TabletData } from '../../store/tablet-types.js';
-import { Frozen } from '../../store/tablets/frozen.js';
-import { changeBytes, detached, rowSize, rowWeight } from '../../store/tablets/weights.js';
-import type { Change, Packed, Summary, Volume } from '../../store/volume.js';
-import { isSameSummary } from '../../store/volumes/summary.js';
-import { DiskFailed } from '../../types/disk-failed.js';
+import type { Host } from '../../core/host/host.js';
+import { copyRows } from '../../core/member/durable/cloning.js';
+import type { TabletData } from '../../storage/store/tablet-types.js';
+import { Frozen } from '../../storage/store/tablets/frozen.js';
+import { changeBytes, detached, rowSize, rowWeight } from '../../storage/store/tablets/weights.js';
+import type { Change, Packed, Summary, Volume } from '../../storage/store/volume.js';
+import { isSameSummary } from '../../storage/store/volumes/summary.js';
+import { DiskFailed } from '../../storage/disk/disk-failed.js';
 import type { Batch, Head } from './questions.js';
 
 /** A smaller tablet is not worth a volume's syncs while a group may wait. */

@@ -1,9 +1,9 @@
 /** The borrower's side, for one group: a *fetch* has its copies, from the first loan until a member has them. */
 import { must } from '../../../lib/assert.js';
-import { Semaphore } from '../../common/semaphore.js';
-import type { TabletData } from '../../store/tablet-types.js';
-import { emptyTablet } from '../../store/tablets/tablets.js';
-import { rowSize } from '../../store/tablets/weights.js';
+import { Semaphore } from '../../storage/semaphore.js';
+import type { TabletData } from '../../storage/store/tablet-types.js';
+import { emptyTablet } from '../../storage/store/tablets/tablets.js';
+import { rowSize } from '../../storage/store/tablets/weights.js';
 import { knownPlacement, type LocalShard, type Sharding, until } from '../node/sharding.js';
 import { findCandidates } from './candidates.js';
 import { Copy, type CopyOwner, type Pull } from './copy.js';

@@ -1,17 +1,17 @@
 /** The donor's side: a *loan* is the frozen tablets of a group, from which one other node pulls. */
 import { must } from '../../../lib/assert.js';
 import type { NodeId } from '../../../lib/ids.js';
-import type { Host } from '../../host/host.js';
-import type { Timer } from '../../host/runtime/runtime.js';
-import { pagesOf } from '../../member/durable/cloning.js';
-import type { Descent, RowLoan } from '../../store/row-transfers.js';
-import { unwatched } from '../../queues/deferred.js';
-import { tabletsIn } from '../../store/keeping/stored-state.js';
-import type { FrozenTablet, TabletData } from '../../store/tablet-types.js';
-import { rowSize } from '../../store/tablets/weights.js';
-import type { Change, Summary } from '../../store/volume.js';
-import { emptySummary, isSameSummary, summaryOf } from '../../store/volumes/summary.js';
-import { DiskFailed } from '../../types/disk-failed.js';
+import type { Host } from '../../core/host/host.js';
+import type { Timer } from '../../core/host/runtime/runtime.js';
+import { pagesOf } from '../../core/member/durable/cloning.js';
+import type { Descent, RowLoan } from '../../storage/store/row-transfers.js';
+import { unwatched } from '../../core/queues/deferred.js';
+import { tabletsIn } from '../../storage/store/keeping/stored-state.js';
+import type { FrozenTablet, TabletData } from '../../storage/store/tablet-types.js';
+import { rowSize } from '../../storage/store/tablets/weights.js';
+import type { Change, Summary } from '../../storage/store/volume.js';
+import { emptySummary, isSameSummary, summaryOf } from '../../storage/store/volumes/summary.js';
+import { DiskFailed } from '../../storage/disk/disk-failed.js';
 import type { LocalShard } from '../node/sharding.js';
 import type { ShardState } from '../shard/state.js';
 import { answerAt, type Batch, type LoanQuestion, type Offer } from './questions.js';

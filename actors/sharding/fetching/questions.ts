@@ -4,11 +4,11 @@
  * Invariant: a node sends rows only as the answer to a question, so the asker sets the pace.
  */
 import type { NodeId } from '../../../lib/ids.js';
-import type { Host } from '../../host/host.js';
-import { postUnordered } from '../../messages/remote.js';
-import { deferred } from '../../queues/deferred.js';
-import type { Descent } from '../../store/row-transfers.js';
-import type { Change, Summary } from '../../store/volume.js';
+import type { Host } from '../../core/host/host.js';
+import { postUnordered } from '../../core/messages/remote.js';
+import { deferred } from '../../core/queues/deferred.js';
+import type { Descent } from '../../storage/store/row-transfers.js';
+import type { Change, Summary } from '../../storage/store/volume.js';
 
 /** The pause while a node takes no more messages, in milliseconds. */
 const retryMillis = 10;

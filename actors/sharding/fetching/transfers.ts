@@ -7,10 +7,10 @@
 import { Backoff } from '../../../lib/backoff.js';
 import type { NodeId } from '../../../lib/ids.js';
 import { isCurrent, isJoined } from '../../../lib/member/phase.js';
-import { beginRejoin } from '../../member/lifecycle.js';
-import type { Borrowing, Descent, RowLoan, RowTransfers } from '../../store/row-transfers.js';
-import type { TabletData } from '../../store/tablet-types.js';
-import { DiskFailed } from '../../types/disk-failed.js';
+import { beginRejoin } from '../../core/member/lifecycle.js';
+import type { Borrowing, Descent, RowLoan, RowTransfers } from '../../storage/store/row-transfers.js';
+import type { TabletData } from '../../storage/store/tablet-types.js';
+import { DiskFailed } from '../../storage/disk/disk-failed.js';
 import { knownPlacement, type LocalShard, type Sharding, until } from '../node/sharding.js';
 import { activeHosts } from '../placement/state.js';
 import type { ShardState } from '../shard/state.js';

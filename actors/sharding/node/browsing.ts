@@ -1,12 +1,12 @@
-/** Answers the inspector's questions about objects and keyed actors: see operating/browsing.ts. */
-import { digestOf } from '../../api/digest-of.js';
-import { decodeValue, encodeValue } from '../../codec/values.js';
-import { type LayerBrowser, layerBrowser } from '../../common/browsing.js';
-import { isHeldTime, timeUnder } from '../../common/held.js';
-import { sleep } from '../../common/sleep.js';
-import type { LocalMember } from '../../host/host.js';
-import { reportOf } from '../../member/composing/describing.js';
-import { isHeld } from '../../member/composing/hold.js';
+/** Answers the inspector's questions about objects and keyed actors: see core/admin/browsing.ts. */
+import { digestOf } from '../../core/api/digest-of.js';
+import { decodeValue, encodeValue } from '../../storage/codec/values.js';
+import { type LayerBrowser, layerBrowser } from '../layer-browser.js';
+import { isHeldTime, timeUnder } from '../../core/member/composing/held.js';
+import { sleep } from '../../core/host/runtime/sleep.js';
+import type { LocalMember } from '../../core/host/host.js';
+import { reportOf } from '../../core/member/composing/describing.js';
+import { isHeld } from '../../core/member/composing/hold.js';
 import {
   type BrowsingActions,
   charsMax,
@@ -16,9 +16,9 @@ import {
   type ShownObject,
   shownValue,
   type Some,
-} from '../../operating/browsing.js';
-import { RequestFailed } from '../../operating/requests.js';
-import { stuckIn, type Troubles } from '../../operating/troubles.js';
+} from '../../core/admin/browsing.js';
+import { RequestFailed } from '../../core/admin/requests.js';
+import { stuckIn, type Troubles } from '../../core/admin/troubles.js';
 import type { KeptMessage } from '../layer.js';
 import { countsOf } from '../placement/describing.js';
 import { isCopied } from '../shard/holding.js';
@@ -26,7 +26,7 @@ import { type Part, partsOf, type ShardState } from '../shard/state.js';
 import { failedIn, storeOf } from '../shard/store.js';
 import { nameInShard, timersOf } from '../shard/timers.js';
 import { knownPlacement, labelOf, shardFor, type Sharding } from './sharding.js';
-import { nextRound } from '../../host/runtime/run-loop.js';
+import { nextRound } from '../../core/host/runtime/run-loop.js';
 
 type Args<Action extends keyof BrowsingActions> = BrowsingActions[Action]['args'];
 /** The letters of objects have these fields too. */

@@ -3,9 +3,9 @@
  * time. Its coordinator adds up the time in users' code. Without messages this runs no timer.
  */
 import { timersMax } from '../../../lib/limits.js';
-import { sizeOf } from '../../codec/snapshot.js';
-import { isBacklogged } from '../../host/replica/system-state.js';
-import { isStored, servedTablets, totalOf } from '../../store/keeping/stored-state.js';
+import { sizeOf } from '../../storage/codec/snapshot.js';
+import { isBacklogged } from '../../core/host/replica/system-state.js';
+import { isStored, servedTablets, totalOf } from '../../storage/store/keeping/stored-state.js';
 import { activeHosts, incomingOf, type Slot } from '../placement/state.js';
 import { nextOf } from '../placement/table.js';
 import { currentPlacement, historyOf, type LocalShard, partOf, type Sharding } from './sharding.js';

@@ -4,7 +4,7 @@
  *
  * Invariant: a host only joins early what the placement is bound to give it, since every host gets every shard.
  */
-import { sizeOf } from '../../codec/snapshot.js';
+import { sizeOf } from '../../storage/codec/snapshot.js';
 import { activeHosts, isAssigned, type PlacementState, type Report, type Slot } from '../placement/state.js';
 import type { LocalShard, Sharding } from './sharding.js';
 

@@ -1,16 +1,16 @@
 /** Shows `explain`, the metrics and operators the messages that a layer keeps in a group of shards. */
-import { encodeValue } from '../../codec/values.js';
-import { retriesIn, type RetryMonitor } from '../../common/failing.js';
-import { outside } from '../../host/nact/nact-internals.js';
-import type { Failure, LayerBacklog } from '../../host/shard-route.js';
-import { flush } from '../../api/members.js';
-import { ask } from '../../messages/asking.js';
-import { keyedRef } from '../../messages/references.js';
+import { encodeValue } from '../../storage/codec/values.js';
+import { retriesIn, type RetryMonitor } from '../failing.js';
+import { outside } from '../../core/host/nact/nact-internals.js';
+import type { Failure, LayerBacklog } from '../../core/host/shard-route.js';
+import { flush } from '../../core/api/members.js';
+import { ask } from '../../core/messages/asking.js';
+import { keyedRef } from '../../core/messages/references.js';
 import type { KeptMessage, LayerMonitor } from '../layer.js';
 import { partsOf, type ShardState } from '../shard/state.js';
 import { failedIn } from '../shard/store.js';
 import type { LocalShard, Sharding } from './sharding.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../core/host/host.js';
 
 /** Adding up takes time. So totals may be a second old for each so many messages in all shards. */
 const messagesPerSecond = 100_000;

@@ -1,16 +1,16 @@
 /** Spawns and ends this node's members of the shards, as the placement says (rule Z3). */
 import { hasState, isJoined, isLeaving } from '../../../lib/member/phase.js';
-import type { LocalMember } from '../../host/host.js';
-import { outside } from '../../host/nact/nact-internals.js';
-import { changesOf } from '../../host/replica/observables.js';
-import { memberOf } from '../../host/registry.js';
-import { isFenced, nameClash } from '../../host/shard-route.js';
-import { keepTime } from '../../member/composing/alarm.js';
-import { relay } from '../../member/composing/relay.js';
-import { beginLeave, giveWay } from '../../member/lifecycle.js';
-import { spawnReplicated } from '../../member/spawn.js';
-import { isDeleted } from '../../operating/deleting.js';
-import { GroupRefused } from '../../types/errors.js';
+import type { LocalMember } from '../../core/host/host.js';
+import { outside } from '../../core/host/nact/nact-internals.js';
+import { changesOf } from '../../core/host/replica/observables.js';
+import { memberOf } from '../../core/host/registry.js';
+import { isFenced, nameClash } from '../../core/host/shard-route.js';
+import { keepTime } from '../../core/member/composing/alarm.js';
+import { relay } from '../../core/member/composing/relay.js';
+import { beginLeave, giveWay } from '../../core/member/lifecycle.js';
+import { spawnReplicated } from '../../core/member/spawn.js';
+import { isDeleted } from '../../core/admin/deleting.js';
+import { GroupRefused } from '../../core/errors/errors.js';
 import { isAssigned, type Slot } from '../placement/state.js';
 import { historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
 

@@ -1,10 +1,10 @@
 /** What a node does to begin a split, and to bring it to its end (rules Z15 and Z16). */
-import { multicast } from '../../api/members.js';
-import { ifPossible } from '../../disk/failures.js';
-import { outside } from '../../host/nact/nact-internals.js';
-import { send } from '../../messages/sending.js';
-import { deleteGroup, storedGroups } from '../../operating/deleting.js';
-import { AskFailed, InvalidOption } from '../../types/errors.js';
+import { multicast } from '../../core/api/members.js';
+import { ifPossible } from '../../storage/disk/failures.js';
+import { outside } from '../../core/host/nact/nact-internals.js';
+import { send } from '../../core/messages/sending.js';
+import { deleteGroup, storedGroups } from '../../core/admin/deleting.js';
+import { AskFailed, InvalidOption } from '../../core/errors/errors.js';
 import { type History, isInEpoch, widthOf } from '../history.js';
 import type { PlacementMessage, PlacementState, Slot } from '../placement/state.js';
 import { firstOf, nextOf } from '../placement/table.js';

@@ -1,5 +1,5 @@
 /** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/sharded-status.ts). */
-import { checksOf } from '../../common/census.js';
+import { checksOf } from '../../core/admin/census.js';
 import { isAhead } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
@@ -12,9 +12,9 @@ import { lastCopiesOf } from './waiting.js';
 import { firstOf, groupsIn, nextOf, parentOf, slotsByShard } from '../placement/table.js';
 import { listed, namedMax, shardsFrom, shardsThat } from '../placement/ranges.js';
 import { groupsOf, lineOf, splitOf } from './overview.js';
-import type { ShardedStatus } from '../../host/sharded-status.js';
-import { holdText, isHeld } from '../../member/composing/hold.js';
-import { unspawnedAt } from '../../host/shards/unspawned.js';
+import type { ShardedStatus } from '../../core/host/sharded-status.js';
+import { holdText, isHeld } from '../../core/member/composing/hold.js';
+import { unspawnedAt } from '../../core/host/shards/unspawned.js';
 import { whyClosed } from '../placement/closing.js';
 
 /** The status of a node's sharded actors. */

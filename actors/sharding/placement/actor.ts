@@ -1,11 +1,11 @@
 /** The function and the props of the placement. They take in what has happened, and planning.ts draws the consequences. */
 import { inspect } from 'node:util';
-import { asContents } from '../../common/contents.js';
+import { asContents } from '../../../lib/contents.js';
 import { assertNever } from '../../../lib/assert.js';
-import { asPlacement } from '../../host/shard-route.js';
-import type { Context } from '../../types/context.js';
-import { InvalidOption } from '../../types/errors.js';
-import type { ReplicatedProps } from '../../types/props.js';
+import { asPlacement } from '../../core/host/shard-route.js';
+import type { Context } from '../../core/types/context.js';
+import { InvalidOption } from '../../core/errors/errors.js';
+import type { ReplicatedProps } from '../../core/types/props.js';
 import { continues, type History, isInEpoch, recordOf } from '../history.js';
 import { agree, recall } from './agreeing.js';
 import { withReport } from './busy-keys.js';

@@ -1,8 +1,8 @@
 /** Begins and ends what this node serves over connections: its watchers, and the terms of a layer. */
 import { distinctUntilChanged, map, Observable } from 'rxjs';
 import type { NodeId } from '../../../lib/ids.js';
-import { decodeValue } from '../../codec/values.js';
-import { NotAMember } from '../../types/errors.js';
+import { decodeValue } from '../../storage/codec/values.js';
+import { NotAMember } from '../../core/errors/errors.js';
 import type { FullPort } from '../layer.js';
 import { partAt, type ShardState } from '../shard/state.js';
 import { diskSpaceOf } from '../node/keeping.js';

@@ -2,10 +2,10 @@
 import { setMaxListeners } from 'node:events';
 import { must } from '../../../lib/assert.js';
 import { sendsBytesMax, sendsMax } from '../../../lib/limits.js';
-import { outboxSharesOf } from '../../host/replica/system-state.js';
-import { addressOf } from '../../member/composing/effects.js';
-import { isHeld } from '../../member/composing/hold.js';
-import { isActor } from '../../messages/references.js';
+import { outboxSharesOf } from '../../core/host/replica/system-state.js';
+import { addressOf } from '../../core/member/composing/effects.js';
+import { isHeld } from '../../core/member/composing/hold.js';
+import { isActor } from '../../core/messages/references.js';
 import type { Connection, FullTerm } from '../layer.js';
 import { epochOf } from '../shard/splitting.js';
 import { type Part, partAt } from '../shard/state.js';

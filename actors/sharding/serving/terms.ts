@@ -4,7 +4,7 @@
  *
  * Invariant: a dormant shard has applied nothing since it was found blank.
  */
-import { checksOf } from '../../common/census.js';
+import { checksOf } from '../../core/admin/census.js';
 import { partAt, partsOf } from '../shard/state.js';
 import type { Tenure } from './tenure.js';
 import { OwnTerm } from './term.js';

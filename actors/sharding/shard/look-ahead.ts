@@ -1,9 +1,9 @@
 /** While a replica waits for the rows of one message, it fetches those of the next ones, so that they share one wait. */
 import type { ShardName } from '../../../lib/shard-names.js';
-import { isPromise } from '../../host/callbacks/calls.js';
-import { deliveryOfCall, memberOfCall } from '../../member/context.js';
-import { messagesAfter } from '../../member/peeking.js';
-import type { Context } from '../../types/context.js';
+import { isPromise } from '../../core/host/callbacks/calls.js';
+import { deliveryOfCall, memberOfCall } from '../../core/member/context.js';
+import { messagesAfter } from '../../core/member/peeking.js';
+import type { Context } from '../../core/types/context.js';
 import { shardOf } from '../keys.js';
 import type { Settings } from '../settings.js';
 import { isKeyed, partAt, type ShardState } from './state.js';

@@ -1,17 +1,17 @@
 /** A group of shards is a replicated actor. Its function hands each message to the keyed actor that it is for. */
 import { inspect } from 'node:util';
-import { asContents } from '../../common/contents.js';
+import { asContents } from '../../../lib/contents.js';
 import { must } from '../../../lib/assert.js';
-import { copyOfValue } from '../../codec/copying.js';
-import { unawaited } from '../../common/unawaited.js';
-import { isPromise } from '../../host/callbacks/calls.js';
-import { nextRound } from '../../host/runtime/run-loop.js';
-import { cancelTimer, systemStateOf } from '../../member/composing/effects.js';
-import { memberOfCall, requestOfCall } from '../../member/context.js';
-import { sendVerdict } from '../../messages/replies.js';
-import type { ReplicatedContext, ReplicatedFunc } from '../../types/composing.js';
-import { InvalidOption } from '../../types/errors.js';
-import type { ReplicatedProps } from '../../types/props.js';
+import { copyOfValue } from '../../storage/codec/copying.js';
+import { unawaited } from '../../core/host/runtime/unawaited.js';
+import { isPromise } from '../../core/host/callbacks/calls.js';
+import { nextRound } from '../../core/host/runtime/run-loop.js';
+import { cancelTimer, systemStateOf } from '../../core/member/composing/effects.js';
+import { memberOfCall, requestOfCall } from '../../core/member/context.js';
+import { sendVerdict } from '../../core/messages/replies.js';
+import type { ReplicatedContext, ReplicatedFunc } from '../../core/types/composing.js';
+import { InvalidOption } from '../../core/errors/errors.js';
+import type { ReplicatedProps } from '../../core/types/props.js';
 import { afterView } from '../history.js';
 import type { Settings } from '../settings.js';
 import type { KeyedFunc } from '../types.js';
@@ -36,7 +36,7 @@ import { KnownShards, type ShardName } from '../../../lib/shard-names.js';
 import { shardOf } from '../keys.js';
 import { dropParting, split, takeBequest, withRange } from './splitting.js';
 import type { TouchedKeys } from './touched-keys.js';
-import { onHold } from '../../common/held.js';
+import { onHold } from '../../core/member/composing/held.js';
 import { holdShards } from './holding.js';
 import { noteUnclaimed } from './kinds.js';
 

@@ -1,5 +1,5 @@
 /** Copies of a group's state that stay as they are while the group goes on. So its actor need not wait for the encoder. */
-import { captureMap } from '../../codec/captured-map.js';
+import { captureMap } from '../../storage/codec/captured-map.js';
 import type { Settings } from '../settings.js';
 import type { Part, ShardState } from './state.js';
 

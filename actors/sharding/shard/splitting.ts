@@ -3,10 +3,10 @@
  * begins from a copy of that, and then the parent drops it.
  */
 import { type ShardName, siblingOf } from '../../../lib/shard-names.js';
-import type { LocalMember } from '../../host/host.js';
-import { bequeath, inherit } from '../../member/composing/bequest.js';
-import { systemStateOf } from '../../member/composing/effects.js';
-import { copyWith, isStored } from '../../store/keeping/stored-state.js';
+import type { LocalMember } from '../../core/host/host.js';
+import { bequeath, inherit } from '../../core/member/composing/bequest.js';
+import { systemStateOf } from '../../core/member/composing/effects.js';
+import { copyWith, isStored } from '../../storage/store/keeping/stored-state.js';
 import { endOf, type History } from '../history.js';
 import { traceSplit, traceSplitOff } from '../tracing.js';
 import { shardOf } from '../keys.js';

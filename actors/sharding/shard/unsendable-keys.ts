@@ -3,11 +3,11 @@
  * to another process, and then all replicas drop them at one point of the order.
  */
 import { inspect } from 'node:util';
-import { SnapshotWriter } from '../../codec/snapshot-writer.js';
-import { unsendable } from '../../codec/unsendable.js';
-import type { RefCodec } from '../../codec/wire-format.js';
-import { messageOfThrown } from '../../common/thrown.js';
-import type { LocalMember } from '../../host/host.js';
+import { SnapshotWriter } from '../../storage/codec/snapshot-writer.js';
+import { unsendable } from '../../storage/codec/unsendable.js';
+import type { RefCodec } from '../../storage/codec/wire-format.js';
+import { messageOfThrown } from '../../storage/codec/thrown.js';
+import type { LocalMember } from '../../core/host/host.js';
 import type { Settings } from '../settings.js';
 
 /** The depth of an actor's state in the snapshot of its shard. */

@@ -1,2 +1,2 @@
 /** The errors that only the tools have. They also throw the errors of `nact-groups`. */
-export { JobFailed, ToolFull, WaitTimedOut } from '../../common/tool-errors.js';
+export { JobFailed, ToolFull, WaitTimedOut } from '../../core/errors/tools.js';

@@ -1,9 +1,9 @@
 /** One attempt at a job: calls the user's function, enforces the time limit, and reports the outcome. */
 import { LateSignal } from '../base/late-signal.js';
-import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import { ignore } from '../base/waiting.js';
 import type { ToolLink } from '../link/link.js';
-import { stackOf, summaryOf, thrownFor } from '../../common/thrown.js';
+import { stackOf, summaryOf, thrownFor } from '../../storage/codec/thrown.js';
 import { packDetails } from './results.js';
 import { type JobPool, UnfitModule, Unsendable } from './pool/pool.js';
 import type { End, RunJob } from './records.js';

@@ -1,9 +1,9 @@
 /** A queue's data, and the transitions of a job between stages. state.ts decides when to make them. */
 import { backoff } from '../../../lib/backoff.js';
 import { Heap, place } from '../../../lib/heap.js';
-import { type Packed, sizeOf } from '../../common/packing.js';
+import { type Packed, sizeOf } from '../../storage/codec/packed.js';
 import { type Full, nameOf, secondsSince } from '../link/machine.js';
-import type { SummaryTable } from '../../api/index.js';
+import type { SummaryTable } from '../../core/api/index.js';
 import {
   type AddJob,
   boundsDefault,

@@ -1,8 +1,8 @@
 /** The records, operations and notices of a job queue's state machine. */
 import { place } from '../../../lib/heap.js';
-import type { Packed } from '../../common/packing.js';
+import type { Packed } from '../../storage/codec/packed.js';
 import type { Turn } from '../link/machine.js';
-import { checkCount, checkMillis, invalid } from '../../common/checks.js';
+import { checkCount, checkMillis, invalid } from '../../core/errors/checks.js';
 import type { JobTerms, SendJobOptions } from './types.js';
 
 /** Where a job stands. */

@@ -1,13 +1,13 @@
 /** What the users in one process learn of jobs: descriptions, results and events. */
 import { Subject, type Subscriber } from 'rxjs';
 import { JobFailed } from '../base/errors.js';
-import { pack, type Packed, unpack } from '../../common/packing.js';
+import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import type { Settler } from '../base/waiting.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
-import { ErrorClasses } from '../../common/error-classes.js';
-import { revive, stackOf, type Thrown } from '../../common/thrown.js';
+import { ErrorClasses } from '../../core/errors/classes.js';
+import { revive, stackOf, type Thrown } from '../../storage/codec/thrown.js';
 import { onePer } from '../base/one-per.js';
-import type { Codec } from '../../api/index.js';
+import type { Codec } from '../../core/api/index.js';
 import { cancelled, type Described, type Event, type JobNotice } from './records.js';
 import type { JobState } from './state.js';
 import type { JobEvent, JobInfo } from './types.js';

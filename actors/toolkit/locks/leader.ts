@@ -1,9 +1,9 @@
 /** Leader election. The lead is a lock for which each candidate queues again and again, and which others watch. */
 import type { Ref } from 'nact';
 import { distinctUntilChanged, type Observable, type Subscriber } from 'rxjs';
-import { domain } from '../../api/index.js';
-import { checkFunction, checkOptions } from '../../common/checks.js';
-import { summaryOf } from '../../common/thrown.js';
+import { domain } from '../../core/api/index.js';
+import { checkFunction, checkOptions } from '../../core/errors/checks.js';
+import { summaryOf } from '../../storage/codec/thrown.js';
 import { Handle } from '../link/handle.js';
 import type { ToolLink } from '../link/link.js';
 import { nameOf, nodeOf } from '../link/machine.js';

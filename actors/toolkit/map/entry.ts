@@ -1,7 +1,7 @@
 /** One entry of a shared map. */
-import type { Codec } from '../../api/index.js';
+import type { Codec } from '../../core/api/index.js';
 import { place } from '../../../lib/heap.js';
-import { freeze, type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { freeze, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 
 /** An entry in a message. */
 export type EntryMessage = readonly [key: string, data: Packed, version: number, expiresAt: number];

@@ -1,7 +1,7 @@
 /** The replicated state of one shared map. */
-import type { Codec, SummaryTable } from '../../api/index.js';
+import type { Codec, SummaryTable } from '../../core/api/index.js';
 import { Heap, place } from '../../../lib/heap.js';
-import { type Packed, sizeOf } from '../../common/packing.js';
+import { type Packed, sizeOf } from '../../storage/codec/packed.js';
 import { BoundsClaims } from '../link/bounds.js';
 import { dueMax, type Full, type Machine, nextStamp, rowsOf, type Saved, type Turn } from '../link/machine.js';
 import { type Contests, stepOut, wins } from './contests.js';

@@ -2,8 +2,8 @@
  * `update`: read, compute, and compare-and-set, until that succeeds. A process runs its updates of one key in order and
  * combines them into one write, so a thousand of them do not compete with each other.
  */
-import { invalid } from '../../common/checks.js';
-import { pack, type Packed, unpack } from '../../common/packing.js';
+import { invalid } from '../../core/errors/checks.js';
+import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import type { WaitOptions } from '../base/types.js';
 import { limited, type Settler } from '../base/waiting.js';
 import type { Handle } from '../link/handle.js';

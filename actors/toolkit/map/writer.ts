@@ -1,6 +1,6 @@
 /** The calls of a map that go through its group. */
 import type { Ref } from 'nact';
-import { type Codec, InvalidOption } from '../../api/index.js';
+import { type Codec, InvalidOption } from '../../core/api/index.js';
 import {
   checkChoice,
   checkCount,
@@ -10,9 +10,9 @@ import {
   invalid,
   invalidData,
   onlyGiven,
-} from '../../common/checks.js';
-import { asContents } from '../../common/contents.js';
-import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
+} from '../../core/errors/checks.js';
+import { asContents } from '../../../lib/contents.js';
+import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, none, type Settler, waitNames } from '../base/waiting.js';
 import { claimantOf } from '../link/bounds.js';

@@ -1,10 +1,10 @@
 /** An operator's actions on a map. They use an object that the program has opened, and so change no setting. */
-import { domain, NotAMember, type OperatorAction, serveOperators } from '../../api/index.js';
-import { checkCount, checkKey, checkMillis } from '../../common/checks.js';
-import { asContents } from '../../common/contents.js';
-import { nextTurn } from '../../common/sleep.js';
+import { domain, NotAMember, type OperatorAction, serveOperators } from '../../core/api/index.js';
+import { checkCount, checkKey, checkMillis } from '../../core/errors/checks.js';
+import { asContents } from '../../../lib/contents.js';
+import { nextTurn } from '../../core/host/runtime/sleep.js';
 import { nextNumber } from '../base/one-per.js';
-import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import { type Full, timeOf } from '../link/machine.js';
 import type { EntryMessage } from '../map/entry.js';
 import type { MapClient } from '../map/writer.js';

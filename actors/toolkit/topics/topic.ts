@@ -1,10 +1,10 @@
 /** `topic`, and a topic as its users see it. */
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
-import { type SendTarget, sendTo } from '../../api/index.js';
-import { checkCount, checkFunction, checkOptions, invalid } from '../../common/checks.js';
-import { pack, unpack } from '../../common/packing.js';
-import { summaryOf } from '../../common/thrown.js';
+import { type SendTarget, sendTo } from '../../core/api/index.js';
+import { checkCount, checkFunction, checkOptions, invalid } from '../../core/errors/checks.js';
+import { pack, unpack } from '../../storage/codec/packed.js';
+import { summaryOf } from '../../storage/codec/thrown.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, none } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';

@@ -1,18 +1,18 @@
 /** A joiner stops no calls to objects in memory. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { captureMap } from '../../../actors/codec/captured-map.js';
-import { stateEncoder } from '../../../actors/codec/snapshot.js';
-import { noRefs } from '../../../actors/codec/wire-format.js';
-import { SnapshotWriter } from '../../../actors/codec/snapshot-writer.js';
-import type { LocalMember } from '../../../actors/host/host.js';
-import { hostOf } from '../../../actors/host/registry.js';
+import { captureMap } from '../../../actors/storage/codec/captured-map.js';
+import { stateEncoder } from '../../../actors/storage/codec/snapshot.js';
+import { noRefs } from '../../../actors/storage/codec/wire-format.js';
+import { SnapshotWriter } from '../../../actors/storage/codec/snapshot-writer.js';
+import type { LocalMember } from '../../../actors/core/host/host.js';
+import { hostOf } from '../../../actors/core/host/registry.js';
 import { read } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { emptyShared } from '../../../actors/objects/replica/records/shard.js';
 import { snapshotOfShared } from '../../../actors/objects/replica/rows/memory-snapshot.js';
 import { MemoryRows } from '../../../actors/objects/replica/rows/memory.js';
-import { deferred } from '../../../actors/queues/deferred.js';
+import { deferred } from '../../../actors/core/queues/deferred.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { sweep } from '../../harness/tiers.js';
 import { placementOf } from '../sharding/kit.js';

@@ -7,17 +7,17 @@ import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref, start } from 'nact';
 import { Registry } from 'prom-client';
 import { environment, explain, groups, leaveDomain, memory, memoryHub, read } from '../../../actors/index.js';
-import { Monitor } from '../../../actors/inspector/monitor.js';
-import { lookFromOutside } from '../../../actors/inspector/outside.js';
-import { snapshotOf } from '../../../actors/inspector/snapshot.js';
+import { Monitor } from '../../../actors/operations/inspector/monitor.js';
+import { lookFromOutside } from '../../../actors/operations/inspector/outside.js';
+import { snapshotOf } from '../../../actors/operations/inspector/snapshot.js';
 import { defineObject, type ObjectProps, spawnObjects } from '../../../actors/objects/index.js';
-import { instrument } from '../../../actors/telemetry/index.js';
-import { registerMetrics } from '../../../actors/telemetry/prometheus.js';
+import { instrument } from '../../../actors/operations/telemetry/index.js';
+import { registerMetrics } from '../../../actors/operations/telemetry/prometheus.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { runCli } from '../../harness/commands.js';
 import { patient, rememberingLogger, system as systemAt } from '../../harness/systems.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
-import { askingAt } from '../operating/asking.js';
+import { askingAt } from '../core/admin/asking.js';
 
 context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
 

@@ -1,7 +1,7 @@
 /** Sends, a gateway and a store with a small cache keep making progress at ten times their capacity, with a bounded backlog. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { expose, gateway } from '../../../actors/gateway/index.js';
+import { expose, gateway } from '../../../actors/web/gateway/index.js';
 import { environment } from '../../../actors/index.js';
 import {
   callAs,

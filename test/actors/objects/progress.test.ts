@@ -1,6 +1,6 @@
 /** What the reader of a stream can rely on, through retries and crashes (rule B8). */
 import test, { type ExecutionContext } from 'ava';
-import { pack } from '../../../actors/common/packing.js';
+import { pack } from '../../../actors/storage/codec/packed.js';
 import type { ShardClient } from '../../../actors/objects/client/shard-client.js';
 import { decodeToClient } from '../../../actors/objects/client/wire.js';
 import { callAs } from '../../../actors/objects/index.js';

@@ -1,6 +1,6 @@
 /** How long receipts stay when a client numbers its calls, and how shards share the room for them. */
 import test, { type ExecutionContext } from 'ava';
-import { Serials } from '../../../actors/client/serials.js';
+import { Serials } from '../../../actors/web/client/serials.js';
 import { explain } from '../../../actors/index.js';
 import { callAs, type Caller, type ObjectProps } from '../../../actors/objects/index.js';
 import { secondTier } from '../../harness/tiers.js';

@@ -1,7 +1,7 @@
 /** Rows in memory, without a running system. */
 import test from 'ava';
-import { defaultCodec } from '../../../actors/codec/codec.js';
-import { noRefs } from '../../../actors/codec/wire-format.js';
+import { defaultCodec } from '../../../actors/storage/codec/codec.js';
+import { noRefs } from '../../../actors/storage/codec/wire-format.js';
 import { commit } from '../../../actors/objects/replica/apply.js';
 import { emptyShared } from '../../../actors/objects/replica/records/shard.js';
 import { MemoryRows, MemoryStore } from '../../../actors/objects/replica/rows/memory.js';

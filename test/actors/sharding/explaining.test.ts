@@ -3,10 +3,10 @@ import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { Registry } from 'prom-client';
 import { explain, type GroupRef, leave, multicast, read, ShardLost, spawnReplicated } from '../../../actors/index.js';
-import { registerMetrics } from '../../../actors/telemetry/prometheus.js';
+import { registerMetrics } from '../../../actors/operations/telemetry/prometheus.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { secondTier } from '../../harness/tiers.js';
-import { askingAt } from '../operating/asking.js';
+import { askingAt } from '../core/admin/asking.js';
 import { first, keysUpTo, type Lists, lists, placementOf, readAll, started, writeAll } from './kit.js';
 
 function table(actors: Lists, name: string) {

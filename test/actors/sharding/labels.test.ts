@@ -1,12 +1,12 @@
 /** A `label` that throws hinders nobody, and its error does not show the key. */
 import test from 'ava';
 import { switchVersion } from '../../../actors/index.js';
-import { encodeValue } from '../../../actors/codec/values.js';
-import { hostOf } from '../../../actors/host/registry.js';
+import { encodeValue } from '../../../actors/storage/codec/values.js';
+import { hostOf } from '../../../actors/core/host/registry.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
-import { Fleet, programOf } from '../deploying/fleet.js';
-import { askingAt } from '../operating/asking.js';
+import { Fleet, programOf } from '../core/deploying/fleet.js';
+import { askingAt } from '../core/admin/asking.js';
 import { lists, readAll, started, writeAll } from './kit.js';
 
 function label(key: string): string {

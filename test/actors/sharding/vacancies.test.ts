@@ -1,7 +1,7 @@
 /** A host that restarts keeps its place in groups with much data (rule Z4). */
 import test from 'ava';
 import { secondTier } from '../../harness/tiers.js';
-import { filled } from '../store/transfers/kit.js';
+import { filled } from '../storage/store/transfers/kit.js';
 import { keysUpTo, placementOf } from './kit.js';
 import { Planner } from './planner.js';
 

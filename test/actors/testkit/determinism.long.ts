@@ -12,9 +12,9 @@ import {
   NotDeterministic,
   type DeterminismCheck,
 } from '../../../actors/testkit/index.js';
-import { encode } from '../../../actors/codec/encoder.js';
+import { encode } from '../../../actors/storage/codec/encoder.js';
 import { holdClock, replay, type Reducer, type Replayed } from '../../../actors/testkit/replay.js';
-import { noRefs } from '../../../actors/codec/wire-format.js';
+import { noRefs } from '../../../actors/storage/codec/wire-format.js';
 import { callsOne, sourceNames, type Change } from './functions.js';
 
 const messages: readonly Change[] = ['tea', 'rice', 'tea', 'salt', 'rice', 'tea', 'oil', 'salt'].map((sku, i) => ({

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import type * as Client from '../../../actors/client/index.js';
+import type * as Client from '../../../actors/web/client/index.js';
 import type { Kind, Order } from './orders.js';
 import type { Api } from './server.js';
 
@@ -23,7 +23,7 @@ export interface ClientSetup {
 }
 
 const setup = JSON.parse(process.argv[2] ?? '') as ClientSetup;
-const entry = pathToFileURL(path.join(setup.release, 'actors/client/index.js')).href;
+const entry = pathToFileURL(path.join(setup.release, 'actors/web/client/index.js')).href;
 const { connect } = (await import(entry)) as typeof Client;
 const client = connect<Api>(setup.urls, { headers: { customer: setup.name }, timeout: 240_000 });
 const tell = (event: string, fields: object) =>

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { start } from 'nact';
 import { z } from 'zod';
-import type * as Gateway from '../../../actors/gateway/index.js';
+import type * as Gateway from '../../../actors/web/gateway/index.js';
 import type * as Core from '../../../actors/index.js';
 import type * as Objects from '../../../actors/objects/index.js';
 import { commits } from '../processes/release.js';
@@ -29,7 +29,7 @@ const { release, options, listen, seeds, gatewayPort, servicesUrl } = JSON.parse
 const load = (file: string): Promise<unknown> => import(pathToFileURL(path.join(release, 'actors', file)).href);
 const core = (await load('index.js')) as typeof Core;
 const library = (await load('objects/index.js')) as typeof Objects;
-const { expose, gateway } = (await load('gateway/index.js')) as typeof Gateway;
+const { expose, gateway } = (await load('web/gateway/index.js')) as typeof Gateway;
 /** Shorter than the default, since held methods use all of it. */
 const grace = 1500;
 /** These releases retry strictly only if they are asked to. */

@@ -7,7 +7,7 @@
  * Exit status: 0 if nothing was violated, 1 if something was, 2 for a command line that makes no sense.
  */
 import { cpus, totalmem } from 'node:os';
-import { openProgress } from '../../../actors/cli/progress.js';
+import { openProgress } from '../../../actors/operations/cli/progress.js';
 import { named, readCommandLine, understood } from '../../harness/command-line.js';
 import { openStage } from '../../harness/stage.js';
 import { Tally as ExcuseTally } from '../../verification/excusing/tally.js';

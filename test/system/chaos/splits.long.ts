@@ -1,6 +1,6 @@
 /** Real processes with the workload of durable objects are killed at the steps of a split. */
 import test from 'ava';
-import { allSteps } from '../../actors/splitting/steps.js';
+import { allSteps } from '../../actors/sharding/splitting/steps.js';
 import { Trial } from './objects/trial.js';
 import { Cluster, row } from './sharding/cluster.js';
 

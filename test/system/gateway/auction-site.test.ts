@@ -12,7 +12,7 @@ import {
   until,
   useWholeBrowser,
   whyNoWholeBrowser,
-} from '../../actors/inspector/browser.js';
+} from '../../actors/operations/inspector/browser.js';
 import { type Running, runWith, shows } from '../../harness/examples.js';
 import { freePort } from '../../harness/ports.js';
 import { eventually, freshDomain, patience } from '../../harness/waiting.js';

@@ -1,6 +1,6 @@
 /** Twenty tabs through each fault of a server, with the detector's default timeout. */
 import test from 'ava';
-import { whyNoWholeBrowser } from '../../actors/inspector/browser.js';
+import { whyNoWholeBrowser } from '../../actors/operations/inspector/browser.js';
 import { Chat } from './chat/chat.js';
 import { loseServers } from './chat/faults.js';
 import { whyNoNginx } from './network.js';

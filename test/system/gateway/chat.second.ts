@@ -1,6 +1,6 @@
 /** Tabs of one browser chat through nginx at three servers, while tabs and servers fail. */
 import test from 'ava';
-import { whyNoWholeBrowser } from '../../actors/inspector/browser.js';
+import { whyNoWholeBrowser } from '../../actors/operations/inspector/browser.js';
 import { compiled, lastRelease, whyMissing } from '../processes/release.js';
 import { Chat } from './chat/chat.js';
 import { loseServers, loseTabs } from './chat/faults.js';

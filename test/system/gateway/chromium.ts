@@ -10,7 +10,7 @@ import path from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { wholeChromium } from '../../actors/inspector/browser.js';
+import { wholeChromium } from '../../actors/operations/inspector/browser.js';
 import { endWithThisProcess, kill } from '../../harness/stage.js';
 import { eventually, patience, within } from '../../harness/waiting.js';
 

@@ -1,7 +1,13 @@
 /** Pages in Chromium bid through nginx at three servers, while the servers and the network fail. */
 import test from 'ava';
 import type { Page } from 'playwright-core';
-import { closeBrowser, openPage, until, useWholeBrowser, whyNoWholeBrowser } from '../../actors/inspector/browser.js';
+import {
+  closeBrowser,
+  openPage,
+  until,
+  useWholeBrowser,
+  whyNoWholeBrowser,
+} from '../../actors/operations/inspector/browser.js';
 import { freePort } from '../../harness/ports.js';
 import { stageOf } from '../../harness/stage.js';
 import { eventually, patience } from '../../harness/waiting.js';

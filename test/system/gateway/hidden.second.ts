@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import express from 'express';
-import { whyNoWholeBrowser } from '../../actors/inspector/browser.js';
+import { whyNoWholeBrowser } from '../../actors/operations/inspector/browser.js';
 import { longHidden, startChromium } from './chromium.js';
 
 const lack = whyNoWholeBrowser();
@@ -36,7 +36,7 @@ const page = `<!doctype html>
 
 (lack ? test.skip : test)('a hidden tab that has waited for a seat gives a frozen server up', async (t) => {
   const server = express()
-    .use('/client', express.static(fileURLToPath(new URL('../../../actors/client', import.meta.url))))
+    .use('/client', express.static(fileURLToPath(new URL('../../../actors/web/client', import.meta.url))))
     .get('/', (_request, response) => response.send(page))
     .use('/api', () => undefined)
     .listen(0, '127.0.0.1');

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import express from 'express';
 import { start } from 'nact';
 import { z } from 'zod';
-import { expose, gateway } from '../../../actors/gateway/index.js';
+import { expose, gateway } from '../../../actors/web/gateway/index.js';
 import { groups, leaveDomain } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { page } from './page.js';
@@ -42,7 +42,7 @@ process.once('SIGTERM', () => void leaveDomain(system).then(() => process.exit()
 await lots.ready();
 express()
   .use(api)
-  .use('/client', express.static(fileURLToPath(new URL('../../../actors/client', import.meta.url))))
+  .use('/client', express.static(fileURLToPath(new URL('../../../actors/web/client', import.meta.url))))
   .get('/', (_request, response) => response.send(page))
   .listen(Number(port), '127.0.0.1')
   .on('listening', () => console.log('listening'));

@@ -1,6 +1,6 @@
 /** The README's server and page with twenty tabs and a hundred page visits, in each way. */
 import test from 'ava';
-import { whyNoWholeBrowser } from '../../actors/inspector/browser.js';
+import { whyNoWholeBrowser } from '../../actors/operations/inspector/browser.js';
 import { whyNoOpenssl } from '../../harness/openssl.js';
 import { browse, browseAlone, type Way, ways } from './readme.js';
 

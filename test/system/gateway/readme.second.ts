@@ -1,6 +1,6 @@
 /** The README's server and page in a browser with its own defaults. readme.long.ts has all combinations. */
 import test from 'ava';
-import { whyNoWholeBrowser } from '../../actors/inspector/browser.js';
+import { whyNoWholeBrowser } from '../../actors/operations/inspector/browser.js';
 import { whyNoOpenssl } from '../../harness/openssl.js';
 import { browse, browseAlone } from './readme.js';
 

@@ -10,7 +10,7 @@ import { compileFunction } from 'node:vm';
 import type { ExecutionContext } from 'ava';
 import { start } from 'nact';
 import { z } from 'zod';
-import { expose, gateway } from '../../../actors/gateway/index.js';
+import { expose, gateway } from '../../../actors/web/gateway/index.js';
 import { groups, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { readmeSamples } from '../../harness/readme.js';
@@ -34,7 +34,7 @@ const quietMillis = 3500;
 const samples = readmeSamples();
 const serverCode = samples.server.replace(/^(import |const system ).*$|^export /gm, '');
 const pageCode = samples.client.replace(/^import .*$|http:\/\/localhost:8080/gm, '');
-const client = readFileSync(new URL('../../../package/actors/client/index.js', import.meta.url));
+const client = readFileSync(new URL('../../../package/actors/web/client/index.js', import.meta.url));
 
 /** Each load likes once. `restored` counts its returns from the back/forward cache. */
 const page = `<!doctype html>

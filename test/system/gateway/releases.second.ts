@@ -2,11 +2,11 @@
 import { createServer } from 'node:http';
 import test from 'ava';
 import { start } from 'nact';
-import * as client from '../../../actors/client/index.js';
-import * as gateways from '../../../actors/gateway/index.js';
+import * as client from '../../../actors/web/client/index.js';
+import * as gateways from '../../../actors/web/gateway/index.js';
 import * as core from '../../../actors/index.js';
 import * as objects from '../../../actors/objects/index.js';
-import { listening } from '../../actors/gateway/site.js';
+import { listening } from '../../actors/web/gateway/site.js';
 import { freshDomain } from '../../harness/waiting.js';
 import { lastRelease, load, needing } from '../processes/release.js';
 

@@ -44,7 +44,7 @@ test('a stack names the files and lines of the library', () => {
   } catch (error) {
     ({ stack } = error);
   }
-  expect(stack).toMatch(/new SessionStore \(.*dist\/package\/actors\/adapters\/express-session\.js:\d+:\d+\)/);
+  expect(stack).toMatch(/new SessionStore \(.*dist\/package\/actors\/web\/adapters\/express-session\.js:\d+:\d+\)/);
 });
 
 test('values of both realms reach another node, and come back from the disk', async () => {

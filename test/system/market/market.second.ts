@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import test, { type ExecutionContext } from 'ava';
 import type { Page } from 'playwright-core';
-import { closeBrowser, until, whyNoBrowser } from '../../actors/inspector/browser.js';
+import { closeBrowser, until, whyNoBrowser } from '../../actors/operations/inspector/browser.js';
 import { type Running, shows } from '../../harness/examples.js';
 import { patience } from '../../harness/waiting.js';
 import { phrases } from '../../harness/phrases.js';

@@ -1,7 +1,7 @@
 /** What a visitor of the market does and sees. */
 import type { ExecutionContext } from 'ava';
 import type { Page } from 'playwright-core';
-import { faultsOf, type Look, openPage, scrollsSideways } from '../../actors/inspector/browser.js';
+import { faultsOf, type Look, openPage, scrollsSideways } from '../../actors/operations/inspector/browser.js';
 import { patience } from '../../harness/waiting.js';
 
 /** Opens a page in a browser context of its own. */

@@ -1,6 +1,6 @@
 /** A program that sells until a snapshot replaces an open log, and is killed after the n-th rename of that step. */
 import fs from 'node:fs';
-import { sell, startShop } from '../../actors/disk/shops.js';
+import { sell, startShop } from '../../actors/storage/disk/shops.js';
 import { override } from './imitating.js';
 
 const [directory = '', renames = ''] = process.argv.slice(2);

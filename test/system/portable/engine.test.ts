@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { NotEncodable } from '../../../actors/index.js';
-import { decodeValue, encodeValue } from '../../../actors/codec/values.js';
+import { decodeValue, encodeValue } from '../../../actors/storage/codec/values.js';
 import { run } from '../../harness/commands.js';
 import { sweep } from '../../harness/tiers.js';
 import { freshDomain } from '../../harness/waiting.js';

@@ -2,10 +2,10 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { createInterface } from 'node:readline';
-import { pause } from '../../../actors/disk/busy-files.js';
-import { codeOf } from '../../../actors/disk/failures.js';
-import type { FileLock } from '../../../actors/disk/file-system.js';
-import { lock } from '../../../actors/disk/system-lock.js';
+import { pause } from '../../../actors/storage/disk/busy-files.js';
+import { codeOf } from '../../../actors/storage/disk/failures.js';
+import type { FileLock } from '../../../actors/storage/disk/file-system.js';
+import { lock } from '../../../actors/storage/disk/system-lock.js';
 
 const [path = ''] = process.argv.slice(2);
 let held: FileLock | undefined;

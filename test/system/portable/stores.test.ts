@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { build } from 'esbuild';
-import { lastVersion, writer } from '../../actors/store/engine/crashes.js';
+import { lastVersion, writer } from '../../actors/storage/store/engine/crashes.js';
 import { run } from '../../harness/commands.js';
 import { root, stageOf } from '../../harness/stage.js';
 import { lack, maybe, runtimes } from './runtimes.js';
@@ -42,7 +42,7 @@ test('a bundle uses the installed engine, or says what is missing', async (t) =>
 
   const installed = join(folder, 'node_modules/nact-groups');
   mkdirSync(installed, { recursive: true });
-  for (const part of ['package.json', 'dist/package/actors/store/engine/level-process.js'])
+  for (const part of ['package.json', 'dist/package/actors/storage/store/engine/level-process.js'])
     cpSync(join(root, part), join(installed, part), { recursive: true });
   t.regex(await output(), /^failed .*Cannot find package 'classic-level'.*optional dependencies/);
   t.false(existsSync(path));

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { stateIn } from '../../actors/disk/shops.js';
+import { stateIn } from '../../actors/storage/disk/shops.js';
 import { run, type Ended } from '../../harness/commands.js';
 import { stageOf } from '../../harness/stage.js';
 

@@ -5,7 +5,7 @@
 import { readdirSync } from 'node:fs';
 import { start } from 'nact';
 import { domain, groups, leaveDomain, multicast, read, ready, spawnReplicated } from '../../../actors/index.js';
-import { systemFiles } from '../../../actors/disk/system-files.js';
+import { systemFiles } from '../../../actors/storage/disk/system-files.js';
 import { rememberingLogger } from '../../harness/systems.js';
 
 const [directory = ''] = process.argv.slice(2);

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { start } from 'nact';
-import { SessionStore } from '../../../actors/adapters/express-session.js';
+import { SessionStore } from '../../../actors/web/adapters/express-session.js';
 import * as present from '../../../actors/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
 import { rememberingLogger } from '../../harness/systems.js';

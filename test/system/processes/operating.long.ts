@@ -14,7 +14,7 @@ import {
 } from '../../../actors/index.js';
 import { nats } from '../../../actors/nats.js';
 import { jobs, lock, sharedMap } from '../../../actors/toolkit/index.js';
-import { Spool } from '../../../actors/cli/spool.js';
+import { Spool } from '../../../actors/operations/cli/spool.js';
 import { feedCli, run, runCli } from '../../harness/commands.js';
 import { freePort } from '../../harness/ports.js';
 import { cli, stageOf } from '../../harness/stage.js';

@@ -1,6 +1,6 @@
 /** The released versions for tests, compiled from the repository's history. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ExecutionContext } from 'ava';
@@ -53,7 +53,7 @@ export function needing(test: Declare & { readonly skip: Declare }, ...releases:
 
 /** The folder of a release's programs. The first test that asks compiles them, and later runs find them in the cache. */
 export function compiled(release: Release): string {
-  const folder = path.join(cache, `${commits[release]}-esbuild-${esbuildVersion}`);
+  const folder = path.join(cache, `${commits[release]}-by-esbuild-${esbuildVersion}`);
   if (!existsSync(folder)) addToCache(commits[release], folder);
   return path.join(folder, 'dist');
 }
@@ -93,6 +93,9 @@ function compile(commit: string, folder: string): void {
       tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
     });
   }
+  // programs that run on any release name the gateway and the client by this tree's paths
+  const web = path.join(folder, 'dist/actors/web');
+  if (!existsSync(web)) symlinkSync('.', web);
 }
 
 function filesOf(folder: string, source: string, extension: string): string[] {

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import path from 'node:path';
 import test from 'ava';
-import { runWatch, type WatchCommand } from '../../../actors/cli/watch.js';
+import { runWatch, type WatchCommand } from '../../../actors/operations/cli/watch.js';
 import { runCli } from '../../harness/commands.js';
 import { startEventProcess, type Event, type EventProcess } from '../../harness/event-process.js';
 import { startMember } from '../../harness/member-process.js';

@@ -27,7 +27,7 @@ export const readme: Trial = {
     // trials have a private network, so the packages come from npm's cache
     const install = await step('npm ci', 'npm', 'ci', '--offline', '--no-audit');
     const start = await step('npm start', 'npm', 'start');
-    const demo = await step('the demo alone', process.execPath, 'dist/package/actors/cli/cli.js', 'demo');
+    const demo = await step('the demo alone', process.execPath, 'dist/package/actors/operations/cli/cli.js', 'demo');
     const compiler = await step('the compiler alone', path.join(clone, 'node_modules/.bin/tsc'), '-b', '--force');
     const bare = { name: 'the compiler and the demo', millis: compiler + demo };
     report.within('npm ci && npm start', install + start, timesMax, bare);

@@ -2,7 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { multicast, read, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
-import type { Violation } from '../../../lib/trace/finding.js';
+import type { Violation } from '../../../actors/operations/checker/finding.js';
 import { secondTier } from '../../harness/tiers.js';
 import { excuses } from './excuses.js';
 import { HiddenCuts, lastSyncOf } from './last-sync.js';

@@ -3,13 +3,13 @@
  * records, and no others. It may lose them only if it restarts without an intact log of that view.
  */
 import { basename } from 'node:path';
-import { decodeHead, decodeSyncedOffset, syncedOffsetSlots } from '../../../actors/disk/format.js';
-import { wholeRecords } from '../../../actors/disk/log-reader.js';
-import { parseLogName } from '../../../actors/disk/names.js';
+import { decodeHead, decodeSyncedOffset, syncedOffsetSlots } from '../../../actors/storage/disk/format.js';
+import { wholeRecords } from '../../../actors/storage/disk/log-reader.js';
+import { parseLogName } from '../../../actors/storage/disk/names.js';
 import { GuaranteeViolated, type TestDisk } from '../../../actors/testkit/index.js';
 import { readRecord } from '../../../lib/durable/records.js';
 import { incarnationOf, type NodeId } from '../../../lib/ids.js';
-import type { Violation } from '../../../lib/trace/finding.js';
+import type { Violation } from '../../../actors/operations/checker/finding.js';
 import { excuses } from './excuses.js';
 import type { World } from './world.js';
 

@@ -1,6 +1,6 @@
 /** An operator's order from outside ends each wait for lost disks. */
 import test from 'ava';
-import { lossesIn, waitsIn } from '../../../actors/cli/force-text.js';
+import { lossesIn, waitsIn } from '../../../actors/operations/cli/force-text.js';
 import { nameOf, nodeId } from '../../../lib/ids.js';
 import { adviceToForce } from '../../../lib/membership/force-advice.js';
 import { forceFromOutside } from '../../harness/operator.js';

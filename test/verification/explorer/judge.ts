@@ -1,5 +1,5 @@
 /**
- * What must hold. Safety: the checker of the traces (`lib/trace`) looks at what all processes have traced, the dead
+ * What must hold. Safety: the checker of the traces (`actors/operations/checker`) looks at what all processes have traced, the dead
  * included, whenever one has traced something; each combination of histories once. Liveness: where nothing is under way, time
  * changes nothing and everybody who is dead is suspected, those who live have one view of those who live and nothing left
  * to do, if they are a quorum.

@@ -1,10 +1,10 @@
 /** The parsers of `ctx.send` and `ctx.after`: batches, markers, and the pages of a system state. */
 import { deepStrictEqual, ok, strictEqual } from 'node:assert/strict';
-import { encode } from '../../../actors/codec/encoder.js';
-import { pageMark } from '../../../actors/codec/page-mark.js';
-import { packInquiry, precedentsMax, unpackInquiry } from '../../../actors/codec/precedents.js';
-import { packBatch, unpackBatch } from '../../../actors/codec/send-batch.js';
-import { noRefs } from '../../../actors/codec/wire-format.js';
+import { encode } from '../../../actors/storage/codec/encoder.js';
+import { pageMark } from '../../../actors/storage/codec/page-mark.js';
+import { packInquiry, precedentsMax, unpackInquiry } from '../../../actors/storage/codec/precedents.js';
+import { packBatch, unpackBatch } from '../../../actors/storage/codec/send-batch.js';
+import { noRefs } from '../../../actors/storage/codec/wire-format.js';
 import {
   addCounter,
   addPrecedent,
@@ -12,12 +12,12 @@ import {
   SystemState,
   outlineOf,
   type Span,
-} from '../../../actors/host/replica/system-state.js';
-import { PageReader, pagesOf } from '../../../actors/member/composing/system-pages.js';
-import { applyMarker } from '../../../actors/member/composing/receiving.js';
-import { SendLog, tagOf } from '../../../actors/queues/send-log.js';
-import { PendingTimer } from '../../../actors/queues/timers.js';
-import { NotDecodable } from '../../../actors/types/errors.js';
+} from '../../../actors/core/host/replica/system-state.js';
+import { PageReader, pagesOf } from '../../../actors/core/member/composing/system-pages.js';
+import { applyMarker } from '../../../actors/core/member/composing/receiving.js';
+import { SendLog, tagOf } from '../../../actors/core/queues/send-log.js';
+import { PendingTimer } from '../../../actors/core/queues/timers.js';
+import { NotDecodable } from '../../../actors/core/errors/errors.js';
 import type { Target } from './fuzz.js';
 
 /** The result, or undefined if the parser refuses its input as it should. */

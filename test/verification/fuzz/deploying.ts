@@ -1,11 +1,11 @@
 /** The parsers of versions, and of the messages by which replicas compare themselves. */
 import { ok, strictEqual } from 'node:assert/strict';
-import { encode } from '../../../actors/codec/encoder.js';
-import { printAt } from '../../../actors/codec/fingerprint.js';
-import { announcementIn, switchIn, versionIn, versionPage } from '../../../actors/codec/version-marks.js';
-import { noRefs } from '../../../actors/codec/wire-format.js';
-import { type Message, messageIn } from '../../../actors/member/comparing/messages.js';
-import { firstMismatch } from '../../../actors/queues/results.js';
+import { encode } from '../../../actors/storage/codec/encoder.js';
+import { printAt } from '../../../actors/storage/codec/fingerprint.js';
+import { announcementIn, switchIn, versionIn, versionPage } from '../../../actors/storage/codec/version-marks.js';
+import { noRefs } from '../../../actors/storage/codec/wire-format.js';
+import { type Message, messageIn } from '../../../actors/core/member/comparing/messages.js';
+import { firstMismatch } from '../../../actors/core/queues/results.js';
 import { unlessRefused } from './composing.js';
 import type { Target } from './fuzz.js';
 

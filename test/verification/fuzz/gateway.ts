@@ -1,9 +1,9 @@
 /** What a gateway and its client parse themselves. A gateway may throw nothing but a `Problem`. */
 import { deepStrictEqual, ok, strictEqual } from 'node:assert/strict';
-import { eventReader, type ServerEvent } from '../../../actors/client/events.js';
-import { Serials } from '../../../actors/client/serials.js';
-import { limitsIn } from '../../../actors/gateway/budget.js';
-import type { Exchange } from '../../../actors/gateway/exchange.js';
+import { eventReader, type ServerEvent } from '../../../actors/web/client/events.js';
+import { Serials } from '../../../actors/web/client/serials.js';
+import { limitsIn } from '../../../actors/web/gateway/budget.js';
+import type { Exchange } from '../../../actors/web/gateway/exchange.js';
 import {
   checkedArray,
   hasKeyInBody,
@@ -12,14 +12,14 @@ import {
   parsed,
   pathsOf,
   valuesIn,
-} from '../../../actors/gateway/input.js';
-import { serveFetch } from '../../../actors/gateway/mounts/fetch.js';
-import { checkSite } from '../../../actors/gateway/origins.js';
-import { Problem } from '../../../actors/gateway/problem.js';
-import { opened } from '../../../actors/gateway/queries/cursors.js';
-import { argumentsIn, pathIn } from '../../../actors/gateway/streams/paths.js';
-import { entryIn } from '../../../actors/gateway/streams/presence.js';
-import { wordIn } from '../../../actors/gateway/streams/streams.js';
+} from '../../../actors/web/gateway/input.js';
+import { serveFetch } from '../../../actors/web/gateway/mounts/fetch.js';
+import { checkSite } from '../../../actors/web/gateway/origins.js';
+import { Problem } from '../../../actors/web/gateway/problem.js';
+import { opened } from '../../../actors/web/gateway/queries/cursors.js';
+import { argumentsIn, pathIn } from '../../../actors/web/gateway/streams/paths.js';
+import { entryIn } from '../../../actors/web/gateway/streams/presence.js';
+import { wordIn } from '../../../actors/web/gateway/streams/streams.js';
 import { Cursors } from '../../../actors/objects/client/event-cursors.js';
 import { isClosed, merged, serialIn } from '../../../actors/objects/model/serial.js';
 import type { Target } from './fuzz.js';

@@ -1,20 +1,20 @@
 /** What an operator sends to a node and gets back, and the files that it imports. */
 import { deepStrictEqual, ok } from 'node:assert/strict';
-import { AdminServer } from '../../../actors/operating/admin-server.js';
-import { NoValue } from '../../../actors/operating/json-reading.js';
-import { PartialMessage } from '../../../actors/operating/encryption.js';
-import { entryIn, lineOf } from '../../../actors/cli/entry-lines.js';
-import { PartMaker } from '../../../actors/cli/import-parts.js';
-import { lineOfObject, recordIn } from '../../../actors/cli/object-lines.js';
-import { layoutOf, type RowFlags } from '../../../actors/cli/row-layout.js';
-import { rowsOf } from '../../../actors/cli/row-reader.js';
-import { linesOf } from '../../../actors/cli/text-lines.js';
+import { AdminServer } from '../../../actors/core/admin/admin-server.js';
+import { NoValue } from '../../../actors/operations/json-reading.js';
+import { PartialMessage } from '../../../actors/core/admin/encryption.js';
+import { entryIn, lineOf } from '../../../actors/operations/cli/entry-lines.js';
+import { PartMaker } from '../../../actors/operations/cli/import-parts.js';
+import { lineOfObject, recordIn } from '../../../actors/operations/cli/object-lines.js';
+import { layoutOf, type RowFlags } from '../../../actors/operations/cli/row-layout.js';
+import { rowsOf } from '../../../actors/operations/cli/row-reader.js';
+import { linesOf } from '../../../actors/operations/cli/text-lines.js';
 import { LineFault } from '../../../lib/user-text.js';
 import { adminRpc, isOfOperator, type Said } from '../../../lib/inspection/admin-rpc.js';
 import { drawShare } from '../../../transport/encryption/key-agreement.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import type { Target } from './fuzz.js';
-import { decodeRows, encodeRows } from '../../../actors/operating/backup/row-pages.js';
+import { decodeRows, encodeRows } from '../../../actors/core/admin/backup/row-pages.js';
 
 function bytesOf(...all: readonly Said[]): Uint8Array {
   const w = new Writer();

@@ -1,6 +1,6 @@
 /** What an operator and a node say to each other. */
 import { strictEqual } from 'node:assert/strict';
-import { planText } from '../../../actors/cli/force-text.js';
+import { planText } from '../../../actors/operations/cli/force-text.js';
 import { overhearPacket, Observer } from '../../../lib/inspection/observer.js';
 import { planOf } from '../../../lib/inspection/operator.js';
 import { instruction } from '../../../lib/inspection/force-orders.js';

@@ -2,16 +2,22 @@
 import { deepStrictEqual, strictEqual } from 'node:assert/strict';
 import { isIPv4 } from 'node:net';
 import { streamMessageBytesMax } from '../../../lib/limits.js';
-import { NotDecodable } from '../../../actors/types/errors.js';
-import { PacketTap, followedMax } from '../../../actors/inspector/packet-tap.js';
-import { Sampling } from '../../../actors/inspector/sampling.js';
-import { SnapshotDecoder, stateEncoder, StateRefused } from '../../../actors/codec/snapshot.js';
-import { bootstrapTable, define, definition, openTable, StructureTable } from '../../../actors/codec/structures.js';
-import { parseAsk, parseSend } from '../../../actors/cli/member-send.js';
-import { contextBytes, contextIfFits, messageAt } from '../../../actors/codec/trace-context.js';
-import { decodeWith, encodeValue, encodeWith } from '../../../actors/codec/values.js';
-import { noRefs } from '../../../actors/codec/wire-format.js';
-import { readSummaries } from '../../../actors/host/reports/summaries.js';
+import { NotDecodable } from '../../../actors/core/errors/errors.js';
+import { PacketTap, followedMax } from '../../../actors/operations/inspector/packet-tap.js';
+import { Sampling } from '../../../actors/operations/inspector/sampling.js';
+import { SnapshotDecoder, stateEncoder, StateRefused } from '../../../actors/storage/codec/snapshot.js';
+import {
+  bootstrapTable,
+  define,
+  definition,
+  openTable,
+  StructureTable,
+} from '../../../actors/storage/codec/structures.js';
+import { parseAsk, parseSend } from '../../../actors/operations/cli/member-send.js';
+import { contextBytes, contextIfFits, messageAt } from '../../../actors/storage/codec/trace-context.js';
+import { decodeWith, encodeValue, encodeWith } from '../../../actors/storage/codec/values.js';
+import { noRefs } from '../../../actors/storage/codec/wire-format.js';
+import { readSummaries } from '../../../actors/core/host/reports/summaries.js';
 import { flushMessage } from '../../../lib/wire/flush-messages.js';
 import { routingMessage } from '../../../lib/wire/routing-messages.js';
 import { linkContext, linkMessage } from '../../../lib/links/messages.js';
@@ -21,9 +27,9 @@ import { controlMessage } from '../../../lib/membership/messages.js';
 import type { Config, NodeInfo } from '../../../lib/membership/configuration.js';
 import { overhearPacket, Observer } from '../../../lib/inspection/observer.js';
 import { answer, question } from '../../../lib/inspection/node-reports.js';
-import { check } from '../../../lib/trace/check.js';
-import { parseTrace } from '../../../lib/trace/parse.js';
-import { formatReport } from '../../../lib/trace/report.js';
+import { check } from '../../../actors/operations/checker/check.js';
+import { parseTrace } from '../../../actors/operations/checker/parse.js';
+import { formatReport } from '../../../actors/operations/checker/report.js';
 import { composingTargets } from './composing.js';
 import { deployingTargets } from './deploying.js';
 import { gatewayTargets } from './gateway.js';
@@ -45,10 +51,10 @@ import { RecordReader, RecordWriter } from '../../../transport/encryption/record
 import { Rekeying } from '../../../transport/encryption/rekeying.js';
 import { EncryptedDatagrams } from '../../../transport/encryption/encrypted-datagrams.js';
 import { AcceptingHandshake, ConnectingHandshake } from '../../../transport/connections/encrypted-handshake.js';
-import { diskFiles, sharedCopies } from '../../actors/disk/fuzz-target.js';
+import { diskFiles, sharedCopies } from '../../actors/storage/disk/fuzz-target.js';
 import { durableTargets } from '../durable/fuzz-targets.js';
 import { natsPieces } from '../../transport/nats/fuzz-target.js';
-import { goodTrace } from '../../lib/trace/good.js';
+import { goodTrace } from '../../actors/operations/checker/good.js';
 import { packet } from '../../lib/packets.js';
 import { defaults } from '../../../lib/state/options.js';
 import { ordinary } from '../../lib/profiles.js';

@@ -1,5 +1,5 @@
 /** `npm run verify -- history`: plays deployments on several machines under faults, and checks that each has one history. */
-import { openProgress } from '../../../actors/cli/progress.js';
+import { openProgress } from '../../../actors/operations/cli/progress.js';
 import { announce, readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
 import { Tally } from '../excusing/tally.js';
 import { excuses } from './excuses.js';

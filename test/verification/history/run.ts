@@ -1,7 +1,7 @@
 /** Plays one seed, and judges it. */
 import { inspect } from 'node:util';
-import { finding } from '../../../lib/trace/finding.js';
-import { lease } from '../../../lib/trace/properties/lease.js';
+import { finding } from '../../../actors/operations/checker/finding.js';
+import { lease } from '../../../actors/operations/checker/properties/lease.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
 import type { Excused } from '../excusing/tally.js';
 import { phrases } from '../../harness/phrases.js';

@@ -1,5 +1,5 @@
 /** `npm run verify -- methods`: generated methods with inner calls, under takeovers, repetitions and retries. */
-import { openProgress } from '../../../actors/cli/progress.js';
+import { openProgress } from '../../../actors/operations/cli/progress.js';
 import { announce, readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
 import { manners } from './case.js';
 import { courses } from './courses.js';

@@ -69,7 +69,7 @@ export const mutants: readonly Mutant[] = [
     file: 'lib/membership/requesting.ts',
     find: 'return !isOutranked && now - m.learner.movedAt >= listening;',
     replace: 'return true;',
-    test: 'test/actors/backup/minority.test.ts',
+    test: 'test/actors/operations/backup/minority.test.ts',
     title: 'Q6: a restored majority that hears an intact disk a little late does not refuse it',
   },
   {
@@ -266,7 +266,7 @@ export const mutants: readonly Mutant[] = [
     rule: 'N4',
     name: 'a lease is judged by the monotonic clock alone',
     why: 'After a sleep, a read comes before the core has seen the step of the wall clock.',
-    file: 'actors/api/lease.ts',
+    file: 'actors/core/api/lease.ts',
     find: 'return Math.max(now, runtime.wall() - wall);',
     replace: 'return now;',
     test: 'test/verification/history/leases.test.ts',

@@ -1,11 +1,11 @@
 /** What the replicas of a process keep beside the states. No caller can see that, so this looks inside. */
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/host/registry.js';
+import { hostOf } from '../../../actors/core/host/registry.js';
 import { isEffective } from '../../../actors/objects/replica/records/journals.js';
 import { partsOf, type ShardState } from '../../../actors/sharding/shard/state.js';
 import { isStored } from '../../../actors/objects/replica/stored/data.js';
-import { copyWith } from '../../../actors/store/keeping/stored-state.js';
-import type { Change } from '../../../actors/store/volume.js';
+import { copyWith } from '../../../actors/storage/store/keeping/stored-state.js';
+import type { Change } from '../../../actors/storage/store/volume.js';
 import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';
 import { thawed } from '../../actors/objects/cold/thaw.js';
 

@@ -1,7 +1,7 @@
 /** Splits the groups of a run, so that faults strike in the middle of hand-overs. */
 import { chance, pick } from '../../../transport/simulation/random.js';
 import { placementOf } from '../../actors/sharding/kit.js';
-import { allSteps, sightOf, steps } from '../../actors/splitting/steps.js';
+import { allSteps, sightOf, steps } from '../../actors/sharding/splitting/steps.js';
 import type { Arena } from './arena.js';
 
 /** An earlier fault may hold a split up. The next waits so long for its step, in milliseconds. */

@@ -2,8 +2,8 @@
 // @alone because it awaits at its top level
 import test from 'ava';
 import { multicast } from '../../../actors/index.js';
-import { check } from '../../../lib/trace/check.js';
-import { cutProperties, type Property } from '../../../lib/trace/finding.js';
+import { check } from '../../../actors/operations/checker/check.js';
+import { cutProperties, type Property } from '../../../actors/operations/checker/finding.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { partition, formed, healed, office, pin } from './board.js';
 

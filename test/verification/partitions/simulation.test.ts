@@ -5,7 +5,7 @@ import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { leave, read, spawnReplicated } from '../../../actors/index.js';
 import { TestDomain } from '../../../actors/testkit/domain.js';
-import { check } from '../../../lib/trace/check.js';
+import { check } from '../../../actors/operations/checker/check.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { sweep } from '../../harness/tiers.js';
 import { excuses } from './excuses.js';

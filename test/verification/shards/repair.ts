@@ -1,8 +1,8 @@
 /** Ends all faults, gives up the shards that are lost for good, and judges the placement at rest. */
 import { basename } from 'node:path';
 import { inspect } from 'node:util';
-import { escapeName } from '../../../actors/disk/names.js';
-import { hostOf } from '../../../actors/host/registry.js';
+import { escapeName } from '../../../actors/storage/disk/names.js';
+import { hostOf } from '../../../actors/core/host/registry.js';
 import { readiness } from '../../../actors/index.js';
 import { shardGroup } from '../../../lib/shard-names.js';
 import type { GroupedPlacement } from '../../../actors/sharding/index.js';

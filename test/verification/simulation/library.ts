@@ -2,7 +2,7 @@
 import { gauge } from '../../../lib/inspection/inspect.js';
 import { describePacket } from '../../harness/packets.js';
 import { type Node, createNode, nextTick, ready, step } from '../../../lib/node/node.js';
-import { check } from '../../../lib/trace/check.js';
+import { check } from '../../../actors/operations/checker/check.js';
 import type { DomainRecord } from './chains.js';
 import type { Core } from './core.js';
 import type { Checker } from './run.js';

@@ -4,7 +4,7 @@
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import { openProgress, type Progress } from '../../../actors/cli/progress.js';
+import { openProgress, type Progress } from '../../../actors/operations/cli/progress.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { announce, readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
 import { Tally } from '../excusing/tally.js';

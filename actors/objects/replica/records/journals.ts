@@ -1,5 +1,5 @@
 /** A journal as the replicas keep it. Logs and snapshots hold these forms. */
-import { type Packed, sizeOf } from '../../../common/packing.js';
+import { type Packed, sizeOf } from '../../../storage/codec/packed.js';
 import { type Answer, dataIn } from '../../model/answer.js';
 
 /**

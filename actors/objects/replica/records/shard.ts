@@ -2,7 +2,7 @@
  * What every replica of a shard keeps, and the effects that change it. Snapshots hold these forms.
  * A keyed actor's state is just the bytes of its object; all else is in what the shard's keys share.
  */
-import type { Packed } from '../../../common/packing.js';
+import type { Packed } from '../../../storage/codec/packed.js';
 import type { Answer } from '../../model/answer.js';
 import type { KeyUse } from '../../model/origin.js';
 import type { ClaimEffect } from './claims.js';

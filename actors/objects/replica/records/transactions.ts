@@ -1,5 +1,5 @@
 /** What replicas keep of transactions, and what coordinators say of them: see docs/internals/transactions.md. */
-import type { Packed } from '../../../common/packing.js';
+import type { Packed } from '../../../storage/codec/packed.js';
 import type { Answer } from '../../model/answer.js';
 import type { VisitOrigin } from '../../model/origin.js';
 import type { ClaimEffect } from './claims.js';

@@ -1,5 +1,5 @@
 /** How the indexes and totals follow from the rows. Every implementation of rows reports its changes here. */
-import { sizeOf } from '../../../common/packing.js';
+import { sizeOf } from '../../../storage/codec/packed.js';
 import { numberedCallsMark } from '../../../legacy/memos.js';
 import type { JournalRow } from '../records/journals.js';
 import type { BoxName, KeptMemo, Letter, Slot } from '../records/shard.js';

@@ -3,7 +3,7 @@
  *
  * Invariant: a write stays here until it is confirmed. So it does not matter which of them the replica has applied.
  */
-import type { Packed } from '../../../common/packing.js';
+import type { Packed } from '../../../storage/codec/packed.js';
 import type { EffectOf, Write } from '../records/shard.js';
 import { headOf, type RowsHome } from './areas.js';
 import { type Item, overlaid } from './queries.js';

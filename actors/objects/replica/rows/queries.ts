@@ -1,6 +1,6 @@
 /** Checks ranges, and reads a page of one. Within an object, a row's key is its collection's encoded name and its own. */
-import { checkChoice, checkOptions, invalidData } from '../../../common/checks.js';
-import { type Packed, sizeOf } from '../../../common/packing.js';
+import { checkChoice, checkOptions, invalidData } from '../../../core/errors/checks.js';
+import { type Packed, sizeOf } from '../../../storage/codec/packed.js';
 import type { RowRange } from '../../model/collection-types.js';
 import { behindObjects } from '../../model/listing.js';
 import { encodeKey, encodePrefix } from '../../model/row-keys.js';

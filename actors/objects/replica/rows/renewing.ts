@@ -1,5 +1,5 @@
 /** Turns stored states and rows into what some code would store. The census, a migration and its dry run share this. */
-import { isSame, type Packed, sizeOf, unpack } from '../../../common/packing.js';
+import { isSame, type Packed, sizeOf, unpack } from '../../../storage/codec/packed.js';
 import type { Code, ObjectType } from '../../model/definition.js';
 import { decodeKeys } from '../../model/row-keys.js';
 import type { Item } from './queries.js';

@@ -1,8 +1,8 @@
 /** Converts the rows of one collection to what the replicas keep, and back. A value is stored with its writer's version. */
 import { inspect } from 'node:util';
-import { InvalidOption } from '../../../api/index.js';
-import { invalid } from '../../../common/checks.js';
-import { type Packed, sizeOf } from '../../../common/packing.js';
+import { InvalidOption } from '../../../core/api/index.js';
+import { invalid } from '../../../core/errors/checks.js';
+import { type Packed, sizeOf } from '../../../storage/codec/packed.js';
 import type { CollectionDefinition, RowKey } from '../../model/collection-types.js';
 import type { Code, ObjectType } from '../../model/definition.js';
 import { CallFailed } from '../../model/errors.js';

@@ -4,7 +4,7 @@
  * Invariants: a row is never changed, only replaced. Whoever reads or writes one does so inside {@link Rows.load},
  * unless it is *resident*.
  */
-import type { Packed } from '../../../common/packing.js';
+import type { Packed } from '../../../storage/codec/packed.js';
 import type { ShardLayer } from '../../../sharding/index.js';
 import type { Answer } from '../../model/answer.js';
 import type { Entry, JournalRow, Straggler } from '../records/journals.js';

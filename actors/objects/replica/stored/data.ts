@@ -1,5 +1,5 @@
 /** `ctx.shared` of a stored shard: its tablet, and the little that stays in memory. Snapshots hold this form. */
-import type { TabletData } from '../../../store/tablet-types.js';
+import type { TabletData } from '../../../storage/store/tablet-types.js';
 import type { Answer } from '../../model/answer.js';
 import type { KeptEvent, Shared } from '../records/shard.js';
 import { emptyTotals } from '../rows/derived.js';

@@ -1,5 +1,5 @@
 /** An index as rows. Each mark names the row that it is for, so it comes and goes without a read. */
-import type { TabletRows } from '../../../store/tablet-types.js';
+import type { TabletRows } from '../../../storage/store/tablet-types.js';
 import type { Slot } from '../records/shard.js';
 import type { Mark, TimeIndex } from '../rows/rows.js';
 import { nameAt, nameKey, numberAt, numberChars, numberKey, slotKey, spanOf } from './layout.js';

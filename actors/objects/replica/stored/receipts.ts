@@ -2,7 +2,7 @@
  * Stored receipts. Each is paged, or has a row of its own. A mark for each row would double the writes of a call with an
  * idempotency key. So their keys are in *lists*, each for one tick. A list may still name a receipt that has gone or was replaced.
  */
-import { pack, unpack } from '../../../common/packing.js';
+import { pack, unpack } from '../../../storage/codec/packed.js';
 import type { Receipt } from '../records/receipts.js';
 import type { Expiry, OwnedTable } from '../rows/rows.js';
 import type { ExpiryData } from './data.js';

@@ -1,7 +1,7 @@
 /** The rows of shards in either form, and the way from that in memory to the stored one. */
-import type { Codec } from '../../../api/index.js';
-import type { Packed } from '../../../common/packing.js';
-import type { TabletData, TabletRows } from '../../../store/tablet-types.js';
+import type { Codec } from '../../../core/api/index.js';
+import type { Packed } from '../../../storage/codec/packed.js';
+import type { TabletData, TabletRows } from '../../../storage/store/tablet-types.js';
 import { emptyShared, type Shared } from '../records/shard.js';
 import { referToOldLetters } from '../rows/back-references.js';
 import { isBlank } from '../rows/blank.js';

@@ -1,6 +1,6 @@
 /** The stored tables whose rows have no owner. */
-import type { Packed } from '../../../common/packing.js';
-import type { TabletRows } from '../../../store/tablet-types.js';
+import type { Packed } from '../../../storage/codec/packed.js';
+import type { TabletRows } from '../../../storage/store/tablet-types.js';
 import type { FailedLetter } from '../records/shard.js';
 import type { OnChange } from '../rows/memory-tables.js';
 import type { OrderedTable, Span, States, Table } from '../rows/rows.js';

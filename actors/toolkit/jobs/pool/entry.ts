@@ -4,7 +4,7 @@ import { deserialize, serialize } from 'node:v8';
 import { parentPort, Worker } from 'node:worker_threads';
 import { killPrograms, type Lineage, unlessGone } from './kill.js';
 import type { Envelope, PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
-import { revive, summaryOf, thrownOf } from '../../../common/thrown.js';
+import { revive, summaryOf, thrownOf } from '../../../storage/codec/thrown.js';
 
 type JobFunction = (data: unknown, context: object) => unknown;
 

@@ -2,7 +2,7 @@
  * What a pool and its threads or processes say to each other. Values of the user cross as bytes of `node:v8`, since a
  * message to a thread would turn a `Buffer` into a `Uint8Array`.
  */
-import type { Thrown } from '../../../common/thrown.js';
+import type { Thrown } from '../../../storage/codec/thrown.js';
 import type { Lineage } from './kill.js';
 
 /** One run of a job. */

@@ -8,14 +8,14 @@ import { isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
-import { InvalidOption } from '../../../api/index.js';
-import { checkChoice, checkCount, invalid } from '../../../common/checks.js';
+import { InvalidOption } from '../../../core/api/index.js';
+import { checkChoice, checkCount, invalid } from '../../../core/errors/checks.js';
 import { ignore } from '../../base/waiting.js';
 import type { JobContext } from '../types.js';
 import type { RunOutcome } from './messages.js';
 import { type Isolation, startWorker } from './options.js';
 import { Runner } from './runner.js';
-import { revive, summaryOf } from '../../../common/thrown.js';
+import { revive, summaryOf } from '../../../storage/codec/thrown.js';
 
 /** Stands for the result of a job that has succeeded, if that result cannot leave its thread or process. */
 export class Unsendable {

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { deserialize } from 'node:v8';
 import type { Worker } from 'node:worker_threads';
 import { ignore, type Settler } from '../../base/waiting.js';
-import { revive, summaryOf, thrownOf } from '../../../common/thrown.js';
+import { revive, summaryOf, thrownOf } from '../../../storage/codec/thrown.js';
 import { childrenOf, killGroup, killPrograms, type Lineage, signalChild } from './kill.js';
 import type { Envelope, PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
 

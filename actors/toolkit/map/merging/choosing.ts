@@ -1,6 +1,6 @@
 /** Conflict resolution: decides what a key holds after two sides of a partition merge. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Packed } from '../../../common/packing.js';
+import type { Packed } from '../../../storage/codec/packed.js';
 import type { StoredEntry } from '../entry.js';
 import type { WriteOrigin } from './knowledge.js';
 

@@ -7,16 +7,16 @@
  * writes.
  */
 import { inspect } from 'node:util';
-import { type Environment, type FullEnvironment, InvalidOption, type View } from '../../../api/index.js';
-import { asContents } from '../../../common/contents.js';
-import { nextTurn } from '../../../common/sleep.js';
+import { type Environment, type FullEnvironment, InvalidOption, type View } from '../../../core/api/index.js';
+import { asContents } from '../../../../lib/contents.js';
+import { nextTurn } from '../../../core/host/runtime/sleep.js';
 import { nextNumber } from '../../base/one-per.js';
 import type { ToolStatus } from '../../base/types.js';
 import { ReplicaLink } from '../../link/replica.js';
 import type { ToolReducer, ToolState } from '../../link/sessions.js';
-import { checkChoice, checkFunction, invalid } from '../../../common/checks.js';
-import { pack, type Packed, unpack } from '../../../common/packing.js';
-import { stackOf, thrownOf } from '../../../common/thrown.js';
+import { checkChoice, checkFunction, invalid } from '../../../core/errors/checks.js';
+import { pack, type Packed, unpack } from '../../../storage/codec/packed.js';
+import { stackOf, thrownOf } from '../../../storage/codec/thrown.js';
 import { ignore } from '../../base/waiting.js';
 import { MapState } from '../state.js';
 import type { SharedMapOptions } from '../types.js';

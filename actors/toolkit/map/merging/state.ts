@@ -1,5 +1,5 @@
 /** The state of a map with `whenCut: 'both'`. It tracks the origin of each entry, so that two states can merge. */
-import type { Packed } from '../../../common/packing.js';
+import type { Packed } from '../../../storage/codec/packed.js';
 import { dueMax, nextStamp, rowsOf, type Saved } from '../../link/machine.js';
 import { StoredEntry, type EntryMessage } from '../entry.js';
 import { type KeyChange, MapState, type MapOp, type MapTurn } from '../state.js';

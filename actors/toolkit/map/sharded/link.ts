@@ -15,9 +15,9 @@ import {
   read,
   type Replies,
   type View,
-} from '../../../api/index.js';
+} from '../../../core/api/index.js';
 import type { Placement, SpawnedSharded, ShardedProps } from '../../../sharding/index.js';
-import { invalidData } from '../../../common/checks.js';
+import { invalidData } from '../../../core/errors/checks.js';
 import { nextNumber, onePer } from '../../base/one-per.js';
 import { ignore } from '../../base/waiting.js';
 import type { ToolCall } from '../../link/calls.js';
@@ -25,7 +25,7 @@ import { ToolLink } from '../../link/link.js';
 import { type Full, type Operation, skewMillisMax } from '../../link/machine.js';
 import type { EntryMessage } from '../entry.js';
 import type { MapOp, MapState, Pairs } from '../state.js';
-import type { Packed } from '../../../common/packing.js';
+import type { Packed } from '../../../storage/codec/packed.js';
 import { applyToEntry, type EntryOp, type FoundEntry, noTimer, type ShardEntry } from './entry.js';
 
 /** The props of a map's keyed actors. */

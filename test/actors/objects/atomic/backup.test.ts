@@ -2,7 +2,7 @@
 import test from 'ava';
 import { explain } from '../../../../actors/index.js';
 import { needing } from '../../../system/processes/release.js';
-import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
+import { lastBackup, restoreAnew, startRestored } from '../../operations/backup/office.js';
 import { phrases } from '../../../harness/phrases.js';
 import { secondTier } from '../../../harness/tiers.js';
 import { apart } from './apart.js';

@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { explain, read } from '../../../../actors/index.js';
 import { runCli } from '../../../harness/commands.js';
 import { needing } from '../../../system/processes/release.js';
-import { keys, lastBackup } from '../../backup/office.js';
+import { keys, lastBackup } from '../../operations/backup/office.js';
 import { apart, giveUpRoot } from './apart.js';
 import { delayPins, expectWhole, underLoad } from './backups.js';
 

@@ -6,8 +6,8 @@ import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@open
 import test from 'ava';
 import { Registry } from 'prom-client';
 import { explain, read, sendTo } from '../../../../actors/index.js';
-import { instrument } from '../../../../actors/telemetry/index.js';
-import { registerMetrics } from '../../../../actors/telemetry/prometheus.js';
+import { instrument } from '../../../../actors/operations/telemetry/index.js';
+import { registerMetrics } from '../../../../actors/operations/telemetry/prometheus.js';
 import { secondTier } from '../../../harness/tiers.js';
 import { outcomes, upTo } from '../scripted.js';
 import { apart, giveUpRoot } from './apart.js';

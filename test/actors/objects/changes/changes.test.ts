@@ -17,7 +17,7 @@ import {
 } from '../../../../actors/objects/index.js';
 import { testObject } from '../../../../actors/testkit/index.js';
 import { domainOf } from '../scripted.js';
-import { refusalOf } from '../../../../actors/gateway/refusals.js';
+import { refusalOf } from '../../../../actors/web/gateway/refusals.js';
 import { phrases } from '../../../harness/phrases.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';
 

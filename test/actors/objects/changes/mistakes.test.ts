@@ -5,9 +5,9 @@ import { firstValueFrom } from 'rxjs';
 import { explain, type GroupRef, multicast, read, readiness, spawnReplicated } from '../../../../actors/index.js';
 import { defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
 import { type Sharded, spawnSharded } from '../../../../actors/sharding/index.js';
-import { askingAt } from '../../operating/asking.js';
+import { askingAt } from '../../core/admin/asking.js';
 import { domainOf } from '../scripted.js';
-import { started as withStore } from '../../store/keeping/kit.js';
+import { started as withStore } from '../../storage/store/keeping/kit.js';
 import { phrases } from '../../../harness/phrases.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';
 

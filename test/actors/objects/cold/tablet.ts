@@ -2,10 +2,10 @@
  * A tablet as unkind as its interface allows, which no cache can be: each load waits, loads end in any order, nothing
  * outlasts them, and a read that was not loaded ends the process.
  */
-import type { Packed } from '../../../../actors/common/packing.js';
+import type { Packed } from '../../../../actors/storage/codec/packed.js';
 import type { Later } from '../../../../actors/objects/replica/rows/rows.js';
-import type { TabletData, TabletRows } from '../../../../actors/store/tablet-types.js';
-import type { KeyRange, Page, Row } from '../../../../actors/store/volume.js';
+import type { TabletData, TabletRows } from '../../../../actors/storage/store/tablet-types.js';
+import type { KeyRange, Page, Row } from '../../../../actors/storage/store/volume.js';
 
 /** What a dry run has asked for, and what it has written. */
 interface DryRun {

@@ -1,13 +1,13 @@
 /** Shows stored rows in the form that rows in memory have, for checks that look inside a replica. */
-import { defaultCodec } from '../../../../actors/codec/codec.js';
-import { noRefs } from '../../../../actors/codec/wire-format.js';
+import { defaultCodec } from '../../../../actors/storage/codec/codec.js';
+import { noRefs } from '../../../../actors/storage/codec/wire-format.js';
 import { emptyShared, type Shared } from '../../../../actors/objects/replica/records/shard.js';
 import { copyRows } from '../../../../actors/objects/replica/rows/copying.js';
 import { MemoryRows } from '../../../../actors/objects/replica/rows/memory.js';
 import { isStored } from '../../../../actors/objects/replica/stored/data.js';
 import { prefixes } from '../../../../actors/objects/replica/stored/layout.js';
 import { TabletStore } from '../../../../actors/objects/replica/stored/store.js';
-import { Tablets } from '../../../../actors/store/tablets/tablets.js';
+import { Tablets } from '../../../../actors/storage/store/tablets/tablets.js';
 import type { Cold } from './rows.js';
 
 /** A copy of rows in either form, with all optional tables. It throws if it needs a row in a volume. */

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { explain, switchVersion, versions } from '../../../../actors/index.js';
-import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
+import { lastBackup, restoreAnew, startRestored } from '../../operations/backup/office.js';
 import { fail, nodes, seen } from '../scripted.js';
 import { phrases } from '../../../harness/phrases.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';

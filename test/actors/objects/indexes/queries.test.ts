@@ -1,7 +1,7 @@
 /** What callers see of an index while its code stays the same. */
 import test from 'ava';
 import { defineObject, type Objects, spawnObjects } from '../../../../actors/objects/index.js';
-import { Shelf } from '../../../../actors/store/volumes/shelf.js';
+import { Shelf } from '../../../../actors/storage/store/volumes/shelf.js';
 import { testObject } from '../../../../actors/testkit/index.js';
 import { secondTier } from '../../../harness/tiers.js';
 import { coldProps } from '../cold/rows.js';

@@ -3,11 +3,11 @@ import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import test from 'ava';
-import { csvOf, type Separator } from '../../../../actors/cli/csv.js';
-import { PartMaker } from '../../../../actors/cli/import-parts.js';
-import { exportObjects } from '../../../../actors/cli/object-export.js';
-import { lineOfObject, recordIn } from '../../../../actors/cli/object-lines.js';
-import { linesOf } from '../../../../actors/cli/text-lines.js';
+import { csvOf, type Separator } from '../../../../actors/operations/cli/csv.js';
+import { PartMaker } from '../../../../actors/operations/cli/import-parts.js';
+import { exportObjects } from '../../../../actors/operations/cli/object-export.js';
+import { lineOfObject, recordIn } from '../../../../actors/operations/cli/object-lines.js';
+import { linesOf } from '../../../../actors/operations/cli/text-lines.js';
 import { savedAs } from '../../../harness/saved-text.js';
 import { stageOf } from '../../../harness/stage.js';
 

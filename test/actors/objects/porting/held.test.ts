@@ -5,9 +5,9 @@ import { groupRef } from '../../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { runCli } from '../../../harness/commands.js';
-import { lastBackup, startRestored } from '../../backup/office.js';
-import { stagedFrom } from '../../backup/staging.js';
-import { askingAt } from '../../operating/asking.js';
+import { lastBackup, startRestored } from '../../operations/backup/office.js';
+import { stagedFrom } from '../../operations/backup/staging.js';
+import { askingAt } from '../../core/admin/asking.js';
 
 function spawn(system: Ref<never>) {
   const teller = defineObject({

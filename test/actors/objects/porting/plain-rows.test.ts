@@ -6,15 +6,15 @@ import { Readable } from 'node:stream';
 import test, { type ExecutionContext } from 'ava';
 import * as v from 'valibot';
 import { z } from 'zod';
-import { type ExportFlags, exportObjects } from '../../../../actors/cli/object-export.js';
-import { importObjects } from '../../../../actors/cli/object-import.js';
-import { recordIn, versionedIn } from '../../../../actors/cli/object-lines.js';
-import type { CommandContext } from '../../../../actors/cli/operating.js';
+import { type ExportFlags, exportObjects } from '../../../../actors/operations/cli/object-export.js';
+import { importObjects } from '../../../../actors/operations/cli/object-import.js';
+import { recordIn, versionedIn } from '../../../../actors/operations/cli/object-lines.js';
+import type { CommandContext } from '../../../../actors/operations/cli/operating.js';
 import { collection, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
-import { encodeShown } from '../../../../actors/operating/values.js';
-import { jsonOf } from '../../../../actors/operating/json.js';
+import { encodeShown } from '../../../../actors/core/admin/values.js';
+import { jsonOf } from '../../../../actors/core/admin/json.js';
 import { stageOf } from '../../../harness/stage.js';
-import { askingAt } from '../../operating/asking.js';
+import { askingAt } from '../../core/admin/asking.js';
 import { domainOf } from '../scripted.js';
 
 /** The standard error while it works. */

@@ -1,16 +1,16 @@
 /** The requests behind export and import, in virtual time. */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
-import { lineOfObject } from '../../../../actors/cli/object-lines.js';
-import { inDomain } from '../../../../actors/cli/object-sources.js';
-import type { CommandContext } from '../../../../actors/cli/operating.js';
-import type { ImportPart, ObjectPage } from '../../../../actors/common/object-records.js';
-import { hostOf } from '../../../../actors/host/registry.js';
+import { lineOfObject } from '../../../../actors/operations/cli/object-lines.js';
+import { inDomain } from '../../../../actors/operations/cli/object-sources.js';
+import type { CommandContext } from '../../../../actors/operations/cli/operating.js';
+import type { ImportPart, ObjectPage } from '../../../../actors/core/admin/object-records.js';
+import { hostOf } from '../../../../actors/core/host/registry.js';
 import { callAs, defineObject, spawnObjects, watch, watchRange } from '../../../../actors/objects/index.js';
-import { operatorWithin } from '../../../../actors/operating/admin-endpoint.js';
-import { deferred } from '../../../../actors/queues/deferred.js';
+import { operatorWithin } from '../../../../actors/core/admin/admin-endpoint.js';
+import { deferred } from '../../../../actors/core/queues/deferred.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';
-import { askingAt } from '../../operating/asking.js';
+import { askingAt } from '../../core/admin/asking.js';
 import { domainOf } from '../scripted.js';
 import { hour, partsIn, person, spawnPeople } from './people.js';
 

@@ -1,8 +1,8 @@
 /** The readers of plain rows. */
 import test from 'ava';
-import { layoutOf, type RowFlags } from '../../../../actors/cli/row-layout.js';
-import { rowsOf } from '../../../../actors/cli/row-reader.js';
-import type { Row } from '../../../../actors/cli/rows.js';
+import { layoutOf, type RowFlags } from '../../../../actors/operations/cli/row-layout.js';
+import { rowsOf } from '../../../../actors/operations/cli/row-reader.js';
+import type { Row } from '../../../../actors/operations/cli/rows.js';
 import { inChunks, savedAs } from '../../../harness/saved-text.js';
 
 function rowsFrom(given: string | Buffer, size = Infinity, flags: RowFlags = { keyColumn: 'id' }): AsyncIterable<Row> {

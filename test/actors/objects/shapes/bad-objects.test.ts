@@ -2,7 +2,7 @@
 import test from 'ava';
 import type { Ref } from 'nact';
 import { z } from 'zod';
-import { expose, gateway } from '../../../../actors/gateway/index.js';
+import { expose, gateway } from '../../../../actors/web/gateway/index.js';
 import { explain } from '../../../../actors/index.js';
 import { defineObject, type IndexPage, NotUnique, removeObject } from '../../../../actors/objects/index.js';
 import type { Code } from '../../../../actors/objects/model/code.js';

@@ -1,7 +1,7 @@
 /** Stored shards beyond each number that bounds their memory. */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
-import { hostOf } from '../../../../actors/host/registry.js';
+import { hostOf } from '../../../../actors/core/host/registry.js';
 import { environment, multicast } from '../../../../actors/index.js';
 import type { Coordinator } from '../../../../actors/objects/coordinator/coordinator.js';
 import type { ObjectProps } from '../../../../actors/objects/index.js';
@@ -9,7 +9,7 @@ import { Admission } from '../../../../actors/objects/serving/admission.js';
 import { emptyStored } from '../../../../actors/objects/replica/stored/data.js';
 import { indexPrefixes, numberAt } from '../../../../actors/objects/replica/stored/layout.js';
 import { StoredIndex } from '../../../../actors/objects/replica/stored/marks.js';
-import { tabletsIn } from '../../../../actors/store/keeping/stored-state.js';
+import { tabletsIn } from '../../../../actors/storage/store/keeping/stored-state.js';
 import { secondTier } from '../../../harness/tiers.js';
 import { coldProps } from '../cold/rows.js';
 import { ColdTablet } from '../cold/tablet.js';

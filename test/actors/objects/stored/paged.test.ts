@@ -1,7 +1,7 @@
 /** Receipts in pages, which old logs and snapshots hold, keep each promise of those with rows. */
 import test from 'ava';
-import { defaultCodec } from '../../../../actors/codec/codec.js';
-import { noRefs } from '../../../../actors/codec/wire-format.js';
+import { defaultCodec } from '../../../../actors/storage/codec/codec.js';
+import { noRefs } from '../../../../actors/storage/codec/wire-format.js';
 import { digestOf } from '../../../../actors/objects/model/origin.js';
 import {
   addReceipt,
@@ -16,7 +16,7 @@ import { emptyStored } from '../../../../actors/objects/replica/stored/data.js';
 import { PrintFilter, printOf } from '../../../../actors/legacy/receipt-prints.js';
 import { TabletStore } from '../../../../actors/objects/replica/stored/store.js';
 import { StoredRows } from '../../../../actors/objects/replica/stored/stored-rows.js';
-import { Tablets } from '../../../../actors/store/tablets/tablets.js';
+import { Tablets } from '../../../../actors/storage/store/tablets/tablets.js';
 import { chance, createRandom, pick } from '../../../../transport/simulation/random.js';
 import { ColdTablet } from '../cold/tablet.js';
 

@@ -1,8 +1,8 @@
 /** Stored rows without a running system: they agree with rows in memory, and with each other byte for byte. */
 import { isDeepStrictEqual } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
-import { defaultCodec } from '../../../../actors/codec/codec.js';
-import { noRefs } from '../../../../actors/codec/wire-format.js';
+import { defaultCodec } from '../../../../actors/storage/codec/codec.js';
+import { noRefs } from '../../../../actors/storage/codec/wire-format.js';
 import { commit, receive } from '../../../../actors/objects/replica/apply.js';
 import { encodeEffect } from '../../../../actors/objects/replica/codec.js';
 import { type Effect, emptyShared, type Shared } from '../../../../actors/objects/replica/records/shard.js';
@@ -15,7 +15,7 @@ import { nameAt, nameKey, numberAt, numberKey } from '../../../../actors/objects
 import { contentsOfRow, residentContents } from '../../../../actors/objects/replica/stored/offline.js';
 import { TabletStore } from '../../../../actors/objects/replica/stored/store.js';
 import { StoredRows } from '../../../../actors/objects/replica/stored/stored-rows.js';
-import { Tablets } from '../../../../actors/store/tablets/tablets.js';
+import { Tablets } from '../../../../actors/storage/store/tablets/tablets.js';
 import { chance, createRandom, pick } from '../../../../transport/simulation/random.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';
 import { ColdTablet } from '../cold/tablet.js';

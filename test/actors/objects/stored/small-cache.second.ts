@@ -1,8 +1,8 @@
 /** All tables at once, in volumes behind a cache that holds a small part of them. */
 import test from 'ava';
-import { hostOf } from '../../../../actors/host/registry.js';
+import { hostOf } from '../../../../actors/core/host/registry.js';
 import { callAs } from '../../../../actors/objects/index.js';
-import { tabletsIn } from '../../../../actors/store/keeping/stored-state.js';
+import { tabletsIn } from '../../../../actors/storage/store/keeping/stored-state.js';
 import { script, started, upTo } from '../scripted.js';
 
 test('timers, sends, inner calls and receipts take effect once, through a loss of all power', async (t) => {

@@ -5,10 +5,10 @@ import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-ho
 import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace';
 import test from 'ava';
 import { Registry } from 'prom-client';
-import { instrument } from '../../../../actors/telemetry/index.js';
-import { registerMetrics } from '../../../../actors/telemetry/prometheus.js';
+import { instrument } from '../../../../actors/operations/telemetry/index.js';
+import { registerMetrics } from '../../../../actors/operations/telemetry/prometheus.js';
 import { callAs, defineObject, NotUnique, spawnObjects } from '../../../../actors/objects/index.js';
-import { refusalOf } from '../../../../actors/gateway/refusals.js';
+import { refusalOf } from '../../../../actors/web/gateway/refusals.js';
 import { domainOf, fail, nodes, upTo } from '../scripted.js';
 import { lockOf, type Script, script, started } from './kit.js';
 

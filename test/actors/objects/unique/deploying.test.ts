@@ -2,7 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { Registry } from 'prom-client';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
-import { registerMetrics } from '../../../../actors/telemetry/prometheus.js';
+import { registerMetrics } from '../../../../actors/operations/telemetry/prometheus.js';
 import { secondTier } from '../../../harness/tiers.js';
 import { fail, never, nodes, upTo } from '../scripted.js';
 import { lockOf, program, started, usual, type Variant, verdictOf } from './kit.js';

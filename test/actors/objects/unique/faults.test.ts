@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { hostOf } from '../../../../actors/host/registry.js';
+import { hostOf } from '../../../../actors/core/host/registry.js';
 import { secondTier } from '../../../harness/tiers.js';
-import { lastBackup, restoreAnew, startRestored } from '../../backup/office.js';
+import { lastBackup, restoreAnew, startRestored } from '../../operations/backup/office.js';
 import { nodes } from '../scripted.js';
 import { lockOf, program, started, usual, verdictOf } from './kit.js';
 import { race } from './races.js';

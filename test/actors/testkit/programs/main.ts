@@ -2,7 +2,7 @@
  * `npm run verify -- programs` plays random programs over the public API, one for each seed. It shrinks a program that fails, and
  * prints it with the command that plays it again.
  */
-import { openProgress } from '../../../../actors/cli/progress.js';
+import { openProgress } from '../../../../actors/operations/cli/progress.js';
 import { announce, readCommandLine, understood, wholeNumber } from '../../../harness/command-line.js';
 import { Tally } from '../../../verification/excusing/tally.js';
 import { excuses } from './excuses.js';

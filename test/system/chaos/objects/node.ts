@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { start } from 'nact';
 import { domain, groups, leaveDomain, versions } from '../../../../actors/index.js';
 import { combineLatest, filter, firstValueFrom } from 'rxjs';
-import { allSteps, sightOf, steps } from '../../../actors/splitting/steps.js';
+import { allSteps, sightOf, steps } from '../../../actors/sharding/splitting/steps.js';
 import { leftoversAt, removeOrphansAt } from '../../../verification/objects/leftovers.js';
 import { name, Workload } from '../../../verification/objects/workload.js';
 import type { Setup } from '../sharding/told.js';

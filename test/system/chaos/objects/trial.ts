@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import type { Step } from '../../../actors/splitting/steps.js';
+import type { Step } from '../../../actors/sharding/splitting/steps.js';
 import type { EventProcess } from '../../../harness/event-process.js';
 import { eventually, monotonic } from '../../../harness/waiting.js';
 import { faultsIn, figuresOf } from '../../../verification/objects/checker/check.js';

@@ -8,7 +8,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import express from 'express';
 import { start } from 'nact';
 import { z } from 'zod';
-import type * as Gateway from '../../../../actors/gateway/index.js';
+import type * as Gateway from '../../../../actors/web/gateway/index.js';
 import type * as Core from '../../../../actors/index.js';
 import type * as Objects from '../../../../actors/objects/index.js';
 import { page, sourcePage, wordsInPoem } from './page.js';
@@ -17,7 +17,7 @@ const [domain = '', port = '', timeout = '', library = '', released = ''] = proc
 const load = (entry: string): Promise<unknown> => import(pathToFileURL(`${library}/actors/${entry}`).href);
 const { groups, leaveDomain } = (await load('index.js')) as typeof Core;
 const { defineObject, spawnObjects } = (await load('objects/index.js')) as typeof Objects;
-const { expose, gateway } = (await load('gateway/index.js')) as typeof Gateway;
+const { expose, gateway } = (await load('web/gateway/index.js')) as typeof Gateway;
 
 const system = start(groups({ domain, voters: 3, detector: { timeout: Number(timeout), discovery: 1500 } }));
 const room = defineObject({
@@ -73,8 +73,8 @@ process.once('SIGTERM', () => void leaveDomain(system).then(() => process.exit()
 await rooms.ready();
 express()
   .use(api)
-  .use('/client', express.static(fileURLToPath(new URL('../../../../actors/client', import.meta.url))))
-  .use('/released', express.static(`${released || library}/actors/client`))
+  .use('/client', express.static(fileURLToPath(new URL('../../../../actors/web/client', import.meta.url))))
+  .use('/released', express.static(`${released || library}/actors/web/client`))
   .get('/', (_request, response) => response.send(page))
   .get('/source', (_request, response) => response.send(sourcePage))
   .get('/away', (_request, response) => response.send('<title>Away</title>'))

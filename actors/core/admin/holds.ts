@@ -1,0 +1,25 @@
+/** Lets an operator see and end the hold of a restored copy: see member/composing/hold.ts. */
+import { isSettled } from '../../../lib/member/phase.js';
+import { internal, kindHold } from '../../storage/codec/internal.js';
+import type { LocalMember } from '../host/host.js';
+import { isFenced } from '../host/shard-route.js';
+import { isHeld } from '../member/composing/hold.js';
+import { checkReady, sendInMembership } from '../messages/sending.js';
+import { OwnReceipt } from '../queues/own-receipt.js';
+import { RequestFailed } from './requests.js';
+
+/** True if the member's group is held. Throws {@link RequestFailed} if this member cannot tell. */
+export function showHold(member: LocalMember): boolean {
+  if (isSettled(member) && !isFenced(member)) return isHeld(member);
+  throw new RequestFailed('missing', `no member of '${member.group}' is ready; try again`);
+}
+
+/** Resolves when the end of the hold is on disk, or with false if there is none. */
+export async function releaseHold(member: LocalMember): Promise<boolean> {
+  if (!showHold(member)) return false;
+  checkReady(member, 'total');
+  const receipt = new OwnReceipt(member.outbox, sendInMembership(member, internal(kindHold, Uint8Array.of(0))));
+  member.outbox.receipts.add(receipt.number, receipt);
+  await receipt.durable;
+  return true;
+}

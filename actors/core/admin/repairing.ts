@@ -1,0 +1,29 @@
+/** Makes the replicas of a group equal again, for an operator: see member/comparing/digests.ts. */
+import { isSettled } from '../../../lib/member/phase.js';
+import { kindRepair } from '../../storage/codec/internal.js';
+import { sleep } from '../host/runtime/sleep.js';
+import type { LocalMember } from '../host/host.js';
+import { checkReady, sendInternal } from '../messages/sending.js';
+import { RequestFailed } from './requests.js';
+import { repairMillisMax } from '../member/comparing/digests.js';
+
+const pollMillis = 20;
+
+/** Resolves with the nodes whose replicas give way: to that of the node `keep`, or else to most. */
+export async function repairGroup(member: LocalMember, keep = ''): Promise<readonly string[]> {
+  const { membership, host, group, settings, order, merging, outbox } = member;
+  if (settings.kind === 'plain' || order !== 'total' || merging)
+    throw new RequestFailed('failed', `the members of '${group}' need not be equal, so there is nothing to repair`);
+  if (!isSettled(member)) throw new RequestFailed('failed', `a member of '${group}' is not ready; try again later`);
+  checkReady(member, 'total');
+  sendInternal(member, kindRepair, Buffer.from(keep), true);
+  const [id, until] = [`${outbox.node}:${outbox.last}`, host.runtime.now() + repairMillisMax];
+  for (;;) {
+    await sleep(host.runtime, pollMillis);
+    const end = membership.comparing.repairs?.find((repair) => repair.id === id)?.end;
+    if (typeof end === 'string') throw new RequestFailed('failed', `'${group}' is not repaired: ${end}`);
+    if (end) return end;
+    if (member.membership !== membership || !isSettled(member) || host.runtime.now() > until)
+      throw new RequestFailed('uncertain', `a member of '${group}' has left or has not answered; run the repair again`);
+  }
+}

@@ -1,0 +1,39 @@
+/** Shows and switches versions, for a program or an operator. */
+import { isGone, isSettled } from '../../../lib/member/phase.js';
+import { sleep } from '../host/runtime/sleep.js';
+import type { LocalMember } from '../host/host.js';
+import { rollouts } from '../member/versions/rollout.js';
+import { InvalidOption, NotAMember } from '../errors/errors.js';
+import type { Versions } from '../types/versions.js';
+
+/** A switch polls its progress so often, and gives announcements so many polls from the end of the member's join. */
+const pollMillis = 50;
+const pollsOfGrace = 20;
+
+/** See `versions`. */
+export function describeVersions(member: LocalMember): Versions {
+  const { version, view } = member.membership;
+  const nodes = Object.fromEntries(view?.members.map(({ name }) => [name, [version]]) ?? []);
+  return rollouts.get(member)?.describe() ?? { current: version, nodes, unneeded: [] };
+}
+
+/** See `switchVersion`. */
+export async function switchNow(member: LocalMember): Promise<number> {
+  const rollout = rollouts.get(member);
+  if (!rollout) throw new InvalidOption(`'${member.group}' has no other version: give it version and previous`);
+  for (let polls = 0; !isGone(member);) {
+    const version = Math.max(rollout.newest(), rollout.ownNewest());
+    const refusal = rollout.refusalOf(version);
+    // a process that has just joined may not have heard yet that others have a newer version
+    const isNewest = rollout.hasHeardAll() || polls >= pollsOfGrace;
+    if (isNewest && rollout.describe().current === version) return version;
+    if (refusal === undefined) rollout.allow(version);
+    else if (polls >= pollsOfGrace) {
+      rollout.allow(0);
+      throw new InvalidOption(`'${member.group}' cannot switch: ${refusal}`);
+    }
+    if (polls > 0 || isSettled(member)) polls++;
+    await sleep(member.host.runtime, pollMillis);
+  }
+  throw new NotAMember(member.group, 'it has left');
+}

@@ -1,0 +1,19 @@
+/** What objects get from their node beyond the public API: its cache of stored rows, and whether it has joined. */
+import type { Ref } from 'nact';
+import { hostOf } from '../host/registry.js';
+import type { TabletData, TabletRows } from '../../storage/store/tablet-types.js';
+
+/** Opens tablets within the node's bound on memory. */
+export function tabletsOf(ref: Ref<never>): { open(data: TabletData): TabletRows } {
+  return hostOf(ref).tablets;
+}
+
+/** Tells whether the node's objects have paused because that cache was full, within the last so many milliseconds. */
+export function checkpointPausesOf(ref: Ref<never>): { within(millis: number): string | undefined } {
+  return hostOf(ref).checkpointPauses;
+}
+
+/** True if the node's current incarnation has joined its domain. */
+export function isInDomain(ref: Ref<never>): boolean {
+  return hostOf(ref).incarnation.domain !== undefined;
+}

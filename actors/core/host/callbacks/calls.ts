@@ -1,0 +1,174 @@
+/**
+ * Calls users' functions and protects them from deadlocks. A group's function must not await something that can only happen after the
+ * function has returned. The library rejects such a promise with {@link WouldDeadlock}.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Guard } from '../../queues/own-receipt.js';
+import { WouldDeadlock } from '../../errors/errors.js';
+import type { Host, LocalMember } from '../host.js';
+
+/** A call of a user's function. It is open until the function has returned, or until the promise that it returned is settled. */
+interface UserCall {
+  readonly member: LocalMember;
+  open: boolean;
+}
+
+const calls = new AsyncLocalStorage<UserCall | undefined>();
+let callsOpen = 0;
+
+/**
+ * After this many calls without a promise, the library takes a function for synchronous. Its text does not show it: `(state, message) =>
+ * handle(state, message)` may await something for some messages only.
+ */
+const trialCalls = 64;
+
+/** The member whose function is running, if the library takes that function for synchronous. */
+let trusted: LocalMember | undefined;
+const noSuspects: readonly (() => void)[] = [];
+/**
+ * Callbacks that reject the promises that the running function has requested, in case it turns out to be asynchronous.
+ */
+let suspects = noSuspects;
+
+/**
+ * Runs a member's function, so that {@link guard} can recognize calls from inside it.
+ *
+ * For asynchronous functions this takes an AsyncLocalStorage, which is slow. A function that has proved synchronous cannot await anything
+ * and runs without it. If such a function returns a promise after all, the promises that it had requested until then reject.
+ */
+export function call<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
+  return isTrusted(member) ? callTrusted(member, f, a, b, ctx) : callWatched(member, f, a, b, ctx);
+}
+
+/** True if the member's functions have proved synchronous. */
+export function isTrusted({ asynchronous, returned }: LocalMember): boolean {
+  return !asynchronous && returned >= trialCalls;
+}
+
+/** A function of its own, because its closures would take memory at each trusted call. */
+function callWatched<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
+  const open: UserCall = { member, open: true };
+  callsOpen += 1;
+  const close = () => {
+    open.open = false;
+    callsOpen -= 1;
+  };
+  let result: unknown;
+  try {
+    result = calls.run(open, () => f.call(ctx, a, b, ctx));
+  } catch (error) {
+    close();
+    throw error;
+  }
+  if (isPromise(result)) {
+    member.asynchronous ||= !member.awaitsOnlyRows;
+    result.then(close, close);
+  } else {
+    close();
+    member.returned += 1;
+  }
+  return result;
+}
+
+/** As {@link call}, for a member that is trusted. */
+export function callTrusted<A, B, C>(
+  member: LocalMember,
+  f: (a: A, b: B, ctx: C) => unknown,
+  a: A,
+  b: B,
+  ctx: C,
+): unknown {
+  const outer = trusted;
+  const outerSuspects = suspects;
+  trusted = member;
+  suspects = noSuspects;
+  try {
+    const result = f.call(ctx, a, b, ctx);
+    if (isPromise(result)) {
+      member.asynchronous ||= !member.awaitsOnlyRows;
+      for (const refuse of suspects) refuse();
+    }
+    return result;
+  } finally {
+    trusted = outer;
+    suspects = outerSuspects;
+  }
+}
+
+/** Runs `f` outside of any function's call, so that it may await everything. */
+export function apart<Result>(f: () => Result): Result {
+  return calls.getStore() === undefined ? f() : calls.run(undefined, f);
+}
+
+/** True for a promise, or another object with a `then`. */
+export function isPromise(value: unknown): value is Promise<unknown> {
+  return typeof value === 'object' && value !== null && typeof (value as { then?: unknown }).then === 'function';
+}
+
+/**
+ * Returns an error if the caller is inside the group's own function. There it must not await `what`, which cannot happen before the
+ * function returns. If that shows only later, `guard` returns nothing and calls `refuse` with the error then.
+ */
+export function guard(
+  host: Host,
+  group: string,
+  what: string,
+  refuse: (error: Error) => void,
+): WouldDeadlock | undefined {
+  if (trusted?.host === host && trusted.group === group) {
+    suspects = [...suspects, () => refuse(new WouldDeadlock(group, what))];
+  }
+  const open = calls.getStore();
+  return open?.open && open.member.host === host && open.member.group === group
+    ? new WouldDeadlock(group, what)
+    : undefined;
+}
+
+const guards = new WeakMap<Host, Guard>();
+
+/** {@link guard} for the receipts of a host. */
+export function guardOf(host: Host): Guard {
+  return guards.getOrInsertComputed(host, () => ({
+    isOn: () => trusted !== undefined || callsOpen > 0,
+    check: (group, what, refuse) => guard(host, group, what, refuse),
+  }));
+}
+
+/** True if the caller is the member's function during a replay of the log. It has sent its messages before. */
+export function isRepeating(member: LocalMember): boolean {
+  if (!member.membership.isRecovering) return false;
+  const inside = calls.getStore()?.member;
+  return trusted === member || (inside?.host === member.host && inside.group === member.group);
+}
+
+/** `expectDeterministic` listens here in its own processes, because it cannot wrap an export of an ES module. */
+export const spies: { multicast: (() => void) | undefined } = { multicast: undefined };
+
+/** The member whose function the caller is in, if any. */
+export function applyingMember(): LocalMember | undefined {
+  const open = callsOpen > 0 ? calls.getStore() : undefined;
+  return trusted ?? (open?.open ? open.member : undefined);
+}
+
+/** True if the caller is in the function of a group that gets sends. A backlog may be waiting for that function. */
+export function isInTarget(): boolean {
+  return (applyingMember()?.membership.systemState?.counters.size ?? 0) > 0;
+}
+
+/** The members that have been warned of {@link warnIfRepeated}. */
+const warned = new WeakSet<LocalMember>();
+
+/**
+ * Called with each message to a group. Warns once if a replicated function sends it to another group at a replica where
+ * `ctx.mine` is false: then all replicas do.
+ */
+export function warnIfRepeated(target: string): void {
+  const member = applyingMember();
+  if (!member || member.membership.call?.mine !== false || member.group === target) return;
+  if (member.settings.kind !== 'replicated' || warned.has(member)) return;
+  warned.add(member);
+  member.log.warn(
+    `the function of '${member.group}' dispatches to '${target}' at every replica, so that group gets the message ` +
+      'several times. Use ctx.send, which delivers it once',
+  );
+}

@@ -1,0 +1,46 @@
+/** What the user has passed to `spawnReplicated` or `spawnMember`: the function and the props, without their types. */
+import type { Earlier, ReplicatedProps } from '../../types/props.js';
+import type { View } from '../../types/views.js';
+
+type AboutState =
+  | 'initialState'
+  | 'immutable'
+  | 'snapshot'
+  | 'summary'
+  | 'digest'
+  | 'deadline'
+  | 'isEmpty'
+  | 'setAside';
+
+/** A member's function and props. docs/reference/options.md describes the props. */
+export interface Behavior extends Required<
+  Pick<ReplicatedProps<unknown, unknown>, AboutState | 'accept' | 'onTransfer'>
+> {
+  readonly f: (state: unknown, msg: unknown, ctx: unknown) => unknown;
+  readonly onView: ((state: unknown, view: View, ctx: unknown) => unknown) | undefined;
+  readonly onDirect: ((state: unknown, msg: unknown, ctx: unknown) => unknown) | undefined;
+  readonly restore: ((snapshot: unknown, earlier: Earlier<unknown, unknown>) => unknown) | undefined;
+  /** Only shards and tools have it: see member/composing/held.ts. */
+  readonly onHold?: ((state: unknown, isHeld: boolean, mark: string) => void) | undefined;
+  /** True if the messages count as no writes when two domains meet. Only rate limits and topics in memory have it. */
+  readonly isTransient?: boolean;
+  /** True if the user has given an `onCrash`. */
+  readonly isSupervised: boolean;
+  /** False if the function has no parameter for the context: see messages/unanswered.ts. */
+  readonly mayReply: boolean;
+  /** True if `undefined` is a valid state: see member/returned.ts. */
+  readonly mayBeUndefined: boolean;
+  readonly initialStateFunc: ((ctx: unknown) => unknown) | undefined;
+}
+
+/** The versions that a member can run: see member/versions/. */
+export interface Versioning {
+  /** By version, the oldest first. */
+  readonly behaviors: ReadonlyMap<number, Behavior>;
+  /** The version with which a new group begins. */
+  readonly first: () => number;
+  /** See `ShardLayer.earlierVersions`. */
+  readonly earlier?: { readonly areHeld: boolean; readonly remedy: string } | undefined;
+  /** Returns the state for a later version, or a promise of it, and leaves the given one alone. */
+  readonly upgrade: (state: unknown, from: number, to?: number) => unknown;
+}

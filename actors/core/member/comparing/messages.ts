@@ -1,0 +1,42 @@
+/** What replicas tell each other in the rounds of rounds.ts, as JSON. */
+import { isStep, type Path } from '../../../storage/codec/fingerprint.js';
+import type { ResultRange } from '../../queues/results.js';
+
+/** Names the parts to compare, and the time of the group at which to stop. */
+export interface Plan {
+  readonly round: number;
+  readonly time: number;
+  readonly lead: number;
+  /** See `basisOf`. */
+  readonly basis: number;
+  readonly paths: readonly Path[];
+  /** True to compare the snapshots instead, since states that have one differ at these paths. */
+  readonly isWhole: boolean;
+}
+
+/** Without results: the member cannot take part now. Without hashes: it compares no state. */
+export interface Report {
+  readonly round: number;
+  readonly results?: ResultRange;
+  readonly hashes?: readonly number[];
+}
+
+/** `differs` tells a member in what it differs from the oldest. */
+export type Message = { plan: Plan } | { report: Report } | { differs: string };
+
+/** Reads a message. Throws a `SyntaxError` or a `TypeError` if it is malformed. */
+export function messageIn(payload: Uint8Array): Message {
+  const message = JSON.parse(Buffer.from(payload).toString()) as Message;
+  if (!isSound(message)) throw new TypeError('malformed message');
+  return message;
+}
+
+function isSound(message: Message): boolean {
+  if ('plan' in message) {
+    const { round, time, lead, paths } = message.plan;
+    return [round, time, lead].every(Number.isFinite) && lead > 0 && paths.every((path) => path.every(isStep));
+  }
+  if (!('report' in message)) return typeof message.differs === 'string';
+  const { results = { from: 0, to: 0, cells: [] }, hashes = [] } = message.report;
+  return [hashes, [results.from, results.to], results.cells].every((list) => list.every(Number.isInteger));
+}

@@ -1,0 +1,118 @@
+/** Notes the results of a member's function, for the other replicas (rounds.ts) and for its log (logged.ts). */
+import { inspect } from 'node:util';
+import { hashOfBytes, hashOfText, hintsIn, mixed, type Path, type Print } from '../../../storage/codec/fingerprint.js';
+import { asContents } from '../../../../lib/contents.js';
+import type { StagedEffect } from '../../host/replica/effect-state.js';
+import type { Host, LocalMember } from '../../host/host.js';
+import type { Comparing } from '../../host/replica/membership.js';
+
+/** A member keeps its last message of up to this size, since that may name keys of the state. */
+export const hintBytesMax = 4096;
+/** A shard remembers the keys of so many calls at least. */
+const keysMin = 4096;
+/** A node spends so much work a millisecond on the samples for each purpose, and saves up for a second. */
+const workPerMilli = 20;
+
+/** True if somebody wants the results. */
+export function isRecorded({ forPeers, forLog }: Comparing): boolean {
+  return forPeers !== undefined || forLog !== undefined;
+}
+
+/** Notes an encoded reply, without its mark. */
+export function noteReply({ forPeers, forLog }: Comparing, position: number, bytes: Uint8Array): void {
+  const hash = hashOfBytes(bytes, 1);
+  forPeers?.add(position, 'reply', hash);
+  forLog?.add(position, 'reply', hash);
+}
+
+/** Notes the sends and timers of one message. */
+export function noteEffects({ forPeers, forLog }: Comparing, position: number, effects: readonly StagedEffect[]): void {
+  let hash = 0;
+  for (const effect of effects) {
+    if (effect.kind === 'send') hash = mixed(hashOfText(effect.target, hash), effect.hash);
+    else if (effect.kind === 'cancel') hash = hashOfText(effect.name, hash);
+    else hash = mixed(hashOfText(effect.message, hashOfText(effect.name ?? '', hash)), effect.at);
+    if (effect.kind === 'after' && effect.every) hash = mixed(hash, effect.every);
+  }
+  forPeers?.add(position, 'effects', hash);
+  forLog?.add(position, 'effects', hash);
+}
+
+/** Notes the keyed actor that a position is for. */
+export function noteKey(comparing: Comparing, position: number, key: string): void {
+  if (!isRecorded(comparing)) return;
+  const keys = (comparing.keys ??= []);
+  if (keys.push(position, key) > 4 * keysMin) keys.splice(0, 2 * keysMin);
+}
+
+/** What the members compare: the actors of a shard, the user's digest, or the state. Throws as `digest` does. */
+export function comparedIn({ behavior, membership: { state }, host, group }: LocalMember): unknown {
+  return host.routes.has(group)
+    ? (state as { actors: unknown }).actors
+    : behavior.digest
+      ? behavior.digest(state)
+      : state;
+}
+
+/** As {@link comparedIn}, for a repair. Only that compares a group of several shards. */
+export function allComparedIn(member: LocalMember): unknown {
+  const { host, group, membership } = member;
+  const others = host.routes.has(group) && (membership.state as { others?: { actors: unknown }[] }).others;
+  return others ? [comparedIn(member), ...others.map(({ actors }) => actors)] : comparedIn(member);
+}
+
+/** What fingerprints of the state rest on. A deploy may change that, and leave the state as it is. */
+export function basisOf(member: LocalMember): number {
+  return isOpaque(member) ? 2 : member.behavior.digest && !member.host.routes.has(member.group) ? 1 : 0;
+}
+
+/** True if only its `snapshot` tells which parts of a state count. */
+export function isOpaque({ behavior, host, group }: LocalMember): boolean {
+  return behavior.snapshot !== undefined && behavior.digest === undefined && !host.routes.has(group);
+}
+
+/** Keys at which the state has probably changed after this position, the latest first. */
+export function hintsOf({ membership: { comparing } }: LocalMember, after: number): Iterable<unknown> {
+  const { keys, message } = comparing;
+  if (!keys) return hintsIn(message);
+  const hints = new Set<unknown>();
+  for (let i = keys.length - 2; i >= 0 && (keys[i] as number) > after && hints.size < 256; i -= 2)
+    hints.add(keys[i + 1]);
+  return hints;
+}
+
+/** In words: the position, and the key or the part of the state. */
+export function placeOf({ host, group, membership }: LocalMember, position: number, path: Path = []): string {
+  const { keys = [] } = membership.comparing;
+  const route = host.routes.get(group);
+  const key = path[0] ?? (keys.includes(position) ? keys[keys.indexOf(position) + 1] : undefined);
+  if (key === undefined) return `at position ${position}`;
+  const steps = route ? [route.label(String(key))] : path;
+  const shown = steps.map((step) => inspect(step, { maxStringLength: 100 })).join('.');
+  // a path within a state may name the key of a map or of a session
+  return `of key ${route ? shown : asContents(shown)} at position ${position}`;
+}
+
+/** A token bucket for each node, which limits the work on samples. */
+export class Allowance {
+  readonly #paidUntil = new WeakMap<Host, number>();
+
+  /** The work that the node may do now; negative if it has done too much. */
+  left(host: Host): number {
+    return workPerMilli * Math.min(1000, host.runtime.now() - (this.#paidUntil.get(host) ?? -Infinity));
+  }
+
+  /** Takes fingerprints for about `least` work, or up to `most` if there is credit. True if it has taken the last. */
+  draw(host: Host, prints: Iterator<Print, void>, into: Print[], [least, most]: readonly [number, number]): boolean {
+    const left = this.left(host);
+    let [work, isDone] = [0, false];
+    while (!isDone && work < Math.max(least, Math.min(left, most))) {
+      const { value } = prints.next();
+      isDone = value === undefined;
+      if (value) work += 4 + value[2] + value[0].join().length / 16;
+      if (value) into.push(value);
+    }
+    this.#paidUntil.set(host, host.runtime.now() - Math.max(-most, left - work) / workPerMilli);
+    return isDone;
+  }
+}

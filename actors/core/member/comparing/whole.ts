@@ -1,0 +1,34 @@
+/** The fingerprint of a whole state, in steps. */
+import { hashOfText, mixed, printsOf } from '../../../storage/codec/fingerprint.js';
+import { contentOf } from '../../../storage/codec/snapshot.js';
+import type { LocalMember } from '../../host/host.js';
+import { Budget, nextRound } from '../../host/runtime/run-loop.js';
+import { servedTablets } from '../../../storage/store/keeping/stored-state.js';
+import type { Summary } from '../../../storage/store/volume.js';
+import { allComparedIn, isOpaque } from './recording.js';
+import { isSettled } from '../../../../lib/member/phase.js';
+
+/** That of the state now. Unless that is opaque, the actor has to wait for it. Rejects as the user's functions throw. */
+export async function printOfWhole(member: LocalMember): Promise<number> {
+  const { behavior, membership, host } = member;
+  const { scheduler } = host.runtime;
+  const value = isOpaque(member) ? behavior.snapshot?.(membership.state) : allComparedIn(member);
+  const tablets = host.routes.has(member.group) ? servedTablets(membership.state) : [];
+  const summaries: Summary[] = [];
+  for (const data of tablets) {
+    const frozen = host.tablets.open(data).freeze();
+    summaries.push(await frozen.summary().finally(() => frozen.close()));
+  }
+  const pieces = (isOpaque(member) ? contentOf(value) : undefined) ?? [value, ...summaries].values();
+  let [sum, budget] = [0, new Budget(scheduler)];
+  for await (const piece of { [Symbol.asyncIterator]: () => pieces as AsyncIterator<unknown> }) {
+    for (const [path, hash] of printsOf(piece, undefined, [], true)) {
+      sum = (sum + mixed(hashOfText(path.join()), hash)) | 0;
+      if (!budget.spend()) continue;
+      await nextRound(scheduler);
+      if (!isSettled(member)) throw new Error('the member leaves');
+      budget = new Budget(scheduler);
+    }
+  }
+  return 2 * sum;
+}

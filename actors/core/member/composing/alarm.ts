@@ -1,0 +1,121 @@
+/**
+ * A group's time moves only with its messages. So the oldest member multicasts when a deadline has come: one
+ * `kindFire` for each timer of `ctx.after` that is due, or the message that the prop `deadline` names.
+ *
+ * The alarm only makes messages. The replicas decide from the time of a message what is due, so a message too many or
+ * too early does no harm, and a successor needs nothing from the last oldest member.
+ */
+import { backoff } from '../../../../lib/backoff.js';
+import type { Delivery } from '../../../../lib/events.js';
+import { hasState, isSending, isSettled } from '../../../../lib/member/phase.js';
+import { internal, kindFire } from '../../../storage/codec/internal.js';
+import { messageOfThrown } from '../../../storage/codec/thrown.js';
+import { Alarm } from '../../host/replica/effect-state.js';
+import type { LocalMember } from '../../host/host.js';
+import { noteOf } from '../../host/registry.js';
+import { isFenced } from '../../host/shard-route.js';
+import { roomOf, send, sendInMembership } from '../../messages/sending.js';
+import { classOf } from '../../queues/receipts.js';
+import type { Deadline } from '../../types/composing.js';
+import { GroupFull, GroupWedged } from '../../errors/errors.js';
+import { groupTimeOf } from './group-time.js';
+import { later } from './relay.js';
+import { holdsDeadline } from './hold.js';
+
+/** The alarm reads the clock at least this often, in milliseconds: timers stop while a machine sleeps. */
+const pollMillis = 500;
+/** The least wait for a time that is still to come, and the wait after a full queue, in milliseconds. */
+const waitMillisMin = 2;
+const retryMillis = 20;
+/** The longest pause before a `deadline` at which the function has thrown comes again, in milliseconds. */
+const backOffMillisMax = 10_000;
+/** So many timers fire in one step. The next step begins when they have. */
+const firesMax = 1000;
+
+/** Sets the alarm to the next deadline. Called after each batch of the member. */
+export function keepTime(member: LocalMember): void {
+  const { membership, outbox } = member;
+  if (!hasState(member) || membership.view?.rank !== 0) return;
+  // most batches bring no earlier deadline, so that comes first
+  const own = dueOf(member, deadlineOf(member));
+  const at = membership.systemState ? Math.min(nextTimerOf(member), own) : own;
+  if (at >= (membership.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
+  const alarm = (membership.alarm ??= new Alarm());
+  if (alarm.sent > (outbox.deliveredByClass[classOf('total', true)] ?? 0)) return;
+  setAlarm(member, alarm, at, at <= membership.time ? 0 : Math.max(waitMillisMin, at - groupTimeOf(member)));
+}
+
+function setAlarm(member: LocalMember, alarm: Alarm, at: number, millis: number): void {
+  member.host.runtime.cancel(alarm.timer);
+  alarm.at = at;
+  alarm.timer = later(member, Math.min(millis, pollMillis), () => ring(member, alarm));
+}
+
+/** The deadline of the next timer, if it is up to this member. */
+function nextTimerOf(member: LocalMember): number {
+  const { systemState, view } = member.membership;
+  const at = view?.rank === 0 ? systemState?.timers.first?.at : undefined;
+  return at === undefined || isFenced(member) ? Infinity : at;
+}
+
+function dueOf({ membership }: LocalMember, own: Deadline<unknown> | undefined): number {
+  return Math.max(own?.at ?? Infinity, membership.alarm?.retryAt ?? -Infinity);
+}
+
+/** Called when a message is left out. If it is this member's for a `deadline`, the next attempt backs off. */
+export function delayDeadline(member: LocalMember, { from, message }: Delivery): void {
+  const { alarm } = member.membership;
+  if (alarm?.attempt !== message || from.id !== member.outbox.node) return;
+  alarm.attempt = 0;
+  alarm.retryAt = groupTimeOf(member) + backoff(retryMillis, backOffMillisMax, alarm.failures++);
+}
+
+function sendDeadline(member: LocalMember, alarm: Alarm, { message }: Deadline<unknown>): void {
+  if (alarm.attempt > 0) alarm.failures = 0;
+  alarm.sent = alarm.attempt = send(member, message, 'total', true);
+}
+
+/** The state's own deadline. */
+function deadlineOf(member: LocalMember): Deadline<unknown> | undefined {
+  const { behavior, membership, group } = member;
+  if (holdsDeadline(member)) return undefined;
+  try {
+    const next = behavior.deadline?.(membership.state);
+    if (next === undefined) return undefined;
+    if (typeof next.at !== 'number' || Number.isNaN(next.at)) throw new TypeError(`'at' is ${String(next.at)}`);
+    return next;
+  } catch (error) {
+    noteFault(member, `deadline of '${group}' must return { at, message } or undefined`, error);
+    return undefined;
+  }
+}
+
+function noteFault(member: LocalMember, what: string, error: unknown): void {
+  noteOf(member, 'error', 'deadline', `${what}: ${messageOfThrown(error)}`);
+}
+
+function ring(member: LocalMember, alarm: Alarm): void {
+  alarm.at = Infinity;
+  // the state may be half changed; the end of the batch sets the alarm again
+  if (member.batch === 'running' || !isSettled(member) || !isSending(member)) return;
+  const now = groupTimeOf(member);
+  const own = deadlineOf(member);
+  const at = Math.min(nextTimerOf(member), dueOf(member, own));
+  try {
+    if (nextTimerOf(member) <= now) return fireDue(member, alarm, now);
+    if (own && at <= now) return sendDeadline(member, alarm, own);
+  } catch (error) {
+    if (error instanceof GroupFull || error instanceof GroupWedged)
+      return setAlarm(member, alarm, -Infinity, retryMillis);
+    noteFault(member, `the message for a deadline of '${member.group}' cannot be sent`, error);
+  }
+  if (at < Infinity) setAlarm(member, alarm, at, at <= now ? pollMillis : Math.max(waitMillisMin, at - now));
+}
+
+function fireDue(member: LocalMember, alarm: Alarm, now: number): void {
+  // half of the room stays for the member's own multicasts
+  const most = Math.min(firesMax, Math.ceil(roomOf(member) / 2));
+  const fire = internal(kindFire, new Uint8Array(0));
+  for (let left = member.membership.systemState?.timers.countDue(now, most) ?? 0; left > 0; left--)
+    alarm.sent = sendInMembership(member, fire);
+}

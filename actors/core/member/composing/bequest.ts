@@ -1,0 +1,116 @@
+/** The share of a group's system state that follows some of its shards into another group (rules M13 and M14). */
+import { copyOfValue } from '../../../storage/codec/copying.js';
+import type { Precedent } from '../../../storage/codec/precedents.js';
+import { prefixBytes } from '../../../storage/codec/send-batch.js';
+import { messageAt } from '../../../storage/codec/trace-context.js';
+import { decodePart } from '../../../storage/codec/values.js';
+import { ifPossible } from '../../../storage/disk/failures.js';
+import type { LocalMember } from '../../host/host.js';
+import {
+  addCounter,
+  addFailed,
+  addPrecedent,
+  type Counter,
+  counterKey,
+  dropStaleCursors,
+  type FailedMessage,
+  FailedMessages,
+  outboxSharesOf,
+  releaseShares,
+  type SystemState,
+} from '../../host/replica/system-state.js';
+import { PendingTimer } from '../../queues/timers.js';
+import { cancelTimer, systemStateOf } from './effects.js';
+import { traceTimer } from './tracing.js';
+import { timeUnder } from './held.js';
+
+/** It is plain data, and never changes. */
+export interface Bequest {
+  /** In the order of their making. */
+  readonly timers: readonly (readonly [at: number, name: string, message: string, every: number | undefined])[];
+  /** Their parts count from the first shard that leaves. */
+  readonly counters: readonly Counter[];
+  readonly precedents: readonly Precedent[];
+  readonly failed: readonly FailedMessage[];
+  /** True during the hold of a restored copy. */
+  readonly isHeld?: boolean;
+}
+
+/** A bequest from before a hold, as it is during that. */
+export function heldBequest(bequest: Bequest): Bequest {
+  return {
+    ...bequest,
+    isHeld: true,
+    timers: bequest.timers.map(([at, ...rest]) => [timeUnder(true, at), ...rest]),
+    counters: bequest.counters.map((counter) => ({ ...counter, isOfBackup: true })),
+  };
+}
+
+/** Keeps the first `width` shards, and takes what belongs to the others out of the system state. The outbox stays. */
+export function bequeath(
+  member: LocalMember,
+  width: number,
+  timerNames: Iterable<string>,
+  isLeaving: (key: string) => boolean,
+): Bequest {
+  const { group } = member;
+  const systemState = systemStateOf(member);
+  const leaving = [...timerNames].flatMap((name) => systemState.timers.named(name) ?? []);
+  leaving.sort((one, other) => one.number - other.number);
+  for (const { name = '' } of leaving) cancelTimer(member, name);
+  const unconfirmed = [...systemState.outboxes].flatMap(([target, logs]) =>
+    logs.map(({ epoch, last }): Precedent => [target, group, epoch, last]),
+  );
+  return {
+    timers: leaving.map(({ at, name = '', message, every }) => [at, name, message, every]),
+    counters: narrow(systemState, width),
+    precedents: [...systemState.precedents.values(), unconfirmed].flat(),
+    failed: takeFailed(member, isLeaving),
+    ...(systemState.held && { isHeld: true }),
+  };
+}
+
+/** Stops counting for the other shards, also in the middle of a batch. Returns their counters. */
+function narrow(systemState: SystemState, width: number): Counter[] {
+  const leaving = [...systemState.counters.values()].flat().filter(({ part }) => part >= width);
+  systemState.keptShares = outboxSharesOf(systemState);
+  systemState.width = width;
+  releaseShares(systemState);
+  for (const counter of leaving) systemState.counters.delete(counterKey(counter));
+  dropStaleCursors(systemState);
+  return leaving.map((counter) => ({ ...counter, part: counter.part - width }));
+}
+
+/** Only the group that holds its key can retry a message. */
+function takeFailed(
+  { host, membership: { failed } }: LocalMember,
+  isLeaving: (key: string) => boolean,
+): FailedMessage[] {
+  if (!failed) return [];
+  const leaving: FailedMessage[] = [];
+  for (const message of failed.messages.values()) {
+    const [id, , , , payload] = message;
+    const start = messageAt(payload, prefixBytes, payload.length);
+    const key = ifPossible(() => (decodePart(payload, host.refs, start, payload.length) as unknown[])[0]);
+    if (typeof key !== 'string' || !isLeaving(key)) continue;
+    leaving.push(message);
+    failed.messages.delete(id);
+    failed.bytes -= payload.length;
+  }
+  return leaving;
+}
+
+/** Puts it into the system state of a new group. */
+export function inherit(member: LocalMember, bequest: Bequest): void {
+  const systemState = systemStateOf(member);
+  const { timers } = systemState;
+  if (bequest.isHeld) systemState.held = new Map();
+  for (const [at, name, message, every] of bequest.timers) {
+    const timer = new PendingTimer(at, ++timers.made, name, message, every);
+    timers.add(timer);
+    traceTimer(member, 'set', timer);
+  }
+  for (const counter of bequest.counters) addCounter(systemState, copyOfValue(counter));
+  for (const precedent of bequest.precedents) addPrecedent(systemState, precedent);
+  for (const message of bequest.failed) addFailed((member.membership.failed ??= new FailedMessages()), message);
+}

@@ -1,0 +1,95 @@
+/**
+ * The *hold* of a copy that was restored under another domain name: the work that its backup had stored does not begin.
+ * The restore ends each log with one multicast, and an operator's release is another. So the hold is replicated state.
+ */
+import type { Delivery } from '../../../../lib/events.js';
+import { bodyOf } from '../../../storage/codec/internal.js';
+import { timeUnder } from './held.js';
+import type { LocalMember } from '../../host/host.js';
+import { unnumbered, type SystemState } from '../../host/replica/system-state.js';
+import type { SendLog } from '../../queues/send-log.js';
+import { PendingTimer } from '../../queues/timers.js';
+import { systemStateOf } from './effects.js';
+import { traceHold, traceTimer } from './tracing.js';
+
+/** True while this member's group is held. */
+export function isHeld(member: LocalMember | undefined): boolean {
+  return member?.membership.systemState?.held !== undefined;
+}
+
+/** The number of a group's outgoing sends that are held. */
+export function heldSendsIn(systemState: SystemState | undefined): number {
+  return [...(systemState?.held?.values() ?? [])].flat().reduce((sum, log) => sum + log.count, 0);
+}
+
+/** True if a user's `deadline` may be work from the backup. The message of a newer one could do that work too. */
+export function holdsDeadline(member: LocalMember): boolean {
+  const { systemState, version } = member.membership;
+  return isHeld(member) && !member.behavior.onHold && systemState?.idleVersion !== version;
+}
+
+/** What the log and `explain` say of a hold. */
+export const holdText =
+  'the timers, sends, calls and jobs from the backup are held, since this domain is a copy: see nact-groups hold show';
+
+/** Applies a multicast that begins or ends the hold. */
+export function takeHold(member: LocalMember, item: Delivery): void {
+  const begins = bodyOf(item.payload)[0] === 1;
+  if (item.request !== null || (!begins && !isHeld(member))) return;
+  const systemState = systemStateOf(member);
+  moveTimers(member, begins, item);
+  // a release numbers some sends, so they are traced afterwards
+  const moved = [...((begins ? systemState.outboxes : systemState.held) ?? [])];
+  if (begins) holdSends(systemState);
+  else releaseSends(systemState, item);
+  for (const [to, logs] of moved) for (const log of logs) traceHold(member, begins, to, log, item);
+  systemState.idleVersion = begins && isIdle(member) ? member.membership.version : undefined;
+  member.behavior.onHold?.(member.membership.state, begins, `${item.time}/${item.position}`);
+}
+
+/** True if the user's `deadline` finds nothing to do. */
+function isIdle({ behavior: { deadline, onHold }, membership }: LocalMember): boolean {
+  try {
+    return !onHold && deadline !== undefined && deadline(membership.state) === undefined;
+  } catch {
+    // the alarm reports it after the release
+    return false;
+  }
+}
+
+function moveTimers(member: LocalMember, begins: boolean, item: Delivery): void {
+  const { timers } = systemStateOf(member);
+  for (const timer of timers.all().toSorted((one, other) => one.number - other.number)) {
+    const moved = new PendingTimer(timeUnder(begins, timer.at), ++timers.made, timer.name, timer.message, timer.every);
+    timers.remove(timer);
+    traceTimer(member, 'cancel', timer, item);
+    timers.add(moved);
+    traceTimer(member, 'set', moved, item);
+  }
+}
+
+/** An epoch begins with the next view, so later sends need none of these numbers. */
+function holdSends(systemState: SystemState): void {
+  const held = (systemState.held ??= new Map<string, SendLog[]>());
+  for (const [target, logs] of systemState.outboxes) held.set(target, [...(held.get(target) ?? []), ...logs]);
+  for (const counter of [...systemState.counters.values()].flat()) counter.isOfBackup = true;
+  systemState.outboxes.clear();
+  systemState.unconfirmed = 0;
+  systemState.unconfirmedWeight = 0;
+}
+
+/** Sends keep their numbers, since a target may have taken some just before the backup. */
+function releaseSends(systemState: SystemState, { position }: Delivery): void {
+  const { held = [], outboxes, epoch, view } = systemState;
+  systemState.held = undefined;
+  for (const [target, logs] of held) {
+    outboxes.set(target, [...logs, ...(outboxes.get(target) ?? [])]);
+    for (const [i, log] of logs.entries()) {
+      if (log.epoch === unnumbered) log.epoch = `${epoch}/${position}/${i}`;
+      log.end ??= { view: view.id, successor: epoch };
+      log.isOfBackup = true;
+      systemState.unconfirmed += log.count;
+      systemState.unconfirmedWeight += log.weight;
+    }
+  }
+}

@@ -1,0 +1,46 @@
+/** `ctx.send` to an actor that is no group. It lives in one process, so one replica dispatches, and no state keeps that. */
+import { dispatch } from 'nact';
+import type { Delivery } from '../../../../lib/events.js';
+import { decodeValue } from '../../../storage/codec/values.js';
+import { summaryOf } from '../../../storage/codec/thrown.js';
+import type { LocalMember } from '../../host/host.js';
+import { type NactRef, outside } from '../../host/nact/nact-internals.js';
+import { deadLetter, reach, RemoteRef } from '../../messages/remote.js';
+
+/**
+ * What to do when the function has returned. The replica on the actor's node dispatches, or else the one that has sent the
+ * cause; for a view that is the oldest. A member that leaves applies its own multicasts, but may miss the last of others.
+ * A shard's members leave whenever it moves, so there the sender of the cause always dispatches.
+ */
+export function tellingOf(
+  { host, group, membership, isDurable }: LocalMember,
+  to: NactRef,
+  message: Uint8Array,
+  cause?: Delivery,
+): () => void {
+  const { view, me, isRecovering, call } = membership;
+  const [kind, first, second] = host.refs.pack(to) as unknown[];
+  // an actor of a system outside the domain can only be one of this process
+  const node = kind === 'member' ? second : (first ?? me?.id);
+  const near = host.routes.has(group) ? undefined : view?.members.find(({ id }) => id === node);
+  const teller = near ?? view?.members[cause?.fromRank ?? 0];
+  const tellings = (membership.tellings ??= []);
+  if (isRecovering || me !== teller) return () => {};
+  const tell = (): void => {
+    try {
+      const value = decodeValue(message, host.refs);
+      // nact drops a dispatch once the system has been stopped, but its members still apply their last messages
+      if (to instanceof RemoteRef) reach(host, to).dispatch(value);
+      else dispatch(outside(to), value);
+    } catch (error) {
+      deadLetter(host, 'ctx.send', String(to.path), summaryOf(error));
+    }
+  };
+  // if a crash lost the cause, it could come again, as a timer does
+  return isDurable ? () => tellings.push([call?.position ?? 0, tell]) : tell;
+}
+
+/** Called when all members have everything up to this position on disk. */
+export function tellUpTo({ membership: { tellings } }: LocalMember, position: number): void {
+  for (const [, tell] of tellings?.splice(0, tellings.findLastIndex(([cause]) => cause <= position) + 1) ?? []) tell();
+}

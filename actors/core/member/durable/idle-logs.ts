@@ -1,0 +1,135 @@
+/**
+ * A shard's log is *idle* if it lies in the directory of a node that does not host those actors, whatever the reason. The
+ * node tells their placement, so that nobody takes the shard for lost (rule U8).
+ */
+import { dirname, join } from 'node:path';
+import { must } from '../../../../lib/assert.js';
+import { incarnationOf, nameOf } from '../../../../lib/ids.js';
+import { isSettled } from '../../../../lib/member/phase.js';
+import { type GroupMember, nodeByIncarnation } from '../../../../lib/membership/configuration.js';
+import { placedShard } from '../../../../lib/membership/shards.js';
+import { isSharded } from '../../../../lib/membership/group-modes.js';
+import { nodeFolders } from '../../../storage/disk/directory.js';
+import { ifPossible } from '../../../storage/disk/failures.js';
+import { escapeName, folderLock, parseLogName } from '../../../storage/disk/names.js';
+import type { Host } from '../../host/host.js';
+import type { IdleLogs } from '../../host/shard-route.js';
+import { finished } from '../../messages/payload.js';
+import { outsideOf, refToGroup } from '../../messages/references.js';
+import { sendRequest } from '../../messages/requesting.js';
+import { send } from '../../messages/sending.js';
+
+/** The time from a change of the domain to a look, and between two looks while logs are idle. In milliseconds. */
+const soonMillis = 250;
+const repeatMillis = 60_000;
+/** How long a node tries to reach a placement, in milliseconds. */
+const patienceMillis = 5000;
+
+/** What a node remembers between its looks. */
+interface Watch {
+  /** The delays of the looks that are due. */
+  readonly due: Set<number>;
+  /** Why it was refused, by the name of the actors. */
+  readonly misfits: Map<string, string>;
+  /** The actors of which its last look has found logs. */
+  told: string[];
+}
+
+const watches = new WeakMap<Host, Watch>();
+
+function watchOf(host: Host): Watch {
+  return watches.getOrInsertComputed(host, () => ({ due: new Set(), misfits: new Map(), told: [] }));
+}
+
+/** Call it after each change of the domain. */
+export function watchIdleLogs(host: Host, millis = soonMillis): void {
+  if (!host.disk || !host.incarnation.core?.membership.ledger.groupRecords.size) return;
+  const watch = watchOf(host);
+  if (watch.due.has(millis)) return;
+  watch.due.add(millis);
+  const look = (): void => {
+    watch.due.delete(millis);
+    if (host.phase !== 'running' || host.isFinishing) return;
+    const found = logsAt(host, (name) => !hosts(host, name));
+    if (!found) return watchIdleLogs(host, repeatMillis);
+    for (const name of new Set([...watch.told, ...found.keys()]))
+      tell(host, name, found.get(name) ?? [], host.refusals.has(name) ? watch.misfits.get(name) : undefined);
+    watch.told = [...found.keys()];
+    if (found.size > 0) watchIdleLogs(host, repeatMillis);
+  };
+  host.runtime.after(millis, look, 'background');
+}
+
+function hosts({ members }: Host, name: string): boolean {
+  return members.get(name)?.sharded?.isHost === true;
+}
+
+/** Tells at once why this node is refused as a host of these actors, since its process may end now. */
+export function tellRefusal(host: Host, name: string, why: string): void {
+  watchOf(host).misfits.set(name, why);
+  tell(host, name, logsAt(host, (each) => each === name)?.get(name) ?? [], why);
+}
+
+/** For a node that stops because one log needs another program. That makes the logs of all its actors idle. */
+export function tellStop(host: Host, why: string): void {
+  if (host.phase === 'running') for (const [name, logs] of logsAt(host, () => true) ?? []) tell(host, name, logs, why);
+}
+
+/** The logs of running actors that this node has or could take over, by their name. Undefined if the disk fails. */
+function logsAt(host: Host, matters: (name: string) => boolean): Map<string, IdleLogs['logs']> | undefined {
+  const { core, domain: config, id } = host.incarnation;
+  const found = new Map<string, [shard: number, view: number][]>();
+  if (!core || !config || !host.disk) return found;
+  const shards = new Map(
+    [...core.membership.ledger.groupRecords].flatMap(([group, { former }]) => {
+      const shard = placedShard(config.groups, group);
+      return shard && matters(shard.name) ? [[escapeName(group), { ...shard, group, former }] as const] : [];
+    }),
+  );
+  if (shards.size === 0) return found;
+  const { files, path: own } = host.disk.folder;
+  const isFree = (path: string): boolean => path === own || !files.seemsLocked(join(path, folderLock));
+  const folders = ifPossible(() => nodeFolders(files, dirname(own), isFree));
+  if (!folders) return undefined;
+  for (const file of folders.flatMap(({ names }) => names)) {
+    const { escaped = '', incarnation = 0 } = parseLogName(file) ?? {};
+    const shard = shards.get(escaped);
+    // not every system shows that the folder of a living node is locked
+    if (!shard || (nodeByIncarnation(config, incarnation)?.id ?? id) !== id) continue;
+    const group = config.groups.get(shard.group);
+    const isWriter = ({ node }: GroupMember): boolean => incarnationOf(node) === incarnation;
+    const view = group?.members.some(isWriter) ? group.view : (shard.former.findLast(isWriter)?.last ?? 0);
+    found.getOrInsertComputed(shard.name, () => []).push([shard.shard, view]);
+  }
+  return found;
+}
+
+function causeAt(host: Host, name: string, misfit: string | undefined): string {
+  const program = `the program at ${nameOf(host.incarnation.id)}`;
+  if (misfit !== undefined) return `${program} does not fit what is stored: ${misfit}`;
+  const sharded = host.members.get(name)?.sharded;
+  if (sharded) return `${program} has the data, but says replica: false; start it without that`;
+  return `${program} has the data, but does not spawn it: start one that does; renamed objects need storedAs: '${name}'`;
+}
+
+function tell(host: Host, name: string, logs: IdleLogs['logs'], misfit: string | undefined): void {
+  const { domain: config, id: node } = host.incarnation;
+  const settings = config?.groups.get(name)?.settings;
+  if (!config || !settings || !isSharded(settings)) return;
+  const idle: IdleLogs = {
+    node,
+    why: causeAt(host, name, misfit),
+    isMisfit: misfit !== undefined,
+    domain: config.id,
+    logs,
+  };
+  const message = { kind: 'idle', idle };
+  const member = host.members.get(name);
+  // it fails at a node that is wedged or has left, and the next look tells again
+  ifPossible(() => {
+    if (member?.sharded && isSettled(member)) return send(member, message, 'total', true);
+    const placement = must(outsideOf(refToGroup(host, name, undefined, patienceMillis)), 'the group of a ref');
+    const payload = finished(host, placement.codec.encode(message));
+    return sendRequest(placement, { bytes: payload.length, end: () => undefined }, payload, 0);
+  });
+}

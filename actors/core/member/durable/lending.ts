@@ -1,0 +1,110 @@
+/**
+ * The transfer of a state with tablets. Its first chunk is an *offer*, by which the joiner pulls the rows. The other chunks
+ * have the state without them.
+ *
+ * Invariant: the last chunk leaves only when the joiner has all rows. So the core never counts a joiner that lacks
+ * some, and names another donor if this one goes.
+ */
+import { must } from '../../../../lib/assert.js';
+import type { GroupItem, TransferToken, ViewInfo } from '../../../../lib/events.js';
+import { hasState, isGone } from '../../../../lib/member/phase.js';
+import { concat } from '../../../../lib/wire/bytes.js';
+import { decode } from '../../../storage/codec/decoder.js';
+import { encode } from '../../../storage/codec/encoder.js';
+import { refusalOf, type SnapshotEncoder, stateEncoder } from '../../../storage/codec/snapshot.js';
+import { noRefs } from '../../../storage/codec/wire-format.js';
+import { type LocalMember, tell } from '../../host/host.js';
+import type { Journal } from '../../host/journal/journal.js';
+import type { Descent, RowLoan, RowTransfers } from '../../../storage/store/row-transfers.js';
+import { copyWith, tabletsIn, totalOf } from '../../../storage/store/keeping/stored-state.js';
+import { behind, withHeads } from '../state-head.js';
+import { refusing, startInstead } from '../transfer.js';
+import { addState } from './snapshots.js';
+
+/** No state begins with these bytes: see ../state-head.ts. */
+const mark = Uint8Array.of(0xff, 0xff, 0xff, 0xfc);
+/** Fewer rows than this travel in the state, if they are all in memory. In bytes. */
+const lentBytesMin = 64 * 1024;
+
+/** True if the member's state cannot be sent as it is, or should not. */
+export function hasRowsToLend({ host, group, membership }: LocalMember): boolean {
+  const tablets = host.routes.get(group)?.rows ? tabletsIn(membership.state) : [];
+  if (tablets.some(({ base }) => base)) return true;
+  return totalOf(host.tablets, tablets, 'bytes') >= lentBytesMin;
+}
+
+/** That of the member's state in its present view, or at the start of the next. Those who go on have delivered the same. */
+export function descentOf({ host, membership: { viewInfo } }: LocalMember, view: ViewInfo): Descent {
+  const sourceOf = ({ domain, id }: ViewInfo, node: string): string => `${domain} ${id} ${node}`;
+  const source = sourceOf(view, host.incarnation.id);
+  if (!viewInfo || view === viewInfo) return { source, pasts: [source] };
+  const stayers = view.members.filter(({ id }) => !view.joined.some((joiner) => joiner.id === id));
+  return { source, pasts: stayers.map(({ id }) => sourceOf(viewInfo, id)) };
+}
+
+function transfersOf({ host, group }: LocalMember): RowTransfers {
+  return must(host.routes.get(group)?.rows, 'durable objects, since the state has tablets');
+}
+
+/** At the donor: begins a transfer for each joiner. The actor need not wait. */
+export function lendStates(member: LocalMember, tokens: readonly TransferToken[], view: ViewInfo): undefined {
+  const { state } = member.membership;
+  const resident = copyWith(state, () => ({}));
+  const encoderFor = ({ joiner }: TransferToken): SnapshotEncoder => {
+    try {
+      const loan = transfersOf(member).lend(state, joiner, descentOf(member, view));
+      const rest = endingWith(loan, refusing(member, stateEncoder(resident, member.host.refs)));
+      return behind(new Uint8Array(0), withHeads(member, rest), [concat([mark], encode(loan.offer, noRefs))]);
+    } catch (error) {
+      return withHeads(member, { next: () => refusalOf(String(error)), cancel: () => undefined });
+    }
+  };
+  for (const token of tokens) startInstead(member, token, () => encoderFor(token));
+}
+
+/** Holds the last chunk back until the loan is returned. */
+function endingWith(loan: RowLoan, encoder: SnapshotEncoder): SnapshotEncoder {
+  return {
+    async next() {
+      const next = await encoder.next();
+      if (!next.last) return next;
+      return loan.returned.then(
+        () => next,
+        (error: Error) => refusalOf(error.message),
+      );
+    },
+    cancel() {
+      encoder.cancel();
+      loan.close();
+    },
+  };
+}
+
+/** At the joiner: takes a chunk of such a transfer. False if it is of another kind. The joiner writes its own snapshot. */
+export function takeLent(member: LocalMember, journal: Journal, item: GroupItem & { kind: 'state' }): boolean {
+  const { host, group, mailbox } = member;
+  const { token, chunk, first, last } = item;
+  const { draft } = journal;
+  if (first) journal.borrowed = undefined;
+  if (first && mark.every((byte, i) => chunk[i] === byte)) {
+    const isOver = (): boolean => journal.isOver || journal.draft !== draft || isGone(member);
+    const offer = decode(chunk.subarray(mark.length), noRefs);
+    const rows = transfersOf(member).borrow(token.donor, offer, isOver, (error) => journal.fail(error));
+    journal.borrowed = { rows, chunks: 0 };
+    tell(host, { kind: 'state-taken', group, token });
+    return true;
+  }
+  const { borrowed } = journal;
+  if (!borrowed) return false;
+  const taken = last ? borrowed.rows.take() : undefined;
+  if (taken) mailbox.put({ kind: 'task', run: () => void (member.membership.fetched = taken.tablets) });
+  mailbox.put({ ...item, first: borrowed.chunks++ === 0 });
+  if (!taken) return true;
+  journal.borrowed = undefined;
+  const run = (): Promise<void> | undefined => {
+    taken.release();
+    return draft && hasState(member) ? addState(member, journal, draft) : undefined;
+  };
+  mailbox.put({ kind: 'task', run });
+  return true;
+}

@@ -1,0 +1,201 @@
+/**
+ * Log replay: the actor recovers its state from a log. It restores the snapshot, and applies the views and messages
+ * after it again, each with the context that it had. Nobody else sees that: there are no events, replies or receipts.
+ */
+import { readRecord } from '../../../../lib/durable/records.js';
+import { replayOf, type Step } from '../../../../lib/durable/replay.js';
+import type { Deliveries, Delivery, TransferToken, ViewInfo } from '../../../../lib/events.js';
+import { isDiscarding } from '../../../../lib/member/phase.js';
+import { takeOne } from '../../../../lib/multicasts/deliveries.js';
+import { Queue } from '../../../../lib/queue.js';
+import { summaryOf } from '../../../storage/codec/thrown.js';
+import type { LocalMember } from '../../host/host.js';
+import type { Journal, OpenLog } from '../../host/journal/journal.js';
+import { emitStatus } from '../../host/replica/observables.js';
+import { Budget, nextRound } from '../../host/runtime/run-loop.js';
+import { memberMaker } from '../../messages/references.js';
+import { DiskFailed } from '../../../storage/disk/disk-failed.js';
+import { abortCall } from '../composing/effects.js';
+import { applyMessage, applyView } from '../replaying.js';
+import { abandonState, reportProgress, restoreChunk } from '../restore.js';
+import { noteReplica } from '../stepping.js';
+import { viewOf } from '../views.js';
+import { refuseLog } from './failing.js';
+import { beginRejoin } from '../lifecycle.js';
+import { checksumOf, snapshotSoon } from './snapshots.js';
+import { isSwitch } from '../versions/switching.js';
+import { ReplayCheck } from '../comparing/logged.js';
+import { failedSwitchAt } from '../../../storage/codec/version-marks.js';
+import { thrownHash } from '../../queues/results.js';
+import { noteRules } from '../../../legacy/views.js';
+
+interface LogRecovery {
+  readonly member: LocalMember;
+  readonly journal: Journal;
+  readonly log: OpenLog;
+  readonly check: ReplayCheck;
+  /** Set if the function throws at something that it once applied. */
+  fault?: string;
+  /** For `onTransfer`: the state goes from this node to this node. */
+  readonly token: TransferToken;
+  bytes: number;
+}
+
+/**
+ * Puts a task into the mailbox that replays what this log holds now. A joiner passes the checksum of its donor's state,
+ * and fetches that state whole if its own log leads to another.
+ */
+export function recoverFrom(member: LocalMember, journal: Journal, log: OpenLog, checksum?: string): void {
+  const { records, snapshotBytes, messages } = log.cursor;
+  const what = `${snapshotBytes} bytes of state and ${messages} messages`;
+  const run = async () => {
+    const { membership, stream, group } = member;
+    const token = { view: 0, donor: journal.incarnation.id, joiner: journal.incarnation.id };
+    const check = new ReplayCheck(member, log);
+    const recovery: LogRecovery = { member, journal, log, check, token, bytes: 0 };
+    emitStatus(stream, 'transferring', `reads ${what} from its disk`);
+    noteReplica(member, { kind: 'state-dropped' });
+    membership.isRecovering = true;
+    try {
+      await readLog(recovery, log, records);
+      const objection = !isOver(recovery) && member.host.routes.get(group)?.objectionTo(membership.state);
+      if (objection) recovery.fault = objection;
+      if (check.mismatch !== undefined && !isOver(recovery)) await noteOtherPast(recovery, checksum !== undefined);
+      if (checksum !== undefined && !isOver(recovery) && checksum !== (await checksumOf(member)))
+        recovery.fault =
+          'its log leads to another state than the others have; if this recurs, check that the function is deterministic';
+    } catch (error) {
+      if (error instanceof DiskFailed) journal.fail(error);
+      else if (checksum === undefined) throw error;
+      else recovery.fault = `its snapshot cannot be restored: ${summaryOf(error)}`;
+    } finally {
+      membership.isRecovering = false;
+      membership.stepsAhead = undefined;
+      membership.view = membership.viewInfo = membership.comparing.forLog = undefined;
+    }
+    if (recovery.fault !== undefined && !journal.isOver) reject(recovery, recovery.fault, checksum !== undefined);
+    noteReplica(member, { kind: isOver(recovery) ? 'state-failed' : 'state-installed' });
+    if (isDiscarding(member)) return abandonState(member, 'the member is out of its group');
+    if (log.version !== membership.version || check.mismatch !== undefined) snapshotSoon(member);
+    reportProgress(member, token, recovery.bytes, true);
+    member.log.info(`'${group}' has read ${what} from its disk`);
+  };
+  member.mailbox.put({ kind: 'task', run });
+}
+
+/** The replay has given other results. Only an actor without a version goes on with them, as released programs do. */
+async function noteOtherPast(recovery: LogRecovery, isJoiner: boolean): Promise<void> {
+  const { member, log, check } = recovery;
+  const what = `the replay differs from the log in ${String(check.mismatch)}. Suspect a changed function first`;
+  if (isJoiner || member.versions) {
+    recovery.fault = `${what}: a change needs a new version, with the old function as previous (compare: false accepts the replay)`;
+    return;
+  }
+  const path = await log.writer.copyAside();
+  member.log.error(
+    `'${member.group}' goes on with a state that callers may never have seen: ${what}. The old log is kept, and with ` +
+      `the old function this prints the true state: nact-groups disk '${path}' --group '${member.group}' --module OLD.js. ` +
+      'Give the actor a version, and it refuses such a start. If its results differ on purpose, say compare: false',
+  );
+}
+
+/** The log has not given the right state. The log stays as it is, so that a corrected program can read it. */
+function reject({ member, log }: LogRecovery, fault: string, isJoiner: boolean): void {
+  if (!isJoiner) return refuseLog(member, log.writer.path, `${fault}; correct the function and start again`);
+  member.log.warn(`this replica of '${member.group}' fetches the whole state, because ${fault}`);
+  beginRejoin(member);
+}
+
+/** Notes in the log of a durable member that its function threw at this message or view. */
+export function noteThrown({ host, group, isDurable, membership }: LocalMember, item: Delivery | ViewInfo): void {
+  const position = 'among' in item && isSwitch(item) ? failedSwitchAt(item.position) : item.position;
+  if (isDurable) host.disk?.journals.get(group)?.thrown.push(position);
+  if ('among' in item && !isSwitch(item)) membership.comparing.forLog?.add(position, 'effects', thrownHash);
+}
+
+function isOver({ member, journal, fault }: LogRecovery): boolean {
+  return fault !== undefined || journal.isOver || isDiscarding(member);
+}
+
+async function readLog(recovery: LogRecovery, { writer }: OpenLog, records: number): Promise<void> {
+  if (!isOver(recovery)) await writer.sync();
+  if (isOver(recovery)) return;
+  const { scheduler } = recovery.member.host.runtime;
+  const stepsOf = replayOf(recovery.member.group);
+  let [left, budget] = [records, new Budget(scheduler)];
+  for await (const batch of writer.read()) {
+    const ahead = new Queue<readonly Step[]>();
+    for (const bytes of batch.slice(0, left)) {
+      recovery.bytes += bytes.length;
+      ahead.push(stepsOf(readRecord(bytes)));
+    }
+    recovery.member.membership.stepsAhead = ahead;
+    for (let steps = ahead.shift(); steps; steps = ahead.shift()) {
+      for (const step of steps) {
+        const isMessages = step.kind === 'deliveries';
+        do {
+          const pending = isMessages ? takeMessage(recovery, step) : takeStep(recovery, step);
+          if (pending) await pending;
+          if (isMessages ? !budget.spend() : !budget.isSpent) continue;
+          // the event loop gets a round, so that the node stays in touch
+          await nextRound(scheduler);
+          budget = new Budget(scheduler);
+        } while (isMessages && step.count > 0);
+        if (isOver(recovery)) return;
+      }
+      if (--left === 0 || isOver(recovery)) return;
+    }
+    reportProgress(recovery.member, recovery.token, recovery.bytes, false);
+  }
+  throw new DiskFailed(writer.path, `${left} records have vanished from it: let nothing else write to the directory`);
+}
+
+function takeStep(recovery: LogRecovery, step: Exclude<Step, Deliveries>): Promise<void> | undefined {
+  const { member, token } = recovery;
+  if (step.kind === 'chunk') return restoreChunk(member, { ...step, kind: 'state', token });
+  member.membership.viewInfo = step.info;
+  member.membership.view = viewOf(step.info, memberMaker(member.host, member.group));
+  noteRules(member.membership.view, step.rules);
+  return step.kind === 'view' ? skippingFaults(recovery, applyView, step.info) : undefined;
+}
+
+function takeMessage(recovery: LogRecovery, deliveries: Deliveries): Promise<void> | void {
+  const { log, check } = recovery;
+  const item = takeOne(deliveries);
+  // the group went on in the old version, even if the upgrade works by now
+  if (isSwitch(item) && log.cursor.thrown.has(failedSwitchAt(item.position))) return;
+  check.before(item.position);
+  const pending = skippingFaults(recovery, applyMessage, item);
+  return pending ? pending.then(() => check.after(item.position)) : check.after(item.position);
+}
+
+/**
+ * Leaves out what the function throws at, as it did the first time. A supervisor that stopped here would do so at every
+ * start. But if the function has once applied the item, leaving it out would lose what was confirmed.
+ */
+function skippingFaults<Item extends Delivery | ViewInfo>(
+  recovery: LogRecovery,
+  apply: (member: LocalMember, item: Item) => Promise<void> | undefined,
+  item: Item,
+): Promise<void> | undefined {
+  const { member, log } = recovery;
+  const note = (error: unknown): undefined => {
+    const { position } = item;
+    abortCall(member);
+    // a view comes after its position
+    const wasTaken = 'members' in item ? position < log.cursor.applied : position <= log.cursor.applied;
+    if (wasTaken && !log.cursor.thrown.has(position)) {
+      if (recovery.fault === undefined && error instanceof Error) member.log.error(error.stack ?? error.message);
+      recovery.fault ??= `the function throws at position ${position}, which it has taken before: ${summaryOf(error)}`;
+      return;
+    }
+    noteThrown(member, item);
+    const line = `'${member.group}' leaves out position ${item.position} of its log, as its function threw: ${summaryOf(error)}`;
+    member.host.notes.note('error', `recovering ${member.group}`, line, { group: member.group });
+  };
+  try {
+    return apply(member, item)?.catch(note);
+  } catch (error) {
+    return note(error);
+  }
+}

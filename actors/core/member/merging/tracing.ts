@@ -1,0 +1,20 @@
+/** Writes the records from which the checker works out what has gone into a state. */
+import type { ViewInfo } from '../../../../lib/events.js';
+import { type LocalMember, recordMerging } from '../../host/host.js';
+
+/** What a member does with a carried state. */
+type CarryAction = { readonly c: string } & (
+  | { readonly e: 'carry' | 'contained' | 'adopt' }
+  | { readonly e: 'merge'; readonly m: readonly string[] }
+);
+
+/** Traces an action at a position of a view, before it takes effect. */
+export function traceAt(
+  { host, group }: LocalMember,
+  { domain, id, members, rank }: ViewInfo,
+  pos: number,
+  action: CarryAction,
+): void {
+  recordMerging(host, { ...action, g: group, by: members[rank]?.id ?? '', dom: domain, v: String(id), pos });
+  host.incarnation.trace?.flush();
+}

@@ -1,0 +1,246 @@
+/**
+ * Holds back a group's outside callers while its sends pile up, here or further down a chain (rule M11).
+ *
+ * A held call has no multicast number yet, so markers, timers and the sends of other groups pass it. That is why a
+ * cycle cannot wait for itself. Each caller's calls stay in their order.
+ */
+import { AsyncResource } from 'node:async_hooks';
+import { backlogBytesHigh, backlogHigh } from '../../../lib/limits.js';
+import { isSending, isSettled } from '../../../lib/member/phase.js';
+import { Queue } from '../../../lib/queue.js';
+import { copyOf } from '../../storage/codec/pool.js';
+import { applyingMember, isInTarget } from '../host/callbacks/calls.js';
+import type { Gate, HeldCall } from '../host/replica/effect-state.js';
+import { outboxSharesOf, isBacklogged, isSource } from '../host/replica/system-state.js';
+import type { LocalMember } from '../host/host.js';
+import { groupHolding, isFenced } from '../host/shard-route.js';
+import { OwnReceipt, Failure } from '../queues/own-receipt.js';
+import { markSent, queuedBytes, sentBefore } from '../queues/receipts.js';
+import { GroupFull, NotAMember } from '../errors/errors.js';
+import type { Order } from '../../../lib/membership/configuration.js';
+import { renewedRequest } from './payload.js';
+import { checkLength, checkReady, send } from './sending.js';
+
+/** The caller that uses the member's own ref. */
+export const ownCaller = '';
+
+/** A report from down a chain takes time. After one, windows are so many milliseconds apart, and grow by this factor. */
+const paceMillis = 25;
+const pacedGrowth = 1.2;
+
+/** Callers without a timeout are told if their queue stands still for this long, in milliseconds. */
+const stallMillis = 60_000;
+
+/** Why the group's callers have to wait; undefined if they need not. */
+export function whyHeld(member: LocalMember): string | undefined {
+  const { heldBy } = member.membership;
+  if (heldBy !== undefined) return `the sends of '${heldBy}', further down the chain, pile up`;
+  return isCongested(member) ? 'its targets have not confirmed its sends' : undefined;
+}
+
+/** True if the group's own sends hold back callers, here and up the chain. */
+export function isCongested({ membership: { systemState, failed }, host }: LocalMember): boolean {
+  if (!systemState || !isBacklogged(systemState)) return false;
+  const shares = outboxSharesOf(systemState);
+  let [count, bytes] = [0, 0];
+  for (const [target, logs] of systemState.outboxes) {
+    // the callers may be the ones who spawn the target later, so they go on until a message fails
+    if (
+      logs[0]?.confirmed === 0 &&
+      !host.domain.value?.groups.has(groupHolding(host, target) ?? target) &&
+      !failed?.messages.size
+    )
+      continue;
+    for (const log of logs) [count, bytes] = [count + log.count, bytes + log.weight];
+    if (count >= backlogHigh * shares || bytes >= backlogBytesHigh * shares) return true;
+  }
+  return false;
+}
+
+/** True if a new call has to wait. So has the rest of a large burst: the queue of multicasts could not stop it. */
+export function mustWait(member: LocalMember): boolean {
+  const { gate, membership, outbox } = member;
+  if (!gate && !isSource(membership.systemState)) return false;
+  const isBusy = gate !== undefined || queuedBytes(outbox) >= backlogBytesHigh || whyHeld(member) !== undefined;
+  return isBusy && applyingMember() !== member && !isInTarget();
+}
+
+/** True if a read or flush has to wait for the held calls of its process. */
+export function isBehindHeld(member: LocalMember): boolean {
+  return ownHeld(member) > 0 && !isInTarget();
+}
+
+/** Puts a call behind those of its caller. */
+export function hold(member: LocalMember, caller: string, call: HeldCall): void {
+  const { outbox } = member;
+  const gate: Gate = (member.gate ??= {
+    lanes: new Map(),
+    ownBytes: 0,
+    admitted: 0,
+    window: 1,
+    outbox,
+    mark: markSent(outbox),
+  });
+  if (member.membership.heldBy !== undefined) gate.pace ??= 'ready';
+  const lane = gate.lanes.get(caller) ?? new Queue();
+  lane.push(call);
+  gate.lanes.set(caller, lane);
+  if (caller === ownCaller) gate.ownBytes += call.bytes;
+  if (call.expire && !gate.isWatched) watchStall(member, gate);
+}
+
+/** A target may wait for a held caller in a way that the library cannot see, such as through another actor. */
+function watchStall(member: LocalMember, gate: Gate): void {
+  const lane = gate.lanes.get(ownCaller);
+  gate.isWatched = lane !== undefined;
+  if (!lane) return;
+  const { admitted } = gate;
+  const poll = (): void => {
+    if (member.gate !== gate) return;
+    if (gate.admitted === admitted) {
+      const error = new GroupFull(member.group, lane.length, gate.ownBytes);
+      error.message = `'${member.group}' has held its callers back for ${stallMillis} ms: ${whyHeld(member) ?? 'it cannot send'}; see explain(ref)`;
+      for (const call of lane) call.expire?.(error);
+    }
+    watchStall(member, gate);
+  };
+  member.host.runtime.after(stallMillis, poll, 'background');
+}
+
+/** Lets a client's requests go up to this number, because the function of a target waits for that one. */
+export function admitUrgent(member: LocalMember, client: string, number: number): void {
+  const { gate } = member;
+  const lane = gate?.lanes.get(client);
+  if (!gate || !lane || !canAdmit(member)) return;
+  while (lane.length > 0 && (lane.first?.number ?? 0) <= number) if (!runFirst(gate, client, lane)) break;
+  if (lane.length === 0) gate.lanes.delete(client);
+}
+
+/** Holds a copy of a message of the member's own caller. Throws as {@link send} does. */
+export function holdMessage(
+  member: LocalMember,
+  message: unknown,
+  { order, isDispatch, expire }: { readonly order: Order } & Pick<HeldCall, 'isDispatch' | 'expire'>,
+  go: (copy: unknown) => void,
+  fail: HeldCall['fail'],
+): void {
+  const { codec, outbox, gate, host } = member;
+  checkReady(member, order, isDispatch);
+  const bytes = copyOf(codec.encode(message));
+  checkLength(member, bytes);
+  const count = outbox.last - outbox.accepted + ownHeld(member);
+  const queued = queuedBytes(outbox) + (gate?.ownBytes ?? 0);
+  if (count >= member.queueLengthMax || (queued > 0 && queued + bytes.length > host.options.queueBytesMax))
+    throw new GroupFull(member.group, count, queued);
+  const node = host.incarnation.id;
+  const renewed = () => (member.membership.structures ? renewedRequest(host, bytes, node) : bytes);
+  const run = () => go(codec.decode(renewed()));
+  // the message stays in its caller's trace
+  const inTrace = host.tracing ? AsyncResource.bind(run) : run;
+  hold(member, ownCaller, { bytes: bytes.length, run: inTrace, fail, isDispatch, expire });
+}
+
+/** `multicast` for a caller that has to wait. Until it is sent, its receipt has a number that no multicast reaches. */
+export function holdMulticast(member: LocalMember, message: unknown, order: Order, uniform: boolean): OwnReceipt {
+  const receipt = new OwnReceipt(member.outbox, --provisionalNumber);
+  const go = (copy: unknown): void => {
+    receipt.move(member.outbox, send(member, copy, order, uniform));
+    member.outbox.receipts.add(receipt.number, receipt);
+  };
+  const expire = (error: Error) => receipt.fail(new Failure(true, error.message));
+  holdMessage(member, message, { order, expire }, go, (error) => receipt.fail(new Failure(false, error.message)));
+  return receipt;
+}
+
+let provisionalNumber = Number.MAX_SAFE_INTEGER;
+
+/** The number of held calls through the member's own ref. */
+export function ownHeld({ gate }: LocalMember): number {
+  return gate?.lanes.get(ownCaller)?.length ?? 0;
+}
+
+/**
+ * Lets held calls go, from each caller in turn. Called after each batch. Nobody knows what a call will send, so this
+ * is a slow start: the window grows each time the member has applied the last one without a backlog.
+ */
+export function admitHeld(member: LocalMember, gate: Gate): void {
+  if (!canAdmit(member)) return;
+  if (isFenced(member)) return returnRequests(member);
+  if (member.membership.heldBy !== undefined) gate.pace ??= 'ready';
+  if (whyHeld(member) !== undefined) return void (gate.window = 1);
+  const { outbox } = member;
+  if (gate.pace === 'pausing' || (gate.outbox === outbox && !sentBefore(outbox, gate.mark))) return;
+  const end = outbox.last + gate.window;
+  for (const [caller, lane] of gate.lanes) {
+    if (outbox.last >= end || queuedBytes(outbox) >= backlogBytesHigh || !runFirst(gate, caller, lane)) break;
+    // moves the lane to the end, where this loop meets it again
+    gate.lanes.delete(caller);
+    if (lane.length > 0) gate.lanes.set(caller, lane);
+  }
+  const window = Math.min((gate.pace ? pacedGrowth : 2) * gate.window, member.queueLengthMax);
+  Object.assign(gate, { outbox, mark: markSent(outbox), window });
+  if (gate.lanes.size === 0) member.gate = undefined;
+  else if (gate.pace) pause(member, gate);
+}
+
+/** False while a held call would fail for a reason that passes. */
+function canAdmit(member: LocalMember): boolean {
+  return isSettled(member) && isSending(member) && member.host.incarnation.core?.quorate !== false;
+}
+
+function pause(member: LocalMember, gate: Gate): void {
+  gate.pace = 'pausing';
+  member.host.runtime.after(paceMillis, () => {
+    gate.pace = 'ready';
+    // the end of a batch goes on, and also answers the reads that were held
+    if (member.batch !== 'none') return;
+    member.batch = 'runnable';
+    member.host.loop.enqueue(member);
+  });
+}
+
+/** Sends the first call of a lane. False if it stays there, because the queue of multicasts is full. */
+function runFirst(gate: Gate, caller: string, lane: Queue<HeldCall>): boolean {
+  const call = lane.first;
+  try {
+    call?.run();
+  } catch (error) {
+    if (error instanceof GroupFull) return false;
+    call?.fail(error as Error);
+  }
+  lane.shift();
+  if (caller !== ownCaller) return true;
+  gate.ownBytes -= call?.bytes ?? 0;
+  gate.admitted += 1;
+  return true;
+}
+
+/** Gives the held requests back to their clients, which ask another member. */
+export function returnRequests(member: LocalMember): void {
+  const error = new NotAMember(member.group, 'it cannot pass requests on now');
+  for (const [caller, lane] of member.gate?.lanes ?? []) {
+    if (caller === ownCaller) continue;
+    for (const call of lane) call.fail(error);
+    member.gate?.lanes.delete(caller);
+  }
+  if (member.gate?.lanes.size === 0) member.gate = undefined;
+}
+
+/**
+ * Called before a member leaves or ends. Its own held calls go out. If a backlog of sends ends with this member, only
+ * dispatches do: the other calls fail, because a confirmation would promise their sends.
+ */
+export function endHolding(member: LocalMember, maySend: boolean): void {
+  returnRequests(member);
+  const { gate, isDurable, membership, group } = member;
+  const lane = gate?.lanes.get(ownCaller);
+  if (!gate || !lane) return;
+  member.gate = undefined;
+  const losesSends = !isDurable && membership.view?.members.length === 1 && whyHeld(member) !== undefined;
+  const error = new NotAMember(group, 'it has left while a slow target held the call back');
+  while (maySend && lane.length > 0) {
+    if (losesSends && !lane.first?.isDispatch) lane.shift()?.fail(error);
+    else if (!runFirst(gate, ownCaller, lane)) break;
+  }
+  for (const call of lane) call.fail(error);
+}

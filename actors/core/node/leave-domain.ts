@@ -1,0 +1,89 @@
+/** How a node leaves its domain, and how it ends. */
+import { beginLeave, finish } from '../member/lifecycle.js';
+import { endRemote } from '../messages/remote.js';
+import { failRest } from '../queues/receipts.js';
+import { endRequests } from '../queues/requests.js';
+import { CannotForce, NotAMember } from '../errors/errors.js';
+import { hosts } from '../host/registry.js';
+import { announceStop } from '../host/nact/stop-listeners.js';
+import { type Host, noteFailure, tell } from '../host/host.js';
+import { reportEnd } from './failure.js';
+import { endForcing } from './forcing.js';
+
+/**
+ * After this time a leaving node goes without the consent of the others, in milliseconds. Without a limit it could wait
+ * for ever: the other nodes may be gone or too few to agree, or a member's function may never return. The limit is
+ * below ten seconds because Docker kills a process ten seconds after asking it to stop.
+ */
+export const leaveMillisMax = 8000;
+
+/** How long the last bytes may take beyond that limit, in milliseconds. A frozen peer never takes them. */
+const lastBytesMillis = 1000;
+
+/**
+ * Makes nact's `stop(system)` leave the domain. nact's own stop follows at once, so the system takes no more messages.
+ */
+export function wrapSystem(host: Host): void {
+  const { system } = host;
+  const stop = system.stop.bind(system);
+  system.stop = () => {
+    if (system.stopped) return;
+    beginLeaveDomain(host);
+    // removes only its own entry: a later system of the same name may have one by then
+    if (hosts.get(system.name) === host) hosts.delete(system.name);
+    stop();
+  };
+}
+
+/** Leaves every group and then the domain. `used` is the part of the time to leave that is over already. */
+export function beginLeaveDomain(host: Host, used = 0): void {
+  if (host.phase === 'leaving' || host.phase === 'left' || host.phase === 'refused') return;
+  announceStop(host.system);
+  const opening = host.phase === 'opening';
+  host.phase = 'leaving';
+  for (const member of [...host.successors.values()]) beginLeave(member);
+  for (const member of [...host.members.values()]) {
+    if (opening) finish(member, new NotAMember(member.group, 'the system left before it was in its domain'));
+    else beginLeave(member, undefined, true);
+  }
+  if (opening) endHost(host, undefined);
+  else {
+    host.leaveBy = host.runtime.now() + leaveMillisMax - used;
+    tell(host, { kind: 'leave-domain' });
+  }
+}
+
+/** Ends the host once it is out of its domain. `error` is the reason if it did not leave gracefully. */
+export function endHost(host: Host, error: Error | undefined): void {
+  if (host.phase === 'left' || host.phase === 'refused') return;
+  if (error) noteFailure(host, error);
+  announceStop(host.system);
+  host.phase = error ? 'refused' : 'left';
+  host.ticker.cancel();
+  const why = (error ?? host.diskFailure)?.message ?? 'the node left its domain';
+  for (const member of [...host.successors.values(), ...host.members.values()]) {
+    finish(member, error ?? new NotAMember(member.group, why));
+  }
+  for (const outbox of host.incarnation.outboxes.values()) failRest(outbox, why);
+  endRemote(host, why);
+  endRequests(host.incarnation.requests, why, host.transport !== undefined);
+  host.incarnation.core = undefined;
+  host.incarnation.rekeying?.close();
+  host.inbox = [];
+  host.incarnation.trace?.close();
+  endForcing(host, new CannotForce(why));
+  void reportEnd(host, error ?? new NotAMember(host.options.domain, why));
+  host.domain.complete();
+  host.notes.close();
+  const { transport, next, disk } = host;
+  // the folder stays locked until all logs are synced and closed
+  const journals = Promise.all([...(disk?.journals.values() ?? [])].map((journal) => journal.close()));
+  const stores = journals.then(() => disk?.stores.close());
+  const millisMax = Math.max(0, host.leaveBy - host.runtime.now()) + lastBytesMillis;
+  void Promise.all([transport?.close(millisMax), next?.close(millisMax), stores.then(() => disk?.folder.close())])
+    .catch((failure: unknown) => host.log.info('the transport did not close', { why: String(failure) }))
+    .then(() => host.left.resolve());
+  host.transport = undefined;
+  host.keys?.close();
+  host.letterbox?.close();
+}

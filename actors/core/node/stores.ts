@@ -1,0 +1,95 @@
+/** Connects the stores of the node's folder to its tablets and members, and ends the members of a store that fails. */
+import { join } from 'node:path';
+import { isCurrent, isDiscarding, isGone } from '../../../lib/member/phase.js';
+import { nodeFolders } from '../../storage/disk/directory.js';
+import { ifPossible } from '../../storage/disk/failures.js';
+import type { Folder } from '../../storage/disk/folder.js';
+import { familyOf, parcelName, parseStoreName } from '../../storage/disk/names.js';
+import type { Host, LocalMember } from '../host/host.js';
+import type { DiskWatch } from '../host/journal/disk-watch.js';
+import { hasTablets } from '../member/durable/capturing.js';
+import { weighChanges } from '../member/durable/checkpoints.js';
+import { giveUpLog } from '../member/durable/failing.js';
+import { liveTablets, volumesOf } from '../member/durable/volume-users.js';
+import { abandonBatch } from '../member/group-actor.js';
+import { beginRejoin } from '../member/lifecycle.js';
+import { tabletsIn } from '../../storage/store/keeping/stored-state.js';
+import { Stores } from '../../storage/store/keeping/stores.js';
+import type { Tablet } from '../../storage/store/tablet-types.js';
+import { engineOf, openStore, whyNoEngine } from '../../storage/store/volumes/store.js';
+import { DiskFailed } from '../../storage/disk/disk-failed.js';
+
+/** After its store has closed, an actor that still waits for so many milliseconds waits for a read that has failed. */
+const strandedMillis = 100;
+
+/** Rejects with `DiskFailed` if the directory has a store, and the engine cannot load (rule CP9). Changes nothing. */
+export async function refuseWithoutEngine({ runtime: { files } }: Host, directory: string): Promise<void> {
+  // opening the folder reports what is wrong with the directory
+  const folders = ifPossible(() => nodeFolders(files, files.resolve(directory))) ?? [];
+  const [store] = folders.flatMap(({ path, names }) =>
+    names.filter((name) => name === parcelName || parseStoreName(name)).map((name) => join(path, name)),
+  );
+  const why = store && (await whyNoEngine(files));
+  if (why) throw new DiskFailed(store, `it needs the storage engine, but ${why}`);
+}
+
+/** The stores of a folder that the node has just opened. */
+export function storesFor(host: Host, folder: Folder, watch: DiskWatch): Stores {
+  const { runtime, tablets, log } = host;
+  const { files } = folder;
+  const engine = watch.engine(engineOf(files));
+  const warn = (text: string): void => host.notes.note('warn', 'stores', text);
+  const stores = new Stores(folder, {
+    async loadEngine() {
+      const why = await whyNoEngine(files);
+      if (why) log.warn(`durable objects stay in memory and in their logs, since ${why}`);
+      return !why;
+    },
+    open: (options) => openStore({ ...options, files, engine, clock: runtime, warn }),
+    inUse: () => [...host.members.values()].flatMap(volumesOf),
+    failed(id, error, closed) {
+      for (const member of [...host.members.values()].filter((each) => needsStore(each, id))) {
+        giveUpState(member, error);
+        void closed.then(() => freeActor(member));
+      }
+    },
+    warn,
+  });
+  folder.onRemoval = (group) => stores.sweepSoon(familyOf(group));
+  tablets.volumeOf = (name) => stores.volumeOf(name);
+  tablets.onFailure = (tablet, error) => readFailed(host, stores, tablet, error);
+  // it is called in the middle of a write
+  tablets.onPressure = () => void Promise.resolve().then(() => weighChanges(host));
+  return stores;
+}
+
+function needsStore(member: LocalMember, id: string): boolean {
+  const logged = member.host.disk?.journals.get(member.group)?.current?.cursor.volumes ?? [];
+  return [...volumesOf(member), ...logged].some(({ store }) => store === id);
+}
+
+/** A state that is given up may have lost its volumes, which says nothing against their store. */
+function readFailed({ members }: Host, stores: Stores, { data }: Tablet, error: Error): void {
+  const owner = [...members.values()].find(
+    (each) => hasTablets(each) && tabletsIn(each.membership.state).includes(data),
+  );
+  if (!owner || !data.base) return;
+  if (liveTablets(owner).length > 0) stores.fail(data.base, error);
+  else freeActor(owner);
+}
+
+/** It cannot wait for its turn in the mailbox, since the actor may wait for a read. */
+function giveUpState(member: LocalMember, error: Error): void {
+  const journal = member.host.disk?.journals.get(member.group);
+  if (isGone(member) || isDiscarding(member)) return;
+  if (!isCurrent(member)) return beginRejoin(member);
+  journal?.abandon();
+  giveUpLog(member, error);
+}
+
+/** A load whose read has failed never settles. The actor must still reach the end of its membership. */
+function freeActor(member: LocalMember): void {
+  const { awaited, host } = member;
+  if (awaited && isDiscarding(member))
+    host.runtime.after(strandedMillis, () => abandonBatch(member, awaited), 'background');
+}

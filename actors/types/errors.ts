@@ -1,9 +1,0 @@
-/**
- * The outcomes that a user must handle. Each is a class of its own whose fields hold what a program needs to act on it, and
- * whose message says what to do. docs/reference/errors.md lists them; a test compares that page with the classes.
- */
-export * from '../codec/errors.js';
-export * from './errors/composing.js';
-export * from './errors/membership.js';
-export * from './errors/messages.js';
-export * from './errors/requests.js';
