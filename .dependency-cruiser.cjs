@@ -186,21 +186,22 @@ module.exports = {
         'objects',
         { path: '^actors/objects/' },
         [
-          '^actors/(objects/|legacy/(memos|receipt-pages)|sharding/(index|calling|failing|label|layer-browser))',
+          '^actors/(objects/|legacy/(memos|receipt-pages)|sharding/(index|spawn|layer|layer-browser|label))',
           '^actors/(core/(api/tablets|admin/(census|object-records)|host/shard-route)|storage/store/tablet-types)',
           ...aboveTheApi,
           packages('nact', 'rxjs', '@standard-schema/spec'),
         ],
         { builtins: true },
       ),
-      comment: 'objects use the public API, tablets, and the forms in which they answer operators',
+      comment:
+        'objects use the public API, the hooks of a layer, tablets, and the forms in which they answer operators',
     },
     {
       ...only(
         'gateway',
         { path: '^actors/web/gateway/' },
         [
-          '^actors/(web/gateway/|(objects|sharding|toolkit)/index|objects/(model/|client/gateway-group)|sharding/failing)',
+          '^actors/(web/gateway/|(objects|sharding|toolkit)/index|objects/(model/|client/gateway-group))',
           ...aboveTheApi,
           packages('nact', 'rxjs', '@standard-schema/spec'),
         ],

@@ -2,15 +2,14 @@
 import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
 import { domain, type FullEnvironment } from '../core/api/index.js';
 import { checkpointPausesOf } from '../core/api/tablets.js';
-import { layerBrowser } from '../sharding/layer-browser.js';
-import { type LayerChecks, layerChecks } from '../core/admin/census.js';
 import { invalid } from '../core/errors/checks.js';
 import { errorClassesOf, listedErrorsOf } from '../core/errors/classes.js';
 import { namesOf } from './model/method-names.js';
 import type { Packed } from '../storage/codec/packed.js';
 import { Semaphore } from '../storage/semaphore.js';
 import { type WatchRows, watchRows } from './model/watched-rows.js';
-import type { Cells, Connection, FullPort, KeyedContext, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
+import type { KeyedContext, Sharded } from '../sharding/index.js';
+import type { Cells, Connection, LayerPort, LayerStore, ShardLayer } from '../sharding/layer.js';
 import { ObjectBrowser } from './browser.js';
 import type { QueryClient } from './client/query-client.js';
 import type { Found, IndexQuery } from './client/query-wire.js';
@@ -30,7 +29,7 @@ import { IndexMetrics } from './indexes/metrics.js';
 import { QueryServer } from './indexes/query-server.js';
 import type { IndexRuntime } from './indexes/runtime.js';
 import { type Groups, ScatterGather } from './indexes/scatter-gather.js';
-import { callFor } from '../sharding/calling.js';
+import { callFor } from './model/call-as.js';
 import type { ObjectType } from './model/definition.js';
 import { type Directory, directoryOf } from './model/directory.js';
 import { existence } from './model/exists.js';
@@ -110,16 +109,12 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
   readonly firsts = new Set([0]);
   readonly isBlank = isBlank;
   readonly mayLag = mayLag;
-  readonly [layerBrowser]: ObjectBrowser = new ObjectBrowser(this);
+  readonly browser: ObjectBrowser = new ObjectBrowser(this);
   readonly upgradeCheck: UpgradeCheck = new UpgradeCheck(this);
-  readonly [layerChecks]: LayerChecks = {
-    readsIdleStates: () => this.type.hasIndexes || this.type.versions.some(mayFailToRead),
-    shortages: () => this.upgradeCheck.shortages(),
-  };
   /** The size of the transcripts that are kept after their runs. */
   transcriptBytes = 0;
   actors!: Sharded<unknown, Stored>;
-  port!: FullPort;
+  port!: LayerPort;
   readonly #clients: ShardClient[] = [];
   readonly #censusSteps = new Semaphore(censusStepsMax);
 
@@ -196,11 +191,23 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, IndexRun
     return typeof name === 'string' && versions.some((code) => Object.hasOwn(code.methods, names.present(name, code)));
   }
 
+  callAs(key: string, method: string, args: unknown[], user: { readonly id: string }): Promise<unknown> {
+    return callMethod(this.clientFor(key), key, method, args, { user });
+  }
+
+  readsIdleStates(): boolean {
+    return this.type.hasIndexes || this.type.versions.some(mayFailToRead);
+  }
+
+  shortages(): ReturnType<UpgradeCheck['shortages']> {
+    return this.upgradeCheck.shortages();
+  }
+
   async remove(key: string): Promise<boolean> {
     return removeAt(this.clientFor(key), key);
   }
 
-  attach(port: FullPort): void {
+  attach(port: LayerPort): void {
     this.port = port;
     this.type.shardsAreDurable = () => port.isDurable();
   }

@@ -1,9 +1,8 @@
 /** What operators and the test kit see of objects. */
 import type { Codec } from '../core/api/index.js';
-import { retriesIn, type RetryMonitor } from '../sharding/failing.js';
 import type { ShownRetry } from '../core/host/shard-route.js';
 import { type Packed, sizeOf, unpack } from '../storage/codec/packed.js';
-import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
+import type { KeptMessage, LayerMonitor } from '../sharding/layer.js';
 import type { ShardClient } from './client/shard-client.js';
 import type { ExecutorServices } from './executor/execution.js';
 import { differencesIn } from './indexes/in-force.js';
@@ -25,7 +24,7 @@ import type { TransactionReport } from './transactions/report.js';
 const errorCharsMax = 160;
 
 /** The monitor of one process. It runs no user's code, so it also serves for logs on disk. */
-export class Monitor implements LayerMonitor<Packed | undefined, object>, RetryMonitor {
+export class Monitor implements LayerMonitor<Packed | undefined, object> {
   readonly #terms = new Map<number, ExecutorServices>();
 
   constructor(
@@ -116,13 +115,11 @@ export class Monitor implements LayerMonitor<Packed | undefined, object>, RetryM
   }
 
   waiting(shared: object): readonly string[] {
-    const retries = this[retriesIn](shared).map(
-      ({ kind, title, why, error }) => `${kind} of ${title} ${why}: ${error}`,
-    );
+    const retries = this.retries(shared).map(({ kind, title, why, error }) => `${kind} of ${title} ${why}: ${error}`);
     return [...(this.runtime?.report.waiting(shared) ?? []), ...retries];
   }
 
-  [retriesIn](shared: object): (ShownRetry & { readonly kind: string; readonly error: string })[] {
+  retries(shared: object): (ShownRetry & { readonly kind: string; readonly error: string })[] {
     const type = this.runtime?.type;
     if (!type || isBlank(shared)) return [];
     return Array.from(this.#rowsOf(shared).derived.retries?.values() ?? [], ({ box, key, slot, letter, why }) => ({

@@ -4,8 +4,8 @@ import { map, Observable } from 'rxjs';
 import { type Environment, environment, type Previous } from '../core/api/index.js';
 import { tabletsOf } from '../core/api/tablets.js';
 import { checkFunction, checkName, checkOptions, invalid } from '../core/errors/checks.js';
-import { type CallTitle, titleOfCall } from '../sharding/failing.js';
-import { spawnSharded } from '../sharding/index.js';
+import { type CallTitle, titleOfCall } from './model/failing.js';
+import { spawnLayered } from '../sharding/spawn.js';
 import { watchRowsAt } from './client/ranges.js';
 import type { ShardClient } from './client/shard-client.js';
 import { indexOf } from './indexes/handle.js';
@@ -80,15 +80,8 @@ export function spawnObjects<
   const given = Object.fromEntries(Object.entries(props).filter(([prop]) => shardProps.includes(prop)));
   const { version, previous } = versionOf(definition);
   try {
-    layer.actors = spawnSharded<Stored, unknown>(parent, f, storedAs, {
-      ...given,
-      version,
-      previous,
-      layer,
-      packed: true,
-      immutable: true,
-      compare: false,
-    });
+    const own = { version, previous, packed: true, immutable: true, compare: false };
+    layer.actors = spawnLayered<Stored, unknown>(parent, f, storedAs, { ...given, ...own }, layer);
   } catch (error) {
     // a reload that is refused changes nothing
     Object.assign(layer.type, earlier);

@@ -15,4 +15,3 @@ export type {
   SpawnedSharded,
 } from './types.js';
 export { watch, watchEntry } from './watch.js';
-export type * from './layer.js';

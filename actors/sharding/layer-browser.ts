@@ -1,8 +1,5 @@
 /** What a layer of objects shows the inspector beyond its monitor: see sharding/node/browsing.ts. */
 
-/** The key of a layer's {@link LayerBrowser}. */
-export const layerBrowser = Symbol('layerBrowser');
-
 /** A journal with its first entries. `why` is set if its call has failed. */
 export interface BrowsedJournal {
   readonly call: unknown;

@@ -1,24 +1,12 @@
 /** The hooks for a layer in which one holder does the work of a shard, as that of objects: see docs/internals/layers.md. */
 import type { Observable } from 'rxjs';
+import type { ShownRetry } from '../core/host/shard-route.js';
+import type { LayerBrowser } from './layer-browser.js';
 
-/**
- * A message of a {@link Connection}.
- *
- * @example
- * ```ts
- * const question: Cells = [7, 'tea', Uint8Array.of(1, 2)];
- * ```
- */
+/** A message of a {@link Connection}. */
 export type Cells = readonly (number | string | Uint8Array | undefined)[];
 
-/**
- * One end of a connection between a process and a holder. Messages arrive once and in order until it closes.
- *
- * @example
- * ```ts
- * const echo = (connection: Connection) => void (connection.onMessage = (cells) => connection.send(cells));
- * ```
- */
+/** One end of a connection between a process and a holder. Messages arrive once and in order until it closes. */
 export interface Connection {
   /** The id of the node that has asked for it. */
   readonly client: string;
@@ -32,14 +20,7 @@ export interface Connection {
   onClose?: () => void;
 }
 
-/**
- * The time for which this process coordinates a shard. The shard applies its commits in order, up to some point.
- *
- * @example
- * ```ts
- * const store = (term: Term<number, object, number>, key: string, n: number) => (term.commit(key, n), term.confirmed());
- * ```
- */
+/** The time for which this process coordinates a shard. The shard applies its commits in order, up to some point. */
 export interface Term<State, Shared, Commit> {
   readonly shard: number;
   /** Aborts when the term is over. Its connections close then. */
@@ -81,17 +62,6 @@ export interface Term<State, Shared, Commit> {
   onConnection?: (connection: Connection) => void;
   /** Called as the replica begins to apply a message or commit. Only note the key here. */
   onApply?: (key: string) => void;
-}
-
-/**
- * All that `ShardLayer.coordinate` gets. Give its parameter this type to use these members.
- *
- * @example
- * ```ts
- * const coordinate = (term: FullTerm<number, object, number>) => console.log(term.epoch, [...term.keys()]);
- * ```
- */
-export interface FullTerm<State, Shared, Commit> extends Term<State, Shared, Commit> {
   /** The shard behind the last of its group. The terms of a group share `confirmed`. */
   readonly groupEnd: number;
   /** Names an unbroken run of the shard. The terms of one epoch have all that the earlier ones have confirmed. */
@@ -102,14 +72,7 @@ export interface FullTerm<State, Shared, Commit> extends Term<State, Shared, Com
   keys(): Iterable<string>;
 }
 
-/**
- * What the holders' programs have in common: see `ShardLayer.offer`.
- *
- * @example
- * ```ts
- * const formatOf = ({ agreed }: Agreement) => agreed.get('format') ?? 'plain';
- * ```
- */
+/** What the holders' programs have in common: see `ShardLayer.offer`. */
 export interface Agreement {
   /** Has a name from when all holders offer it until none does. Its value stays as long as any holder offers that. */
   readonly agreed: ReadonlyMap<string, string>;
@@ -124,14 +87,7 @@ export interface Agreement {
   readonly recall: (name: string, value: string) => boolean;
 }
 
-/**
- * What a process can ask of the shards of a layer.
- *
- * @example
- * ```ts
- * const greet = (port: LayerPort) => port.dialer(0, (connection) => connection.send(['hello']), console.error)();
- * ```
- */
+/** What a process can ask of the shards of a layer. */
 export interface LayerPort {
   /**
    * Returns a function that connects to a shard's coordinator. From then on `onOpen` gets a new connection for each term.
@@ -157,17 +113,6 @@ export interface LayerPort {
     | undefined;
   /** Call it when a run first awaits something, and at its end. It names slow ones. `since` is by `Environment.elapsed`. */
   timeRun(run: { readonly key: string; readonly method: string; readonly since: number }, isOver: boolean): void;
-}
-
-/**
- * All that `ShardLayer.attach` gets. Give its parameter this type to use these members.
- *
- * @example
- * ```ts
- * const attach = (port: FullPort) => port.whenEnded(() => console.log('ended'));
- * ```
- */
-export interface FullPort extends LayerPort {
   /** True if the shards are kept on disk. A process that holds none learns that from the others. */
   isDurable(): boolean;
   /** This process's part of its disk, in bytes: the holders on one machine have equal parts. Infinite if the disk does not tell. */
@@ -196,14 +141,7 @@ export interface FullPort extends LayerPort {
   spend(shard: number, millis: number): void;
 }
 
-/**
- * A timer, or a message that waits or has failed. `at` is when it is due or has failed, by `Environment.now`.
- *
- * @example
- * ```ts
- * const show = ({ key, message }: KeptMessage) => console.log(key, message());
- * ```
- */
+/** A timer, or a message that waits or has failed. `at` is when it is due or has failed, by `Environment.now`. */
 export interface KeptMessage {
   readonly id: number;
   readonly key: string;
@@ -217,14 +155,7 @@ export interface KeptMessage {
   readonly message: () => unknown;
 }
 
-/**
- * What a layer tells `explain`, the metrics, the inspector, the command line and the test kit.
- *
- * @example
- * ```ts
- * const needsOperator = (monitor: LayerMonitor, shared: unknown) => monitor.totals(shared).failed.count > 0;
- * ```
- */
+/** What a layer tells `explain`, the metrics, the inspector, the command line and the test kit. */
 export interface LayerMonitor<State = unknown, Shared = unknown> {
   /** What a shard keeps, and the time of its next timer. */
   totals(shared: Shared): Record<'timers' | 'inbox' | 'failed', { count: number; bytes: number }> & { nextAt: number };
@@ -246,6 +177,8 @@ export interface LayerMonitor<State = unknown, Shared = unknown> {
   settling(id: number, step: 'retry' | 'remove'): unknown;
   /** The same for a retry that forgets what earlier attempts have done. */
   afresh?(id: number): unknown;
+  /** A shard's sends and timers that keep failing. */
+  retries?(shared: Shared): readonly ShownRetry[];
   /** Sentences that `explain` shows in this process. */
   warnings?(): readonly string[];
   /** The same for each shard of which it has a replica. */
@@ -265,11 +198,6 @@ export interface LayerMonitor<State = unknown, Shared = unknown> {
 /**
  * One shard of a layer that keeps its states itself, and may have to wait for them. Its reads give all that the replica
  * had applied at the call, and perhaps more.
- *
- * @example
- * ```ts
- * const has = async (store: LayerStore, key: string) => (await store.stateOf(key)) !== undefined;
- * ```
  */
 export interface LayerStore<State = unknown> {
   /** Calls `apply` once the layer can apply a message or commit without waiting, and gives its result. The group waits. */
@@ -287,18 +215,7 @@ export interface LayerStore<State = unknown> {
   count(): number | Promise<number>;
 }
 
-/**
- * The prop `layer` of `spawnSharded`.
- *
- * @example
- * ```ts
- * const dice: ShardLayer<number, object, number> = {
- *   shared: () => ({}),
- *   commit: (_last, thrown) => thrown,
- *   coordinate: (term) => void (term.onConnection = (each) => (each.onMessage = ([key]) => term.commit(String(key), Math.random()))),
- * };
- * ```
- */
+/** The hooks of a layer, which `spawnLayered` takes. */
 export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   /** Makes `ctx.shared` of a new shard. */
   shared(): Shared;
@@ -318,7 +235,7 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   coordinate(term: Term<State, Shared, Commit>): void;
   /** True if a shard holds no work. Its term then begins only with a connection, or just after a message. */
   isBlank?(shared: Shared): boolean;
-  /** Called once, before `spawnSharded` returns. */
+  /** Called once, before `spawnLayered` returns. */
   attach?(port: LayerPort): void;
   /** While it returns true, sends to the key wait at their sources, and other messages are refused. */
   isFull?(shared: Shared, key: string, message: unknown): boolean;
@@ -329,7 +246,7 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
    * shard call it at one position, between two terms. It changes neither argument, and yields after each small step.
    */
   convert?(shared: Shared, states: ReadonlyMap<string, State>): Iterator<void, Shared> | undefined;
-  /** Plain data, or its promise, that only the key's own messages and commits change: see `FullPort.watch`. `stateOf` gives the key's state, unless a store has it. */
+  /** Plain data, or its promise, that only the key's own messages and commits change: see `LayerPort.watch`. `stateOf` gives the key's state, unless a store has it. */
   viewOf?(shared: Shared, key: string, view: string, stateOf?: () => State | undefined): unknown;
   /** How the views begin that a commit may change, or without one a message. Default: all of its key. */
   changedViews?(commit?: Commit): Iterable<string>;
@@ -337,11 +254,11 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   mayLag?(shared: Shared, key?: string): boolean;
   /** Resolves when the shard has confirmed all that it lacked at the call. If it rejects, so does the read. */
   catchUp?(shard: number, key?: string): Promise<void>;
-  /** Answers `FullPort.sendErrand`. After undefined, another process is asked. */
+  /** Answers `LayerPort.sendErrand`. After undefined, another process is asked. */
   runErrand?(cells: Cells): Promise<Cells | string | undefined>;
   /** What this program has, as values by name. It returns the same map until a reload. */
   offer?(): ReadonlyMap<string, string>;
-  /** Called soon after `FullPort.agreement` has changed. */
+  /** Called soon after `LayerPort.agreement` has changed. */
   onAgreement?(): void;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
@@ -362,7 +279,14 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   knows?(message: unknown): boolean;
   /** Removes a key for an operator. Resolves with whether it was stored. */
   remove?(key: string): Promise<boolean>;
+  /** Calls a method for a user, at an operator's request. */
+  callAs?(key: string, method: string, args: unknown[], user: { readonly id: string }): Promise<unknown>;
+  /** True if a shard that has states needs its term without any call, since the layer checks what is stored. */
+  readsIdleStates?(): boolean;
+  /** What these checks have found: see `ShardedStatus.shortages`. */
+  shortages?(): { readonly awaited: string[]; readonly others: string[] };
   readonly monitor?: LayerMonitor<State, Shared>;
+  readonly browser?: LayerBrowser;
   /** The keyed refs of this process have these methods, also those that come in messages. */
   readonly methods?: Readonly<Record<string, (this: { readonly key: string }, ...args: never[]) => unknown>>;
 }

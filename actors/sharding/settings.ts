@@ -11,6 +11,7 @@ import type { Runtime } from '../core/host/runtime/runtime.js';
 import { checkedFlag, checkKeys, type ResolvedOptions } from '../core/host/options/options.js';
 import { InvalidOption } from '../core/errors/errors.js';
 import type { Terms } from './placement/state.js';
+import type { ShardLayer } from './layer.js';
 import type { KeyedFunc, ShardedProps } from './types.js';
 import { type Version, versionsIn } from '../core/host/callbacks/versioning.js';
 import { shardsMax } from '../../lib/limits.js';
@@ -21,9 +22,9 @@ const nameLengthMax = 200;
 
 /** The props with their defaults. */
 export interface Settings
-  extends
-    Omit<Terms, 'isDurable'>,
-    Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'snapshotEvery' | 'layer'> {
+  extends Omit<Terms, 'isDurable'>, Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'snapshotEvery'> {
+  /** Set for objects. */
+  readonly layer: ShardLayer<unknown> | undefined;
   /** The oldest first. */
   readonly versions: readonly Version<ShardedProps<unknown>>[];
   readonly name: string;
@@ -54,7 +55,6 @@ const propNames = Object.keys({
   moves: 1,
   rebalanceAfter: 1,
   label: 1,
-  layer: 1,
   packed: 1,
   digests: 1,
   restore: 1,
@@ -70,11 +70,12 @@ export function settingsOf(
   name: string,
   f: KeyedFunc<unknown, unknown>,
   props: ShardedProps<unknown>,
+  layer?: ShardLayer<unknown>,
 ): Settings {
   checkKeys(`the sharded actors ${inspect(name)}`, props, propNames);
   if (typeof name !== 'string' || name.length > nameLengthMax)
     throw new InvalidOption(`sharded actors need a name of up to ${nameLengthMax} characters, not ${inspect(name)}`);
-  const { initialState, initialStateFunc, snapshotEvery, layer, label } = props;
+  const { initialState, initialStateFunc, snapshotEvery, label } = props;
   if (initialStateFunc !== undefined && typeof initialStateFunc !== 'function')
     throw new InvalidOption(`initialStateFunc must be a function of { key }, not ${inspect(initialStateFunc)}`);
   if (label !== undefined && typeof label !== 'function')

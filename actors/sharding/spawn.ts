@@ -17,6 +17,7 @@ import { DuplicateMember, GroupFull, InvalidOption } from '../core/errors/errors
 import type { GroupRef } from '../core/types/group-ref.js';
 import { transferRows } from './fetching/transfers.js';
 import { checkedKey } from './keys.js';
+import type { ShardLayer } from './layer.js';
 import { watchKeys } from './node/key-checks.js';
 import { KeyMeter } from './node/key-meter.js';
 import { offerActors, offerShards } from './node/operating.js';
@@ -76,10 +77,21 @@ export function spawnSharded<State, Msg, Answer = unknown>(
   name: string,
   props: ShardedProps<NoInfer<State>> = {},
 ): SpawnedSharded<Msg, State, Answer> {
+  return spawnLayered(parent, f, name, props, undefined);
+}
+
+/** {@link spawnSharded} with a layer, in which one holder of each shard does work for all. Objects are built so. */
+export function spawnLayered<State, Msg, Answer = unknown>(
+  parent: Ref<never>,
+  f: KeyedFunc<State, Msg, Answer>,
+  name: string,
+  props: ShardedProps<NoInfer<State>>,
+  layer: ShardLayer<NoInfer<State>> | undefined,
+): SpawnedSharded<Msg, State, Answer> {
   const host = hostOf(parent);
   if (typeof f !== 'function') throw new InvalidOption(`the actors of '${name}' need a function, not ${typeof f}`);
-  const settings = settingsOf(host, name, f as KeyedFunc<unknown, unknown>, props);
-  const given = { ...props, durable: settings.isDurable };
+  const settings = settingsOf(host, name, f as KeyedFunc<unknown, unknown>, props, layer);
+  const given = { ...props, layer, durable: settings.isDurable };
   const reloaded = reloads.reload(host, parent, name, given, settings);
   if (reloaded) return outside(reloaded.ref) as SpawnedSharded<Msg, State, Answer>;
   for (const group of addressesOf(name, settings.shards)) {

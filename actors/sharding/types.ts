@@ -3,7 +3,6 @@ import type { Observable } from 'rxjs';
 import type { ReplicatedContext } from '../core/types/composing.js';
 import type { GroupRef } from '../core/types/group-ref.js';
 import type { VersionProps } from '../core/types/versions.js';
-import type { ShardLayer } from './layer.js';
 
 /**
  * The context of a keyed actor's function. `self` is its keyed ref, and the names of its timers are its own. `view`,
@@ -32,7 +31,7 @@ export interface KeyedContext<Msg = never, Answer = unknown> extends ReplicatedC
   readonly stamp: () => number;
   /** Who has sent the message: the name of a group for a `ctx.send`, or else the id of a node. */
   readonly source?: string;
-  /** With a `layer`: the replicated state that all keys of the shard share. Change it in place. */
+  /** For objects: the replicated state that all keys of the shard share. Undefined for other actors. */
   readonly shared?: unknown;
 }
 
@@ -116,8 +115,6 @@ export interface ShardedProps<State> extends VersionProps<State> {
    * session ids: `(key) => key.slice(0, 4) + '…'`. Default: the key itself.
    */
   readonly label?: ((key: string) => string) | undefined;
-  /** Lets one holder of each shard do work for all. It is for authors of libraries. */
-  readonly layer?: ShardLayer<State> | undefined;
   /**
    * With true, all shards begin in one group, which splits as it grows. It is for authors of libraries: one `await` then
    * blocks all keys. It needs `immutable: true` and `compare: false`, and neither `restore` nor `digests`. Default false.

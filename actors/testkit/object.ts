@@ -6,7 +6,7 @@ import { plainUser } from '../objects/client/plain-user.js';
 import { ProgressReader } from '../objects/client/progress-reader.js';
 import { unlessThrown } from '../objects/indexes/unique-values.js';
 import { errorIn, isError, unwrap } from '../objects/model/answer.js';
-import { callFor } from '../sharding/calling.js';
+import { callFor } from '../objects/model/call-as.js';
 import { type Code, ObjectType } from '../objects/model/definition.js';
 import { methodOf } from '../objects/model/describing.js';
 import { CallFailed } from '../objects/model/errors.js';

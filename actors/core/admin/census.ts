@@ -20,22 +20,6 @@ export interface CensusReport {
   readonly rows: readonly number[];
 }
 
-/** The key of a layer's {@link LayerChecks}. */
-export const layerChecks = Symbol('layerChecks');
-
-/** What a layer of objects checks in its stored states. */
-export interface LayerChecks {
-  /** True if a shard that has states needs its term without any call. */
-  readsIdleStates(): boolean;
-  /** See `ShardedStatus.shortages`. */
-  shortages(): { readonly awaited: string[]; readonly others: string[] };
-}
-
-/** The checks of a layer that has any. */
-export function checksOf(layer: object | undefined): LayerChecks | undefined {
-  return (layer as { [layerChecks]?: LayerChecks } | undefined)?.[layerChecks];
-}
-
 /** Each of these versions once, in their order. */
 export function distinctVersions(...lists: (readonly number[])[]): number[] {
   return [...new Set(lists.flat())].sort((one, other) => one - other);

@@ -76,7 +76,7 @@ export interface ShardRoute {
   label(key: string): string;
   /** Why a call has timed out, if a function is the cause. `isDelivered`: the shard has it, and nobody has replied. */
   whyLate(key: string | undefined, isDelivered: boolean): string | undefined;
-  /** See `FullPort.has`. */
+  /** See `LayerPort.has`. */
   has(key: string): Promise<boolean>;
   /** `read` for a keyed actor. */
   read(key: string, f: (state: unknown, at: ReadContext) => unknown, options?: ReadOptions): Promise<unknown>;

@@ -1,7 +1,7 @@
 /** Asks a coordinator why a key keeps a call waiting, so that a time limit can say where the time went. */
 import type { Codec } from '../../core/api/index.js';
 import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
-import type { Connection } from '../../sharding/index.js';
+import type { Connection } from '../../sharding/layer.js';
 import type { DelayQuestion } from '../replica/records/transactions.js';
 import { encode } from './wire.js';
 

@@ -1,6 +1,6 @@
 /** The messages about events, and their cells. A `count` is a number of events of the whole shard. */
 import type { Packed } from '../../storage/codec/packed.js';
-import type { Cells } from '../../sharding/index.js';
+import type { Cells } from '../../sharding/layer.js';
 import { assertNever } from '../model/assert.js';
 
 /** Asks for the past events of a key, for listeners whose counts lie in this range. */

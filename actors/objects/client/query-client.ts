@@ -1,7 +1,7 @@
 /** A process's queries of indexes, and of the census, to one shard's coordinator. */
 import type { FullEnvironment } from '../../core/api/index.js';
 import { unpack } from '../../storage/codec/packed.js';
-import type { Connection } from '../../sharding/index.js';
+import type { Connection } from '../../sharding/layer.js';
 import type { CensusQuery, GroupQuery, IndexMessage, QueryReply, ReplyTo } from './query-wire.js';
 import { encode } from './wire.js';
 

@@ -2,7 +2,7 @@
 import { type FullEnvironment, GroupRefused, RequestRefused, ShardLost } from '../../core/api/index.js';
 import { isOfClosedShard } from '../../core/errors/closed-shards.js';
 import { type Packed, unpack } from '../../storage/codec/packed.js';
-import type { Connection, FullPort } from '../../sharding/index.js';
+import type { Connection, LayerPort } from '../../sharding/layer.js';
 import { assertNever } from '../model/assert.js';
 import type { ObjectType } from '../model/definition.js';
 import { cut, forUser, methodOf } from '../model/describing.js';
@@ -79,7 +79,7 @@ export class ShardClient {
   constructor(
     readonly env: FullEnvironment,
     readonly type: ObjectType,
-    readonly port: FullPort,
+    readonly port: LayerPort,
     private readonly shard: number,
     private readonly counter: CallCounter,
   ) {

@@ -1,7 +1,7 @@
 /** A process's subscriptions to events, one for each key. Each resumes at the next coordinator, or learns of a gap. */
 import type { Subscriber } from 'rxjs';
 import { type Packed, unpack } from '../../storage/codec/packed.js';
-import type { Connection } from '../../sharding/index.js';
+import type { Connection } from '../../sharding/layer.js';
 import { assertNever } from '../model/assert.js';
 import type { ObjectType } from '../model/definition.js';
 import type { Listener, Listening } from '../model/event-types.js';

@@ -4,7 +4,7 @@
  */
 import { backoff } from '../../../lib/backoff.js';
 import { isInDomain } from '../../core/api/tablets.js';
-import { distinctVersions, type LayerChecks } from '../../core/admin/census.js';
+import { distinctVersions } from '../../core/admin/census.js';
 import { sleep } from '../../core/host/runtime/sleep.js';
 import { mayLackUpgrade, ownUpgrade, upgradesMissed } from '../model/readability.js';
 import { type CensusClient, censusOfShard } from './census.js';
@@ -36,7 +36,7 @@ export class UpgradeCheck {
     for (const shard of doubts.keys()) void this.#watch(shard, doubts, () => isRunning() && this.#doubts === doubts);
   }
 
-  shortages(): ReturnType<LayerChecks['shortages']> {
+  shortages(): { readonly awaited: string[]; readonly others: string[] } {
     const doubts = [...this.#doubts.values()];
     if (doubts.length === 0) return { awaited: [], others: [] };
     const lines = [this.#describe()];

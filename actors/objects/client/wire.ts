@@ -1,6 +1,6 @@
 /** The messages between a process and a shard's coordinator, and their cells. */
 import type { Packed } from '../../storage/codec/packed.js';
-import type { Cells } from '../../sharding/index.js';
+import type { Cells } from '../../sharding/layer.js';
 import type { Answer } from '../model/answer.js';
 import { assertNever } from '../model/assert.js';
 import type { Verdict } from '../replica/records/journals.js';

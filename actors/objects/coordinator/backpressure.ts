@@ -6,7 +6,7 @@
  * adding to full inboxes.
  */
 import type { Packed } from '../../storage/codec/packed.js';
-import type { Connection } from '../../sharding/index.js';
+import type { Connection } from '../../sharding/layer.js';
 import { encode } from '../client/wire.js';
 import type { ObjectType } from '../model/definition.js';
 import { methodOf } from '../model/describing.js';

@@ -1,7 +1,7 @@
 /** What the coordinators of one type share in a process. */
 import type { Observable } from 'rxjs';
 import type { FullEnvironment } from '../../core/api/index.js';
-import type { FullPort } from '../../sharding/index.js';
+import type { LayerPort } from '../../sharding/layer.js';
 import type { ShardClient } from '../client/shard-client.js';
 import type { ObjectType } from '../model/definition.js';
 import type { Directory } from '../model/directory.js';
@@ -16,7 +16,7 @@ import type { Turns } from './turns.js';
 export interface TypeRuntime {
   readonly env: FullEnvironment;
   readonly type: ObjectType;
-  readonly port: FullPort;
+  readonly port: LayerPort;
   readonly store: RowStore;
   readonly quota: Quota;
   readonly notices: Notices;

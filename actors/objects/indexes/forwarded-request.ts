@@ -1,6 +1,6 @@
 /** The requests that a process forwards to a holder of a type: see `ShardLayer.runErrand`. Their cells carry no tag. */
 import type { Packed } from '../../storage/codec/packed.js';
-import type { Cells } from '../../sharding/index.js';
+import type { Cells } from '../../sharding/layer.js';
 
 /** Asks a holder that has the function of an index for the position of a state (rule IX11). */
 export interface EvaluationRequest {

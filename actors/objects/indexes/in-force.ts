@@ -1,5 +1,5 @@
 /** Which indexes are in force: what a process offers to the other holders, and what follows from their agreement (rule IX10). */
-import type { Agreement } from '../../sharding/index.js';
+import type { Agreement } from '../../sharding/layer.js';
 import { type Index, topicOf, uniqueTag } from '../model/index-functions.js';
 import type { Stamps } from '../replica/index-entries.js';
 

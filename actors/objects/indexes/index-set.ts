@@ -4,7 +4,7 @@
  */
 import { isSame, type Packed } from '../../storage/codec/packed.js';
 import { sleep } from '../../core/host/runtime/sleep.js';
-import type { Cells, FullPort } from '../../sharding/index.js';
+import type { Cells, LayerPort } from '../../sharding/layer.js';
 import type { ObjectType } from '../model/definition.js';
 import { type Index, type IndexFunctions, uniqueTag } from '../model/index-functions.js';
 import { partsIn, separator } from '../model/listing.js';
@@ -21,7 +21,7 @@ const cachedMax = 4;
 /** What it needs of its coordinator. */
 interface Owner {
   readonly type: ObjectType;
-  readonly runtime: { readonly port: FullPort };
+  readonly runtime: { readonly port: LayerPort };
   readonly activations: ReadonlyMap<string, object>;
 }
 

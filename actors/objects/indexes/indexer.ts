@@ -5,7 +5,7 @@
  */
 import type { Packed } from '../../storage/codec/packed.js';
 import { sleep } from '../../core/host/runtime/sleep.js';
-import type { Agreement } from '../../sharding/index.js';
+import type { Agreement } from '../../sharding/layer.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator, Lister } from '../coordinator/coordinator.js';
 import { assert, must } from '../model/assert.js';

@@ -1,5 +1,5 @@
 /** Keeps account of queries and claims, for metrics, spans and a graceful leave. */
-import type { FullPort } from '../../sharding/index.js';
+import type { LayerPort } from '../../sharding/layer.js';
 import { NotUnique } from '../model/not-unique.js';
 
 /** Counts the queries and claims of one type of objects in this process. */
@@ -9,7 +9,7 @@ export class IndexMetrics {
   /** The queries that are under way. */
   readonly open = new Set<Promise<unknown>>();
 
-  constructor(private readonly runtime: { readonly port: FullPort }) {}
+  constructor(private readonly runtime: { readonly port: LayerPort }) {}
 
   /** Counts a list or a count, and gives it a span if its caller has one. */
   async query<Result>(title: string, ask: () => Promise<Result>): Promise<Result> {

@@ -6,7 +6,7 @@
  */
 import { pack } from '../../storage/codec/packed.js';
 import { nextTurn } from '../../core/host/runtime/sleep.js';
-import type { Connection } from '../../sharding/index.js';
+import type { Connection } from '../../sharding/layer.js';
 import type { CensusQuery, GroupQuery, IndexMessage, QueryReply, ShardCensus } from '../client/query-wire.js';
 import { encode } from '../client/wire.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

@@ -1,7 +1,9 @@
 /** `callAs`: calls for a user, and calls that any process may repeat. */
-import { callFor } from '../../sharding/calling.js';
 import { checkFunction, checkName, checkOptions, invalid, invalidData } from '../../core/errors/checks.js';
 import type { Caller, MethodsOf, Results } from './types.js';
+
+/** The method by which an object's ref makes a call for the caller of `callAs`. */
+export const callFor = Symbol('callFor');
 
 /** A ref that makes calls for a {@link Caller}. */
 export interface Callable {

@@ -1,6 +1,6 @@
 /** What a definition can read of the stored data, as far as its text tells. */
 import { inspect } from 'node:util';
-import type { Agreement } from '../../sharding/index.js';
+import type { Agreement } from '../../sharding/layer.js';
 import type { Code } from './code.js';
 import type { CollectionDefinition } from './collection-types.js';
 import { digestOf } from './origin.js';

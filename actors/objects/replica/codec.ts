@@ -1,7 +1,7 @@
 /** Effects as commits and logs hold them. The basic and the frequent ones are tuples; others stay records. */
 import type { Codec } from '../../core/api/index.js';
 import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
-import type { FullTerm } from '../../sharding/index.js';
+import type { Term } from '../../sharding/layer.js';
 import type { Answer } from '../model/answer.js';
 import { assertNever } from '../model/assert.js';
 import type { Dependent, InnerOrigin } from '../model/origin.js';
@@ -39,7 +39,7 @@ type Tuple =
 export type Commit = readonly (Tuple | Effect)[];
 
 /** A term of a shard of objects. */
-export type ObjectTerm = FullTerm<Packed | undefined, object, Commit>;
+export type ObjectTerm = Term<Packed | undefined, object, Commit>;
 
 const encoders: { readonly [Kind in Tuple[0] & Effect['kind']]: (effect: EffectOf<Kind>) => Tuple } = {
   state: ({ data }) => ['state', data],

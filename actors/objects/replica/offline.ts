@@ -1,7 +1,8 @@
 /** Applies the logs of objects without a running system, in either form of a shard. */
 import type { Codec } from '../../core/api/index.js';
 import type { Packed } from '../../storage/codec/packed.js';
-import type { KeyedContext, ShardLayer } from '../../sharding/index.js';
+import type { KeyedContext } from '../../sharding/index.js';
+import type { ShardLayer } from '../../sharding/layer.js';
 import { commit, receive } from './apply.js';
 import { type Commit, decodeEffect } from './codec.js';
 import type { RowStore } from './rows/rows.js';

@@ -1,7 +1,8 @@
 /** Lets a shard wait for rows that are not in memory: before it applies a message, and when somebody reads a state. */
 import type { Codec } from '../../core/api/index.js';
 import type { Packed } from '../../storage/codec/packed.js';
-import type { KeyedContext, LayerStore } from '../../sharding/index.js';
+import type { KeyedContext } from '../../sharding/index.js';
+import type { LayerStore } from '../../sharding/layer.js';
 import { commit, receive } from './apply.js';
 import { type Commit, decodeEffect } from './codec.js';
 import { isLastingHolder } from './lasting-receipts.js';

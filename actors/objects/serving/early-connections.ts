@@ -1,5 +1,5 @@
 /** Keeps the connections of a term that still waits for its first rows. Their clients bound what they send unanswered. */
-import type { Cells, Connection } from '../../sharding/index.js';
+import type { Cells, Connection } from '../../sharding/layer.js';
 
 /** The early connections of one term. */
 export class EarlyConnections {

@@ -7,7 +7,7 @@
 import { doubled } from '../../../lib/backoff.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import { stackOf, thrownOf } from '../../storage/codec/thrown.js';
-import type { Connection } from '../../sharding/index.js';
+import type { Connection } from '../../sharding/layer.js';
 import { type Awaiting, encode } from '../client/wire.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { hasContents } from '../model/answer.js';

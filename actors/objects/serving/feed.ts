@@ -3,7 +3,7 @@
  * subscriber resumes at the next coordinator, or learns of a gap.
  */
 import type { Packed } from '../../storage/codec/packed.js';
-import type { Connection } from '../../sharding/index.js';
+import type { Connection } from '../../sharding/layer.js';
 import { encode, type Recall, type ToFeed } from '../client/event-wire.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { keptEvents } from '../replica/events.js';

@@ -4,7 +4,7 @@
  * A user gets no more of the room than is still free, so none can take it all.
  */
 import type { Environment } from '../../core/api/index.js';
-import type { FullPort } from '../../sharding/index.js';
+import type { LayerPort } from '../../sharding/layer.js';
 import { tooManyRemembered } from '../coordinator/quota.js';
 import type { ObjectType } from '../model/definition.js';
 import { lastingHolderOf, residentBytesOf } from '../replica/lasting-receipts.js';
@@ -33,7 +33,7 @@ export class LastingBudget {
     private readonly runtime: {
       readonly env: Environment;
       readonly type: ObjectType;
-      readonly port: FullPort;
+      readonly port: LayerPort;
       readonly store: RowStore;
     },
     private readonly runtimes: ReadonlyMap<string, { readonly lastingBudget: LastingBudget }>,

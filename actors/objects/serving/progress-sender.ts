@@ -1,7 +1,7 @@
 /** Sends a transcript to one caller, as fast as its connection takes it. */
 import type { Environment } from '../../core/api/index.js';
 import type { Packed } from '../../storage/codec/packed.js';
-import type { Connection } from '../../sharding/index.js';
+import type { Connection } from '../../sharding/layer.js';
 import { cursorIn, textOf } from '../client/progress-cursor.js';
 import { type CallMessage, encode } from '../client/wire.js';
 import type { Transcript } from '../run/transcript.js';

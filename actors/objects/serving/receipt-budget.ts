@@ -7,7 +7,7 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { Environment } from '../../core/api/index.js';
-import type { FullPort } from '../../sharding/index.js';
+import type { LayerPort } from '../../sharding/layer.js';
 import { tooManyRemembered } from '../coordinator/quota.js';
 import type { ObjectType } from '../model/definition.js';
 import { heapBytesOf, heapPerByte } from '../replica/receipts.js';
@@ -48,7 +48,7 @@ export class ReceiptBudget {
     private readonly runtime: {
       readonly env: Environment;
       readonly type: ObjectType;
-      readonly port: FullPort;
+      readonly port: LayerPort;
       readonly store: RowStore;
     },
     private readonly runtimes: ReadonlyMap<string, { readonly receiptBudget: ReceiptBudget }>,

@@ -3,7 +3,7 @@
  * coordinator, so a commit holds its answer until the caller has it. A call that a method has made has a memo instead.
  */
 import { unpack } from '../../storage/codec/packed.js';
-import type { Cells, Connection } from '../../sharding/index.js';
+import type { Cells, Connection } from '../../sharding/layer.js';
 import { type CallMessage, encode, notToOverhear, type Reply } from '../client/wire.js';
 import type { Activation, Task, Work } from '../coordinator/activation.js';
 import type { Backpressure } from '../coordinator/backpressure.js';

@@ -1,6 +1,6 @@
 /** Serves the messages of other coordinators' transactions, and keeps the participants that their visits leave. */
 import { pack, unpack } from '../../storage/codec/packed.js';
-import type { Connection } from '../../sharding/index.js';
+import type { Connection } from '../../sharding/layer.js';
 import type { Delay } from '../client/delays.js';
 import { encode, type TransactMessage } from '../client/wire.js';
 import type { Task, Work } from '../coordinator/activation.js';

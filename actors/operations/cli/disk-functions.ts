@@ -1,7 +1,6 @@
 /** The functions with which `nact-groups disk` applies logged messages: a user's, or those of `member` and `demo`. */
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import type { ShardedProps } from '../../sharding/types.js';
 import type { Context } from '../../core/types/context.js';
 import type { Codec } from '../../storage/codec/own-codec.js';
 import type { Settings } from '../../sharding/settings.js';
@@ -23,7 +22,7 @@ export interface Functions {
   readonly restore?: ((snapshot: unknown) => unknown) | undefined;
   readonly codec?: Codec | undefined;
   /** For keyed actors: how each begins. */
-  readonly initial?: Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'layer'> | undefined;
+  readonly initial?: Partial<Pick<Settings, 'initialState' | 'initialStateFunc' | 'layer'>> | undefined;
   /** For objects, whose function serves all versions: the lines that show the first `width` shards of a state. */
   readonly linesOf?: ((state: unknown, width?: number) => AsyncIterable<object>) | undefined;
 }

@@ -1,7 +1,6 @@
 /** Answers the inspector's questions about objects and keyed actors: see core/admin/browsing.ts. */
 import { digestOf } from '../../core/api/digest-of.js';
 import { decodeValue, encodeValue } from '../../storage/codec/values.js';
-import { type LayerBrowser, layerBrowser } from '../layer-browser.js';
 import { isHeldTime, timeUnder } from '../../core/member/composing/held.js';
 import { sleep } from '../../core/host/runtime/sleep.js';
 import type { LocalMember } from '../../core/host/host.js';
@@ -27,6 +26,7 @@ import { failedIn, storeOf } from '../shard/store.js';
 import { nameInShard, timersOf } from '../shard/timers.js';
 import { knownPlacement, labelOf, shardFor, type Sharding } from './sharding.js';
 import { nextRound } from '../../core/host/runtime/run-loop.js';
+import type { LayerBrowser } from '../layer-browser.js';
 
 type Args<Action extends keyof BrowsingActions> = BrowsingActions[Action]['args'];
 /** The letters of objects have these fields too. */
@@ -51,10 +51,6 @@ function shortened(text: string): string {
   return Buffer.from(text.slice(0, charsMax.item)).toString();
 }
 
-function browserOf({ settings }: Sharding): LayerBrowser | undefined {
-  return Reflect.get(settings.layer ?? {}, layerBrowser) as LayerBrowser | undefined;
-}
-
 /** What this node knows to be wrong with a type. */
 export function troublesOf(sharding: Sharding): Troubles {
   const placement = knownPlacement(sharding);
@@ -62,7 +58,9 @@ export function troublesOf(sharding: Sharding): Troubles {
   return {
     ...stuckIn(oldest.flatMap((member) => reportOf(member)?.sends ?? [])),
     counts: placement?.terms && countsOf(placement),
-    unreadable: (browserOf(sharding)?.unreadable() ?? []).map((key) => digestOf(key).slice(0, digestChars)),
+    unreadable: (sharding.settings.layer?.browser?.unreadable() ?? []).map((key) =>
+      digestOf(key).slice(0, digestChars),
+    ),
   };
 }
 
@@ -71,7 +69,7 @@ export class Browsing {
   constructor(private readonly sharding: Sharding) {}
 
   get #browser(): LayerBrowser | undefined {
-    return browserOf(this.sharding);
+    return this.sharding.settings.layer?.browser;
   }
 
   get #hasLabel(): boolean {

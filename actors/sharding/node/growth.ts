@@ -52,7 +52,7 @@ export class Growth {
     if (!this.#isDue) this.#reviewLater();
   }
 
-  /** See `FullPort.spend`. */
+  /** See `LayerPort.spend`. */
   spend(shard: number, millis: number): void {
     this.#spent[shard] = (this.#spent[shard] ?? 0) + millis;
     if (!this.#isDue) this.#reviewLater();

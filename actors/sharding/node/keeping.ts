@@ -17,7 +17,7 @@ export function followHosts(sharding: Sharding, state: PlacementState): void {
   if (!settings.isHost) settings.isDurable = keptOnDisk(sharding, state) ?? settings.isDurable;
 }
 
-/** See `FullPort.diskSpace`. */
+/** See `LayerPort.diskSpace`. */
 export function diskSpaceOf(sharding: Sharding): { size: number; free: number } {
   const { host, settings } = sharding;
   const path = host.disk?.folder.path;

@@ -1,6 +1,5 @@
 /** Shows `explain`, the metrics and operators the messages that a layer keeps in a group of shards. */
 import { encodeValue } from '../../storage/codec/values.js';
-import { retriesIn, type RetryMonitor } from '../failing.js';
 import { outside } from '../../core/host/nact/nact-internals.js';
 import type { Failure, LayerBacklog } from '../../core/host/shard-route.js';
 import { flush } from '../../core/api/members.js';
@@ -41,8 +40,7 @@ export function backlogOf({ host, settings, shards }: Sharding, head: LocalShard
         ...(failed.count > 0 && { failed: { ...failed, dropped: 0 } }),
       };
     },
-    retries: () =>
-      parts.flatMap(({ shared }) => (monitor as Partial<RetryMonitor>)[retriesIn]?.(shared as object) ?? []),
+    retries: () => parts.flatMap(({ shared }) => monitor.retries?.(shared) ?? []),
     failedCount: () => parts.reduce((sum, { shared }) => sum + monitor.totals(shared).failed.count, 0),
     async *failed(offset) {
       let toSkip = offset;

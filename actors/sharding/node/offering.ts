@@ -12,7 +12,7 @@ export function unreportedOffer({ host, settings }: Sharding, { hosts }: Placeme
   return isDeepStrictEqual(offer, hosts.get(host.incarnation.id)?.offer) ? undefined : offer;
 }
 
-/** Makes `FullPort.agreement`. Each write asks it, so it remembers its result. */
+/** Makes `LayerPort.agreement`. Each write asks it, so it remembers its result. */
 export function agreementReader(sharding: Sharding): () => Agreement | undefined {
   let last: Agreement | undefined;
   let lastOffer: ShardHost['offer'];

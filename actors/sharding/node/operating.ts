@@ -1,7 +1,6 @@
 /** What `nact-groups shards` and `nact-groups actor` can ask of a node. */
 import { inspect } from 'node:util';
 import { decodeValue, encodeValue } from '../../storage/codec/values.js';
-import { callFor } from '../calling.js';
 import type { LocalMember } from '../../core/host/host.js';
 import { outside } from '../../core/host/nact/nact-internals.js';
 import { isFenced } from '../../core/host/shard-route.js';
@@ -257,24 +256,31 @@ function userOf({ host, settings }: Sharding, { user, timeout }: Sent): { readon
 }
 
 /** The call that a message stands for, if the ref has methods. Throws unless it names one. */
-function callIn(message: unknown, ref: object, methods: readonly string[], user?: object): (() => unknown) | undefined {
+function callIn(
+  { settings: { layer } }: Sharding,
+  key: string,
+  ref: object,
+  message: unknown,
+  user: { readonly id: string } | undefined,
+): (() => unknown) | undefined {
+  const methods = Object.keys(layer?.methods ?? {});
   if (methods.length === 0) return undefined;
   const [name, ...args] = Array.isArray(message) ? (message as unknown[]) : [];
   if (methods.includes(name as string))
     return user
-      ? () => Reflect.apply(ref[callFor as never], ref, [name, args, { user }])
+      ? () => layer?.callAs?.(key, name as string, args, user)
       : () => Reflect.apply(ref[name as never], ref, args);
   const given = typeof name === 'string' ? `there is no method ${inspect(name)}` : 'the message names no method';
   throw new RequestFailed('failed', `${given}: write ["method", ...arguments] with one of ${methods.join(', ')}`);
 }
 
 async function send(sharding: Sharding, sent: Sent): Promise<unknown> {
-  const { host, placement, settings } = sharding;
+  const { host, placement } = sharding;
   const { key, message, timeout } = sent;
   if (host.incarnation.core?.quorate === false)
     throw new RequestFailed('missing', `${host.incarnation.id} is cut off from the others, and has sent nothing`);
   const [ref, value] = [(outside(placement.ref) as Sharded<unknown>).of(key), decodeValue(message, host.refs)];
-  const call = callIn(value, ref, Object.keys(settings.layer?.methods ?? {}), userOf(sharding, sent));
+  const call = callIn(sharding, key, ref, value, userOf(sharding, sent));
   try {
     if (timeout === null) return void (await multicast(ref, value).delivered);
     if (call) return await call();

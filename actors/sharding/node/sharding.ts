@@ -37,7 +37,7 @@ export interface Sharding {
   readonly rounds: Subject<void>;
   /** Asks for a round, at once or after so many milliseconds. */
   wake(millis?: number): void;
-  /** See `FullPort.spend`. */
+  /** See `LayerPort.spend`. */
   spend(shard: number, millis: number): void;
   /** True if this node coordinates the shard, which needs no term yet: see serving/terms.ts. */
   isDormant(shard: LocalShard): boolean;

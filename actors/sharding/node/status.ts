@@ -1,5 +1,4 @@
 /** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/sharded-status.ts). */
-import { checksOf } from '../../core/admin/census.js';
 import { isAhead } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
@@ -97,7 +96,7 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   short.push(...sharding.heads.flatMap(({ clash }) => clash?.message ?? []));
   if (sharding.heads.some((shard) => lacksCode(sharding, shard)))
     short.push(`'${name}': ${sharding.standstillAt(sharding.host.incarnation.id) ?? 'its version has yet to switch'}`);
-  const { awaited = [], others = [] } = checksOf(sharding.settings.layer)?.shortages() ?? {};
+  const { awaited = [], others = [] } = sharding.settings.layer?.shortages?.() ?? {};
   if (isHost) return { awaited: [...short, ...awaited], others: [...lost, ...others] };
   return { awaited, others: [...short, ...lost, ...others] };
 }

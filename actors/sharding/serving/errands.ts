@@ -48,7 +48,7 @@ export function serveErrands({ host, settings }: Sharding): () => void {
   });
 }
 
-/** See `FullPort.sendErrand`. */
+/** See `LayerPort.sendErrand`. */
 export async function sendErrand(
   sharding: Sharding,
   name: string,
@@ -72,7 +72,7 @@ export async function sendErrand(
   return [...obstacles].join('; ') || `no process that has spawned '${name}' has answered within ${millis} ms`;
 }
 
-/** See `FullPort.isLeftBehind`. A ledger that is full or was damaged may lack groups that exist. */
+/** See `LayerPort.isLeftBehind`. A ledger that is full or was damaged may lack groups that exist. */
 export function isLeftBehind({ incarnation: { core } }: Host, name: string, epoch: string): boolean {
   if (!core?.domain || core.domain.groups.has(name) || epoch.startsWith(`${core.domain.id}/`)) return false;
   const { ledger, recovered } = core.membership;

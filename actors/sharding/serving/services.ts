@@ -3,7 +3,7 @@ import { distinctUntilChanged, map, Observable } from 'rxjs';
 import type { NodeId } from '../../../lib/ids.js';
 import { decodeValue } from '../../storage/codec/values.js';
 import { NotAMember } from '../../core/errors/errors.js';
-import type { FullPort } from '../layer.js';
+import type { LayerPort } from '../layer.js';
 import { partAt, type ShardState } from '../shard/state.js';
 import { diskSpaceOf } from '../node/keeping.js';
 import { agreementReader } from '../node/offering.js';
@@ -31,9 +31,9 @@ interface Running {
 }
 
 /** Sharded actors get this with their layer, or with their first watcher. */
-export class Services implements FullPort {
+export class Services implements LayerPort {
   readonly connections: Connections;
-  readonly agreement: FullPort['agreement'];
+  readonly agreement: LayerPort['agreement'];
   /** By group. */
   readonly #running = new Map<string, Running>();
   readonly #watching = new Map<LocalShard, Watching>();
@@ -54,7 +54,7 @@ export class Services implements FullPort {
       .subscribe(() => sharding.settings.layer?.onAgreement?.());
   }
 
-  dialer(...[number, onOpen, onError]: Parameters<FullPort['dialer']>): () => void {
+  dialer(...[number, onOpen, onError]: Parameters<LayerPort['dialer']>): () => void {
     const shard = this.sharding.shards[number] as LocalShard;
     return this.connections.dialer({ shard, service: 'term', onOpen, onError });
   }
@@ -63,7 +63,7 @@ export class Services implements FullPort {
     return this.sharding.settings.isDurable;
   }
 
-  diskSpace(): ReturnType<FullPort['diskSpace']> {
+  diskSpace(): ReturnType<LayerPort['diskSpace']> {
     return diskSpaceOf(this.sharding);
   }
 
@@ -104,11 +104,11 @@ export class Services implements FullPort {
     else then();
   }
 
-  sendErrand(...errand: Parameters<FullPort['sendErrand']>): ReturnType<FullPort['sendErrand']> {
+  sendErrand(...errand: Parameters<LayerPort['sendErrand']>): ReturnType<LayerPort['sendErrand']> {
     return sendErrand(this.sharding, ...errand);
   }
 
-  askHolder(...[node, cells, timeout]: Parameters<FullPort['askHolder']>): ReturnType<FullPort['askHolder']> {
+  askHolder(...[node, cells, timeout]: Parameters<LayerPort['askHolder']>): ReturnType<LayerPort['askHolder']> {
     const { host, settings } = this.sharding;
     return askMember(host, node as NodeId, settings.name, cells, host.runtime.now() + timeout);
   }
@@ -121,7 +121,7 @@ export class Services implements FullPort {
     this.sharding.rounds.subscribe({ complete: then });
   }
 
-  span(method: string, context?: Uint8Array): ReturnType<FullPort['span']> {
+  span(method: string, context?: Uint8Array): ReturnType<LayerPort['span']> {
     return this.sharding.host.tracing?.call(this.sharding.settings.name, method, context);
   }
 
@@ -129,7 +129,7 @@ export class Services implements FullPort {
     this.sharding.spend(shard, millis);
   }
 
-  timeRun(run: Parameters<FullPort['timeRun']>[0], isOver: boolean): void {
+  timeRun(run: Parameters<LayerPort['timeRun']>[0], isOver: boolean): void {
     timeRun(this.sharding, run, isOver);
   }
 

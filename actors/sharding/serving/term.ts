@@ -6,7 +6,7 @@ import { outboxSharesOf } from '../../core/host/replica/system-state.js';
 import { addressOf } from '../../core/member/composing/effects.js';
 import { isHeld } from '../../core/member/composing/hold.js';
 import { isActor } from '../../core/messages/references.js';
-import type { Connection, FullTerm } from '../layer.js';
+import type { Connection, Term } from '../layer.js';
 import { epochOf } from '../shard/splitting.js';
 import { type Part, partAt } from '../shard/state.js';
 import { Service } from './servers.js';
@@ -14,10 +14,10 @@ import type { Tenure } from './tenure.js';
 import { isCopied } from '../shard/holding.js';
 
 /** A term of this node. */
-export class OwnTerm extends Service implements FullTerm<unknown, unknown, unknown> {
+export class OwnTerm extends Service implements Term<unknown, unknown, unknown> {
   onConnection?: (connection: Connection) => void;
   onApply?: (key: string) => void;
-  readonly copy: FullTerm<unknown, unknown, unknown>['copy'];
+  readonly copy: Term<unknown, unknown, unknown>['copy'];
   #lastPart: Part;
 
   constructor(

@@ -4,7 +4,6 @@
  *
  * Invariant: a dormant shard has applied nothing since it was found blank.
  */
-import { checksOf } from '../../core/admin/census.js';
 import { partAt, partsOf } from '../shard/state.js';
 import type { Tenure } from './tenure.js';
 import { OwnTerm } from './term.js';
@@ -21,7 +20,7 @@ export class Terms {
   ) {
     const { layer } = tenure.sharding.settings;
     tenure.signal.addEventListener('abort', () => this.check());
-    const readsStates = checksOf(layer)?.readsIdleStates() === true;
+    const readsStates = layer?.readsIdleStates?.() === true;
     partsOf(tenure.state).forEach(({ shared, actors }, offset) => {
       if (!layer?.isBlank?.(shared) || (readsStates && actors.size > 0)) this.#begin(offset, false);
     });

@@ -18,7 +18,7 @@ import {
 import { type Sharded, watchEntry } from '../../sharding/index.js';
 import type { ShardedMap, SharedMap } from '../../toolkit/index.js';
 import { checkChoice, checkFunction, checkOptions, invalid } from '../../core/errors/checks.js';
-import { type CallTitle, titleOfCall } from '../../sharding/failing.js';
+import { type CallTitle, titleOfCall } from '../../objects/model/failing.js';
 import type { Any, Inferred } from '../../objects/model/inferring.js';
 import { isLackOfReplica } from '../../core/errors/lacks-replica.js';
 import type { Mistaken, OnlyKnown, Picked } from './mistakes.js';

@@ -6,7 +6,7 @@ import { tabletsOf } from '../../../actors/core/api/tablets.js';
 import type { ObjectProps } from '../../../actors/objects/index.js';
 import { rowStore } from '../../../actors/objects/replica/rows/rows.js';
 import { TabletStore } from '../../../actors/objects/replica/stored/store.js';
-import { spawnSharded } from '../../../actors/sharding/index.js';
+import { spawnLayered } from '../../../actors/sharding/spawn.js';
 import type { ShardLayer } from '../../../actors/sharding/layer.js';
 import { secondTier, sweep } from '../../harness/tiers.js';
 import { domainOf, never, nodes, script, spawnLists, started, upTo } from './scripted.js';
@@ -48,8 +48,8 @@ test('a message begins the term of its own shard, and of no other', async (t) =>
     isBlank: () => true,
     coordinate: ({ shard, wasBlank }) => terms.push({ shard, wasBlank }),
   };
-  const props = { initialState: 0, layer, packed: true, immutable: true, compare: false };
-  const spawn = (system: Ref<never>) => spawnSharded<number, number>(system, (n) => n, 'counts', props);
+  const props = { initialState: 0, packed: true, immutable: true, compare: false };
+  const spawn = (system: Ref<never>) => spawnLayered<number, number>(system, (n) => n, 'counts', props, layer);
   const domain = await domainOf(t, { nodes: 3, spawn });
   const { actors } = domain.node('a');
   await domain.untilAtRest();

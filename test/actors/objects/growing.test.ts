@@ -4,7 +4,8 @@ import { start } from 'nact';
 import { filter, firstValueFrom } from 'rxjs';
 import { groups, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
-import { type FullPort, spawnSharded } from '../../../actors/sharding/index.js';
+import type { LayerPort } from '../../../actors/sharding/layer.js';
+import { spawnLayered } from '../../../actors/sharding/spawn.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { secondTier, sweep } from '../../harness/tiers.js';
 import { keysUpTo, placementOf } from '../sharding/kit.js';
@@ -31,16 +32,16 @@ test('a group splits once it has 32 MiB, and not before', async (t) => {
 });
 
 test('only sustained work in several shards splits a group, and only as far as the hosts can use', async (t) => {
-  const ports: FullPort[] = [];
+  const ports: LayerPort[] = [];
   const nothing = (): undefined => undefined;
   const layer = {
     shared: () => ({}),
     commit: nothing,
     coordinate: nothing,
-    attach: (port: FullPort) => void ports.push(port),
+    attach: (port: LayerPort) => void ports.push(port),
   };
-  const props = { layer, packed: true, immutable: true, compare: false, shards: 16 } as const;
-  const domain = await testDomain({ nodes: 2, spawn: (system) => spawnSharded(system, nothing, 'work', props) });
+  const props = { packed: true, immutable: true, compare: false, shards: 16 } as const;
+  const domain = await testDomain({ nodes: 2, spawn: (system) => spawnLayered(system, nothing, 'work', props, layer) });
   t.teardown(() => domain.stop());
   const groupsAfter = async (seconds: number, shards: number, millis: number): Promise<number | undefined> => {
     for (let step = 0; step < 4 * seconds; step++) {

@@ -7,7 +7,7 @@ import { callAs } from '../../../actors/objects/index.js';
 import { clientOf } from '../../../actors/objects/layer.js';
 import { ProgressSender } from '../../../actors/objects/serving/progress-sender.js';
 import { RecentTranscripts, Transcript } from '../../../actors/objects/run/transcript.js';
-import type { Cells } from '../../../actors/sharding/index.js';
+import type { Cells } from '../../../actors/sharding/layer.js';
 import { secondTier } from '../../harness/tiers.js';
 import { itemsOf, Page } from './reading.js';
 import { nodes, script, started, upTo } from './scripted.js';

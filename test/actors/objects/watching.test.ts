@@ -4,13 +4,9 @@ import { dispatch, type Ref } from 'nact';
 import { hostOf } from '../../../actors/core/host/registry.js';
 import { groupRef, multicast, read } from '../../../actors/index.js';
 import { emitted, watch } from '../../../actors/objects/index.js';
-import {
-  type Connection,
-  type KeyedContext,
-  type ShardLayer,
-  spawnSharded,
-  type Term,
-} from '../../../actors/sharding/index.js';
+import type { KeyedContext } from '../../../actors/sharding/index.js';
+import type { Connection, ShardLayer, Term } from '../../../actors/sharding/layer.js';
+import { spawnLayered } from '../../../actors/sharding/spawn.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
 import { lists as keyedLists } from '../sharding/kit.js';
 import { domainOf, fail, nodes, outcomes, script, seen, started, upTo } from './scripted.js';
@@ -205,11 +201,16 @@ function texts(system: Ref<never>, terms: Terms, connections: Connection[] = [])
       },
     },
   };
-  return spawnSharded<string, string>(system, (text, more) => text + more, 'texts', {
-    initialState: '',
-    shards: 1,
+  return spawnLayered<string, string>(
+    system,
+    (text, more) => text + more,
+    'texts',
+    {
+      initialState: '',
+      shards: 1,
+    },
     layer,
-  });
+  );
 }
 
 test('a layer has its hooks, and a connection for each term', async (t) => {

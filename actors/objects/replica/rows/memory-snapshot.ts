@@ -1,5 +1,5 @@
 /** What a joiner gets of rows in memory. A row is never changed, so only the maps and lists that hold rows are copied. */
-import type { ShardLayer } from '../../../sharding/index.js';
+import type { ShardLayer } from '../../../sharding/layer.js';
 import type { ReceiptTable } from '../records/receipts.js';
 import type { Shared } from '../records/shard.js';
 

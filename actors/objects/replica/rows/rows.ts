@@ -5,7 +5,7 @@
  * unless it is *resident*.
  */
 import type { Packed } from '../../../storage/codec/packed.js';
-import type { ShardLayer } from '../../../sharding/index.js';
+import type { ShardLayer } from '../../../sharding/layer.js';
 import type { Answer } from '../../model/answer.js';
 import type { Entry, JournalRow, Straggler } from '../records/journals.js';
 import type { ClientRecord, LastingTotals, Receipt } from '../records/receipts.js';

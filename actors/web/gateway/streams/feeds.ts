@@ -9,7 +9,7 @@ import type { Observer, Subscription } from 'rxjs';
 import { ShardLost } from '../../../core/api/index.js';
 import type { User } from '../../../objects/index.js';
 import { inEmptyContext } from '../../../core/host/runtime/async-context.js';
-import { isWorthLogging } from '../../../sharding/failing.js';
+import { isWorthLogging } from '../../../objects/model/failing.js';
 import type { Source } from '../exposing.js';
 import { unavailable } from '../problem.js';
 import { Frame } from './frames.js';

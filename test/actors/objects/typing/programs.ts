@@ -177,15 +177,8 @@ import { type Environment, environment, type GroupRef } from 'nact-groups';
 import type { GatewayClient, Remote } from 'nact-groups/client';
 import type { Exposed, WatchRules } from 'nact-groups/gateway';
 import type { User } from 'nact-groups/objects';
-import type { LayerPort, ShardLayer, Term } from 'nact-groups/sharding';
 declare function double<Names extends string>(): NoInfer<Record<Names, never>>;
-declare const [actor, ann, layer]: [GroupRef<never, number>, User, ShardLayer<number>];
-const port: LayerPort = double<'dialer' | 'appliesSafely' | 'whenWatched' | 'span' | 'timeRun'>();
-const term: Term<number, unknown, unknown> = double<
-  'shard' | 'signal' | 'version' | 'shared' | 'backlog' | 'stateOf' | 'commit' | 'confirmed' | 'addressOf'
->();
-layer.attach?.(port);
-layer.coordinate(term);
+declare const [actor, ann]: [GroupRef<never, number>, User];
 const env: Environment = double<
   | 'system' | 'codec' | 'messageBytesMax' | 'reload' | 'now' | 'elapsed' | 'leadOf' | 'restoreLead' | 'after' | 'soon'
   | 'inRealTime' | 'beforeSend' | 'warn' | 'error' | 'isCutOff' | 'isOnlyDelayed' | 'standstill' | 'hasLease'
@@ -217,12 +210,6 @@ const page: GatewayClient<typeof api> = {
 
 /** What has come since loses nothing by that. */
 const added = `
-import type { FullPort, FullTerm } from 'nact-groups/sharding';
-const newer: ShardLayer<number> = {
-  ...layer,
-  attach: (own: FullPort) => own.wake(0),
-  coordinate: (own: FullTerm<number, unknown, unknown>) => own.epoch,
-};
 expose(counters, { watch: (n, user, key, exists): boolean => exists });
 emitted(page.actor, () => 1); // error: ~events
 `;

@@ -8,7 +8,9 @@ import { explain, multicast, read, spawnReplicated, versions } from '../../../..
 import { snapshotSoon } from '../../../../actors/core/member/durable/snapshots.js';
 import { callAs, defineObject } from '../../../../actors/objects/index.js';
 import { halved } from '../../../../actors/operations/packing/planning.js';
-import { type ShardLayer, spawnSharded } from '../../../../actors/sharding/index.js';
+import type { KeyedFunc, ShardedProps } from '../../../../actors/sharding/index.js';
+import { spawnLayered } from '../../../../actors/sharding/spawn.js';
+import type { ShardLayer } from '../../../../actors/sharding/layer.js';
 import { shardOf } from '../../../../actors/sharding/keys.js';
 import type { TestDomain } from '../../../../actors/testkit/index.js';
 import { runCli } from '../../../harness/commands.js';
@@ -34,6 +36,17 @@ import { backupUnderLoad, hour, outcomesOf, pack, recordsIn } from './packing.js
 
 const withRelease = needing(test.serial, '0.5.0');
 const inSecondTier = needing(secondTier.serial, '0.5.0');
+
+/** Takes a layer as a prop, as the old release does. */
+function spawnSharded<State, Msg>(
+  system: Ref<never>,
+  f: KeyedFunc<State, Msg>,
+  name: string,
+  { layer, ...rest }: ShardedProps<NoInfer<State>> & { layer?: ShardLayer<NoInfer<State>> },
+) {
+  return spawnLayered(system, f, name, rest, layer);
+}
+
 const present = { ...thisLibrary, spawnSharded };
 
 async function snapshotAll(domain: TestDomain<unknown>): Promise<void> {

@@ -4,7 +4,7 @@ import type { Ref } from 'nact';
 import { hostOf } from '../../../../actors/core/host/registry.js';
 import { read } from '../../../../actors/index.js';
 import { send } from '../../../../actors/core/messages/sending.js';
-import { spawnSharded } from '../../../../actors/sharding/index.js';
+import { spawnLayered } from '../../../../actors/sharding/spawn.js';
 import type { ShardLayer, Term } from '../../../../actors/sharding/layer.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { keysUpTo } from '../kit.js';
@@ -19,8 +19,8 @@ async function started(t: ExecutionContext) {
     commit: (n) => n + 1,
     coordinate: (term) => terms.push(term),
   };
-  const props = { initialState: 0, shards: 3, layer, durable: true, packed: true, immutable: true, compare: false };
-  const spawn = (system: Ref<never>) => spawnSharded(system, (n: number) => n, 'counts', props);
+  const props = { initialState: 0, shards: 3, durable: true, packed: true, immutable: true, compare: false };
+  const spawn = (system: Ref<never>) => spawnLayered(system, (n: number) => n, 'counts', props, layer);
   const domain = await testDomain({ nodes: 1, spawn, groups: { directory: '/data', limits: { queueBytesMax } } });
   t.teardown(() => domain.stop());
   await domain.until(() => terms.length === 3);
