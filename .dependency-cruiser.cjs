@@ -32,9 +32,9 @@ const within = (folder, layer) => (layer === '.' ? `^${folder}/[^/]+$` : `^${fol
 /** Arithmetic and containers that know nothing of nodes. What is built on the public API alone may use them too. */
 const plainHelpers = '^lib/(backoff|heap|sorted-list)\\.ts$';
 
-/** The public API, and what the folders that are built on it may use of the core besides. None of that knows a node's state. */
+/** The public API, and what the folders that are built on it may use of `groups` besides. None of that knows a node's state. */
 const aboveTheApi = [
-  '^actors/core/(api/index|errors/|host/runtime/(async-context|sleep|unawaited))',
+  '^actors/groups/(api/index|errors/|host/runtime/(async-context|sleep|unawaited))',
   '^actors/storage/(semaphore|codec/(packed|thrown))',
   '^lib/contents',
   plainHelpers,
@@ -44,8 +44,8 @@ const aboveTheApi = [
 const legacyDoors = {
   'actors/legacy/files': 'actors/storage/disk/(format|redo)',
   'actors/legacy/sealing': 'actors/storage/disk/folder',
-  'actors/legacy/views': 'actors/(core/member/(composing/effects|durable/recovering)|operations/offline)',
-  'actors/legacy/pages': 'actors/core/member/composing/system-pages',
+  'actors/legacy/views': 'actors/(groups/member/(composing/effects|durable/recovering)|operations/offline)',
+  'actors/legacy/pages': 'actors/groups/member/composing/system-pages',
   'actors/legacy/tools/rules': 'actors/toolkit/link/replica',
   'actors/legacy/memos': 'actors/objects/(serving/memos|replica/rows/derived)',
   'actors/legacy/receipt-pages': 'actors/objects/replica/stored/(receipts|stored-rows)',
@@ -56,11 +56,11 @@ const legacyDoors = {
 
 module.exports = {
   forbidden: [
-    ...upwards('actors', ['storage', 'core', 'sharding', 'toolkit', 'objects', 'web', 'operations', 'testkit', '.']),
+    ...upwards('actors', ['storage', 'groups', 'sharding', 'toolkit', 'objects', 'web', 'operations', 'testkit', '.']),
     ...upwards('actors/storage', ['.', 'disk', 'codec', 'store']),
-    ...upwards('actors/core', ['types', 'errors', 'queues', 'host', 'messages', 'member', 'admin', 'node', 'api']),
+    ...upwards('actors/groups', ['types', 'errors', 'queues', 'host', 'messages', 'member', 'admin', 'node', 'api']),
     ...upwards('actors/operations', ['.', 'checker', 'backup', 'telemetry', 'inspector', 'cli']),
-    ...upwards('actors/core/host', [
+    ...upwards('actors/groups/host', [
       ...['nact', 'runtime', 'logging', 'options', 'incarnation', 'journal', 'replica'],
       ...['.', 'shards', 'callbacks', 'reports'],
     ]),
@@ -158,7 +158,7 @@ module.exports = {
         'toolkit',
         { path: '^actors/toolkit/' },
         [
-          '^actors/(toolkit/|legacy/tools/|sharding/index|core/(host/options/durability|member/(composing/held|transient)))',
+          '^actors/(toolkit/|legacy/tools/|sharding/index|groups/(host/options/durability|member/(composing/held|transient)))',
           ...aboveTheApi,
           packages('nact', 'rxjs', 'croner'),
         ],
@@ -173,7 +173,7 @@ module.exports = {
         'adapters',
         { path: '^actors/web/adapters/' },
         [
-          '^actors/(web/adapters/|legacy/limiter-names|(toolkit|core/api)/index)',
+          '^actors/(web/adapters/|legacy/limiter-names|(toolkit|groups/api)/index)',
           '^lib/contents',
           packages('nact', 'express-session', 'socket.io-adapter'),
         ],
@@ -187,7 +187,7 @@ module.exports = {
         { path: '^actors/objects/' },
         [
           '^actors/(objects/|legacy/(memos|receipt-pages)|sharding/(index|spawn|layer|layer-browser|label))',
-          '^actors/(core/(api/tablets|admin/(census|object-records)|host/shard-route)|storage/store/tablet-types)',
+          '^actors/(groups/(api/tablets|admin/(census|object-records)|host/shard-route)|storage/store/tablet-types)',
           ...aboveTheApi,
           packages('nact', 'rxjs', '@standard-schema/spec'),
         ],
@@ -217,7 +217,7 @@ module.exports = {
       name: 'waiting-below-layers',
       comment: 'every layer of actors may sleep and take turns, so these two import none',
       severity: 'error',
-      from: { path: '^actors/(core/host/runtime/sleep|storage/semaphore)\\.ts$' },
+      from: { path: '^actors/(groups/host/runtime/sleep|storage/semaphore)\\.ts$' },
       to: { path: '^actors/' },
     },
     {

@@ -65,7 +65,7 @@ function convert(source) {
 
 /** `logFormat` loads winston at its first call, perhaps when Jest has torn down the test's environment and refuses a `require`. */
 const winston = require('winston');
-const loaded = new Map([[path.resolve(__dirname, '../actors/core/host/logging/winston.cjs'), () => winston]]);
+const loaded = new Map([[path.resolve(__dirname, '../actors/groups/host/logging/winston.cjs'), () => winston]]);
 
 /** The exports of a module, which runs at the first call. */
 function load(file) {

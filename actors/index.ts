@@ -4,7 +4,7 @@
  * @module nact-groups
  */
 
-export * from './core/api/index.js';
+export * from './groups/api/index.js';
 export { backup, restore } from './operations/backup/backups.js';
 export { inspector } from './operations/inspector/inspector.js';
 export type { Inspector, InspectorOptions } from './operations/inspector/inspector.js';

@@ -1,6 +1,6 @@
 /** The numbered names under which release 0.2.0 has stored the counts of express-rate-limit. */
 import type { Ref } from 'nact';
-import { environment } from '../core/api/index.js';
+import { environment } from '../groups/api/index.js';
 import { type Allowance, rateLimit, type RateLimit, type RateLimitOptions } from '../toolkit/index.js';
 
 /** The name that release 0.2.0 gave to its first limiter. */

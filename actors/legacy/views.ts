@@ -3,7 +3,7 @@
  * again, with the same words: the user's function may have caught the error, and kept it in its state.
  */
 import type { Rules } from '../../lib/legacy/rules.js';
-import type { View } from '../core/types/views.js';
+import type { View } from '../groups/types/views.js';
 
 /** Users see views, so the rules are no field of theirs. */
 const olderRules = new WeakMap<View, Rules>();

@@ -1,5 +1,5 @@
 /** Indexes, journals and unreadable objects, as the inspector shows them. */
-import type { Codec } from '../core/api/index.js';
+import type { Codec } from '../groups/api/index.js';
 import type { BrowsedJournal, LayerBrowser } from '../sharding/layer-browser.js';
 import { unpack } from '../storage/codec/packed.js';
 import { indexKeyAt, indexOf } from './indexes/handle.js';

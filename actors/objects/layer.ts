@@ -1,9 +1,9 @@
 /** The objects of one name in one process: its clients, its replicas and its coordinators, as a layer over keyed actors. */
 import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
-import { domain, type FullEnvironment } from '../core/api/index.js';
-import { checkpointPausesOf } from '../core/api/tablets.js';
-import { invalid } from '../core/errors/checks.js';
-import { errorClassesOf, listedErrorsOf } from '../core/errors/classes.js';
+import { domain, type FullEnvironment } from '../groups/api/index.js';
+import { checkpointPausesOf } from '../groups/api/tablets.js';
+import { invalid } from '../groups/errors/checks.js';
+import { errorClassesOf, listedErrorsOf } from '../groups/errors/classes.js';
 import { namesOf } from './model/method-names.js';
 import type { Packed } from '../storage/codec/packed.js';
 import { Semaphore } from '../storage/semaphore.js';

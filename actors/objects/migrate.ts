@@ -1,8 +1,8 @@
 /** `migrate`, and what `nact-groups migrate` and `versions show` ask of a node. */
-import { InvalidOption, serveOperators } from '../core/api/index.js';
-import { type CensusReport, type CensusWish, faultOfMigration } from '../core/admin/census.js';
-import { checkFunction, checkOptions, invalid } from '../core/errors/checks.js';
-import { sleep } from '../core/host/runtime/sleep.js';
+import { InvalidOption, serveOperators } from '../groups/api/index.js';
+import { type CensusReport, type CensusWish, faultOfMigration } from '../groups/admin/census.js';
+import { checkFunction, checkOptions, invalid } from '../groups/errors/checks.js';
+import { sleep } from '../groups/host/runtime/sleep.js';
 import { type CensusClient, censusOf } from './client/census.js';
 import type { Objects } from './model/types.js';
 

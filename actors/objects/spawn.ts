@@ -1,9 +1,9 @@
 /** `spawnObjects`: puts a process's calls, its replicas and its coordinators on keyed actors. */
 import type { Ref } from 'nact';
 import { map, Observable } from 'rxjs';
-import { type Environment, environment, type Previous } from '../core/api/index.js';
-import { tabletsOf } from '../core/api/tablets.js';
-import { checkFunction, checkName, checkOptions, invalid } from '../core/errors/checks.js';
+import { type Environment, environment, type Previous } from '../groups/api/index.js';
+import { tabletsOf } from '../groups/api/tablets.js';
+import { checkFunction, checkName, checkOptions, invalid } from '../groups/errors/checks.js';
 import { type CallTitle, titleOfCall } from './model/failing.js';
 import { spawnLayered } from '../sharding/spawn.js';
 import { watchRowsAt } from './client/ranges.js';

@@ -1,6 +1,6 @@
 /** Parses the JSON that `json.ts` or a person has written. It refuses input that it cannot read exactly. */
-import { jsonOf } from '../core/admin/json.js';
-import { ShownRef } from '../core/admin/values.js';
+import { jsonOf } from '../groups/admin/json.js';
+import { ShownRef } from '../groups/admin/values.js';
 
 /** The text is not a valid value. The message says why, and what to write instead. */
 export class NoValue extends Error {}

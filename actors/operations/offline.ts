@@ -5,14 +5,14 @@ import type { Rules } from '../../lib/legacy/rules.js';
 import { codecOf } from '../storage/codec/codec.js';
 import { codecName } from '../storage/codec/values.js';
 import type { RefCodec } from '../storage/codec/wire-format.js';
-import type { LocalMember } from '../core/host/host.js';
-import { Membership } from '../core/host/replica/membership.js';
+import type { LocalMember } from '../groups/host/host.js';
+import { Membership } from '../groups/host/replica/membership.js';
 import { noteRules } from '../legacy/views.js';
-import { viewOf } from '../core/member/views.js';
-import { anyRefs } from '../core/messages/references.js';
-import { sendTo, type ReplicatedContext, type SendTarget } from '../core/types/composing.js';
+import { viewOf } from '../groups/member/views.js';
+import { anyRefs } from '../groups/messages/references.js';
+import { sendTo, type ReplicatedContext, type SendTarget } from '../groups/types/composing.js';
 import type { Codec } from '../storage/codec/own-codec.js';
-import { ShownRef } from '../core/admin/values.js';
+import { ShownRef } from '../groups/admin/values.js';
 
 /** Takes the refs of a log, and those of a node that the user's module may have started. */
 export const shownRefs: RefCodec = {

@@ -1,7 +1,7 @@
 /** Keys, and the shards to which they belong. */
 import { inspect } from 'node:util';
 import { asContents } from '../../lib/contents.js';
-import { InvalidOption } from '../core/errors/errors.js';
+import { InvalidOption } from '../groups/errors/errors.js';
 
 const keyLengthMax = 4096;
 

@@ -1,5 +1,5 @@
 /** Turns a key into the text that logs, errors and the inspector show, with the user's option `label`. */
-import { unawaited } from '../core/host/runtime/unawaited.js';
+import { unawaited } from '../groups/host/runtime/unawaited.js';
 
 const labelCharsMax = 80;
 

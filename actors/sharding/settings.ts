@@ -2,18 +2,18 @@
 import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { messageOf } from '../../transport/errors.js';
-import { keepsOnDisk } from '../core/host/options/durability.js';
+import { keepsOnDisk } from '../groups/host/options/durability.js';
 import { guardedLabel } from './label.js';
 import { encodeValue } from '../storage/codec/values.js';
-import { claimsFrom } from '../core/host/options/claims.js';
+import { claimsFrom } from '../groups/host/options/claims.js';
 import type { RefCodec } from '../storage/codec/wire-format.js';
-import type { Runtime } from '../core/host/runtime/runtime.js';
-import { checkedFlag, checkKeys, type ResolvedOptions } from '../core/host/options/options.js';
-import { InvalidOption } from '../core/errors/errors.js';
+import type { Runtime } from '../groups/host/runtime/runtime.js';
+import { checkedFlag, checkKeys, type ResolvedOptions } from '../groups/host/options/options.js';
+import { InvalidOption } from '../groups/errors/errors.js';
 import type { Terms } from './placement/state.js';
 import type { ShardLayer } from './layer.js';
 import type { KeyedFunc, ShardedProps } from './types.js';
-import { type Version, versionsIn } from '../core/host/callbacks/versioning.js';
+import { type Version, versionsIn } from '../groups/host/callbacks/versioning.js';
 import { shardsMax } from '../../lib/limits.js';
 
 const replicasMax = 9;

@@ -1,11 +1,11 @@
 /** Writes what keyed actors do to the protocol trace, for the checker's properties KEY-HISTORY and KEY-KEPT. */
 import { createHash } from 'node:crypto';
 import { must } from '../../lib/assert.js';
-import type { Host, LocalMember } from '../core/host/host.js';
-import { placeOf } from '../core/member/composing/tracing.js';
-import { memberOfCall } from '../core/member/context.js';
+import type { Host, LocalMember } from '../groups/host/host.js';
+import { placeOf } from '../groups/member/composing/tracing.js';
+import { memberOfCall } from '../groups/member/context.js';
 import { servedTablets } from '../storage/store/keeping/stored-state.js';
-import type { ReplicatedFunc } from '../core/types/composing.js';
+import type { ReplicatedFunc } from '../groups/types/composing.js';
 import { endOf, type History } from './history.js';
 import { shardOf } from './keys.js';
 import {

@@ -1,8 +1,8 @@
 /** Sharded actors as their users see them. */
 import type { Observable } from 'rxjs';
-import type { ReplicatedContext } from '../core/types/composing.js';
-import type { GroupRef } from '../core/types/group-ref.js';
-import type { VersionProps } from '../core/types/versions.js';
+import type { ReplicatedContext } from '../groups/types/composing.js';
+import type { GroupRef } from '../groups/types/group-ref.js';
+import type { VersionProps } from '../groups/types/versions.js';
 
 /**
  * The context of a keyed actor's function. `self` is its keyed ref, and the names of its timers are its own. `view`,

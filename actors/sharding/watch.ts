@@ -2,9 +2,9 @@
 import { inspect } from 'node:util';
 import type { Observable } from 'rxjs';
 import { ownerOfGroup } from '../../lib/shard-names.js';
-import { outsideOf } from '../core/messages/references.js';
-import { InvalidOption, NotAMember } from '../core/errors/errors.js';
-import type { GroupRef } from '../core/types/group-ref.js';
+import { outsideOf } from '../groups/messages/references.js';
+import { InvalidOption, NotAMember } from '../groups/errors/errors.js';
+import type { GroupRef } from '../groups/types/group-ref.js';
 import { Route } from './node/routes.js';
 
 /**

@@ -5,7 +5,7 @@ import { keyOf } from '../operations/checker/copies.js';
 import { type Violation, violationsMax } from '../operations/checker/finding.js';
 import type { Traced } from '../../lib/trace/format.js';
 import type { Of } from '../operations/checker/history.js';
-import type { Host } from '../core/host/host.js';
+import type { Host } from '../groups/host/host.js';
 import { GuaranteeViolated, ReplicasDiffer } from './errors.js';
 
 /** What a run has shown about the user's functions. */

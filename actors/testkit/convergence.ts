@@ -5,15 +5,15 @@ import { hasState, isJoined } from '../../lib/member/phase.js';
 import { asksToFound, foundersLacking, foundersOf, foundingWait } from '../../lib/membership/founding.js';
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../storage/codec/digest.js';
-import { isBacklogged, outlineOf } from '../core/host/replica/system-state.js';
-import type { Host, LocalMember } from '../core/host/host.js';
-import { sendsOf } from '../core/member/composing/describing.js';
-import { absenceOf } from '../core/member/composing/obstacles.js';
-import { renewRecord } from '../core/member/mutation-guard.js';
+import { isBacklogged, outlineOf } from '../groups/host/replica/system-state.js';
+import type { Host, LocalMember } from '../groups/host/host.js';
+import { sendsOf } from '../groups/member/composing/describing.js';
+import { absenceOf } from '../groups/member/composing/obstacles.js';
+import { renewRecord } from '../groups/member/mutation-guard.js';
 import { copyWith, tabletsIn } from '../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../storage/store/tablet-types.js';
-import { ShardLost } from '../core/errors/errors.js';
-import { isOfClosedShard } from '../core/errors/closed-shards.js';
+import { ShardLost } from '../groups/errors/errors.js';
+import { isOfClosedShard } from '../groups/errors/closed-shards.js';
 
 /** What is missing, in words; undefined if nothing is. This does not compare the states. A lost shard is at rest. */
 export function missing(hosts: readonly Host[]): string | undefined {

@@ -4,8 +4,8 @@
  * It counts *rounds*. A round ends when the targets have confirmed all sends that were unconfirmed at its beginning. A
  * backlog of any size is one round, and so is a target that confirms nothing.
  */
-import type { Host, LocalMember } from '../core/host/host.js';
-import { absenceOf } from '../core/member/composing/obstacles.js';
+import type { Host, LocalMember } from '../groups/host/host.js';
+import { absenceOf } from '../groups/member/composing/obstacles.js';
 import { membersByGroup, missingNode, unrestOf } from './convergence.js';
 
 /** Sends that go on for more rounds count as endless. */

@@ -1,7 +1,7 @@
 /** The simulated disk of a machine, with its faults. The library's real store runs on it. */
 import { basename, dirname, join, normalize, sep } from 'node:path';
 import { chance, integer, type SimulationRandom } from '../../transport/simulation/random.js';
-import { sleep } from '../core/host/runtime/sleep.js';
+import { sleep } from '../groups/host/runtime/sleep.js';
 import type { Engine } from '../storage/disk/engine.js';
 import type { FileSystem, FileLock, OpenFile } from '../storage/disk/file-system.js';
 import { FileContents, Tree } from './disk-contents.js';

@@ -7,8 +7,8 @@
  * Invariant: a run in which no wait is long has no skip, and is the same as it would be without this module.
  */
 import { voidLease } from '../../lib/membership/lease.js';
-import type { Host } from '../core/host/host.js';
-import { groupTimeOf } from '../core/member/composing/group-time.js';
+import type { Host } from '../groups/host/host.js';
+import { groupTimeOf } from '../groups/member/composing/group-time.js';
 import { missing } from './convergence.js';
 import type { NetworkConditions, Simulation } from './simulation.js';
 import type { SimulatedProcess } from './station.js';

@@ -1,10 +1,10 @@
 /** What an object under test has stored before its first call. */
-import { checkCount, checkOptions } from '../core/errors/checks.js';
+import { checkCount, checkOptions } from '../groups/errors/checks.js';
 import type { Packed } from '../storage/codec/packed.js';
 import type { Code, ObjectType } from '../objects/model/definition.js';
 import type { Write } from '../objects/replica/records/shard.js';
 import { RowCodec } from '../objects/replica/rows/row-codec.js';
-import { InvalidOption } from '../core/errors/errors.js';
+import { InvalidOption } from '../groups/errors/errors.js';
 import type { TestObjectOptions } from './object-types.js';
 
 /** The state, and the rows of each collection. */

@@ -1,5 +1,5 @@
 /** The option `taken` of `testObject`: the unique values that other objects are said to have. */
-import { checkOptions, invalid } from '../core/errors/checks.js';
+import { checkOptions, invalid } from '../groups/errors/checks.js';
 import { gainedBy, shownAt } from '../objects/indexes/unique-values.js';
 import { errorAnswer } from '../objects/model/answer.js';
 import type { IndexCode } from '../objects/model/index-functions.js';

@@ -3,7 +3,7 @@
  *
  * Invariant: an attempt never waits for a lock. It frees all of its own, and runs again when the holder's call has ended.
  */
-import { InvalidOption } from '../core/api/index.js';
+import { InvalidOption } from '../groups/api/index.js';
 import { isError } from '../objects/model/answer.js';
 import type { ObjectType } from '../objects/model/definition.js';
 import type { Effect } from '../objects/replica/records/shard.js';

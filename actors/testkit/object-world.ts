@@ -1,8 +1,8 @@
 /** One `testObject` and the objects that it names, directly or not. Each comes into being when it is first named. */
-import { InvalidOption } from '../core/api/index.js';
+import { InvalidOption } from '../groups/api/index.js';
 import { defaultCodec } from '../storage/codec/codec.js';
-import { checkOptions, invalid } from '../core/errors/checks.js';
-import { anyRefs } from '../core/messages/references.js';
+import { checkOptions, invalid } from '../groups/errors/checks.js';
+import { anyRefs } from '../groups/messages/references.js';
 import type { Code } from '../objects/model/definition.js';
 import { checkDefinition, type Directory } from '../objects/model/directory.js';
 import { Misused } from './errors.js';

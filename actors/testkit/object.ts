@@ -1,7 +1,7 @@
 /** `testObject`: one object without a domain. Its methods run and commit by the code that real objects use. */
-import { checkMillis, checkOptions } from '../core/errors/checks.js';
+import { checkMillis, checkOptions } from '../groups/errors/checks.js';
 import { pack, type Packed, unpack } from '../storage/codec/packed.js';
-import { readItself } from '../core/messages/references.js';
+import { readItself } from '../groups/messages/references.js';
 import { plainUser } from '../objects/client/plain-user.js';
 import { ProgressReader } from '../objects/client/progress-reader.js';
 import { unlessThrown } from '../objects/indexes/unique-values.js';

@@ -10,7 +10,7 @@ import { nextTime, takeNext, createEventQueue, type EventQueue } from '../../tra
 import { resumeStreams, type Medium } from '../../transport/simulation/medium.js';
 import { cut, mend, type NetworkRule, Network } from '../../transport/simulation/network.js';
 import { chance, createRandom, fork, type SimulationRandom } from '../../transport/simulation/random.js';
-import { budgetMillis } from '../core/host/runtime/run-loop.js';
+import { budgetMillis } from '../groups/host/runtime/run-loop.js';
 import { SimulatedProcess } from './station.js';
 import { VirtualTimers } from './virtual-timers.js';
 

@@ -20,8 +20,8 @@ import {
 import { isStreamCut } from '../../transport/simulation/network.js';
 import { integer, fork } from '../../transport/simulation/random.js';
 import type { FileSystem } from '../storage/disk/file-system.js';
-import { afterCallback } from '../core/host/runtime/run-loop.js';
-import type { Runtime, Timer } from '../core/host/runtime/runtime.js';
+import { afterCallback } from '../groups/host/runtime/run-loop.js';
+import type { Runtime, Timer } from '../groups/host/runtime/runtime.js';
 import type { VirtualTimer, VirtualTimers } from './virtual-timers.js';
 
 /** Largest datagram of a simulated socket, as on a loopback interface, and size of its receive buffer, in bytes. */

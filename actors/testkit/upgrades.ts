@@ -1,6 +1,6 @@
 /** Objects are upgraded only as they are used. So a rehearsed deploy reads them all, and commits nothing. */
 import { firstValueFrom } from 'rxjs';
-import { read } from '../core/api/members.js';
+import { read } from '../groups/api/members.js';
 import { exists } from '../objects/model/exists.js';
 import { mayFailToRead } from '../objects/model/readability.js';
 import { asLogged } from '../objects/model/upgrading.js';

@@ -5,7 +5,7 @@
  * their places. Every other timer counts the skipped time, and moves forward on the agenda.
  */
 import { type EventQueue, schedule, takeAll } from '../../transport/simulation/event-queue.js';
-import type { TimerKind } from '../core/host/runtime/runtime.js';
+import type { TimerKind } from '../groups/host/runtime/runtime.js';
 
 /** A timer of a simulated node. */
 export interface VirtualTimer {

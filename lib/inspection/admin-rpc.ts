@@ -7,7 +7,7 @@
  * or replayed request takes effect at most once.
  *
  * Both travel over streams, in parts. The operator retransmits its last message until the node replies, and the node
- * only ever replies. So a node keeps no retransmission timer for an operator who has vanished. See `actors/core/admin/`
+ * only ever replies. So a node keeps no retransmission timer for an operator who has vanished. See `actors/groups/admin/`
  * for both ends.
  */
 import { metadataBytesMax, nameBytesMax, reasonBytesMax } from '../limits.js';

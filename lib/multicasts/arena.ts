@@ -1,6 +1,6 @@
 /**
  * A slab allocator for the retransmission buffer: the copies of frames that a member keeps until they are stable.
- * Outgoing batches take their memory from it too (actors/core/messages/batching.ts).
+ * Outgoing batches take their memory from it too (actors/groups/messages/batching.ts).
  *
  * The frame itself goes to the user, who may change it, so the buffer needs a copy. A new array for each copy would
  * live long enough to reach V8's old generation, and cause full collections. Without the arena, a delivery of 8 KB

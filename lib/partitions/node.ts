@@ -5,7 +5,7 @@
  * A node without a quorum keeps its core, which waits as ever, so nothing changes for the other groups. It moves its
  * partitionable groups into a second core. The second cores of nodes that hear each other form a *component*: a domain
  * of its own, with configuration changes, flushes and joiners. When the component ends, its members join their groups
- * anew, and their actors bring their states along (`actors/core/member/merging/`).
+ * anew, and their actors bring their states along (`actors/groups/member/merging/`).
  */
 import type { Effect, NodeEvent } from '../events.js';
 import type { Millis } from '../ids.js';

@@ -1,6 +1,6 @@
 /** What `nact-groups force` does, for a domain in virtual time. */
-import { tell } from '../../actors/core/host/host.js';
-import { hostOf } from '../../actors/core/host/registry.js';
+import { tell } from '../../actors/groups/host/host.js';
+import { hostOf } from '../../actors/groups/host/registry.js';
 import type { TestDomain } from '../../actors/testkit/domain.js';
 import { ask, overhearPacket, Observer } from '../../lib/inspection/observer.js';
 import { giveOrder, planOf, progressOf } from '../../lib/inspection/operator.js';

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import test, { type ExecutionContext } from 'ava';
-import { ownProcess, pidOf } from '../../actors/core/host/runtime/process-identity.js';
+import { ownProcess, pidOf } from '../../actors/groups/host/runtime/process-identity.js';
 import { lookForUnread } from '../../transport/udp/stall-probe.js';
 import { freePort } from '../harness/ports.js';
 import { eventually } from '../harness/waiting.js';

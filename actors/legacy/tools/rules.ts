@@ -9,7 +9,7 @@ import { LimitState } from '../../toolkit/limits/state.js';
 import type { Steps, Turn } from '../../toolkit/link/machine.js';
 import type { ToolState } from '../../toolkit/link/sessions.js';
 import { MapState } from '../../toolkit/map/state.js';
-import type { View } from '../../core/types/views.js';
+import type { View } from '../../groups/types/views.js';
 import { predatesEffects } from '../views.js';
 import { OldQueue } from './jobs.js';
 import { OldLimits } from './limits.js';

@@ -1,6 +1,6 @@
 /** Asks the coordinators of all shards for their census. */
-import { type CensusReport, type CensusWish, distinctVersions } from '../../core/admin/census.js';
-import type { FullEnvironment } from '../../core/api/index.js';
+import { type CensusReport, type CensusWish, distinctVersions } from '../../groups/admin/census.js';
+import type { FullEnvironment } from '../../groups/api/index.js';
 import type { ObjectType } from '../model/definition.js';
 import { CallFailed } from '../model/errors.js';
 import type { QueryClient } from './query-client.js';

@@ -1,5 +1,5 @@
 /** Asks a coordinator why a key keeps a call waiting, so that a time limit can say where the time went. */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import type { Connection } from '../../sharding/layer.js';
 import type { DelayQuestion } from '../replica/records/transactions.js';

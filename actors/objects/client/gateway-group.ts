@@ -18,9 +18,9 @@ import {
   spawnMember,
   spawnReplicated,
   views,
-} from '../../core/api/index.js';
-import { inEmptyContext } from '../../core/host/runtime/async-context.js';
-import { lacksReplica } from '../../core/errors/lacks-replica.js';
+} from '../../groups/api/index.js';
+import { inEmptyContext } from '../../groups/host/runtime/async-context.js';
+import { lacksReplica } from '../../groups/errors/lacks-replica.js';
 
 const group = 'gateways+cursors';
 const secretBytes = 64;

@@ -3,7 +3,7 @@
  * cursor: a new one, and all after a break in the subscription. One `recall` at a time fetches what the waiting ones
  * have missed. Its answer comes in line with the live events, so they become live exactly where it ends.
  */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { type Packed, unpack } from '../../storage/codec/packed.js';
 import { must } from '../model/assert.js';
 import type { Listener, Listening } from '../model/event-types.js';

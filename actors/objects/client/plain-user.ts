@@ -5,7 +5,7 @@
  */
 import { EventEmitter } from 'node:events';
 import { types } from 'node:util';
-import { type Codec, NotEncodable } from '../../core/api/index.js';
+import { type Codec, NotEncodable } from '../../groups/api/index.js';
 import type { ObjectType } from '../model/definition.js';
 import type { User } from '../model/types.js';
 

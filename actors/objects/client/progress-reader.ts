@@ -4,7 +4,7 @@
  *
  * Invariant: since the last `restart`, the values are those of one run, in order, with a `gap` wherever some are missing.
  */
-import { Scope } from '../../core/host/runtime/async-context.js';
+import { Scope } from '../../groups/host/runtime/async-context.js';
 import { type Packed, unpack } from '../../storage/codec/packed.js';
 import { stackOf, thrownOf } from '../../storage/codec/thrown.js';
 import type { ObjectType } from '../model/definition.js';

@@ -1,5 +1,5 @@
 /** A process's queries of indexes, and of the census, to one shard's coordinator. */
-import type { FullEnvironment } from '../../core/api/index.js';
+import type { FullEnvironment } from '../../groups/api/index.js';
 import { unpack } from '../../storage/codec/packed.js';
 import type { Connection } from '../../sharding/layer.js';
 import type { CensusQuery, GroupQuery, IndexMessage, QueryReply, ReplyTo } from './query-wire.js';

@@ -1,5 +1,5 @@
 /** What a process asks a group about an index. It goes to the coordinator of the first shard. */
-import type { CensusReport, CensusWish } from '../../core/admin/census.js';
+import type { CensusReport, CensusWish } from '../../groups/admin/census.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import type { Converting } from '../model/readability.js';
 import type { Pairing } from '../replica/index-entries.js';

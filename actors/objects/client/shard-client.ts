@@ -1,6 +1,6 @@
 /** A process's calls to the objects of one shard. It sends the open ones, in their order, to each new coordinator. */
-import { type FullEnvironment, GroupRefused, RequestRefused, ShardLost } from '../../core/api/index.js';
-import { isOfClosedShard } from '../../core/errors/closed-shards.js';
+import { type FullEnvironment, GroupRefused, RequestRefused, ShardLost } from '../../groups/api/index.js';
+import { isOfClosedShard } from '../../groups/errors/closed-shards.js';
 import { type Packed, unpack } from '../../storage/codec/packed.js';
 import type { Connection, LayerPort } from '../../sharding/layer.js';
 import { assertNever } from '../model/assert.js';

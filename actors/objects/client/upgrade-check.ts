@@ -3,9 +3,9 @@
  * and not ready either while another process can read those (rule SC6).
  */
 import { backoff } from '../../../lib/backoff.js';
-import { isInDomain } from '../../core/api/tablets.js';
-import { distinctVersions } from '../../core/admin/census.js';
-import { sleep } from '../../core/host/runtime/sleep.js';
+import { isInDomain } from '../../groups/api/tablets.js';
+import { distinctVersions } from '../../groups/admin/census.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
 import { mayLackUpgrade, ownUpgrade, upgradesMissed } from '../model/readability.js';
 import { type CensusClient, censusOfShard } from './census.js';
 import type { ShardCensus } from './query-wire.js';

@@ -4,7 +4,7 @@
  *
  * Invariant: nothing but progress leaves for a caller before its round is confirmed.
  */
-import type { FullEnvironment } from '../../core/api/index.js';
+import type { FullEnvironment } from '../../groups/api/index.js';
 import { GatewayGroup } from '../client/gateway-group.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import { assert, must } from '../model/assert.js';

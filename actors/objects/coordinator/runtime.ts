@@ -1,6 +1,6 @@
 /** What the coordinators of one type share in a process. */
 import type { Observable } from 'rxjs';
-import type { FullEnvironment } from '../../core/api/index.js';
+import type { FullEnvironment } from '../../groups/api/index.js';
 import type { LayerPort } from '../../sharding/layer.js';
 import type { ShardClient } from '../client/shard-client.js';
 import type { ObjectType } from '../model/definition.js';

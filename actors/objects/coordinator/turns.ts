@@ -1,5 +1,5 @@
 /** Shares each turn of the event loop among the coordinators of one type. One process may have those of all shards. */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 
 /** After so many milliseconds the event loop goes on. */
 export const turnMillis = 5;

@@ -4,7 +4,7 @@
  * intent, and not again when that commits.
  */
 import type { Packed } from '../../storage/codec/packed.js';
-import { sleep } from '../../core/host/runtime/sleep.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
 import { claimValues } from '../indexes/ordinary-claims.js';
 import { gainedBy } from '../indexes/unique-values.js';
 import { CallFailed } from '../model/errors.js';

@@ -1,5 +1,5 @@
 /** A process may get work before it has spawned and provided everything. Its runs wait for the rest (rule NM2). */
-import { sleep } from '../../core/host/runtime/sleep.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import type { Dependency } from '../run/run.js';
 

@@ -1,7 +1,7 @@
 /** Turns a part of an import into effects, by the rules that hold for a method's writes. It reads nothing that is stored. */
-import { InvalidOption } from '../../core/api/index.js';
-import { checkName } from '../../core/errors/checks.js';
-import type { ImportPart, Versioned } from '../../core/admin/object-records.js';
+import { InvalidOption } from '../../groups/api/index.js';
+import { checkName } from '../../groups/errors/checks.js';
+import type { ImportPart, Versioned } from '../../groups/admin/object-records.js';
 import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import { withDefaults } from '../model/defaults.js';
 import type { Code, ObjectType } from '../model/definition.js';

@@ -3,7 +3,7 @@
  *
  * Invariant: an object appears or is replaced in one commit. Rows that do not fit wait in a *draft*, which nobody reads.
  */
-import type { ImportBatch, ImportPart, PartOutcome } from '../../core/admin/object-records.js';
+import type { ImportBatch, ImportPart, PartOutcome } from '../../groups/admin/object-records.js';
 import { type Packed, unpack } from '../../storage/codec/packed.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

@@ -1,5 +1,5 @@
 /** The steps that run a method, and wait for what it has left behind. */
-import { inEmptyContext } from '../../core/host/runtime/async-context.js';
+import { inEmptyContext } from '../../groups/host/runtime/async-context.js';
 import { errorIn } from '../model/answer.js';
 import { methodOf } from '../model/describing.js';
 import { failedAfter } from '../model/errors.js';

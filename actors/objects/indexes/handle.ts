@@ -1,6 +1,6 @@
 /** `objects.index(name)`: checks ranges and cursors, and turns what a query finds into pages. */
 import { distinctUntilChanged, firstValueFrom, map, Observable } from 'rxjs';
-import { checkChoice, checkFunction, checkOptions, invalid, invalidData } from '../../core/errors/checks.js';
+import { checkChoice, checkFunction, checkOptions, invalid, invalidData } from '../../groups/errors/checks.js';
 import { isSame } from '../../storage/codec/packed.js';
 import type { Found, IndexQuery } from '../client/query-wire.js';
 import type { ObjectType } from '../model/definition.js';

@@ -3,7 +3,7 @@
  * it for each state (rule IX11).
  */
 import { isSame, type Packed } from '../../storage/codec/packed.js';
-import { sleep } from '../../core/host/runtime/sleep.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
 import type { Cells, LayerPort } from '../../sharding/layer.js';
 import type { ObjectType } from '../model/definition.js';
 import { type Index, type IndexFunctions, uniqueTag } from '../model/index-functions.js';

@@ -4,7 +4,7 @@
  * Invariant: the catalog names a set of indexes before any listing by that set commits.
  */
 import type { Packed } from '../../storage/codec/packed.js';
-import { sleep } from '../../core/host/runtime/sleep.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
 import type { Agreement } from '../../sharding/layer.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Coordinator, Lister } from '../coordinator/coordinator.js';

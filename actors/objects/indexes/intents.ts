@@ -3,7 +3,7 @@
  * those. So a query never waits for a method, and closes no cycle if a transaction makes it.
  */
 import { backoff, doubled } from '../../../lib/backoff.js';
-import { sleep } from '../../core/host/runtime/sleep.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
 import { isDeparture } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';
 import { CallFailed } from '../model/errors.js';

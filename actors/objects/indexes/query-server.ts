@@ -5,7 +5,7 @@
  * crash takes back what was read.
  */
 import { pack } from '../../storage/codec/packed.js';
-import { nextTurn } from '../../core/host/runtime/sleep.js';
+import { nextTurn } from '../../groups/host/runtime/sleep.js';
 import type { Connection } from '../../sharding/layer.js';
 import type { CensusQuery, GroupQuery, IndexMessage, QueryReply, ShardCensus } from '../client/query-wire.js';
 import { encode } from '../client/wire.js';

@@ -5,7 +5,7 @@
  * or has a state that belongs elsewhere.
  */
 import { sizeOf } from '../../storage/codec/packed.js';
-import { nextTurn } from '../../core/host/runtime/sleep.js';
+import { nextTurn } from '../../groups/host/runtime/sleep.js';
 import type { Hit } from '../client/query-wire.js';
 import type { Index } from '../model/index-functions.js';
 import { failedTag, objectKeyIn, unreadableTag } from '../model/listing.js';

@@ -6,7 +6,7 @@
  */
 import type { Subscriber } from 'rxjs';
 import { doubled } from '../../../lib/backoff.js';
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 import type { QueryClient } from '../client/query-client.js';
 import type { Found, IndexQuery, QueryReply } from '../client/query-wire.js';
 import type { ShardClient } from '../client/shard-client.js';

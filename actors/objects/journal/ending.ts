@@ -1,5 +1,5 @@
 /** What becomes of a journal at the end of a run, and what the caller learns (rules I4, I5 and I7). */
-import { InvalidOption } from '../../core/api/index.js';
+import { InvalidOption } from '../../groups/api/index.js';
 import { pack, unpack } from '../../storage/codec/packed.js';
 import { summaryOf, type Thrown } from '../../storage/codec/thrown.js';
 import { upgradeErrors, withoutWaiting } from '../model/upgrade-errors.js';

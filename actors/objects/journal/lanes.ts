@@ -1,5 +1,5 @@
 /** A run's unfinished work, by the object that it concerns. Later calls of an object wait behind it. */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 
 /** One lane for each object. */
 export class Lanes {

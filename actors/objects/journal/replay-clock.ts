@@ -5,7 +5,7 @@
  *
  * Invariant: while an answer waits, none of the clock's timers runs.
  */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 import type { InnerCall } from '../run/inner-calls.js';
 
 /** What the order of the answers and the gate need of the time. */

@@ -1,5 +1,5 @@
 /** A method's result or error as it is stored and sent. */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import { short, summaryOf, type Thrown, thrownFor } from '../../storage/codec/thrown.js';
 import type { ErrorCodec } from './error-codec.js';

@@ -1,5 +1,5 @@
 /** `callAs`: calls for a user, and calls that any process may repeat. */
-import { checkFunction, checkName, checkOptions, invalid, invalidData } from '../../core/errors/checks.js';
+import { checkFunction, checkName, checkOptions, invalid, invalidData } from '../../groups/errors/checks.js';
 import type { Caller, MethodsOf, Results } from './types.js';
 
 /** The method by which an object's ref makes a call for the caller of `callAs`. */

@@ -1,5 +1,5 @@
 /** `collection`, and the check of a definition's collections. */
-import { checkFunction, checkOptions, invalid } from '../../core/errors/checks.js';
+import { checkFunction, checkOptions, invalid } from '../../groups/errors/checks.js';
 import type { CollectionDefinition, RowKey } from './collection-types.js';
 import { checkDefaults } from './defaults.js';
 import { checkSchema } from './schema.js';

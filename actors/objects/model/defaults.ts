@@ -1,6 +1,6 @@
 /** The `defaults` of states and rows. They are constants, so every process reads a stored value alike. */
-import type { Codec } from '../../core/api/index.js';
-import { invalid } from '../../core/errors/checks.js';
+import type { Codec } from '../../groups/api/index.js';
+import { invalid } from '../../groups/errors/checks.js';
 import { pack, unpack } from '../../storage/codec/packed.js';
 import type { Code } from './code.js';
 import { isPlain } from './fields.js';

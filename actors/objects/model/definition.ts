@@ -1,6 +1,6 @@
 /** Checks the code and the limits of a type of objects, and converts their states to bytes and back. */
-import { type Environment, InvalidOption, NotEncodable } from '../../core/api/index.js';
-import { checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../../core/errors/checks.js';
+import { type Environment, InvalidOption, NotEncodable } from '../../groups/api/index.js';
+import { checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../../groups/errors/checks.js';
 import { labelled } from '../../sharding/label.js';
 import { checkFormerly, MethodNames } from './method-names.js';
 import { pack, type Packed } from '../../storage/codec/packed.js';

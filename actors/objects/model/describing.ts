@@ -1,5 +1,5 @@
 /** The words in which errors and the log say where a method has failed. A key appears only through `ObjectType.title`. */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { type Packed, unpack } from '../../storage/codec/packed.js';
 import { framesOf, simulatedCodecs, type Thrown } from '../../storage/codec/thrown.js';
 import { type Answer, dataIn, erasedAnswer, isError } from './answer.js';

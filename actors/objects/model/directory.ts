@@ -1,6 +1,6 @@
 /** What the methods of one system can name: types of objects by their definitions, and services. */
-import { type Environment, InvalidOption } from '../../core/api/index.js';
-import { invalid } from '../../core/errors/checks.js';
+import { type Environment, InvalidOption } from '../../groups/api/index.js';
+import { invalid } from '../../groups/errors/checks.js';
 import type { Code } from './definition.js';
 
 /** Answers `ctx.objects` and `ctx.use`. Both throw `InvalidOption`. */

@@ -1,7 +1,7 @@
 /** Lets an error travel with its class and its fields. It only adds to the short form. */
-import { type Environment, InvalidOption } from '../../core/api/index.js';
-import { checkName, invalid } from '../../core/errors/checks.js';
-import { ErrorClasses, type ErrorList, isBuiltIn, prototypesOf } from '../../core/errors/classes.js';
+import { type Environment, InvalidOption } from '../../groups/api/index.js';
+import { checkName, invalid } from '../../groups/errors/checks.js';
+import { ErrorClasses, type ErrorList, isBuiltIn, prototypesOf } from '../../groups/errors/classes.js';
 import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import {
   type ErrorData,

@@ -1,5 +1,5 @@
 /** How a call of an object fails. */
-import { ErrorClasses } from '../../core/errors/classes.js';
+import { ErrorClasses } from '../../groups/errors/classes.js';
 import { errorOfText, revive, type Reviver, type Thrown } from '../../storage/codec/thrown.js';
 import { NotUnique } from './not-unique.js';
 

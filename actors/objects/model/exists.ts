@@ -1,5 +1,5 @@
 /** `exists`: tells a stored object from one that only shows its initial state. */
-import { invalid } from '../../core/errors/checks.js';
+import { invalid } from '../../groups/errors/checks.js';
 import type { MethodsOf } from './types.js';
 
 /** The method by which an object's ref answers {@link exists}. */

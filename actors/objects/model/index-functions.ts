@@ -1,10 +1,10 @@
 /** Checks the indexes of a definition, and runs their functions. */
 import { types } from 'node:util';
-import { InvalidOption } from '../../core/api/index.js';
-import { checkCount, checkOptions, invalid } from '../../core/errors/checks.js';
+import { InvalidOption } from '../../groups/api/index.js';
+import { checkCount, checkOptions, invalid } from '../../groups/errors/checks.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import { framesOf, summaryOf, thrownOf } from '../../storage/codec/thrown.js';
-import { unawaited } from '../../core/host/runtime/unawaited.js';
+import { unawaited } from '../../groups/host/runtime/unawaited.js';
 import type { Code } from './code.js';
 import { defaultsNamedIn } from './defaults.js';
 import type { IndexDefinition, IndexFunction, IndexKeys } from './index-types.js';

@@ -2,8 +2,8 @@
  * Renamed methods. A call travels and is stored under its method's first name. So old coordinators understand it, and
  * the digests in journals and receipts stay the same.
  */
-import { InvalidOption } from '../../core/api/index.js';
-import { checkName, invalid } from '../../core/errors/checks.js';
+import { InvalidOption } from '../../groups/api/index.js';
+import { checkName, invalid } from '../../groups/errors/checks.js';
 
 /** What this needs of a definition. */
 interface Code {

@@ -4,7 +4,7 @@
  * Packets, journals and memos hold an origin without its `kind`. {@link originIn} finds that again from the other fields.
  */
 import { hash } from 'node:crypto';
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import type { Serial } from './serial.js';
 import type { User } from './types.js';

@@ -1,6 +1,6 @@
 /** A `previous` that has only what has changed gets the rest from the present definition. */
-import { InvalidOption } from '../../core/api/index.js';
-import { checkOptions } from '../../core/errors/checks.js';
+import { InvalidOption } from '../../groups/api/index.js';
+import { checkOptions } from '../../groups/errors/checks.js';
 import type { Code } from './code.js';
 import type { CollectionDefinition } from './collection-types.js';
 import { isPlain } from './fields.js';

@@ -4,7 +4,7 @@
  * Invariant: no encoded key begins with another, so keys may follow each other.
  */
 import { types } from 'node:util';
-import { invalidData } from '../../core/errors/checks.js';
+import { invalidData } from '../../groups/errors/checks.js';
 import type { IndexValue } from './index-types.js';
 
 /** The first character of each type. `end` closes a string or an array. */

@@ -7,8 +7,8 @@
 import { inspect } from 'node:util';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { asContents } from '../../../lib/contents.js';
-import { type Codec, InvalidOption } from '../../core/api/index.js';
-import { invalid } from '../../core/errors/checks.js';
+import { type Codec, InvalidOption } from '../../groups/api/index.js';
+import { invalid } from '../../groups/errors/checks.js';
 import { isSame, pack, unpack } from '../../storage/codec/packed.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
 import {

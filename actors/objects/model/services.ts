@@ -1,7 +1,7 @@
 /** `service` and `provide`: what methods need of their process, without importing it. */
 import type { Ref } from 'nact';
-import { environment, InvalidOption } from '../../core/api/index.js';
-import { checkName, invalid } from '../../core/errors/checks.js';
+import { environment, InvalidOption } from '../../groups/api/index.js';
+import { checkName, invalid } from '../../groups/errors/checks.js';
 import { directoryOf } from './directory.js';
 import type { Service } from './types.js';
 

@@ -1,6 +1,6 @@
 /** What states and rows have in common: a stored value is upgraded, filled and checked as it is read, and checked as it is written. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { type Codec, InvalidOption } from '../../core/api/index.js';
+import { type Codec, InvalidOption } from '../../groups/api/index.js';
 import { isSame, pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import { framesOf, thrownOf } from '../../storage/codec/thrown.js';
 import { withDefaults } from './defaults.js';

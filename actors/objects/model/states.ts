@@ -1,6 +1,6 @@
 /** Makes, reads and checks the states of one type of objects. */
 import { type Packed, unpack } from '../../storage/codec/packed.js';
-import { unawaited } from '../../core/host/runtime/unawaited.js';
+import { unawaited } from '../../groups/host/runtime/unawaited.js';
 import type { Code } from './code.js';
 import { withDefaults } from './defaults.js';
 import { isPlain, partAt, type Path, spell } from './fields.js';

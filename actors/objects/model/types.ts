@@ -1,6 +1,6 @@
 /** Objects as their users see them. */
 import type { Ref } from 'nact';
-import type { GroupRef, SendTarget, TimerOptions } from '../../core/api/index.js';
+import type { GroupRef, SendTarget, TimerOptions } from '../../groups/api/index.js';
 import type { Sharded, ShardedProps, SpawnedSharded } from '../../sharding/index.js';
 import type { Collection, RowOf } from './collection-types.js';
 import type { IndexKey, ObjectIndex } from './index-types.js';

@@ -1,7 +1,7 @@
 /** Runs the `upgrade` of a state or a row, and tells the errors of stored values that this code cannot read. */
 import type { Packed } from '../../storage/codec/packed.js';
 import { summaryOf, thrownOf } from '../../storage/codec/thrown.js';
-import { unawaited } from '../../core/host/runtime/unawaited.js';
+import { unawaited } from '../../groups/host/runtime/unawaited.js';
 import { upgradeErrors } from './upgrade-errors.js';
 import { CallFailed, errorOf } from './errors.js';
 

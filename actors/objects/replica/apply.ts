@@ -1,5 +1,5 @@
 /** What every replica of a shard does with its messages and commits. It is deterministic, and no user's code runs here. */
-import { type Codec, sendTo } from '../../core/api/index.js';
+import { type Codec, sendTo } from '../../groups/api/index.js';
 import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import { assertNever } from '../model/assert.js';

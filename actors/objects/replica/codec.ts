@@ -1,5 +1,5 @@
 /** Effects as commits and logs hold them. The basic and the frequent ones are tuples; others stay records. */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import type { Term } from '../../sharding/layer.js';
 import type { Answer } from '../model/answer.js';

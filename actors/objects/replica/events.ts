@@ -4,7 +4,7 @@
  *
  * Invariant: such a row ends with its mark at the latest.
  */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import { must } from '../model/assert.js';
 import type { KeptEvent } from './records/shard.js';

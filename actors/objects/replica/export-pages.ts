@@ -1,7 +1,7 @@
 /** Reads the committed objects of one shard in pages, from a replica or a backup. It keeps nothing between two pages. */
-import type { Codec } from '../../core/api/index.js';
-import { checkCount } from '../../core/errors/checks.js';
-import type { ObjectPage, ObjectRecord, PageQuery, RowRecord, TimerRecord } from '../../core/admin/object-records.js';
+import type { Codec } from '../../groups/api/index.js';
+import { checkCount } from '../../groups/errors/checks.js';
+import type { ObjectPage, ObjectRecord, PageQuery, RowRecord, TimerRecord } from '../../groups/admin/object-records.js';
 import { bytesOf, type Packed, sizeOf } from '../../storage/codec/packed.js';
 import { decodeKeys } from '../model/row-keys.js';
 import { dueAt, sendsOf, timersOf } from './paused-letters.js';

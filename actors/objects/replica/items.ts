@@ -2,7 +2,7 @@
  * A replica's collections, and the end of what removed objects have left. That goes in bounded steps: the removal takes
  * the first, and a *dead mark* holds the span that is left.
  */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { sizeOf } from '../../storage/codec/packed.js';
 import { assertNever } from '../model/assert.js';
 import { eraseEvents, withholdEvents } from './events.js';

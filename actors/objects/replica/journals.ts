@@ -3,7 +3,7 @@
  *
  * Invariants: only its own run ends an open journal. A failed one ends with its letter, with its memo, or at its tick.
  */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import { assertNever, must } from '../model/assert.js';
 import type { JournalEffect, JournalRecord, JournalRow } from './records/journals.js';

@@ -5,7 +5,7 @@
  *
  * Invariants: a receipt and its mark come and go together. An account is in the totals or in a row, never in both.
  */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { pack, unpack } from '../../storage/codec/packed.js';
 import { bytesOf } from './receipts.js';
 import type { LastingTotals, Receipt } from './records/receipts.js';

@@ -1,5 +1,5 @@
 /** Applies the logs of objects without a running system, in either form of a shard. */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import type { ShardLayer } from '../../sharding/layer.js';

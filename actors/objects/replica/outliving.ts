@@ -5,7 +5,7 @@
  * Invariant: between two commits, the rows of such a call are as its object's removal would leave them. Only a send
  * that fails for good keeps its letter.
  */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import { isError } from '../model/answer.js';
 import type { Effect } from './records/shard.js';

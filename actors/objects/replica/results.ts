@@ -3,7 +3,7 @@
  *
  * Invariant: whatever keeps a call from running twice stays.
  */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { erasedAnswer, hasContents } from '../model/answer.js';
 import { eraseLastingReceipt, isLastingHolder } from './lasting-receipts.js';
 import { discardFailed } from './mailboxes.js';

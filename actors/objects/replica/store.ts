@@ -1,5 +1,5 @@
 /** Lets a shard wait for rows that are not in memory: before it applies a message, and when somebody reads a state. */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import type { LayerStore } from '../../sharding/layer.js';

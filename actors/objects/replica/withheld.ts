@@ -4,7 +4,7 @@
  *
  * Invariants: that row ends with its mark. The mark alone, as after a restore, keeps the call from running twice.
  */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { pack, sizeOf, unpack } from '../../storage/codec/packed.js';
 import { dataIn, erasedAnswer, isError } from '../model/answer.js';
 import { type Entry, type JournalRecord, type JournalRow, unseenAmong } from './records/journals.js';

@@ -2,9 +2,9 @@
  * `ctx.collections`. A read sees the run's writes up to its call, over the rows with which the run began. No other run
  * changes those meanwhile, so reads need no journal.
  */
-import { InvalidOption } from '../../core/api/index.js';
-import { inEmptyContext } from '../../core/host/runtime/async-context.js';
-import { nextTurn } from '../../core/host/runtime/sleep.js';
+import { InvalidOption } from '../../groups/api/index.js';
+import { inEmptyContext } from '../../groups/host/runtime/async-context.js';
+import { nextTurn } from '../../groups/host/runtime/sleep.js';
 import { isBrokenInvariant } from '../model/assert.js';
 import type { Collection, RowRange } from '../model/collection-types.js';
 import { CallFailed } from '../model/errors.js';

@@ -4,8 +4,8 @@
  * Invariant: once the run has ended, nothing here has an effect or throws. A callback that comes late has nobody to
  * catch its error. Only `objects` and `use` still throw for what the system lacks.
  */
-import { InvalidOption } from '../../core/api/index.js';
-import { checkName, checkOptions, invalid, invalidData } from '../../core/errors/checks.js';
+import { InvalidOption } from '../../groups/api/index.js';
+import { checkName, checkOptions, invalid, invalidData } from '../../groups/errors/checks.js';
 import { type Named, namesOf } from '../model/method-names.js';
 import { pack, type Packed } from '../../storage/codec/packed.js';
 import { summaryOf } from '../../storage/codec/thrown.js';

@@ -1,5 +1,5 @@
 /** `detached`: code that a method sets off, but that is no part of it. */
-import { checkFunction } from '../../core/errors/checks.js';
+import { checkFunction } from '../../groups/errors/checks.js';
 import { scopes } from './run.js';
 
 /**

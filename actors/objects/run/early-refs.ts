@@ -1,5 +1,5 @@
 /** A ref that is decoded before its type is spawned has no methods. A run that calls one waits for the type (rule NM2). */
-import type { FullEnvironment } from '../../core/api/index.js';
+import type { FullEnvironment } from '../../groups/api/index.js';
 import { callFor } from '../model/call-as.js';
 import { isMethodName } from '../model/define-object.js';
 import { existence } from '../model/exists.js';

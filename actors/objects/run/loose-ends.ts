@@ -5,8 +5,8 @@
  * handled. The library's own promises tell of those by themselves. For all others, such as that of an async helper, it
  * needs the process's word. Where that may not come, a run fails if its method returns while any is open.
  */
-import type { Environment } from '../../core/api/index.js';
-import { nextTurn } from '../../core/host/runtime/sleep.js';
+import type { Environment } from '../../groups/api/index.js';
+import { nextTurn } from '../../groups/host/runtime/sleep.js';
 
 /** The unique values that a run has yet to claim. */
 export interface Claims {

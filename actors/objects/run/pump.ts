@@ -1,6 +1,6 @@
 /** Drives the generator of a streaming method to its end, whether or not anybody reads. */
 import type { Packed } from '../../storage/codec/packed.js';
-import { nextTurn, sleep } from '../../core/host/runtime/sleep.js';
+import { nextTurn, sleep } from '../../groups/host/runtime/sleep.js';
 import { bytesOf } from '../client/backlog.js';
 import type { ObjectType } from '../model/definition.js';
 

@@ -1,5 +1,5 @@
 /** What becomes of the errors in a run's code that nothing handles. In a transaction they fail the run (rule Y3). */
-import { InvalidOption } from '../../core/api/index.js';
+import { InvalidOption } from '../../groups/api/index.js';
 import type { ObjectType } from '../model/definition.js';
 import { forUser } from '../model/describing.js';
 import type { Origin } from '../model/origin.js';

@@ -1,5 +1,5 @@
 /** Removes an object without running any of its code. A flag of the origin asks for that, so no message can. */
-import { InvalidOption } from '../../core/api/index.js';
+import { InvalidOption } from '../../groups/api/index.js';
 import { pack } from '../../storage/codec/packed.js';
 import type { ShardClient } from '../client/shard-client.js';
 import { unwrap } from '../model/answer.js';

@@ -1,6 +1,6 @@
 /** `rightsChanged`: tells all gateways to judge a user's subscriptions again. */
 import type { Ref } from 'nact';
-import { invalidData } from '../../core/errors/checks.js';
+import { invalidData } from '../../groups/errors/checks.js';
 import { GatewayGroup } from '../client/gateway-group.js';
 import type { ObjectContext } from '../model/types.js';
 import { RunContext } from './context.js';

@@ -10,7 +10,7 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { types } from 'node:util';
-import { invalidData } from '../../core/errors/checks.js';
+import { invalidData } from '../../groups/errors/checks.js';
 import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import type { Term } from '../../sharding/layer.js';
 import { resultAnswer } from '../model/answer.js';

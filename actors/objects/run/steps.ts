@@ -8,8 +8,8 @@
  * - An action that changes an object, or whose result cannot be kept, ends the run. No `catch` gets that error: it would
  *   take the step for one that has done nothing.
  */
-import { InvalidOption } from '../../core/api/index.js';
-import { checkFunction, checkName } from '../../core/errors/checks.js';
+import { InvalidOption } from '../../groups/api/index.js';
+import { checkFunction, checkName } from '../../groups/errors/checks.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
 import { type Answer, errorAnswer, resultAnswer } from '../model/answer.js';
 import { must } from '../model/assert.js';

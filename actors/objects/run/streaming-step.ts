@@ -1,5 +1,5 @@
 /** `ctx.stream`: turns what the action of a step reports into a generator, which the method passes on with `yield*`. */
-import { checkFunction } from '../../core/errors/checks.js';
+import { checkFunction } from '../../groups/errors/checks.js';
 import { unpack } from '../../storage/codec/packed.js';
 import { Backlog } from '../client/backlog.js';
 import type { ObjectContext } from '../model/types.js';

@@ -1,5 +1,5 @@
 /** What a method of a ref does. That depends on who calls it: ordinary code, a run, or code that has outlived its run. */
-import { InvalidOption, NotEncodable } from '../../core/api/index.js';
+import { InvalidOption, NotEncodable } from '../../groups/api/index.js';
 import { pack, type Packed, sizeOf } from '../../storage/codec/packed.js';
 import { plainUser } from '../client/plain-user.js';
 import { ProgressReader } from '../client/progress-reader.js';

@@ -1,5 +1,5 @@
 /** The time that one run may take, and the alarm that ends it. */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 
 /** Where a limit takes the time from. */
 export type LimitClock = Pick<Environment, 'after' | 'elapsed'>;

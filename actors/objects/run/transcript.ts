@@ -1,6 +1,6 @@
 /** What a coordinator keeps of a run's progress, so that a caller who comes back can go on. No replica has any of it. */
 import { randomBytes } from 'node:crypto';
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import { Backlog } from '../client/backlog.js';
 

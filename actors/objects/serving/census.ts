@@ -4,7 +4,7 @@
  *
  * Invariant: a walk begins behind all work that is under way. So nothing that earlier code has begun commits behind it.
  */
-import { type CensusWish, distinctVersions } from '../../core/admin/census.js';
+import { type CensusWish, distinctVersions } from '../../groups/admin/census.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import { Semaphore } from '../../storage/semaphore.js';
 import { summaryOf } from '../../storage/codec/thrown.js';

@@ -1,6 +1,6 @@
 /** What `nact-groups import` asks of a node. Only these calls have `isImport`, so no message and no page can make one. */
-import { serveOperators } from '../../core/api/index.js';
-import type { ImportBatch, ImportPart, PartOutcome, PlainRow } from '../../core/admin/object-records.js';
+import { serveOperators } from '../../groups/api/index.js';
+import type { ImportBatch, ImportPart, PartOutcome, PlainRow } from '../../groups/admin/object-records.js';
 import { pack, sizeOf } from '../../storage/codec/packed.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
 import type { TypeRuntime } from '../coordinator/runtime.js';

@@ -1,6 +1,6 @@
 /** Checks the parts or the plain rows of an import with a node's newest code. It writes nothing. */
-import { InvalidOption } from '../../core/api/index.js';
-import type { ImportCheck, ImportPart, ImportWarning, PlainRow, Versioned } from '../../core/admin/object-records.js';
+import { InvalidOption } from '../../groups/api/index.js';
+import type { ImportCheck, ImportPart, ImportWarning, PlainRow, Versioned } from '../../groups/admin/object-records.js';
 import { unpack } from '../../storage/codec/packed.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
 import { contentsOf } from '../executor/import-contents.js';

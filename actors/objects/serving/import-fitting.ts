@@ -1,7 +1,7 @@
 /** Checks that a type has the collections and the methods that a part of an import names. */
-import { InvalidOption } from '../../core/api/index.js';
-import { invalid } from '../../core/errors/checks.js';
-import type { ImportPart } from '../../core/admin/object-records.js';
+import { InvalidOption } from '../../groups/api/index.js';
+import { invalid } from '../../groups/errors/checks.js';
+import type { ImportPart } from '../../groups/admin/object-records.js';
 import type { Code, ObjectType } from '../model/definition.js';
 
 /** Throws `InvalidOption`. */

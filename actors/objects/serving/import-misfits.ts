@@ -1,6 +1,6 @@
 /** Compares an imported state with a new one. For a type without a schema, that is all that is known of its shape. */
 import { types } from 'node:util';
-import { unawaited } from '../../core/host/runtime/unawaited.js';
+import { unawaited } from '../../groups/host/runtime/unawaited.js';
 import type { Code } from '../model/definition.js';
 import { isPlain, partAt, type Path, spell } from '../model/fields.js';
 

@@ -1,5 +1,5 @@
 /** What the user can do about a field of a plain row that the schema refuses. */
-import type { PlainField, PlainRow } from '../../core/admin/object-records.js';
+import type { PlainField, PlainRow } from '../../groups/admin/object-records.js';
 import { truthIn } from './import-coercion.js';
 
 /** For a text that databases and spreadsheets write in place of a value. */

@@ -1,6 +1,6 @@
 /** Makes a state of a plain row. Each field gets the first of its readings that the type takes for what it says. */
-import type { Codec } from '../../core/api/index.js';
-import type { ImportWarning, PlainField, PlainRow } from '../../core/admin/object-records.js';
+import type { Codec } from '../../groups/api/index.js';
+import type { ImportWarning, PlainField, PlainRow } from '../../groups/admin/object-records.js';
 import { withDefaults } from '../model/defaults.js';
 import type { Code } from '../model/definition.js';
 import { isPlain, partAt, type Path, withPart } from '../model/fields.js';

@@ -3,7 +3,7 @@
  * more than is still free there. Each replica here counts, whoever coordinates it, and so do the journals of failed calls.
  * A user gets no more of the room than is still free, so none can take it all.
  */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 import type { LayerPort } from '../../sharding/layer.js';
 import { tooManyRemembered } from '../coordinator/quota.js';
 import type { ObjectType } from '../model/definition.js';

@@ -1,5 +1,5 @@
 /** Sends a transcript to one caller, as fast as its connection takes it. */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import type { Connection } from '../../sharding/layer.js';
 import { cursorIn, textOf } from '../client/progress-cursor.js';

@@ -6,7 +6,7 @@
  */
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 import type { LayerPort } from '../../sharding/layer.js';
 import { tooManyRemembered } from '../coordinator/quota.js';
 import type { ObjectType } from '../model/definition.js';

@@ -1,5 +1,5 @@
 /** What both rooms for receipts need beside the replicas' counts: the receipts that are under way, and a way to count seldom. */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 import { assert } from '../model/assert.js';
 
 /** While a room is nearly empty, a count holds for so long, and for so many new bytes. */

@@ -5,7 +5,7 @@
  * Invariant: a key has at most one *drain* at a time, which lasts until its commits are confirmed.
  */
 import { sizeOf } from '../../storage/codec/packed.js';
-import { nextTurn } from '../../core/host/runtime/sleep.js';
+import { nextTurn } from '../../groups/host/runtime/sleep.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Backpressure } from '../coordinator/backpressure.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

@@ -6,7 +6,7 @@
  *
  * Invariant: the count has caught up before any effect reads it, and never runs ahead of the timer.
  */
-import { ask, type GroupRef } from '../../core/api/index.js';
+import { ask, type GroupRef } from '../../groups/api/index.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import { stackOf, thrownOf } from '../../storage/codec/thrown.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

@@ -2,7 +2,7 @@
  * The inner calls and reads of one run in a transaction (rule Y3). Each is a visit that runs on the run's present tips.
  * The run adopts the new tips of a call that has returned. So a call that has thrown leaves only its locks.
  */
-import { InvalidOption } from '../../core/api/index.js';
+import { InvalidOption } from '../../groups/api/index.js';
 import { pack, type Packed } from '../../storage/codec/packed.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
 import type { Deadline } from '../coordinator/shedding.js';

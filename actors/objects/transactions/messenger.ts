@@ -1,6 +1,6 @@
 /** Takes the messages of transactions from one coordinator to others. Each may arrive more than once. */
 import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
-import { sleep } from '../../core/host/runtime/sleep.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
 import type { Cells } from '../../sharding/layer.js';
 import { isDeparture, type ShardClient } from '../client/shard-client.js';
 import type { Coordinator } from '../coordinator/coordinator.js';

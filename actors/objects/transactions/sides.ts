@@ -6,8 +6,8 @@
  * earlier deploy is thus no partner of later ones. The first shard of a type stores its partners, for processes that start later.
  */
 import { backoff } from '../../../lib/backoff.js';
-import { type Environment, versions } from '../../core/api/index.js';
-import { sleep } from '../../core/host/runtime/sleep.js';
+import { type Environment, versions } from '../../groups/api/index.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
 import { type CensusClient, censusOfShard } from '../client/census.js';
 import type { Code, ObjectType } from '../model/definition.js';
 import type { Side } from '../replica/records/transactions.js';

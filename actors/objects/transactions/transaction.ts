@@ -1,6 +1,6 @@
 /** The call of an atomic method, through all its attempts. Each abort teaches the next attempt something (rules Y3 and Y7). */
 import { doubled } from '../../../lib/backoff.js';
-import { sleep } from '../../core/host/runtime/sleep.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
 import type { Activation } from '../coordinator/activation.js';
 import type { Invocation } from '../coordinator/invocation.js';
 import { type Deadline, inForce } from '../coordinator/shedding.js';

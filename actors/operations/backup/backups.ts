@@ -1,8 +1,8 @@
 /** `backup` and `restore`. They load their code when they are called. */
 import type { Ref } from 'nact';
-import { hostOf } from '../../core/host/registry.js';
-import { operatorWithin } from '../../core/admin/admin-endpoint.js';
-import type { Backup, BackupOptions, Restored, RestoreOptions } from '../../core/types/backups.js';
+import { hostOf } from '../../groups/host/registry.js';
+import { operatorWithin } from '../../groups/admin/admin-endpoint.js';
+import type { Backup, BackupOptions, Restored, RestoreOptions } from '../../groups/types/backups.js';
 
 /**
  * Takes one consistent copy of all durable groups and shards of the running domain, into a new or empty directory.

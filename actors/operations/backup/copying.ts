@@ -9,12 +9,12 @@ import { writeLog } from '../../storage/disk/log-writer.js';
 import { logName } from '../../storage/disk/names.js';
 import type { Row } from '../../storage/store/volume.js';
 import { emptySummary, isSameSummary, summaryOf } from '../../storage/store/volumes/summary.js';
-import { RequestFailed } from '../../core/admin/requests.js';
+import { RequestFailed } from '../../groups/admin/requests.js';
 import type { Cut, Pin } from './cutting.js';
 import { livePages } from './live-rows.js';
 import { type Entry, rowFileName, type VolumeEntry } from './manifest.js';
 import { Rebasing } from './rebasing.js';
-import { pagesOf } from '../../core/admin/backup/row-pages.js';
+import { pagesOf } from '../../groups/admin/backup/row-pages.js';
 import { homeAt, type Meter } from './writing.js';
 
 /** Where a backup's files go. */

@@ -9,14 +9,14 @@ import { randomUUID } from 'node:crypto';
 import { hasFolder, nodeOf, type NodeInfo } from '../../../lib/membership/configuration.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
 import type { Page, Row } from '../../storage/store/volume.js';
-import type { Backup } from '../../core/types/backups.js';
-import { InvalidOption } from '../../core/errors/errors.js';
-import type { Operator } from '../../core/admin/operator.js';
-import { type Action, type AdminActions, RequestFailed } from '../../core/admin/requests.js';
+import type { Backup } from '../../groups/types/backups.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
+import type { Operator } from '../../groups/admin/operator.js';
+import { type Action, type AdminActions, RequestFailed } from '../../groups/admin/requests.js';
 import { leftOutOf } from './left-out.js';
-import { preparingMillis } from '../../core/admin/backup/preparing.js';
-import { decodeRows } from '../../core/admin/backup/row-pages.js';
-import type { Children } from '../../core/admin/backup/trimming.js';
+import { preparingMillis } from '../../groups/admin/backup/preparing.js';
+import { decodeRows } from '../../groups/admin/backup/row-pages.js';
+import type { Children } from '../../groups/admin/backup/trimming.js';
 
 /** The time for an answer, and between two signs of life to the nodes. In milliseconds. */
 const answerMillis = 3000;

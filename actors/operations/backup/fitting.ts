@@ -16,11 +16,11 @@ import { isPage } from '../../storage/codec/page-mark.js';
 import { versionIn } from '../../storage/codec/version-marks.js';
 import { noRefs } from '../../storage/codec/wire-format.js';
 import { ifPossible } from '../../storage/disk/failures.js';
-import { counterKey, followView, SystemState, epochAt } from '../../core/host/replica/system-state.js';
-import { isListing } from '../../core/member/composing/aligning.js';
-import { PageReader } from '../../core/member/composing/system-pages.js';
-import { countSent, type MarkerBody, openBatch } from '../../core/member/composing/receiving.js';
-import { isInternal } from '../../core/messages/payload.js';
+import { counterKey, followView, SystemState, epochAt } from '../../groups/host/replica/system-state.js';
+import { isListing } from '../../groups/member/composing/aligning.js';
+import { PageReader } from '../../groups/member/composing/system-pages.js';
+import { countSent, type MarkerBody, openBatch } from '../../groups/member/composing/receiving.js';
+import { isInternal } from '../../groups/messages/payload.js';
 import { takeFounding } from './founding-state.js';
 
 /** What a log says about sends at its end. */

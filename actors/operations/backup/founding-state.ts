@@ -2,9 +2,9 @@
 import { SnapshotDecoder } from '../../storage/codec/snapshot-reader.js';
 import { noRefs } from '../../storage/codec/wire-format.js';
 import { ifPossible } from '../../storage/disk/failures.js';
-import { addCounter, type SystemState } from '../../core/host/replica/system-state.js';
-import type { Bequest } from '../../core/member/composing/bequest.js';
-import { firstBlock } from '../../core/member/state-head.js';
+import { addCounter, type SystemState } from '../../groups/host/replica/system-state.js';
+import type { Bequest } from '../../groups/member/composing/bequest.js';
+import { firstBlock } from '../../groups/member/state-head.js';
 
 /** What matters here of a `ShardState`. */
 interface Founding {

@@ -1,6 +1,6 @@
 /** The logs that a restore writes. They are copies, unless packing/ joins those of some shards. */
 import { listsByActors } from '../../../lib/shard-names.js';
-import type { Restored } from '../../core/types/backups.js';
+import type { Restored } from '../../groups/types/backups.js';
 import { type Entry, type Manifest, recordsOf } from './manifest.js';
 import type { Meter } from './writing.js';
 

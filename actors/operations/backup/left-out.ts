@@ -2,7 +2,7 @@
 import type { Config } from '../../../lib/membership/configuration.js';
 import { markedBy } from '../../../lib/membership/restart/ledger.js';
 import { placedShard, storedShard } from '../../../lib/membership/shards.js';
-import type { Backup } from '../../core/types/backups.js';
+import type { Backup } from '../../groups/types/backups.js';
 
 /** What a cut has found. */
 interface Findings {

@@ -3,7 +3,7 @@ import { keptValue, livingKeys } from '../../storage/store/keeping/leftovers.js'
 import type { TabletData } from '../../storage/store/tablet-types.js';
 import { rowSize } from '../../storage/store/tablets/weights.js';
 import type { Row } from '../../storage/store/volume.js';
-import { encodeRows } from '../../core/admin/backup/row-pages.js';
+import { encodeRows } from '../../groups/admin/backup/row-pages.js';
 
 /** A page ends with the row that takes it beyond this size. Whoever looks a row up reads a whole page. */
 const pageBytes = 64 * 1024;

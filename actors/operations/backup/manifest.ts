@@ -11,7 +11,7 @@ import { newestFormat } from '../../storage/disk/format.js';
 import { type LogIdentity, readLog } from '../../storage/disk/log-reader.js';
 import { backupLogs, backupManifest, escapeName, logName } from '../../storage/disk/names.js';
 import { systemFiles as files } from '../../storage/disk/system-files.js';
-import type { Backup, BackupOptions } from '../../core/types/backups.js';
+import type { Backup, BackupOptions } from '../../groups/types/backups.js';
 import { DiskFailed } from '../../storage/disk/disk-failed.js';
 import { compareSends, type Sends, SendsReader } from './fitting.js';
 import { Meter } from './writing.js';

@@ -9,12 +9,12 @@ import { fieldsOf, type LoggedVolume, type LogRecord, readRecord } from '../../.
 import { isPage } from '../../storage/codec/page-mark.js';
 import { SnapshotDecoder, stateEncoder } from '../../storage/codec/snapshot.js';
 import { familyOf } from '../../storage/disk/names.js';
-import { behind, firstBlock } from '../../core/member/state-head.js';
+import { behind, firstBlock } from '../../groups/member/state-head.js';
 import { keptValue, livingKeys } from '../../storage/store/keeping/leftovers.js';
 import { copyWith, tabletsIn } from '../../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../../storage/store/tablet-types.js';
 import { shownRefs } from '../offline.js';
-import { type Children, trim } from '../../core/admin/backup/trimming.js';
+import { type Children, trim } from '../../groups/admin/backup/trimming.js';
 
 /** The bytes of a record. */
 export function recordBytes(record: LogRecord, body: Uint8Array = new Uint8Array()): Uint8Array {

@@ -16,13 +16,13 @@ import { votesName } from '../../storage/disk/names.js';
 import { writeLog } from '../../storage/disk/log-writer.js';
 import { systemFiles as files } from '../../storage/disk/system-files.js';
 import { createVotes, replaceVotes } from '../../storage/disk/votes.js';
-import type { Restored, RestoreOptions } from '../../core/types/backups.js';
-import { InvalidOption } from '../../core/errors/errors.js';
+import type { Restored, RestoreOptions } from '../../groups/types/backups.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
 import { buildStores, checkEngine } from './building.js';
 import { copyOf, type Layout, nothingToPack, typesIn, unpacked } from './layout.js';
 import { filesIn, type Manifest, readManifest, summaryOf } from './manifest.js';
 import { fillEmpty, homeAt, Meter, pathOf, restoredName } from './writing.js';
-import { nameOption } from '../../core/host/options/options.js';
+import { nameOption } from '../../groups/host/options/options.js';
 import { withHold } from './holding.js';
 
 /** See `restore`. */

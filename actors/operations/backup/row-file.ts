@@ -10,7 +10,7 @@ import { readStart, wholeRecords } from '../../storage/disk/log-reader.js';
 import { systemFiles as files } from '../../storage/disk/system-files.js';
 import type { KeyRange, Packed, Page, Row, Summary, Volume, VolumeName } from '../../storage/store/volume.js';
 import { type Entry, type ListedFile, recordsIn, rowFileOf, type VolumeEntry } from './manifest.js';
-import { decodeRows } from '../../core/admin/backup/row-pages.js';
+import { decodeRows } from '../../groups/admin/backup/row-pages.js';
 import { Meter } from './writing.js';
 
 /** Where a page is, with its frame. */

@@ -9,9 +9,9 @@ import type { Home } from '../../storage/disk/log-writer.js';
 import { backupLogs, backupManifest } from '../../storage/disk/names.js';
 import { createPrivately } from '../../storage/disk/rights.js';
 import { systemFiles as files } from '../../storage/disk/system-files.js';
-import type { BackupOptions } from '../../core/types/backups.js';
+import type { BackupOptions } from '../../groups/types/backups.js';
 import { DiskFailed } from '../../storage/disk/disk-failed.js';
-import { InvalidOption } from '../../core/errors/errors.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
 
 /** The name that the folder of a restore gets when it is whole. */
 export const restoredName = 'restored';

@@ -2,8 +2,8 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { ifPossible } from '../../storage/disk/failures.js';
 import { valueIn } from '../json-reading.js';
-import { jsonOf } from '../../core/admin/json.js';
-import { decodeShown, encodeShown } from '../../core/admin/values.js';
+import { jsonOf } from '../../groups/admin/json.js';
+import { decodeShown, encodeShown } from '../../groups/admin/values.js';
 import { checkedKey, shardOf } from '../../sharding/keys.js';
 import type { CommandContext } from './operating.js';
 import { errorText, print } from './output.js';

@@ -2,7 +2,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { ifPossible } from '../../storage/disk/failures.js';
 import { valueIn } from '../json-reading.js';
-import { encodeShown } from '../../core/admin/values.js';
+import { encodeShown } from '../../groups/admin/values.js';
 
 /** The flag. Its value is the encoded user. */
 export function userOption(): Option {

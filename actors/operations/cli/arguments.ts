@@ -2,7 +2,7 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { properties, type Property } from '../checker/finding.js';
 import { ifPossible } from '../../storage/disk/failures.js';
-import { isMetadata } from '../../core/host/options/claims.js';
+import { isMetadata } from '../../groups/host/options/claims.js';
 
 /** A whole number from `least` to `most`. */
 export function wholeNumber(least: number, most: number): (text: string) => number {

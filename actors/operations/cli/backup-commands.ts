@@ -2,7 +2,7 @@
 import { leftOutLines } from '../backup/left-out.js';
 import { restoreBackup } from '../backup/restoring.js';
 import { takeBackup } from '../backup/taking.js';
-import type { Backup, BackupOptions, Restored, RestoreOptions } from '../../core/types/backups.js';
+import type { Backup, BackupOptions, Restored, RestoreOptions } from '../../groups/types/backups.js';
 import type { CommandContext } from './operating.js';
 import { counted, printEvent } from './output.js';
 import { openProgress } from './progress.js';

@@ -1,5 +1,5 @@
 /** What a cell of CSV may mean. The node takes the first of these readings that fits the type. */
-import type { PlainField } from '../../core/admin/object-records.js';
+import type { PlainField } from '../../groups/admin/object-records.js';
 import { jsonIn, NoValue, timeIn, valueIn } from '../json-reading.js';
 import { textIn } from './csv.js';
 import type { Layout, RowFlags } from './row-layout.js';

@@ -1,6 +1,6 @@
 /** Reads plain rows from CSV. The first record that is not empty names the columns. */
 import type { LineFault } from '../../../lib/user-text.js';
-import type { PlainField } from '../../core/admin/object-records.js';
+import type { PlainField } from '../../groups/admin/object-records.js';
 import { checkedKey } from '../../sharding/keys.js';
 import { type Cell, exportedMeaningOf, meaningOf } from './csv-cells.js';
 import { type CsvRecord, recordsOf } from './csv-records.js';

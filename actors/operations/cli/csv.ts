@@ -1,5 +1,5 @@
 /** Writes values as a table for spreadsheets, in the CSV of RFC 4180. No text becomes a formula, a number or a date there. */
-import { jsonOf } from '../../core/admin/json.js';
+import { jsonOf } from '../../groups/admin/json.js';
 import { excerpt } from './entry-lines.js';
 import { isPlain } from './object-lines.js';
 import { counted } from './output.js';

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { domainMulticast } from '../../../transport/addresses.js';
 import { keyBytes } from '../../../transport/keyring.js';
 import { subjectDefault } from '../../../transport/nats/nats-options.js';
-import type { GroupsOptions } from '../../core/api/index.js';
+import type { GroupsOptions } from '../../groups/api/index.js';
 import { transportOf, type TransportFlags } from './transport-flags.js';
 
 /** Holds the network as JSON. Unlike an argument, a variable is hidden from other users. */

@@ -13,7 +13,7 @@ import {
   ready,
   spawnReplicated,
   views,
-} from '../../core/api/index.js';
+} from '../../groups/api/index.js';
 import { apply, emptyBoard, rowsOf, type Board, type BoardMessage } from './demo-board.js';
 import { eventOf, readInput } from './demo-input.js';
 import { demoNetwork } from './demo-network.js';

@@ -1,7 +1,7 @@
 /** A running demo: its processes, the progress of the events, and its output. */
 import { once, EventEmitter } from 'node:events';
 import type { ChildProcess } from 'node:child_process';
-import { unwatched } from '../../core/queues/deferred.js';
+import { unwatched } from '../../groups/queues/deferred.js';
 import type { DemoInput } from './demo-input.js';
 import type { DemoCalls, DemoNotices } from './demo-node.js';
 import { demoEnvironment } from './demo-network.js';

@@ -1,7 +1,7 @@
 /** The functions with which `nact-groups disk` applies logged messages: a user's, or those of `member` and `demo`. */
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import type { Context } from '../../core/types/context.js';
+import type { Context } from '../../groups/types/context.js';
 import type { Codec } from '../../storage/codec/own-codec.js';
 import type { Settings } from '../../sharding/settings.js';
 import { shardFunction, shardProps } from '../../sharding/shard/shard.js';

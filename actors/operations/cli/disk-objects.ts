@@ -11,7 +11,7 @@ import { isStored, type StoredShared } from '../../objects/replica/stored/data.j
 import { prefixes } from '../../objects/replica/stored/layout.js';
 import { type Content, contentsOfRow, residentContents } from '../../objects/replica/stored/offline.js';
 import { TabletStore } from '../../objects/replica/stored/store.js';
-import { pagesOf, type RowSource } from '../../core/admin/backup/row-pages.js';
+import { pagesOf, type RowSource } from '../../groups/admin/backup/row-pages.js';
 import { shownRefs } from '../offline.js';
 import { type Part, partsOf, type ShardState } from '../../sharding/shard/state.js';
 import type { Tablets } from '../../storage/store/tablets/tablets.js';

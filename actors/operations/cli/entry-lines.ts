@@ -1,9 +1,9 @@
 /** The entries of a map as JSON Lines: `{"key":"tea","value":5,"expiresAt":1900000000000}`, one a line. */
 import { NoValue, jsonIn, revive, timeIn } from '../json-reading.js';
-import { jsonOf } from '../../core/admin/json.js';
-import type { EntryRow } from '../../core/admin/requests.js';
-import { encodeShown, decodeShown } from '../../core/admin/values.js';
-import { NotEncodable } from '../../core/errors/errors.js';
+import { jsonOf } from '../../groups/admin/json.js';
+import type { EntryRow } from '../../groups/admin/requests.js';
+import { encodeShown, decodeShown } from '../../groups/admin/values.js';
+import { NotEncodable } from '../../groups/errors/errors.js';
 
 const entryForm = 'each line has to be one object, such as {"key":"tea","value":5}';
 /** `map get --json` also prints the version, which an import cannot keep. */

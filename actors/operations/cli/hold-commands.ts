@@ -1,6 +1,6 @@
 /** `nact-groups hold`: shows and ends the hold of a copy that was restored under another domain name. */
 import { isShardMark, storedShard } from '../../../lib/membership/shards.js';
-import { RequestFailed } from '../../core/admin/requests.js';
+import { RequestFailed } from '../../groups/admin/requests.js';
 import { confirm } from './confirming.js';
 import { type CommandContext, printTable } from './operating.js';
 import { printable } from './terminal.js';

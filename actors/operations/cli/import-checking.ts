@@ -1,9 +1,9 @@
 /** The first pass of an import: reads a file of either kind, and lets a node check it batch by batch. */
 import { LineFault } from '../../../lib/user-text.js';
-import type { ImportCheck, ImportRemark, PlainRow } from '../../core/admin/object-records.js';
+import type { ImportCheck, ImportRemark, PlainRow } from '../../groups/admin/object-records.js';
 import { NoValue } from '../json-reading.js';
-import { encodeShown } from '../../core/admin/values.js';
-import { NotEncodable } from '../../core/errors/errors.js';
+import { encodeShown } from '../../groups/admin/values.js';
+import { NotEncodable } from '../../groups/errors/errors.js';
 import { type LinePart, PartMaker, type PartFlags } from './import-parts.js';
 import { recordIn } from './object-lines.js';
 import type { CommandContext } from './operating.js';

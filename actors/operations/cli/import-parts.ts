@@ -1,11 +1,11 @@
 /** Turns the lines of a file into parts that each fit one commit. It remembers the keys, and holds one line at a time. */
 import { LineFault } from '../../../lib/user-text.js';
-import type { ImportPart, ObjectRecord, RowRecord, Versioned } from '../../core/admin/object-records.js';
+import type { ImportPart, ObjectRecord, RowRecord, Versioned } from '../../groups/admin/object-records.js';
 import { NoValue } from '../json-reading.js';
-import { jsonOf } from '../../core/admin/json.js';
-import { decodeShown, encodeShown } from '../../core/admin/values.js';
+import { jsonOf } from '../../groups/admin/json.js';
+import { decodeShown, encodeShown } from '../../groups/admin/values.js';
 import { shardOf } from '../../sharding/keys.js';
-import { NotEncodable } from '../../core/errors/errors.js';
+import { NotEncodable } from '../../groups/errors/errors.js';
 import { excerpt } from './entry-lines.js';
 import { recordIn } from './object-lines.js';
 

@@ -1,7 +1,7 @@
 /** `nact-groups jobs`: shows and steers the jobs of a queue. */
-import { jsonOf } from '../../core/admin/json.js';
-import { type EncodedValue, type JobRow, type JobStage, jobStates } from '../../core/admin/requests.js';
-import { decodeShown } from '../../core/admin/values.js';
+import { jsonOf } from '../../groups/admin/json.js';
+import { type EncodedValue, type JobRow, type JobStage, jobStates } from '../../groups/admin/requests.js';
+import { decodeShown } from '../../groups/admin/values.js';
 import { type CommandContext, openGroup } from './operating.js';
 import { counted, print } from './output.js';
 import { cutTo, printable } from './terminal.js';

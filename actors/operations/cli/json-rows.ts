@@ -1,6 +1,6 @@
 /** Reads plain rows from JSON: objects in an array, or one after another. It holds one row at a time, however it is laid out. */
 import { breaksIn, LineFault } from '../../../lib/user-text.js';
-import type { PlainField } from '../../core/admin/object-records.js';
+import type { PlainField } from '../../groups/admin/object-records.js';
 import { depthMax, NoValue, plainJsonIn } from '../json-reading.js';
 import { excerpt } from './entry-lines.js';
 import { isPlain } from './object-lines.js';

@@ -10,8 +10,8 @@ import { buffer } from 'node:stream/consumers';
 import { Option, type Command } from 'commander';
 import { patiently } from '../../storage/disk/busy-files.js';
 import { keyBytes } from '../../../transport/keyring.js';
-import { withUsed, without } from '../../core/node/domain-keys.js';
-import { keyFrom, keyLinesIn, keysFrom, keysIn, readKeyFile } from '../../core/host/options/keys.js';
+import { withUsed, without } from '../../groups/node/domain-keys.js';
+import { keyFrom, keyLinesIn, keysFrom, keysIn, readKeyFile } from '../../groups/host/options/keys.js';
 import { printEvent } from './output.js';
 
 interface KeyFlags {

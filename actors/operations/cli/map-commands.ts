@@ -1,8 +1,8 @@
 /** `nact-groups map`: reads and changes the entries of a shared map. */
 import { buffer } from 'node:stream/consumers';
 import { NoValue, valueIn } from '../json-reading.js';
-import { jsonOf } from '../../core/admin/json.js';
-import { decodeShown } from '../../core/admin/values.js';
+import { jsonOf } from '../../groups/admin/json.js';
+import { decodeShown } from '../../groups/admin/values.js';
 import { readUserText } from '../../../lib/user-text.js';
 import { confirm } from './confirming.js';
 import { encodedValue } from './entry-lines.js';

@@ -2,8 +2,8 @@
 import { createReadStream } from 'node:fs';
 import { LineFault } from '../../../lib/user-text.js';
 import { NoValue } from '../json-reading.js';
-import { type EntryRow, RequestFailed, type AdminActions } from '../../core/admin/requests.js';
-import { decodeShown, encodeShown } from '../../core/admin/values.js';
+import { type EntryRow, RequestFailed, type AdminActions } from '../../groups/admin/requests.js';
+import { decodeShown, encodeShown } from '../../groups/admin/values.js';
 import { entryIn, lineOf } from './entry-lines.js';
 import { type CommandContext, openGroup } from './operating.js';
 import { counted, errorText, print } from './output.js';

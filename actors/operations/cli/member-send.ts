@@ -1,7 +1,7 @@
 /** The commands `send` and `ask` of `nact-groups member`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ask, AskFailed, AskTimedOut, GroupFull, multicast } from '../../core/api/index.js';
-import type { AskOptions, GroupRef, Order, Receipt, Reply, Unanswered } from '../../core/api/index.js';
+import { ask, AskFailed, AskTimedOut, GroupFull, multicast } from '../../groups/api/index.js';
+import type { AskOptions, GroupRef, Order, Receipt, Reply, Unanswered } from '../../groups/api/index.js';
 import type { MemberMessage } from './member-state.js';
 
 const orders = ['fifo', 'causal', 'total', 'barrier'] as const;

@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { start } from 'nact';
 import { defaults } from '../../../lib/state/options.js';
-import { domain, explain, type GroupRef, groups } from '../../core/api/index.js';
-import { type GroupsOptions, leaveDomain, ready, spawnReplicated, status, views } from '../../core/api/index.js';
-import { unwatched } from '../../core/queues/deferred.js';
-import type { Context } from '../../core/types/context.js';
+import { domain, explain, type GroupRef, groups } from '../../groups/api/index.js';
+import { type GroupsOptions, leaveDomain, ready, spawnReplicated, status, views } from '../../groups/api/index.js';
+import { unwatched } from '../../groups/queues/deferred.js';
+import type { Context } from '../../groups/types/context.js';
 import { emptyState, copyState, applyMessage, type MemberMessage, type MemberState } from './member-state.js';
 import { type NodeFlags, nodeOptions } from './node-flags.js';
 import { openTransfers } from './transfer-progress.js';

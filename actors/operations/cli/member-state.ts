@@ -6,7 +6,7 @@
  *
  * The state changes in place: a copy of a large state for each message would cost more than the message.
  */
-import { digestOf } from '../../core/api/index.js';
+import { digestOf } from '../../groups/api/index.js';
 
 /** A message to the group. Byte arrays only create load. */
 export type MemberMessage =

@@ -5,7 +5,7 @@
  * command.
  */
 import { createInterface } from 'node:readline';
-import { domain, explain, leave, multicast, NotAMember, read } from '../../core/api/index.js';
+import { domain, explain, leave, multicast, NotAMember, read } from '../../groups/api/index.js';
 import { type MemberCommand, MemberSession } from './member-session.js';
 import { onStopRequest } from './signals.js';
 import { runAsk, runSend, parseSend } from './member-send.js';

@@ -3,14 +3,14 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { type Command, Option } from 'commander';
-import { type CensusReport, faultOfMigration } from '../../core/admin/census.js';
-import type { ObjectPage } from '../../core/admin/object-records.js';
-import { RequestFailed } from '../../core/admin/requests.js';
+import { type CensusReport, faultOfMigration } from '../../groups/admin/census.js';
+import type { ObjectPage } from '../../groups/admin/object-records.js';
+import { RequestFailed } from '../../groups/admin/requests.js';
 import { inBackup, isNotOffered } from './object-sources.js';
 import { type CommandContext, type OperatorFlags, withContext } from './operating.js';
 import { counted, errorText, print, printEvent, warn } from './output.js';
 import { openProgress } from './progress.js';
-import { jsonOf } from '../../core/admin/json.js';
+import { jsonOf } from '../../groups/admin/json.js';
 import { printable } from './terminal.js';
 
 /** In milliseconds: the pause between two questions, that between two lines of progress, and the wait of `versions show`. */

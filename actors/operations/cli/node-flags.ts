@@ -3,8 +3,8 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 import { votersMax } from '../../../lib/limits.js';
 import { defaults } from '../../../lib/state/options.js';
 import { usableInterfaces } from '../../../transport/addresses.js';
-import { keySource } from '../../core/host/options/keys.js';
-import type { GroupsOptions } from '../../core/api/index.js';
+import { keySource } from '../../groups/host/options/keys.js';
+import type { GroupsOptions } from '../../groups/api/index.js';
 import { endpoint, wholeNumber } from './arguments.js';
 import { transportOf, type TransportFlags } from './transport-flags.js';
 

@@ -1,5 +1,5 @@
 /** `nact-groups export`: writes a type's objects as JSON Lines or CSV. It holds one page at a time. */
-import type { ObjectPage, ObjectRecord, PageQuery } from '../../core/admin/object-records.js';
+import type { ObjectPage, ObjectRecord, PageQuery } from '../../groups/admin/object-records.js';
 import { csvOf, type Separator, type TableRow } from './csv.js';
 import { misleadingEnding } from './file-endings.js';
 import { lineOfObject, versionedIn } from './object-lines.js';

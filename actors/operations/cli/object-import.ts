@@ -2,9 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { LineFault } from '../../../lib/user-text.js';
-import type { ImportBatch, PartOutcome } from '../../core/admin/object-records.js';
-import { RequestFailed } from '../../core/admin/requests.js';
-import { decodeShown, encodeShown } from '../../core/admin/values.js';
+import type { ImportBatch, PartOutcome } from '../../groups/admin/object-records.js';
+import { RequestFailed } from '../../groups/admin/requests.js';
+import { decodeShown, encodeShown } from '../../groups/admin/values.js';
 import { FileCheck } from './import-checking.js';
 import type { LinePart, PartFlags } from './import-parts.js';
 import { isNotOffered } from './object-sources.js';

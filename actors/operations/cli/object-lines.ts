@@ -1,10 +1,10 @@
 /** Objects as JSON Lines: `{"key":"ann","version":0,"state":{}}`. One with many rows goes on in further lines. */
-import type { ObjectRecord, RowRecord, TimerRecord, Versioned } from '../../core/admin/object-records.js';
+import type { ObjectRecord, RowRecord, TimerRecord, Versioned } from '../../groups/admin/object-records.js';
 import { NoValue, revive, timeIn } from '../json-reading.js';
-import { jsonOf } from '../../core/admin/json.js';
-import { decodeShown, encodeShown } from '../../core/admin/values.js';
+import { jsonOf } from '../../groups/admin/json.js';
+import { decodeShown, encodeShown } from '../../groups/admin/values.js';
 import { checkedKey } from '../../sharding/keys.js';
-import { InvalidOption, NotEncodable } from '../../core/errors/errors.js';
+import { InvalidOption, NotEncodable } from '../../groups/errors/errors.js';
 import { excerpt, objectIn } from './entry-lines.js';
 
 const form = 'each line has to be one object, such as {"key":"ann","version":0,"state":{}}';

@@ -1,7 +1,7 @@
 /** Where `nact-groups export` reads a type's objects: in a running domain, or in a backup. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ObjectPage, PageQuery } from '../../core/admin/object-records.js';
-import { RequestFailed } from '../../core/admin/requests.js';
+import type { ObjectPage, PageQuery } from '../../groups/admin/object-records.js';
+import { RequestFailed } from '../../groups/admin/requests.js';
 import type { CommandContext } from './operating.js';
 import { counted, warn } from './output.js';
 import { shardsOf } from './shard-commands.js';

@@ -1,12 +1,12 @@
 /** What the operator's commands share: the connection to the domain, the group names of tools, and tables. */
 import { hostname, userInfo } from 'node:os';
 import type { Config } from '../../../lib/membership/configuration.js';
-import { digestOf } from '../../core/api/digest-of.js';
+import { digestOf } from '../../groups/api/digest-of.js';
 import { ifPossible } from '../../storage/disk/failures.js';
 import { ObserverRunner } from '../inspector/observer-runner.js';
-import { jsonOf } from '../../core/admin/json.js';
-import type { Operator } from '../../core/admin/operator.js';
-import { type JobStage, RequestFailed } from '../../core/admin/requests.js';
+import { jsonOf } from '../../groups/admin/json.js';
+import type { Operator } from '../../groups/admin/operator.js';
+import { type JobStage, RequestFailed } from '../../groups/admin/requests.js';
 import { type NodeFlags, outsideOptions } from './node-flags.js';
 import { print } from './output.js';
 import { printable, type Column, tableLines } from './terminal.js';

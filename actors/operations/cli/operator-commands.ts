@@ -1,6 +1,6 @@
 /** The arguments and the help of the commands with which an operator reads and changes data. */
 import { type Command, Option, Argument } from 'commander';
-import { jobStates, RequestFailed } from '../../core/admin/requests.js';
+import { jobStates, RequestFailed } from '../../groups/admin/requests.js';
 import { listActors, removeActor, sendToActor, showActor, giveUp, listShards, split } from './shard-commands.js';
 import { listRows, withRangeFlags } from './actor-rows.js';
 import { userOption } from './actor-user.js';

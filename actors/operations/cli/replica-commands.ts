@@ -5,9 +5,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nameOf } from '../../../lib/ids.js';
 import { placedShard } from '../../../lib/membership/shards.js';
-import { jsonOf } from '../../core/admin/json.js';
-import type { FailedRow } from '../../core/admin/requests.js';
-import { decodeShown } from '../../core/admin/values.js';
+import { jsonOf } from '../../groups/admin/json.js';
+import type { FailedRow } from '../../groups/admin/requests.js';
+import { decodeShown } from '../../groups/admin/values.js';
 import { storedVersionsOf } from './migration-commands.js';
 import type { CommandContext } from './operating.js';
 import { counted, print } from './output.js';

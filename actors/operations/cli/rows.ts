@@ -1,9 +1,9 @@
 /** What the readers of plain rows share: a row, its key, and the words of a fault. */
 import { LineFault } from '../../../lib/user-text.js';
-import type { PlainField, PlainRow } from '../../core/admin/object-records.js';
+import type { PlainField, PlainRow } from '../../groups/admin/object-records.js';
 import { NoValue } from '../json-reading.js';
 import { checkedKey } from '../../sharding/keys.js';
-import { InvalidOption } from '../../core/errors/errors.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
 import { excerpt } from './entry-lines.js';
 
 /** A reader holds no more of one row. So a quote or a bracket that is never closed does not fill the memory. */

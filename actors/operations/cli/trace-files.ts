@@ -27,7 +27,7 @@ export function readTexts(files: readonly string[]) {
   const before = files.map((file) => statSync(file));
   const folder = files.find((_, i) => before[i]?.isDirectory() === true);
   if (folder !== undefined) throw new Error(`'${folder}' is a folder: give the trace files in it`);
-  // the same clock as in traces: see actors/core/host/runtime/runtime.ts
+  // the same clock as in traces: see actors/groups/host/runtime/runtime.ts
   const moment = Number(process.hrtime.bigint());
   // parsing takes longer than reading: all files are read first, so that few records are left out
   const read = files.map((file) => readFileSync(file));

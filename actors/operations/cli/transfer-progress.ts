@@ -1,5 +1,5 @@
 /** The progress of state transfers, and of recovery from disk, on a terminal. */
-import type { TransferProgress } from '../../core/api/index.js';
+import type { TransferProgress } from '../../groups/api/index.js';
 import type { ProgressStream } from './progress.js';
 
 const oneDigit = new Intl.NumberFormat('en', { minimumFractionDigits: 1, maximumFractionDigits: 1 });

@@ -5,7 +5,7 @@ import { nameOf } from '../../../lib/ids.js';
 import { isOverdue, spellDue } from '../../../lib/inspection/due.js';
 import { looksLikeShard } from '../../../lib/shard-names.js';
 import type { DomainSnapshot, GroupSeen } from '../inspector/format.js';
-import type { ShownTable } from '../../core/types/summary.js';
+import type { ShownTable } from '../../groups/types/summary.js';
 import { counted, printEvent } from './output.js';
 import { type Paint, printable, paintFor } from './terminal.js';
 import { ratesLine, type Output, timeOfDay } from './watch-screen.js';

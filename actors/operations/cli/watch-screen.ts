@@ -2,7 +2,7 @@
 import { nameOf } from '../../../lib/ids.js';
 import { isOverdue, spellDue } from '../../../lib/inspection/due.js';
 import type { GroupSeen, Health, Rates, DomainSnapshot } from '../inspector/format.js';
-import type { ShownTable } from '../../core/types/summary.js';
+import type { ShownTable } from '../../groups/types/summary.js';
 import type { Spectator } from '../inspector/watching.js';
 import { counted } from './output.js';
 import { cutTo, printable, wrapped, type Paint, type Column, tableLines, type Tone, paintFor } from './terminal.js';

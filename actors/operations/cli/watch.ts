@@ -12,7 +12,7 @@ import { openInspector } from '../inspector/inspector.js';
 import { lookFromOutside } from '../inspector/outside.js';
 import { listenAt } from '../inspector/server.js';
 import { Watching } from '../inspector/watching.js';
-import { deferred } from '../../core/queues/deferred.js';
+import { deferred } from '../../groups/queues/deferred.js';
 import { type NodeFlags, outsideOptions } from './node-flags.js';
 import { printEvent } from './output.js';
 import { onStopRequest } from './signals.js';

@@ -10,8 +10,8 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { messageOf } from '../../../transport/errors.js';
 import { ifPossible } from '../../storage/disk/failures.js';
-import { RequestFailed } from '../../core/admin/requests.js';
-import { InvalidOption } from '../../core/errors/errors.js';
+import { RequestFailed } from '../../groups/admin/requests.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
 import type { PageRequest } from './data.js';
 
 /** A server's way to users' data. */

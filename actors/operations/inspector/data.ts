@@ -5,10 +5,10 @@
  * Only the actions of this file pass, whatever else the nodes offer. All but the known reads count as changes.
  */
 import { NoValue, valueIn } from '../json-reading.js';
-import { charsMax, listedMax, type ShownValue, shownValue } from '../../core/admin/browsing.js';
-import type { Operator } from '../../core/admin/operator.js';
-import { type Action, type JobRow, reads, RequestFailed, type AdminActions } from '../../core/admin/requests.js';
-import { encodeShown } from '../../core/admin/values.js';
+import { charsMax, listedMax, type ShownValue, shownValue } from '../../groups/admin/browsing.js';
+import type { Operator } from '../../groups/admin/operator.js';
+import { type Action, type JobRow, reads, RequestFailed, type AdminActions } from '../../groups/admin/requests.js';
+import { encodeShown } from '../../groups/admin/values.js';
 import { objectRequests } from './objects.js';
 import { isSharded } from '../../../lib/membership/group-modes.js';
 

@@ -9,8 +9,8 @@ import type { Hearing, Matrix } from '../../../lib/inspection/inspect.js';
 import type { GroupOrder } from '../../../lib/membership/configuration.js';
 import type { ShardName } from '../../../lib/shard-names.js';
 import type { Traced } from '../../../lib/trace/format.js';
-import type { Explanation, PendingSends, PendingTimers } from '../../core/types/domain.js';
-import type { ShownTable } from '../../core/types/summary.js';
+import type { Explanation, PendingSends, PendingTimers } from '../../groups/types/domain.js';
+import type { ShownTable } from '../../groups/types/summary.js';
 
 /**
  * The ack vector of member `p`, heard here at `t`, says that `p` has received a multicast. Only `p` itself knows when

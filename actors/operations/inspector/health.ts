@@ -1,6 +1,6 @@
 /** Judges a type of objects or a tool: whether it is well, and if not, why. */
-import { type ShardCounts, shardStatuses } from '../../core/host/sharded-status.js';
-import { type StuckMessages, stuckIn, type Troubles } from '../../core/admin/troubles.js';
+import { type ShardCounts, shardStatuses } from '../../groups/host/sharded-status.js';
+import { type StuckMessages, stuckIn, type Troubles } from '../../groups/admin/troubles.js';
 import type { GroupSeen, Health } from './format.js';
 
 /** A count, how grave it is, and its words for one and for many. */

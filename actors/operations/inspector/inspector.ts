@@ -3,12 +3,12 @@
  * after `groups`.
  */
 import type { Plugin } from 'nact';
-import { checkedFlag, checkKeys, count, optional } from '../../core/host/options/options.js';
+import { checkedFlag, checkKeys, count, optional } from '../../groups/host/options/options.js';
 import { messageOf } from '../../../transport/errors.js';
-import { InvalidOption } from '../../core/errors/errors.js';
-import { hosts } from '../../core/host/registry.js';
-import type { NactSystem } from '../../core/host/nact/nact-internals.js';
-import { RequestFailed } from '../../core/admin/requests.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
+import { hosts } from '../../groups/host/registry.js';
+import type { NactSystem } from '../../groups/host/nact/nact-internals.js';
+import { RequestFailed } from '../../groups/admin/requests.js';
 import { chooseToken, type Data } from './asking.js';
 import { answerPage } from './data.js';
 import type { ServerOptions } from './server.js';

@@ -1,11 +1,11 @@
 /** Answers the page's requests about objects and keyed actors. It changes nothing, and passes on no key that has a `label`. */
 import { groupAtOrBelow, shardGroup } from '../../../lib/shard-names.js';
-import { charsMax, type ListedObject, listedMax, shownValue } from '../../core/admin/browsing.js';
+import { charsMax, type ListedObject, listedMax, shownValue } from '../../groups/admin/browsing.js';
 import { NoValue, valueIn } from '../json-reading.js';
-import { jsonOf } from '../../core/admin/json.js';
-import type { Operator } from '../../core/admin/operator.js';
-import { RequestFailed } from '../../core/admin/requests.js';
-import { decodeShown, encodeShown } from '../../core/admin/values.js';
+import { jsonOf } from '../../groups/admin/json.js';
+import type { Operator } from '../../groups/admin/operator.js';
+import { RequestFailed } from '../../groups/admin/requests.js';
+import { decodeShown, encodeShown } from '../../groups/admin/values.js';
 import { seal, unseal } from './sealing.js';
 
 /** A page of a collection has so many rows. */

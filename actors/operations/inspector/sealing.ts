@@ -1,6 +1,6 @@
 /** Lets a page refer to a key that a `label` hides. It gets the key encrypted, with a secret that ends with this process. */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
-import { RequestFailed } from '../../core/admin/requests.js';
+import { RequestFailed } from '../../groups/admin/requests.js';
 
 const secrets = { cipher: randomBytes(32), digest: randomBytes(32) };
 const digestBytes = 16;

@@ -19,7 +19,7 @@ import { isIP, type AddressInfo, type Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import type { WebSocketServer } from 'ws';
 import { messageOf } from '../../../transport/errors.js';
-import { InvalidOption } from '../../core/errors/errors.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
 import { type Data, hasToken, Refusal, replyTo } from './asking.js';
 import { fileAt } from './files.js';
 import type { Spectator } from './watching.js';

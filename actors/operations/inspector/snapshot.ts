@@ -1,8 +1,8 @@
 /** Builds snapshots for pages and terminals: a domain's nodes, groups and waits, as a monitor knows them now. */
 import type { GroupState } from '../../../lib/membership/configuration.js';
-import { claimsFrom } from '../../core/host/options/claims.js';
+import { claimsFrom } from '../../groups/host/options/claims.js';
 import { placedShard } from '../../../lib/membership/shards.js';
-import type { StateReport } from '../../core/host/reports/summaries.js';
+import type { StateReport } from '../../groups/host/reports/summaries.js';
 import { foldWaits, ownersIn } from './folding.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, DomainSnapshot } from './format.js';
 import { healthOf } from './health.js';

@@ -4,8 +4,8 @@
  */
 import type { NodeId } from '../../../lib/ids.js';
 import type { NodeInfo } from '../../../lib/membership/configuration.js';
-import type { AdminActions } from '../../core/admin/requests.js';
-import type { Troubles } from '../../core/admin/troubles.js';
+import type { AdminActions } from '../../groups/admin/requests.js';
+import type { Troubles } from '../../groups/admin/troubles.js';
 import type { Vantage } from './vantage.js';
 
 /** A node is asked again so many milliseconds after its answer. */

@@ -16,14 +16,14 @@ import {
 } from '../../../lib/inspection/inspect.js';
 import type { Config, LeaveCause } from '../../../lib/membership/configuration.js';
 import { coreOf } from '../../../lib/state/node.js';
-import { InvalidOption } from '../../core/errors/errors.js';
-import type { Host, Watcher } from '../../core/host/host.js';
-import { sumOfReports } from '../../core/host/reports/shard-reports.js';
-import { foldedAt } from '../../core/host/shards/shard-owners.js';
-import { overviewOf, type StateReport, summaryOf } from '../../core/host/reports/summaries.js';
-import { reportOf } from '../../core/member/composing/describing.js';
-import type { Operator } from '../../core/admin/operator.js';
-import { operatorWithin } from '../../core/admin/admin-endpoint.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
+import type { Host, Watcher } from '../../groups/host/host.js';
+import { sumOfReports } from '../../groups/host/reports/shard-reports.js';
+import { foldedAt } from '../../groups/host/shards/shard-owners.js';
+import { overviewOf, type StateReport, summaryOf } from '../../groups/host/reports/summaries.js';
+import { reportOf } from '../../groups/member/composing/describing.js';
+import type { Operator } from '../../groups/admin/operator.js';
+import { operatorWithin } from '../../groups/admin/admin-endpoint.js';
 import type { MemberWaits, OwnMember, DomainSnapshot, Rates } from './format.js';
 import { isAllShards } from '../../../lib/shard-names.js';
 

@@ -2,8 +2,8 @@
  * Publishes what the monitored nodes show to all open pages and terminals: snapshots, rates and records. Without a
  * spectator it costs nothing: it reads no packet, makes no record and runs no timer.
  */
-import { deferred } from '../../core/queues/deferred.js';
-import { InvalidOption } from '../../core/errors/errors.js';
+import { deferred } from '../../groups/queues/deferred.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
 import type { RecordsMessage, Seen, DomainSnapshot } from './format.js';
 import { clock, Monitor } from './monitor.js';
 import type { Activity } from './rates.js';

@@ -1,9 +1,9 @@
 /** Reads one type's objects in a backup as a restore would have them. It has one group in memory at a time. */
 import { rangesOf, type ShardRange } from '../../../lib/shard-names.js';
 import { defaultCodec } from '../../storage/codec/codec.js';
-import type { ObjectPage, PageQuery } from '../../core/admin/object-records.js';
+import type { ObjectPage, PageQuery } from '../../groups/admin/object-records.js';
 import type { Packed } from '../../storage/codec/packed.js';
-import { heldSendsIn } from '../../core/member/composing/hold.js';
+import { heldSendsIn } from '../../groups/member/composing/hold.js';
 import { commit } from '../../objects/replica/apply.js';
 import { objectPage, type ShardData } from '../../objects/replica/export-pages.js';
 import { effectsUpTo } from '../../objects/replica/locks.js';

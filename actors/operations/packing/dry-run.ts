@@ -1,5 +1,5 @@
 /** Tries a definition's `upgrade`, schemas and indexes on objects as a backup has them. It needs no node. */
-import type { ObjectRecord } from '../../core/admin/object-records.js';
+import type { ObjectRecord } from '../../groups/admin/object-records.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
 import { shownAt, valuesIn } from '../../objects/indexes/unique-values.js';
@@ -9,7 +9,7 @@ import type { IndexFunctions } from '../../objects/model/index-functions.js';
 import type { Item } from '../../objects/replica/rows/queries.js';
 import { declaredAmong, renewedRows, renewedState, versionOf } from '../../objects/replica/rows/renewing.js';
 import { encodeKey } from '../../objects/model/row-keys.js';
-import { decodeShown, encodeShown } from '../../core/admin/values.js';
+import { decodeShown, encodeShown } from '../../groups/admin/values.js';
 import { shardOf } from '../../sharding/keys.js';
 
 /** One map takes only 16 million keys. */

@@ -4,10 +4,10 @@
  * Invariant: no shard's stamps, time or terms go back.
  */
 import { must } from '../../../lib/assert.js';
-import { addCounter, addFailed, FailedMessages } from '../../core/host/replica/system-state.js';
-import { commitSend } from '../../core/member/composing/effects.js';
-import { tagOf } from '../../core/queues/send-log.js';
-import { PendingTimer } from '../../core/queues/timers.js';
+import { addCounter, addFailed, FailedMessages } from '../../groups/host/replica/system-state.js';
+import { commitSend } from '../../groups/member/composing/effects.js';
+import { tagOf } from '../../groups/queues/send-log.js';
+import { PendingTimer } from '../../groups/queues/timers.js';
 import { withRange } from '../../sharding/shard/splitting.js';
 import type { KeyedMessage, Part } from '../../sharding/shard/state.js';
 import { addTimer, nameInShard, type TimerIndex } from '../../sharding/shard/timers.js';

@@ -11,7 +11,7 @@ import type { Manifest } from '../backup/manifest.js';
 import { Meter } from '../backup/writing.js';
 import type { Settings } from '../../sharding/settings.js';
 import { convert } from '../../sharding/shard/converting.js';
-import type { RestoreOptions } from '../../core/types/backups.js';
+import type { RestoreOptions } from '../../groups/types/backups.js';
 import { BackupLogs } from './backup-logs.js';
 import { kindFor } from './kinds.js';
 import { Merger } from './merging.js';

@@ -4,11 +4,11 @@
  */
 import { groupAtOrBelow, ownerOfGroup, partIn } from '../../../lib/shard-names.js';
 import { blocksOf, prefixBytes } from '../../storage/codec/send-batch.js';
-import { RelayLink } from '../../core/host/replica/effect-state.js';
-import type { Counter } from '../../core/host/replica/system-state.js';
-import { compare } from '../../core/member/composing/forks.js';
+import { RelayLink } from '../../groups/host/replica/effect-state.js';
+import type { Counter } from '../../groups/host/replica/system-state.js';
+import { compare } from '../../groups/member/composing/forks.js';
 import { SendsReader } from '../backup/fitting.js';
-import type { SendLog } from '../../core/queues/send-log.js';
+import type { SendLog } from '../../groups/queues/send-log.js';
 import type { BackupLogs } from './backup-logs.js';
 import { kindFor } from './kinds.js';
 import { Unpackable } from './refusal.js';

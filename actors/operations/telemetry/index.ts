@@ -8,9 +8,9 @@
 import { metrics as api, trace } from '@opentelemetry/api';
 import type { Histogram, Meter, MeterProvider, Observable, TracerProvider } from '@opentelemetry/api';
 import type { Ref } from 'nact';
-import { checkKeys } from '../../core/host/options/options.js';
-import { hostOf } from '../../core/host/registry.js';
-import type { Host } from '../../core/host/host.js';
+import { checkKeys } from '../../groups/host/options/options.js';
+import { hostOf } from '../../groups/host/registry.js';
+import type { Host } from '../../groups/host/host.js';
 import { traceMessages } from './tracing.js';
 import { metrics, type Metric } from './metrics.js';
 import { Readings } from './readings.js';

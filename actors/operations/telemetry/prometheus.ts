@@ -6,9 +6,9 @@
  */
 import type { Ref } from 'nact';
 import { Counter, Gauge, Histogram, register, type Registry } from 'prom-client';
-import { InvalidOption } from '../../core/errors/errors.js';
-import { hostOf } from '../../core/host/registry.js';
-import type { Host } from '../../core/host/host.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
+import { hostOf } from '../../groups/host/registry.js';
+import type { Host } from '../../groups/host/host.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 import { Readings, type Reading } from './readings.js';
 

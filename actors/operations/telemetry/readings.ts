@@ -3,11 +3,11 @@
  * they continue from the old values, so that they stay monotonic.
  */
 import { holding, lack } from '../../../lib/inspection/inspect.js';
-import { statisticsOf } from '../../core/api/domain.js';
-import type { Host, LocalMember } from '../../core/host/host.js';
-import { foldedAt } from '../../core/host/shards/shard-owners.js';
-import { pendingOf } from '../../core/member/composing/describing.js';
-import { queuedBytes } from '../../core/queues/receipts.js';
+import { statisticsOf } from '../../groups/api/domain.js';
+import type { Host, LocalMember } from '../../groups/host/host.js';
+import { foldedAt } from '../../groups/host/shards/shard-owners.js';
+import { pendingOf } from '../../groups/member/composing/describing.js';
+import { queuedBytes } from '../../groups/queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 import { attributesOf, type Counted, type Observe, Tally } from './tally.js';
 import { coreOf } from '../../../lib/state/node.js';

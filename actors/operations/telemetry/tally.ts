@@ -7,9 +7,9 @@
  */
 import type { GroupItem } from '../../../lib/events.js';
 import { groupsLeftMax } from '../../../lib/limits.js';
-import type { Host, LocalMember, Meter } from '../../core/host/host.js';
-import { foldedAt } from '../../core/host/shards/shard-owners.js';
-import type { Outbox } from '../../core/queues/receipts.js';
+import type { Host, LocalMember, Meter } from '../../groups/host/host.js';
+import { foldedAt } from '../../groups/host/shards/shard-owners.js';
+import type { Outbox } from '../../groups/queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 import { allShardsOf } from '../../../lib/shard-names.js';
 

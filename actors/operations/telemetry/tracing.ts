@@ -23,9 +23,9 @@ import {
 } from '@opentelemetry/api';
 import { inspect } from 'node:util';
 import type { Delivery } from '../../../lib/events.js';
-import { isPromise } from '../../core/host/callbacks/calls.js';
-import type { Host, LocalMember, SendSpan, Tracing } from '../../core/host/host.js';
-import { foldedAt } from '../../core/host/shards/shard-owners.js';
+import { isPromise } from '../../groups/host/callbacks/calls.js';
+import type { Host, LocalMember, SendSpan, Tracing } from '../../groups/host/host.js';
+import { foldedAt } from '../../groups/host/shards/shard-owners.js';
 import { contextBytes } from '../../storage/codec/trace-context.js';
 
 /** Starts to make spans at a node. Call the result to end it. */

@@ -4,8 +4,8 @@
  *
  * Invariant: a copy writes only to a volume that it has created. Any other belongs to a log that may still be needed.
  */
-import type { Host } from '../../core/host/host.js';
-import { copyRows } from '../../core/member/durable/cloning.js';
+import type { Host } from '../../groups/host/host.js';
+import { copyRows } from '../../groups/member/durable/cloning.js';
 import type { TabletData } from '../../storage/store/tablet-types.js';
 import { Frozen } from '../../storage/store/tablets/frozen.js';
 import { changeBytes, detached, rowSize, rowWeight } from '../../storage/store/tablets/weights.js';

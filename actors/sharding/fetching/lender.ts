@@ -1,8 +1,8 @@
 /** Lends the rows of this node's groups to nodes that are about to join them. */
 import { must } from '../../../lib/assert.js';
 import type { NodeId } from '../../../lib/ids.js';
-import { mayEnter } from '../../core/host/callbacks/authorizing.js';
-import { descentOf, hasRowsToLend } from '../../core/member/durable/lending.js';
+import { mayEnter } from '../../groups/host/callbacks/authorizing.js';
+import { descentOf, hasRowsToLend } from '../../groups/member/durable/lending.js';
 import { historyOf, type LocalShard, type Sharding } from '../node/sharding.js';
 import type { ShardState } from '../shard/state.js';
 import { Loan } from './loan.js';

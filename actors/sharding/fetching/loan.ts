@@ -1,11 +1,11 @@
 /** The donor's side: a *loan* is the frozen tablets of a group, from which one other node pulls. */
 import { must } from '../../../lib/assert.js';
 import type { NodeId } from '../../../lib/ids.js';
-import type { Host } from '../../core/host/host.js';
-import type { Timer } from '../../core/host/runtime/runtime.js';
-import { pagesOf } from '../../core/member/durable/cloning.js';
+import type { Host } from '../../groups/host/host.js';
+import type { Timer } from '../../groups/host/runtime/runtime.js';
+import { pagesOf } from '../../groups/member/durable/cloning.js';
 import type { Descent, RowLoan } from '../../storage/store/row-transfers.js';
-import { unwatched } from '../../core/queues/deferred.js';
+import { unwatched } from '../../groups/queues/deferred.js';
 import { tabletsIn } from '../../storage/store/keeping/stored-state.js';
 import type { FrozenTablet, TabletData } from '../../storage/store/tablet-types.js';
 import { rowSize } from '../../storage/store/tablets/weights.js';

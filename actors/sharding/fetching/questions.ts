@@ -4,9 +4,9 @@
  * Invariant: a node sends rows only as the answer to a question, so the asker sets the pace.
  */
 import type { NodeId } from '../../../lib/ids.js';
-import type { Host } from '../../core/host/host.js';
-import { postUnordered } from '../../core/messages/remote.js';
-import { deferred } from '../../core/queues/deferred.js';
+import type { Host } from '../../groups/host/host.js';
+import { postUnordered } from '../../groups/messages/remote.js';
+import { deferred } from '../../groups/queues/deferred.js';
 import type { Descent } from '../../storage/store/row-transfers.js';
 import type { Change, Summary } from '../../storage/store/volume.js';
 

@@ -1,11 +1,11 @@
 /** Answers the inspector's questions about objects and keyed actors: see core/admin/browsing.ts. */
-import { digestOf } from '../../core/api/digest-of.js';
+import { digestOf } from '../../groups/api/digest-of.js';
 import { decodeValue, encodeValue } from '../../storage/codec/values.js';
-import { isHeldTime, timeUnder } from '../../core/member/composing/held.js';
-import { sleep } from '../../core/host/runtime/sleep.js';
-import type { LocalMember } from '../../core/host/host.js';
-import { reportOf } from '../../core/member/composing/describing.js';
-import { isHeld } from '../../core/member/composing/hold.js';
+import { isHeldTime, timeUnder } from '../../groups/member/composing/held.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
+import type { LocalMember } from '../../groups/host/host.js';
+import { reportOf } from '../../groups/member/composing/describing.js';
+import { isHeld } from '../../groups/member/composing/hold.js';
 import {
   type BrowsingActions,
   charsMax,
@@ -15,9 +15,9 @@ import {
   type ShownObject,
   shownValue,
   type Some,
-} from '../../core/admin/browsing.js';
-import { RequestFailed } from '../../core/admin/requests.js';
-import { stuckIn, type Troubles } from '../../core/admin/troubles.js';
+} from '../../groups/admin/browsing.js';
+import { RequestFailed } from '../../groups/admin/requests.js';
+import { stuckIn, type Troubles } from '../../groups/admin/troubles.js';
 import type { KeptMessage } from '../layer.js';
 import { countsOf } from '../placement/describing.js';
 import { isCopied } from '../shard/holding.js';
@@ -25,7 +25,7 @@ import { type Part, partsOf, type ShardState } from '../shard/state.js';
 import { failedIn, storeOf } from '../shard/store.js';
 import { nameInShard, timersOf } from '../shard/timers.js';
 import { knownPlacement, labelOf, shardFor, type Sharding } from './sharding.js';
-import { nextRound } from '../../core/host/runtime/run-loop.js';
+import { nextRound } from '../../groups/host/runtime/run-loop.js';
 import type { LayerBrowser } from '../layer-browser.js';
 
 type Args<Action extends keyof BrowsingActions> = BrowsingActions[Action]['args'];

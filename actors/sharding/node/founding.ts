@@ -4,7 +4,7 @@
  * Invariant: it never begins empty, in a way that counts, while the group before it may have its shards.
  */
 import { isJoined } from '../../../lib/member/phase.js';
-import { nextRound } from '../../core/host/runtime/run-loop.js';
+import { nextRound } from '../../groups/host/runtime/run-loop.js';
 import { isInEpoch } from '../history.js';
 import type { PlacementState, Slot } from '../placement/state.js';
 import { firstOf, nextOf, parentOf } from '../placement/table.js';
@@ -12,7 +12,7 @@ import { withStores } from '../shard/converting.js';
 import { childOf } from '../shard/splitting.js';
 import { emptyPart, emptyShard, type Parting, partsOf, type ShardState } from '../shard/state.js';
 import { currentPlacement, historyOf, knownPlacement, type LocalShard, type Sharding, until } from './sharding.js';
-import { adoptVersion } from '../../core/member/versions/switching.js';
+import { adoptVersion } from '../../groups/member/versions/switching.js';
 
 /** A founder that waits looks again this often, in milliseconds. */
 const pollMillis = 50;

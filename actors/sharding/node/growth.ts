@@ -4,7 +4,7 @@
  */
 import { timersMax } from '../../../lib/limits.js';
 import { sizeOf } from '../../storage/codec/snapshot.js';
-import { isBacklogged } from '../../core/host/replica/system-state.js';
+import { isBacklogged } from '../../groups/host/replica/system-state.js';
 import { isStored, servedTablets, totalOf } from '../../storage/store/keeping/stored-state.js';
 import { activeHosts, incomingOf, type Slot } from '../placement/state.js';
 import { nextOf } from '../placement/table.js';

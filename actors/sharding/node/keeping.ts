@@ -1,7 +1,7 @@
 /** Whether shards are kept on disk. Their hosts decide that, and a process that holds none of them follows. */
 import { rangesOf } from '../../../lib/shard-names.js';
 import { ifPossible } from '../../storage/disk/failures.js';
-import { storedGroups } from '../../core/admin/deleting.js';
+import { storedGroups } from '../../groups/admin/deleting.js';
 import type { PlacementState } from '../placement/state.js';
 import { knownPlacement, type Sharding } from './sharding.js';
 

@@ -2,9 +2,9 @@
  * Counts the messages of each key at the oldest holder of its shard, and reports the busiest keys to the placement.
  * Without messages it runs no timer and sends nothing.
  */
-import { outside } from '../../core/host/nact/nact-internals.js';
-import { multicast } from '../../core/api/members.js';
-import type { Context } from '../../core/types/context.js';
+import { outside } from '../../groups/host/nact/nact-internals.js';
+import { multicast } from '../../groups/api/members.js';
+import type { Context } from '../../groups/types/context.js';
 import { busyKeysMax, isNews } from '../placement/busy-keys.js';
 import type { PlacementMessage } from '../placement/state.js';
 import { KeyCounts } from '../shard/key-counts.js';

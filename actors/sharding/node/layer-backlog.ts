@@ -1,15 +1,15 @@
 /** Shows `explain`, the metrics and operators the messages that a layer keeps in a group of shards. */
 import { encodeValue } from '../../storage/codec/values.js';
-import { outside } from '../../core/host/nact/nact-internals.js';
-import type { Failure, LayerBacklog } from '../../core/host/shard-route.js';
-import { flush } from '../../core/api/members.js';
-import { ask } from '../../core/messages/asking.js';
-import { keyedRef } from '../../core/messages/references.js';
+import { outside } from '../../groups/host/nact/nact-internals.js';
+import type { Failure, LayerBacklog } from '../../groups/host/shard-route.js';
+import { flush } from '../../groups/api/members.js';
+import { ask } from '../../groups/messages/asking.js';
+import { keyedRef } from '../../groups/messages/references.js';
 import type { KeptMessage, LayerMonitor } from '../layer.js';
 import { partsOf, type ShardState } from '../shard/state.js';
 import { failedIn } from '../shard/store.js';
 import type { LocalShard, Sharding } from './sharding.js';
-import type { LocalMember } from '../../core/host/host.js';
+import type { LocalMember } from '../../groups/host/host.js';
 
 /** Adding up takes time. So totals may be a second old for each so many messages in all shards. */
 const messagesPerSecond = 100_000;

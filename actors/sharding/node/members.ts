@@ -1,16 +1,16 @@
 /** Spawns and ends this node's members of the shards, as the placement says (rule Z3). */
 import { hasState, isJoined, isLeaving } from '../../../lib/member/phase.js';
-import type { LocalMember } from '../../core/host/host.js';
-import { outside } from '../../core/host/nact/nact-internals.js';
-import { changesOf } from '../../core/host/replica/observables.js';
-import { memberOf } from '../../core/host/registry.js';
-import { isFenced, nameClash } from '../../core/host/shard-route.js';
-import { keepTime } from '../../core/member/composing/alarm.js';
-import { relay } from '../../core/member/composing/relay.js';
-import { beginLeave, giveWay } from '../../core/member/lifecycle.js';
-import { spawnReplicated } from '../../core/member/spawn.js';
-import { isDeleted } from '../../core/admin/deleting.js';
-import { GroupRefused } from '../../core/errors/errors.js';
+import type { LocalMember } from '../../groups/host/host.js';
+import { outside } from '../../groups/host/nact/nact-internals.js';
+import { changesOf } from '../../groups/host/replica/observables.js';
+import { memberOf } from '../../groups/host/registry.js';
+import { isFenced, nameClash } from '../../groups/host/shard-route.js';
+import { keepTime } from '../../groups/member/composing/alarm.js';
+import { relay } from '../../groups/member/composing/relay.js';
+import { beginLeave, giveWay } from '../../groups/member/lifecycle.js';
+import { spawnReplicated } from '../../groups/member/spawn.js';
+import { isDeleted } from '../../groups/admin/deleting.js';
+import { GroupRefused } from '../../groups/errors/errors.js';
 import { isAssigned, type Slot } from '../placement/state.js';
 import { historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
 

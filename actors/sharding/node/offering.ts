@@ -1,7 +1,7 @@
 /** This node's part in the agreement of the hosts: see placement/agreeing.ts. */
 import { isDeepStrictEqual } from 'node:util';
-import { multicast } from '../../core/api/members.js';
-import { outside } from '../../core/host/nact/nact-internals.js';
+import { multicast } from '../../groups/api/members.js';
+import { outside } from '../../groups/host/nact/nact-internals.js';
 import type { Agreement } from '../layer.js';
 import type { PlacementMessage, PlacementState, ShardHost } from '../placement/state.js';
 import { knownPlacement, type Sharding } from './sharding.js';

@@ -1,15 +1,15 @@
 /** What `nact-groups shards` and `nact-groups actor` can ask of a node. */
 import { inspect } from 'node:util';
 import { decodeValue, encodeValue } from '../../storage/codec/values.js';
-import type { LocalMember } from '../../core/host/host.js';
-import { outside } from '../../core/host/nact/nact-internals.js';
-import { isFenced } from '../../core/host/shard-route.js';
-import { groupTimeOf } from '../../core/member/composing/group-time.js';
-import { multicast, readMember } from '../../core/api/members.js';
-import { ask } from '../../core/messages/asking.js';
-import { type ActorRow, type AdminActions, RequestFailed } from '../../core/admin/requests.js';
-import { offer } from '../../core/admin/serving.js';
-import { AskFailed, AskTimedOut, NotAMember, ShardLost } from '../../core/errors/errors.js';
+import type { LocalMember } from '../../groups/host/host.js';
+import { outside } from '../../groups/host/nact/nact-internals.js';
+import { isFenced } from '../../groups/host/shard-route.js';
+import { groupTimeOf } from '../../groups/member/composing/group-time.js';
+import { multicast, readMember } from '../../groups/api/members.js';
+import { ask } from '../../groups/messages/asking.js';
+import { type ActorRow, type AdminActions, RequestFailed } from '../../groups/admin/requests.js';
+import { offer } from '../../groups/admin/serving.js';
+import { AskFailed, AskTimedOut, NotAMember, ShardLost } from '../../groups/errors/errors.js';
 import type { LayerMonitor } from '../layer.js';
 import { countsOf, namesOf, placementOf } from '../placement/describing.js';
 import { emptyPlacement } from '../placement/state.js';
@@ -22,8 +22,8 @@ import { giveUp } from './waiting.js';
 import { slotsByShard } from '../placement/table.js';
 import { groupsOf } from './overview.js';
 import { splitGroup } from './splits.js';
-import { timeUnder } from '../../core/member/composing/held.js';
-import { heldSendsIn } from '../../core/member/composing/hold.js';
+import { timeUnder } from '../../groups/member/composing/held.js';
+import { heldSendsIn } from '../../groups/member/composing/hold.js';
 import { Browsing, troublesOf } from './browsing.js';
 import { whyClosed } from '../placement/closing.js';
 

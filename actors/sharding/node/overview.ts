@@ -1,6 +1,6 @@
 /** Sharded actors in one line, and their groups for those who ask. */
 import { nameOf } from '../../../lib/ids.js';
-import type { GroupOfShards } from '../../core/types/domain.js';
+import type { GroupOfShards } from '../../groups/types/domain.js';
 import { widthOf } from '../history.js';
 import { countsOf, namesOf, statusOf } from '../placement/describing.js';
 import { listed, shardsFrom, shardsThat } from '../placement/ranges.js';
@@ -8,7 +8,7 @@ import { incomingOf, type PlacementState, type Slot } from '../placement/state.j
 import { groupsIn, nextOf } from '../placement/table.js';
 import { serverOf } from '../serving/servers.js';
 import type { LocalShard, Sharding } from './sharding.js';
-import { shardStatuses } from '../../core/host/sharded-status.js';
+import { shardStatuses } from '../../groups/host/sharded-status.js';
 
 /** Such as `64 shards in 2 groups: ok` or `64 shards in 3 groups: 16 lost, 48 ok; 1 splitting`. */
 export function lineOf(state: PlacementState): string {

@@ -5,28 +5,28 @@
  * Invariant: the node acts only on a placement that contains all its reports. Otherwise it could leave a shard of which
  * it is about to count as a holder.
  */
-import { type Host, tell } from '../../core/host/host.js';
-import { outside } from '../../core/host/nact/nact-internals.js';
-import { eventsOf } from '../../core/host/replica/observables.js';
-import type { Timer } from '../../core/host/runtime/runtime.js';
+import { type Host, tell } from '../../groups/host/host.js';
+import { outside } from '../../groups/host/nact/nact-internals.js';
+import { eventsOf } from '../../groups/host/replica/observables.js';
+import type { Timer } from '../../groups/host/runtime/runtime.js';
 import { storedShard } from '../../../lib/membership/shards.js';
 import { rangesOf } from '../../../lib/shard-names.js';
-import { nameClash } from '../../core/host/shard-route.js';
-import { beginLeave } from '../../core/member/lifecycle.js';
-import { multicast } from '../../core/api/members.js';
+import { nameClash } from '../../groups/host/shard-route.js';
+import { beginLeave } from '../../groups/member/lifecycle.js';
+import { multicast } from '../../groups/api/members.js';
 import { followHosts, keptOnDisk } from './keeping.js';
-import { storedGroups } from '../../core/admin/deleting.js';
-import { GroupRefused, NotAMember } from '../../core/errors/errors.js';
+import { storedGroups } from '../../groups/admin/deleting.js';
+import { GroupRefused, NotAMember } from '../../groups/errors/errors.js';
 import { isLost, type PlacementState, type Report } from '../placement/state.js';
 import { slotFor } from './hurrying.js';
 import { ShardLogs } from './logs.js';
 import { follow } from './members.js';
 import { reportOf } from './reporting.js';
 import { currentPlacement, historyOf, isOnDisk, type LocalShard, type Sharding } from './sharding.js';
-import { lackOf } from '../../core/host/callbacks/versioning.js';
+import { lackOf } from '../../groups/host/callbacks/versioning.js';
 import { Splits } from './splits.js';
 import { otherKind } from '../shard/kinds.js';
-import { tellRefusal } from '../../core/member/durable/idle-logs.js';
+import { tellRefusal } from '../../groups/member/durable/idle-logs.js';
 import { sightingsOf } from '../placement/closing.js';
 
 /** Calls to a lost shard wait this long before they fail: a node may be just about to report it. In milliseconds. */

@@ -1,9 +1,9 @@
 /** Finds what the placement does not know yet of this node. */
 import { holderWait } from '../../../lib/group/copies.js';
 import { isJoined } from '../../../lib/member/phase.js';
-import { outside } from '../../core/host/nact/nact-internals.js';
-import { flush } from '../../core/api/members.js';
-import { storedGroups } from '../../core/admin/deleting.js';
+import { outside } from '../../groups/host/nact/nact-internals.js';
+import { flush } from '../../groups/api/members.js';
+import { storedGroups } from '../../groups/admin/deleting.js';
 import { continues, type History, isAhead } from '../history.js';
 import type { PlacementState, Report, Slot, ReplicaStatus } from '../placement/state.js';
 import { traceGivenUp } from '../tracing.js';

@@ -1,14 +1,14 @@
 /** What calls need to know of a shard: whether it is lost, and where to read (see host/shard-route.ts). */
-import { outside } from '../../core/host/nact/nact-internals.js';
+import { outside } from '../../groups/host/nact/nact-internals.js';
 import { onAllDisks } from '../../../lib/durable/confirming.js';
-import type { LocalMember } from '../../core/host/host.js';
-import type { LayerBacklog, ShardRoute } from '../../core/host/shard-route.js';
-import { flush, readMember } from '../../core/api/members.js';
-import { ask, askToRead } from '../../core/messages/asking.js';
-import { outsideOf, refToGroup } from '../../core/messages/references.js';
-import { send } from '../../core/messages/sending.js';
-import { GroupRefused, GroupWedged, NotAMember, ShardLost } from '../../core/errors/errors.js';
-import type { ReadContext, ReadOptions } from '../../core/types/reading.js';
+import type { LocalMember } from '../../groups/host/host.js';
+import type { LayerBacklog, ShardRoute } from '../../groups/host/shard-route.js';
+import { flush, readMember } from '../../groups/api/members.js';
+import { ask, askToRead } from '../../groups/messages/asking.js';
+import { outsideOf, refToGroup } from '../../groups/messages/references.js';
+import { send } from '../../groups/messages/sending.js';
+import { GroupRefused, GroupWedged, NotAMember, ShardLost } from '../../groups/errors/errors.js';
+import type { ReadContext, ReadOptions } from '../../groups/types/reading.js';
 import { isInEpoch } from '../history.js';
 import { namesOf } from '../placement/describing.js';
 import { isLost } from '../placement/state.js';
@@ -19,14 +19,14 @@ import { mayLag, statesIn, storeOf } from '../shard/store.js';
 import { backlogOf } from './layer-backlog.js';
 import { historyOf, isOnDisk, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { whyLate } from './slow-keys.js';
-import { lackOf, upgraded } from '../../core/host/callbacks/versioning.js';
+import { lackOf, upgraded } from '../../groups/host/callbacks/versioning.js';
 import { filter, firstValueFrom, map, merge, Observable } from 'rxjs';
 import { decodeValue } from '../../storage/codec/values.js';
 import type { Services } from '../serving/services.js';
 import { must } from '../../../lib/assert.js';
 import { isOfOtherKind, otherKind } from '../shard/kinds.js';
 import { whyClosed } from '../placement/closing.js';
-import { ofClosedShard } from '../../core/errors/closed-shards.js';
+import { ofClosedShard } from '../../groups/errors/closed-shards.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
 

@@ -4,18 +4,18 @@ import type { Subject } from 'rxjs';
 import { must } from '../../../lib/assert.js';
 import { isSettled } from '../../../lib/member/phase.js';
 import { shortLabel } from '../label.js';
-import type { Host, LocalMember } from '../../core/host/host.js';
-import type { Timer } from '../../core/host/runtime/runtime.js';
+import type { Host, LocalMember } from '../../groups/host/host.js';
+import type { Timer } from '../../groups/host/runtime/runtime.js';
 import type { RowTransfers } from '../../storage/store/row-transfers.js';
-import type { ReplicatedFunc } from '../../core/types/composing.js';
-import type { ReplicatedProps } from '../../core/types/props.js';
+import type { ReplicatedFunc } from '../../groups/types/composing.js';
+import type { ReplicatedProps } from '../../groups/types/props.js';
 import type { History } from '../history.js';
 import { shardOf } from '../keys.js';
 import type { PlacementState, SlowCall } from '../placement/state.js';
 import type { Settings } from '../settings.js';
 import type { ShardMessage } from '../shard/shard.js';
 import { type Part, partAt, type ShardState } from '../shard/state.js';
-import { InvalidOption } from '../../core/errors/errors.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
 import type { LayerMonitor } from '../layer.js';
 
 /** What the files of this folder share. reconciling.ts changes it. */

@@ -4,7 +4,7 @@
  */
 import { inspect } from 'node:util';
 import { nameOf } from '../../../lib/ids.js';
-import { isPromise } from '../../core/host/callbacks/calls.js';
+import { isPromise } from '../../groups/host/callbacks/calls.js';
 import { shardOf } from '../keys.js';
 import type { LayerPort } from '../layer.js';
 import type { SlowCall } from '../placement/state.js';

@@ -1,10 +1,10 @@
 /** What a node does to begin a split, and to bring it to its end (rules Z15 and Z16). */
-import { multicast } from '../../core/api/members.js';
+import { multicast } from '../../groups/api/members.js';
 import { ifPossible } from '../../storage/disk/failures.js';
-import { outside } from '../../core/host/nact/nact-internals.js';
-import { send } from '../../core/messages/sending.js';
-import { deleteGroup, storedGroups } from '../../core/admin/deleting.js';
-import { AskFailed, InvalidOption } from '../../core/errors/errors.js';
+import { outside } from '../../groups/host/nact/nact-internals.js';
+import { send } from '../../groups/messages/sending.js';
+import { deleteGroup, storedGroups } from '../../groups/admin/deleting.js';
+import { AskFailed, InvalidOption } from '../../groups/errors/errors.js';
 import { type History, isInEpoch, widthOf } from '../history.js';
 import type { PlacementMessage, PlacementState, Slot } from '../placement/state.js';
 import { firstOf, nextOf } from '../placement/table.js';

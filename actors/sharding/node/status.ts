@@ -11,9 +11,9 @@ import { lastCopiesOf } from './waiting.js';
 import { firstOf, groupsIn, nextOf, parentOf, slotsByShard } from '../placement/table.js';
 import { listed, namedMax, shardsFrom, shardsThat } from '../placement/ranges.js';
 import { groupsOf, lineOf, splitOf } from './overview.js';
-import type { ShardedStatus } from '../../core/host/sharded-status.js';
-import { holdText, isHeld } from '../../core/member/composing/hold.js';
-import { unspawnedAt } from '../../core/host/shards/unspawned.js';
+import type { ShardedStatus } from '../../groups/host/sharded-status.js';
+import { holdText, isHeld } from '../../groups/member/composing/hold.js';
+import { unspawnedAt } from '../../groups/host/shards/unspawned.js';
 import { whyClosed } from '../placement/closing.js';
 
 /** The status of a node's sharded actors. */

@@ -2,10 +2,10 @@
 import { inspect } from 'node:util';
 import { asContents } from '../../../lib/contents.js';
 import { assertNever } from '../../../lib/assert.js';
-import { asPlacement } from '../../core/host/shard-route.js';
-import type { Context } from '../../core/types/context.js';
-import { InvalidOption } from '../../core/errors/errors.js';
-import type { ReplicatedProps } from '../../core/types/props.js';
+import { asPlacement } from '../../groups/host/shard-route.js';
+import type { Context } from '../../groups/types/context.js';
+import { InvalidOption } from '../../groups/errors/errors.js';
+import type { ReplicatedProps } from '../../groups/types/props.js';
 import { continues, type History, isInEpoch, recordOf } from '../history.js';
 import { agree, recall } from './agreeing.js';
 import { withReport } from './busy-keys.js';

@@ -1,13 +1,13 @@
 /** The placement as users and operators see it. */
 import { type NodeId, nameOf } from '../../../lib/ids.js';
-import type { SummaryTable } from '../../core/types/summary.js';
+import type { SummaryTable } from '../../groups/types/summary.js';
 import type { GroupedPlacement } from '../types.js';
 import { busyKeysOf } from './busy-keys.js';
 import { sightingsOf } from './closing.js';
 import { activeHosts, incomingOf, isLost, type PlacementState, type Slot } from './state.js';
 import { firstOf, groupsIn, nextOf, slotsByShard } from './table.js';
 import { spellRange } from './ranges.js';
-import { type ShardCounts, type ShardStatus, shardStatuses } from '../../core/host/sharded-status.js';
+import { type ShardCounts, type ShardStatus, shardStatuses } from '../../groups/host/sharded-status.js';
 
 /** The names of nodes. */
 export function namesOf(nodes: Iterable<string>): string[] {

@@ -5,7 +5,7 @@
  * Invariant: a round waits no longer than the last one took. That is what a caller would lose by missing it.
  */
 import { Backoff } from '../../../lib/backoff.js';
-import type { Runtime, Timer } from '../../core/host/runtime/runtime.js';
+import type { Runtime, Timer } from '../../groups/host/runtime/runtime.js';
 
 /** No round waits after one with fewer commits. */
 const commitsMin = 8;

@@ -3,13 +3,13 @@
  * shares one point-to-point message. Those are reliable while both nodes stay in the domain.
  */
 import type { NodeId } from '../../../lib/ids.js';
-import { objectionTo } from '../../core/host/callbacks/authorizing.js';
-import { postToLayer } from '../../core/messages/remote.js';
-import { GroupRefused, RequestRefused } from '../../core/errors/errors.js';
+import { objectionTo } from '../../groups/host/callbacks/authorizing.js';
+import { postToLayer } from '../../groups/messages/remote.js';
+import { GroupRefused, RequestRefused } from '../../groups/errors/errors.js';
 import type { Cells, Connection } from '../layer.js';
 import type { LocalShard, Sharding } from '../node/sharding.js';
 import { isAmong, serverOf, type Server, type ServiceName } from './servers.js';
-import { ofClosedShard } from '../../core/errors/closed-shards.js';
+import { ofClosedShard } from '../../groups/errors/closed-shards.js';
 
 /** A message to a node is full at about this size. */
 const frameBytes = 256 * 1024;

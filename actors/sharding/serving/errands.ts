@@ -5,11 +5,11 @@
 import type { NodeId } from '../../../lib/ids.js';
 import { groupsMax } from '../../../lib/limits.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
-import { sleep } from '../../core/host/runtime/sleep.js';
-import { objectionTo } from '../../core/host/callbacks/authorizing.js';
-import type { Host } from '../../core/host/host.js';
-import { postToLayer } from '../../core/messages/remote.js';
-import { deferred } from '../../core/queues/deferred.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
+import { objectionTo } from '../../groups/host/callbacks/authorizing.js';
+import type { Host } from '../../groups/host/host.js';
+import { postToLayer } from '../../groups/messages/remote.js';
+import { deferred } from '../../groups/queues/deferred.js';
 import type { Cells } from '../layer.js';
 import type { Sharding } from '../node/sharding.js';
 

@@ -2,7 +2,7 @@
 import { distinctUntilChanged, map, Observable } from 'rxjs';
 import type { NodeId } from '../../../lib/ids.js';
 import { decodeValue } from '../../storage/codec/values.js';
-import { NotAMember } from '../../core/errors/errors.js';
+import { NotAMember } from '../../groups/errors/errors.js';
 import type { LayerPort } from '../layer.js';
 import { partAt, type ShardState } from '../shard/state.js';
 import { diskSpaceOf } from '../node/keeping.js';

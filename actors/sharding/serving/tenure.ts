@@ -7,16 +7,16 @@
  * last *round* is confirmed, and then leave together.
  */
 import { Queue } from '../../../lib/queue.js';
-import { sleep } from '../../core/host/runtime/sleep.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
-import { send } from '../../core/messages/sending.js';
-import { type Deferred, deferred } from '../../core/queues/deferred.js';
-import { queuedBytes, receiptFor } from '../../core/queues/receipts.js';
+import { send } from '../../groups/messages/sending.js';
+import { type Deferred, deferred } from '../../groups/queues/deferred.js';
+import { queuedBytes, receiptFor } from '../../groups/queues/receipts.js';
 import { isToConvert } from '../shard/converting.js';
 import type { ShardMessage } from '../shard/shard.js';
 import { Service } from './servers.js';
 import { CommitDelay } from './commit-delay.js';
-import { isHeld } from '../../core/member/composing/hold.js';
+import { isHeld } from '../../groups/member/composing/hold.js';
 
 /** A round with so many commits gains nothing by waiting. */
 const roundCommits = 256;

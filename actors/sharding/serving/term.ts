@@ -2,10 +2,10 @@
 import { setMaxListeners } from 'node:events';
 import { must } from '../../../lib/assert.js';
 import { sendsBytesMax, sendsMax } from '../../../lib/limits.js';
-import { outboxSharesOf } from '../../core/host/replica/system-state.js';
-import { addressOf } from '../../core/member/composing/effects.js';
-import { isHeld } from '../../core/member/composing/hold.js';
-import { isActor } from '../../core/messages/references.js';
+import { outboxSharesOf } from '../../groups/host/replica/system-state.js';
+import { addressOf } from '../../groups/member/composing/effects.js';
+import { isHeld } from '../../groups/member/composing/hold.js';
+import { isActor } from '../../groups/messages/references.js';
 import type { Connection, Term } from '../layer.js';
 import { epochOf } from '../shard/splitting.js';
 import { type Part, partAt } from '../shard/state.js';

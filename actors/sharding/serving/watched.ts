@@ -2,11 +2,11 @@
  * A holder's part in `watch` (rule Z13). Each process has one *update* under way at most, with the latest states of its
  * changed keys. So a slow one skips states, and costs no memory.
  */
-import { sleep } from '../../core/host/runtime/sleep.js';
+import { sleep } from '../../groups/host/runtime/sleep.js';
 import { hash } from 'node:crypto';
 import { encodeValue } from '../../storage/codec/values.js';
 import { messageOfThrown, stackOf, summaryOf, thrownOf } from '../../storage/codec/thrown.js';
-import { GroupWedged, MessageTooLarge, NotAMember } from '../../core/errors/errors.js';
+import { GroupWedged, MessageTooLarge, NotAMember } from '../../groups/errors/errors.js';
 import type { Connection } from '../layer.js';
 import { labelOf } from '../node/sharding.js';
 import { type Part, partAt, type ShardState } from '../shard/state.js';

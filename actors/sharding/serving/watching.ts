@@ -1,7 +1,7 @@
 /** A watching process's part in `watch` (rule Z13). All its subscribers of one shard share a connection. */
 import type { Subscriber } from 'rxjs';
 import { Queue } from '../../../lib/queue.js';
-import { GroupRefused, NotEncodable } from '../../core/errors/errors.js';
+import { GroupRefused, NotEncodable } from '../../groups/errors/errors.js';
 import type { Connection } from '../layer.js';
 import type { LocalShard, Sharding } from '../node/sharding.js';
 import type { Connections } from './connections.js';

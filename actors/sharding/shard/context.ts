@@ -1,15 +1,15 @@
 /** The context of a keyed actor's function. It adds the key to that of the shard's group. */
 import type { ActorPath, Ref } from 'nact';
-import { outside } from '../../core/host/nact/nact-internals.js';
-import { memberOf } from '../../core/host/registry.js';
-import { checkedName, checkedOptions, stagedFor } from '../../core/member/composing/effects.js';
-import { KeyedRef } from '../../core/messages/references.js';
-import type { ReplicatedContext } from '../../core/types/composing.js';
-import { EffectRefused } from '../../core/errors/errors.js';
+import { outside } from '../../groups/host/nact/nact-internals.js';
+import { memberOf } from '../../groups/host/registry.js';
+import { checkedName, checkedOptions, stagedFor } from '../../groups/member/composing/effects.js';
+import { KeyedRef } from '../../groups/messages/references.js';
+import type { ReplicatedContext } from '../../groups/types/composing.js';
+import { EffectRefused } from '../../groups/errors/errors.js';
 import type { KeyedContext } from '../types.js';
 import type { KeyedMessage, Part, ShardState } from './state.js';
 import { addTimer, dropTimer, nameInShard, type TimerName, timersOf } from './timers.js';
-import { memberOfCall } from '../../core/member/context.js';
+import { memberOfCall } from '../../groups/member/context.js';
 import { addressOfPart } from '../../../lib/shard-names.js';
 
 /** The fields that a keyed actor has in common with its shard. */

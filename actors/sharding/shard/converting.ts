@@ -3,8 +3,8 @@
  * claim moves its states there, so that has one position in the log and no term spans it. A parting stays as it is: its
  * child's first claim converts it.
  */
-import type { LocalMember } from '../../core/host/host.js';
-import { nextRound } from '../../core/host/runtime/run-loop.js';
+import type { LocalMember } from '../../groups/host/host.js';
+import { nextRound } from '../../groups/host/runtime/run-loop.js';
 import type { Settings } from '../settings.js';
 import { partsOf, type ShardState } from './state.js';
 import { storeOf } from './store.js';

@@ -1,9 +1,9 @@
 /** While a replica waits for the rows of one message, it fetches those of the next ones, so that they share one wait. */
 import type { ShardName } from '../../../lib/shard-names.js';
-import { isPromise } from '../../core/host/callbacks/calls.js';
-import { deliveryOfCall, memberOfCall } from '../../core/member/context.js';
-import { messagesAfter } from '../../core/member/peeking.js';
-import type { Context } from '../../core/types/context.js';
+import { isPromise } from '../../groups/host/callbacks/calls.js';
+import { deliveryOfCall, memberOfCall } from '../../groups/member/context.js';
+import { messagesAfter } from '../../groups/member/peeking.js';
+import type { Context } from '../../groups/types/context.js';
 import { shardOf } from '../keys.js';
 import type { Settings } from '../settings.js';
 import { isKeyed, partAt, type ShardState } from './state.js';

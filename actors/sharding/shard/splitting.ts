@@ -3,9 +3,9 @@
  * begins from a copy of that, and then the parent drops it.
  */
 import { type ShardName, siblingOf } from '../../../lib/shard-names.js';
-import type { LocalMember } from '../../core/host/host.js';
-import { bequeath, inherit } from '../../core/member/composing/bequest.js';
-import { systemStateOf } from '../../core/member/composing/effects.js';
+import type { LocalMember } from '../../groups/host/host.js';
+import { bequeath, inherit } from '../../groups/member/composing/bequest.js';
+import { systemStateOf } from '../../groups/member/composing/effects.js';
 import { copyWith, isStored } from '../../storage/store/keeping/stored-state.js';
 import { endOf, type History } from '../history.js';
 import { traceSplit, traceSplitOff } from '../tracing.js';

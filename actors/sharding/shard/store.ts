@@ -1,5 +1,5 @@
 /** Reads the states of a shard whose layer keeps them in a store of its own. */
-import { KeyListings, type KeysReply, pageCharsMax } from '../../core/host/replica/key-listings.js';
+import { KeyListings, type KeysReply, pageCharsMax } from '../../groups/host/replica/key-listings.js';
 import type { KeptMessage, LayerStore } from '../layer.js';
 import type { Settings } from '../settings.js';
 import type { Part, ShardCommand } from './state.js';

@@ -1,5 +1,5 @@
 /** The digest of a shard covers only the keys that have had messages since the last digest or view. */
-import { digestOf } from '../../core/api/digest-of.js';
+import { digestOf } from '../../groups/api/digest-of.js';
 import type { ShardState } from './state.js';
 
 /** Those keys, for one node's groups of some actors. They are no part of a state, and outlast upgrades and reloads. */

@@ -7,7 +7,7 @@ import { SnapshotWriter } from '../../storage/codec/snapshot-writer.js';
 import { unsendable } from '../../storage/codec/unsendable.js';
 import type { RefCodec } from '../../storage/codec/wire-format.js';
 import { messageOfThrown } from '../../storage/codec/thrown.js';
-import type { LocalMember } from '../../core/host/host.js';
+import type { LocalMember } from '../../groups/host/host.js';
 import type { Settings } from '../settings.js';
 
 /** The depth of an actor's state in the snapshot of its shard. */

@@ -1,11 +1,11 @@
 /** Gives the group of a shard the versions of its keyed actors. */
 import { inspect } from 'node:util';
 import { messageOfThrown } from '../../storage/codec/thrown.js';
-import type { Runtime } from '../../core/host/runtime/runtime.js';
-import { Budget, nextRound } from '../../core/host/runtime/run-loop.js';
-import { upgraded, type Version } from '../../core/host/callbacks/versioning.js';
-import type { ReplicatedProps } from '../../core/types/props.js';
-import type { Previous } from '../../core/types/versions.js';
+import type { Runtime } from '../../groups/host/runtime/runtime.js';
+import { Budget, nextRound } from '../../groups/host/runtime/run-loop.js';
+import { upgraded, type Version } from '../../groups/host/callbacks/versioning.js';
+import type { ReplicatedProps } from '../../groups/types/props.js';
+import type { Previous } from '../../groups/types/versions.js';
 import type { Settings } from '../settings.js';
 import type { KeyedFunc } from '../types.js';
 import { type ShardMessage, shardProps } from './shard.js';

@@ -1,2 +1,2 @@
 /** The errors that only the tools have. They also throw the errors of `nact-groups`. */
-export { JobFailed, ToolFull, WaitTimedOut } from '../../core/errors/tools.js';
+export { JobFailed, ToolFull, WaitTimedOut } from '../../groups/errors/tools.js';

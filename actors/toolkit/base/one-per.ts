@@ -1,5 +1,5 @@
 /** What there is once for each system, link or signal, and ends with it. */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 
 /** Returns a function that gives each owner one companion, made on first use. */
 export function onePer<Owner extends object, T>(create: (owner: Owner) => T): (owner: Owner) => T {

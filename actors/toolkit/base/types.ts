@@ -1,5 +1,5 @@
 /** The options and members that all tools have. */
-import type { Explanation, GroupStatus } from '../../core/api/index.js';
+import type { Explanation, GroupStatus } from '../../groups/api/index.js';
 
 /**
  * Ends a wait early.

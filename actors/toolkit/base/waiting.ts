@@ -1,6 +1,6 @@
 /** Promises that a signal or a timeout can end. */
-import type { Environment } from '../../core/api/index.js';
-import { checkMillis, checkOptions, invalid } from '../../core/errors/checks.js';
+import type { Environment } from '../../groups/api/index.js';
+import { checkMillis, checkOptions, invalid } from '../../groups/errors/checks.js';
 import { WaitTimedOut } from './errors.js';
 import type { WaitOptions } from './types.js';
 import { onePer } from './one-per.js';

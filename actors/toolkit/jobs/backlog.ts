@@ -3,7 +3,7 @@ import { backoff } from '../../../lib/backoff.js';
 import { Heap, place } from '../../../lib/heap.js';
 import { type Packed, sizeOf } from '../../storage/codec/packed.js';
 import { type Full, nameOf, secondsSince } from '../link/machine.js';
-import type { SummaryTable } from '../../core/api/index.js';
+import type { SummaryTable } from '../../groups/api/index.js';
 import {
   type AddJob,
   boundsDefault,

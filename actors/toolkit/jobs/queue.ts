@@ -1,8 +1,8 @@
 /** `jobs`, and the object that it returns. That turns a user's calls into operations of the queue's state machine. */
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
-import { domain, environment, NotAMember, type SendTarget, sendTo } from '../../core/api/index.js';
-import { checkChoice, checkCount, checkName, checkOptions, invalid, onlyGiven } from '../../core/errors/checks.js';
+import { domain, environment, NotAMember, type SendTarget, sendTo } from '../../groups/api/index.js';
+import { checkChoice, checkCount, checkName, checkOptions, invalid, onlyGiven } from '../../groups/errors/checks.js';
 import { nextNumber, onePer } from '../base/one-per.js';
 import { pack, unpack } from '../../storage/codec/packed.js';
 import type { WaitOptions } from '../base/types.js';

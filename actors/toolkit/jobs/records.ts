@@ -2,7 +2,7 @@
 import { place } from '../../../lib/heap.js';
 import type { Packed } from '../../storage/codec/packed.js';
 import type { Turn } from '../link/machine.js';
-import { checkCount, checkMillis, invalid } from '../../core/errors/checks.js';
+import { checkCount, checkMillis, invalid } from '../../groups/errors/checks.js';
 import type { JobTerms, SendJobOptions } from './types.js';
 
 /** Where a job stands. */

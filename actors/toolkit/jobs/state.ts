@@ -1,5 +1,5 @@
 /** The replicated state of one job queue. All replicas pick the same worker for a job, so that needs no message. */
-import type { Codec, SummaryTable } from '../../core/api/index.js';
+import type { Codec, SummaryTable } from '../../groups/api/index.js';
 import { sizeOf, unpack } from '../../storage/codec/packed.js';
 import { dueMax, type Full, type Machine, nameOf, rowsOf, type Saved } from '../link/machine.js';
 import { bytesOf, copyOf, type JobExtras, JobTable } from './backlog.js';
@@ -21,7 +21,7 @@ import {
 } from './records.js';
 import { processesOf, runSuspects } from './quarantine.js';
 import { addTicks, askForTicks, followSchedules, takeTick } from './schedules.js';
-import { isHeldTime, timeUnder } from '../../core/member/composing/held.js';
+import { isHeldTime, timeUnder } from '../../groups/member/composing/held.js';
 
 /** The answer to the operation `settings`: the settings, and the next tick of each schedule that has one. */
 export type SettingsAnswer = readonly [settings: QueueSettings, ticks: ReadonlyMap<string, number | undefined>];

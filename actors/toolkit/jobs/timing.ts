@@ -1,8 +1,8 @@
 /** Computes the ticks of schedules, when the group asks for them. */
 import { existsSync, readFileSync } from 'node:fs';
 import { Cron } from 'croner';
-import { InvalidOption } from '../../core/api/index.js';
-import { checkChoice, invalid } from '../../core/errors/checks.js';
+import { InvalidOption } from '../../groups/api/index.js';
+import { checkChoice, invalid } from '../../groups/errors/checks.js';
 import type { ToolLink } from '../link/link.js';
 import { onePer } from '../base/one-per.js';
 import type { JobNotice, Timing } from './records.js';

@@ -1,6 +1,6 @@
 /** A queue of jobs as its users see it. */
 import type { Observable } from 'rxjs';
-import type { SendTarget } from '../../core/api/index.js';
+import type { SendTarget } from '../../groups/api/index.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 
 /**

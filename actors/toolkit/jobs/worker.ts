@@ -1,5 +1,5 @@
 /** Runs a user's function for the jobs that the group gives to this process, and follows them through an exclusion. */
-import { type Environment, NotAMember } from '../../core/api/index.js';
+import { type Environment, NotAMember } from '../../groups/api/index.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
 import { nextNumber } from '../base/one-per.js';
 import type { ToolLink, ToolListener } from '../link/link.js';

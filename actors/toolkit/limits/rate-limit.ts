@@ -1,11 +1,11 @@
 /** The public function `rateLimit`: fixed-window counters that all processes share. */
 import type { Ref } from 'nact';
-import { checkChoice, checkCount, checkKey, checkMillis, checkOptions, invalid } from '../../core/errors/checks.js';
+import { checkChoice, checkCount, checkKey, checkMillis, checkOptions, invalid } from '../../groups/errors/checks.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, none, waitNames } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
 import { type Full, skewMillisMax, timeOf } from '../link/machine.js';
-import { domain } from '../../core/api/index.js';
+import { domain } from '../../groups/api/index.js';
 import type { ToolLink } from '../link/link.js';
 import { linksOf } from '../link/registry.js';
 import { onePer } from '../base/one-per.js';

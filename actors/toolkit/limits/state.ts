@@ -1,5 +1,5 @@
 /** The replicated state of all rate limits: a counter for each key whose window is open. */
-import type { SummaryTable } from '../../core/api/index.js';
+import type { SummaryTable } from '../../groups/api/index.js';
 import { Heap, place } from '../../../lib/heap.js';
 import { dueMax, type Full, type Machine, rowsOf, type Saved, skewMillisMax, type Turn } from '../link/machine.js';
 

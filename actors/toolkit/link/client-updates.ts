@@ -3,7 +3,7 @@
  * drops messages to an actor beyond a limit, so each client has a window of unacknowledged bytes.
  */
 import { dispatch, type Ref } from 'nact';
-import { MessageTooLarge } from '../../core/api/index.js';
+import { MessageTooLarge } from '../../groups/api/index.js';
 import { type ToolClient, type ClientUpdate, weightOf } from './sessions.js';
 
 /** The most bytes, by `weightOf`, that a client may leave unacknowledged. */

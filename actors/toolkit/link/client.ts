@@ -14,7 +14,7 @@ import {
   RequestRefused,
   spawnMember,
   type View,
-} from '../../core/api/index.js';
+} from '../../groups/api/index.js';
 import { nextNumber } from '../base/one-per.js';
 import { ignore } from '../base/waiting.js';
 import { BatchLink } from './batches.js';

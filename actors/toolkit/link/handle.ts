@@ -2,9 +2,9 @@
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { Observable, type Subscriber, type TeardownLogic } from 'rxjs';
-import { environment, type Explanation, type FullEnvironment, NotAMember, DiskFailed } from '../../core/api/index.js';
-import { checkChoice, checkName, invalid } from '../../core/errors/checks.js';
-import { keepsOnDisk } from '../../core/host/options/durability.js';
+import { environment, type Explanation, type FullEnvironment, NotAMember, DiskFailed } from '../../groups/api/index.js';
+import { checkChoice, checkName, invalid } from '../../groups/errors/checks.js';
+import { keepsOnDisk } from '../../groups/host/options/durability.js';
 import { ToolFull } from '../base/errors.js';
 import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler } from '../base/waiting.js';

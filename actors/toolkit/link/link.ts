@@ -24,7 +24,7 @@ import {
   NotAMember,
   read,
   type View,
-} from '../../core/api/index.js';
+} from '../../groups/api/index.js';
 import type { ToolStatus } from '../base/types.js';
 import { ignore } from '../base/waiting.js';
 import { Calls, rejectCalls, type ToolCall } from './calls.js';

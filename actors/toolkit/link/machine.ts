@@ -4,7 +4,7 @@
  * A process takes part through a *session*, which ends when the process is out of the view. Locks, running jobs and
  * subscriptions belong to sessions, like ZooKeeper's ephemeral nodes. A process that rejoins has a new session.
  */
-import type { Codec, Environment, SummaryTable } from '../../core/api/index.js';
+import type { Codec, Environment, SummaryTable } from '../../groups/api/index.js';
 
 /** A call to a machine: its kind, then its arguments. */
 export type Operation = readonly [kind: string, ...rest: unknown[]];

@@ -1,6 +1,6 @@
 /** The links of each system. A link is made when a tool first needs it, and all users of its group share it. */
-import { digestOf, environment, type Environment, InvalidOption } from '../../core/api/index.js';
-import { invalid } from '../../core/errors/checks.js';
+import { digestOf, environment, type Environment, InvalidOption } from '../../groups/api/index.js';
+import { invalid } from '../../groups/errors/checks.js';
 import { onePer } from '../base/one-per.js';
 import { ClientLink } from './client.js';
 import type { ToolLink } from './link.js';

@@ -21,7 +21,7 @@ import {
   read,
   spawnReplicated,
   type View,
-} from '../../core/api/index.js';
+} from '../../groups/api/index.js';
 import { BatchLink } from './batches.js';
 import { post, updateFor } from './client-updates.js';
 import { type Machine, nodeOf, skewMillisMax, timeOf } from './machine.js';
@@ -38,8 +38,8 @@ import {
   ToolReducer,
   type ToolState,
 } from './sessions.js';
-import { onHold } from '../../core/member/composing/held.js';
-import { transient } from '../../core/member/transient.js';
+import { onHold } from '../../groups/member/composing/held.js';
+import { transient } from '../../groups/member/transient.js';
 import { followRules, stepsOf } from '../../legacy/tools/rules.js';
 
 const lossText = 'has lost its earlier state, confirmed writes included: the domain has gone on without it';

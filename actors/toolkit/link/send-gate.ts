@@ -5,7 +5,7 @@
  * A replica accepts many sends before it has applied the first. So the gate also counts those that it has let in since
  * it last caught up with the group. It does not see those of other replicas, by which a tool may exceed its limits.
  */
-import { GroupFull } from '../../core/api/index.js';
+import { GroupFull } from '../../groups/api/index.js';
 import type { ToolLink } from './link.js';
 import type { SentMessage } from './machine.js';
 import { weightOf } from './sessions.js';

@@ -8,7 +8,7 @@
  * has none.
  */
 import type { Ref } from 'nact';
-import type { View } from '../../core/api/index.js';
+import type { View } from '../../groups/api/index.js';
 import { type Machine, nodeOf, type Saved, type SentMessage, type Steps, type Turn } from './machine.js';
 import { type EncodedOperations, forEachOperation } from './operations.js';
 

@@ -1,5 +1,5 @@
 /** The claims of one process on locks: those that wait, and those that are granted. */
-import { type Domain, domain, NotAMember } from '../../core/api/index.js';
+import { type Domain, domain, NotAMember } from '../../groups/api/index.js';
 import type { WaitOptions } from '../base/types.js';
 import { limited, type Settler } from '../base/waiting.js';
 import type { Mode } from '../link/calls.js';

@@ -1,8 +1,8 @@
 /** Leader election. The lead is a lock for which each candidate queues again and again, and which others watch. */
 import type { Ref } from 'nact';
 import { distinctUntilChanged, type Observable, type Subscriber } from 'rxjs';
-import { domain } from '../../core/api/index.js';
-import { checkFunction, checkOptions } from '../../core/errors/checks.js';
+import { domain } from '../../groups/api/index.js';
+import { checkFunction, checkOptions } from '../../groups/errors/checks.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
 import { Handle } from '../link/handle.js';
 import type { ToolLink } from '../link/link.js';

@@ -1,7 +1,7 @@
 /** `lock`, and a lock as its users see it. */
 import type { Ref } from 'nact';
-import { NotAMember, WouldDeadlock } from '../../core/api/index.js';
-import { checkChoice, checkCount, checkFunction, checkOptions, invalid } from '../../core/errors/checks.js';
+import { NotAMember, WouldDeadlock } from '../../groups/api/index.js';
+import { checkChoice, checkCount, checkFunction, checkOptions, invalid } from '../../groups/errors/checks.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, none, waitNames } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';

@@ -4,7 +4,7 @@
  * A process may keep a lock that it does not use (kept.ts), so a claim has to recall it. Any reader may do so. An
  * exclusive holder does only if its grant says so, and that grant reserves the fences of its further holds.
  */
-import type { SummaryTable } from '../../core/api/index.js';
+import type { SummaryTable } from '../../groups/api/index.js';
 import { type Machine, nameOf, nextStamp, type Saved, secondsSince, type Turn } from '../link/machine.js';
 
 /** The `permits` of a read lock. */

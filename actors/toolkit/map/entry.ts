@@ -1,5 +1,5 @@
 /** One entry of a shared map. */
-import type { Codec } from '../../core/api/index.js';
+import type { Codec } from '../../groups/api/index.js';
 import { place } from '../../../lib/heap.js';
 import { freeze, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 

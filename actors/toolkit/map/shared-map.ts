@@ -1,9 +1,9 @@
 /** `sharedMap`, and the reads of a map with a replica. */
 import type { Ref } from 'nact';
 import type { Observable, Subscriber } from 'rxjs';
-import { GroupRefused, NotAMember } from '../../core/api/index.js';
-import { checkOptions } from '../../core/errors/checks.js';
-import { lacksReplica } from '../../core/errors/lacks-replica.js';
+import { GroupRefused, NotAMember } from '../../groups/api/index.js';
+import { checkOptions } from '../../groups/errors/checks.js';
+import { lacksReplica } from '../../groups/errors/lacks-replica.js';
 import { toolNames } from '../link/handle.js';
 import { serveMap, serveShardedMap } from '../operating/map.js';
 import type { ToolListener } from '../link/link.js';

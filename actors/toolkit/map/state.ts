@@ -1,5 +1,5 @@
 /** The replicated state of one shared map. */
-import type { Codec, SummaryTable } from '../../core/api/index.js';
+import type { Codec, SummaryTable } from '../../groups/api/index.js';
 import { Heap, place } from '../../../lib/heap.js';
 import { type Packed, sizeOf } from '../../storage/codec/packed.js';
 import { BoundsClaims } from '../link/bounds.js';

@@ -2,7 +2,7 @@
  * `update`: read, compute, and compare-and-set, until that succeeds. A process runs its updates of one key in order and
  * combines them into one write, so a thousand of them do not compete with each other.
  */
-import { invalid } from '../../core/errors/checks.js';
+import { invalid } from '../../groups/errors/checks.js';
 import { pack, type Packed, unpack } from '../../storage/codec/packed.js';
 import type { WaitOptions } from '../base/types.js';
 import { limited, type Settler } from '../base/waiting.js';

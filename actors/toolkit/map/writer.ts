@@ -1,6 +1,6 @@
 /** The calls of a map that go through its group. */
 import type { Ref } from 'nact';
-import { type Codec, InvalidOption } from '../../core/api/index.js';
+import { type Codec, InvalidOption } from '../../groups/api/index.js';
 import {
   checkChoice,
   checkCount,
@@ -10,7 +10,7 @@ import {
   invalid,
   invalidData,
   onlyGiven,
-} from '../../core/errors/checks.js';
+} from '../../groups/errors/checks.js';
 import { asContents } from '../../../lib/contents.js';
 import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import type { WaitOptions } from '../base/types.js';

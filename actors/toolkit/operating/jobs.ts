@@ -1,6 +1,6 @@
 /** An operator's actions on a queue. They use an object that the program has opened, and so change no setting. */
-import { serveOperators } from '../../core/api/index.js';
-import { checkChoice, checkCount, checkName } from '../../core/errors/checks.js';
+import { serveOperators } from '../../groups/api/index.js';
+import { checkChoice, checkCount, checkName } from '../../groups/errors/checks.js';
 import { infoOf } from '../jobs/results.js';
 import { type Described, type Stage, stageNames } from '../jobs/records.js';
 import type { JobInfo, Jobs } from '../jobs/types.js';

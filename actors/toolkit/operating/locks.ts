@@ -1,6 +1,6 @@
 /** What an operator can do to locks and leaders. */
-import { serveOperators } from '../../core/api/index.js';
-import { checkKey } from '../../core/errors/checks.js';
+import { serveOperators } from '../../groups/api/index.js';
+import { checkKey } from '../../groups/errors/checks.js';
 import type { ToolLink } from '../link/link.js';
 import { nameOf } from '../link/machine.js';
 import { type LockState, seemsKept } from '../locks/state.js';

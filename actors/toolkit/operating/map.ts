@@ -1,8 +1,8 @@
 /** An operator's actions on a map. They use an object that the program has opened, and so change no setting. */
-import { domain, NotAMember, type OperatorAction, serveOperators } from '../../core/api/index.js';
-import { checkCount, checkKey, checkMillis } from '../../core/errors/checks.js';
+import { domain, NotAMember, type OperatorAction, serveOperators } from '../../groups/api/index.js';
+import { checkCount, checkKey, checkMillis } from '../../groups/errors/checks.js';
 import { asContents } from '../../../lib/contents.js';
-import { nextTurn } from '../../core/host/runtime/sleep.js';
+import { nextTurn } from '../../groups/host/runtime/sleep.js';
 import { nextNumber } from '../base/one-per.js';
 import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import { type Full, timeOf } from '../link/machine.js';

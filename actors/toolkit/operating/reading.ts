@@ -1,4 +1,4 @@
-/** What the tools' answers to operators have in common. Their forms are in `actors/core/admin/requests.ts`. */
+/** What the tools' answers to operators have in common. Their forms are in `actors/groups/admin/requests.ts`. */
 import { inspect } from 'node:util';
 import type { Tool } from '../base/types.js';
 import type { Handle } from '../link/handle.js';

@@ -1,5 +1,5 @@
 /** The replicated state of all topics: their last messages, and the patterns that processes without a replica want. */
-import type { SummaryTable } from '../../core/api/index.js';
+import type { SummaryTable } from '../../groups/api/index.js';
 import { Heap, place } from '../../../lib/heap.js';
 import { type Packed, sizeOf } from '../../storage/codec/packed.js';
 import { type Machine, nextStamp, rowsOf, type Saved, type Turn } from '../link/machine.js';

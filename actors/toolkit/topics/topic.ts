@@ -1,8 +1,8 @@
 /** `topic`, and a topic as its users see it. */
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
-import { type SendTarget, sendTo } from '../../core/api/index.js';
-import { checkCount, checkFunction, checkOptions, invalid } from '../../core/errors/checks.js';
+import { type SendTarget, sendTo } from '../../groups/api/index.js';
+import { checkCount, checkFunction, checkOptions, invalid } from '../../groups/errors/checks.js';
 import { pack, unpack } from '../../storage/codec/packed.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';

@@ -5,7 +5,7 @@
  */
 import type { Ref } from 'nact';
 import { withoutContents } from '../../../lib/contents.js';
-import { environment, type GroupsOptions } from '../../core/api/index.js';
+import { environment, type GroupsOptions } from '../../groups/api/index.js';
 import { formerCounts } from '../../legacy/limiter-names.js';
 import {
   type Allowance,

@@ -5,7 +5,7 @@
  */
 import session, { type SessionData } from 'express-session';
 import type { Ref } from 'nact';
-import type { GroupsOptions } from '../../core/api/index.js';
+import type { GroupsOptions } from '../../groups/api/index.js';
 import type { WaitOptions } from '../../toolkit/index.js';
 import { checkOptions } from './node.js';
 import { sessionOptionNames, Sessions, type SessionStoreOptions, settle } from './sessions.js';

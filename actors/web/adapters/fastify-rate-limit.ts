@@ -5,7 +5,7 @@
  */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
-import { environment, type GroupsOptions } from '../../core/api/index.js';
+import { environment, type GroupsOptions } from '../../groups/api/index.js';
 import {
   type Allowance,
   rateLimit,

@@ -5,7 +5,7 @@
  */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
-import { type GroupsOptions, InvalidOption } from '../../core/api/index.js';
+import { type GroupsOptions, InvalidOption } from '../../groups/api/index.js';
 import type { WaitOptions } from '../../toolkit/index.js';
 import { checkOptions } from './node.js';
 import { type Session, sessionOptionNames, Sessions, type SessionStoreOptions, settle, timeLeft } from './sessions.js';

@@ -6,7 +6,7 @@
 import { EventEmitter } from 'node:events';
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
-import { type GroupsOptions, InvalidOption } from '../../core/api/index.js';
+import { type GroupsOptions, InvalidOption } from '../../groups/api/index.js';
 import type { ShardOptions, SharedMapOptions, WaitOptions } from '../../toolkit/index.js';
 import { inBatches, StoreMap } from './maps.js';
 import { checkedFlag, checkOptions, mapOptionNames, shardOptionNames } from './node.js';

@@ -1,6 +1,6 @@
 /** The map behind the stores for sessions and Keyv, with or without shards. */
 import type { Ref } from 'nact';
-import { environment, type GroupsOptions } from '../../core/api/index.js';
+import { environment, type GroupsOptions } from '../../groups/api/index.js';
 import {
   type MapEntry,
   type ShardedMap,

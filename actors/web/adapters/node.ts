@@ -5,7 +5,7 @@
 import cluster from 'node:cluster';
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { type Ref, start } from 'nact';
-import { groups, type GroupsOptions, InvalidOption, leaveDomain } from '../../core/api/index.js';
+import { groups, type GroupsOptions, InvalidOption, leaveDomain } from '../../groups/api/index.js';
 import { listenAfter } from './listening.js';
 
 /** What an adapter has opened, and its node. */

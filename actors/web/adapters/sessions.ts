@@ -8,7 +8,7 @@
 import { callbackify } from 'node:util';
 import type { Ref } from 'nact';
 import { withoutContents } from '../../../lib/contents.js';
-import type { GroupsOptions } from '../../core/api/index.js';
+import type { GroupsOptions } from '../../groups/api/index.js';
 import type { MapEntry, ShardOptions, SharedMapOptions } from '../../toolkit/index.js';
 import { StoreMap } from './maps.js';
 import { mapOptionNames, shardOptionNames } from './node.js';

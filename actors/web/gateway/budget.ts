@@ -1,5 +1,5 @@
 /** Bounds what each client, and all together, can make a gateway hold. */
-import { checkCount, checkOptions, invalid } from '../../core/errors/checks.js';
+import { checkCount, checkOptions, invalid } from '../../groups/errors/checks.js';
 import { Problem } from './problem.js';
 import type { GatewayLimits } from './types.js';
 

@@ -1,6 +1,6 @@
 /** Serves calls and reads. */
 import { AsyncResource } from 'node:async_hooks';
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 import { type Caller, CallFailed } from '../../objects/index.js';
 import { stackOf, thrownOf } from '../../storage/codec/thrown.js';
 import type { Limits } from './budget.js';

@@ -1,5 +1,5 @@
 /** Warns of values that JSON changes, once for each place. */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 
 /** Gives what `jsonOf` takes as `onChanged`. `where` is an exposed name or method, and never a client's text. */
 export type ChangeWarner = (where: string) => (what: string) => void;

@@ -1,7 +1,7 @@
 /** Checks what a program lists, and gives objects, actors and maps one form. Nothing else can be reached. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { filter, firstValueFrom, map, Observable, throwError, timeout } from 'rxjs';
-import { events, type GroupEvent, type GroupRef, InvalidOption, NotAMember, read } from '../../core/api/index.js';
+import { events, type GroupEvent, type GroupRef, InvalidOption, NotAMember, read } from '../../groups/api/index.js';
 import {
   callAs,
   type Caller,
@@ -17,10 +17,10 @@ import {
 } from '../../objects/index.js';
 import { type Sharded, watchEntry } from '../../sharding/index.js';
 import type { ShardedMap, SharedMap } from '../../toolkit/index.js';
-import { checkChoice, checkFunction, checkOptions, invalid } from '../../core/errors/checks.js';
+import { checkChoice, checkFunction, checkOptions, invalid } from '../../groups/errors/checks.js';
 import { type CallTitle, titleOfCall } from '../../objects/model/failing.js';
 import type { Any, Inferred } from '../../objects/model/inferring.js';
-import { isLackOfReplica } from '../../core/errors/lacks-replica.js';
+import { isLackOfReplica } from '../../groups/errors/lacks-replica.js';
 import type { Mistaken, OnlyKnown, Picked } from './mistakes.js';
 import { Problem, quoted } from './problem.js';
 import type { QueryRules, QuerySignatures } from './queries/types.js';

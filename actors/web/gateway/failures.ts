@@ -3,7 +3,7 @@
  * server is slow or frozen, so it asks that.
  */
 import { EMPTY, type Observable, Subscription } from 'rxjs';
-import { type Environment, type GroupRef, type View, views } from '../../core/api/index.js';
+import { type Environment, type GroupRef, type View, views } from '../../groups/api/index.js';
 
 /** After so many milliseconds a load balancer should have dropped the process too. */
 const recentMillis = 60_000;

@@ -1,8 +1,8 @@
 /** `gateway`: checks the options, and gives a server to each mount. */
 import type { IncomingMessage } from 'node:http';
 import type { Ref } from 'nact';
-import { environment, InvalidOption } from '../../core/api/index.js';
-import { checkName, checkOptions, invalid } from '../../core/errors/checks.js';
+import { environment, InvalidOption } from '../../groups/api/index.js';
+import { checkName, checkOptions, invalid } from '../../groups/errors/checks.js';
 import { limitsIn } from './budget.js';
 import { Exposure } from './exposing.js';
 import { mountInFastify } from './mounts/fastify.js';

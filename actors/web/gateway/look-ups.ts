@@ -2,7 +2,7 @@
  * The calls of `authenticate` and `allow` that requests wait for. No heartbeat can go out meanwhile: the program may still
  * set cookies, and servers and proxies drop the body of a request whose answer has begun.
  */
-import { inEmptyContext } from '../../core/host/runtime/async-context.js';
+import { inEmptyContext } from '../../groups/host/runtime/async-context.js';
 import type { Exchange } from './exchange.js';
 import { unavailable } from './problem.js';
 

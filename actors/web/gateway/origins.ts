@@ -1,5 +1,5 @@
 /** Keeps the pages of other sites out: a browser would send them its user's cookies. */
-import { invalid } from '../../core/errors/checks.js';
+import { invalid } from '../../groups/errors/checks.js';
 import type { Exchange } from './exchange.js';
 import { Problem, quoted } from './problem.js';
 

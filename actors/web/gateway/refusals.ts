@@ -1,7 +1,7 @@
 /** The rule `errors` of a method: a name releases an error's message, and a class also its fields. */
-import { InvalidOption } from '../../core/api/index.js';
-import { invalid } from '../../core/errors/checks.js';
-import { type ErrorClass, type ErrorClasses, errorClassesOf, listedErrorsOf } from '../../core/errors/classes.js';
+import { InvalidOption } from '../../groups/api/index.js';
+import { invalid } from '../../groups/errors/checks.js';
+import { type ErrorClass, type ErrorClasses, errorClassesOf, listedErrorsOf } from '../../groups/errors/classes.js';
 import { fieldKeysOf, textMax } from '../../storage/codec/thrown.js';
 import { jsonOf } from './json.js';
 import { Problem } from './problem.js';

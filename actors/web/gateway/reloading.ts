@@ -1,5 +1,5 @@
 /** With the node's option `reload`, a new gateway has the edited rules. The open pages of earlier ones must come to it. */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 
 /** The streams of a gateway. */
 interface Renewable {

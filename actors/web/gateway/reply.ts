@@ -2,7 +2,7 @@
  * The answer to a call or a read. For a client that asks with `v=2`, it becomes a stream once there is progress or the
  * outcome is late. The stream's heartbeats let the client tell a slow method from a frozen gateway.
  */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 import type { Limits } from './budget.js';
 import type { Outcome, Visit } from './exchange.js';
 import { valuesIn } from './input.js';

@@ -1,9 +1,9 @@
 /** Serves a request, whichever framework has passed it on. See docs/reference/wire.md. */
-import type { Environment } from '../../core/api/index.js';
+import type { Environment } from '../../groups/api/index.js';
 import type { User } from '../../objects/index.js';
-import { invalid } from '../../core/errors/checks.js';
+import { invalid } from '../../groups/errors/checks.js';
 import { stackOf, thrownOf } from '../../storage/codec/thrown.js';
-import { Scope } from '../../core/host/runtime/async-context.js';
+import { Scope } from '../../groups/host/runtime/async-context.js';
 import { Budget, type Limits, Share } from './budget.js';
 import type { Exposure } from './exposing.js';
 import { Calls } from './calls.js';

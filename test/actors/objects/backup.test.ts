@@ -18,7 +18,7 @@ import { stageOf } from '../../harness/stage.js';
 import { patient, system as systemAt } from '../../harness/systems.js';
 import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 
 const hour = 3_600_000;

@@ -1,9 +1,9 @@
 /** Calls, sends, timers and watchers of objects, through a crash of each node. */
 import test from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { read } from '../../../actors/index.js';
-import { followDomain } from '../../../actors/core/messages/remote.js';
+import { followDomain } from '../../../actors/groups/messages/remote.js';
 import { defineObject, emitted, spawnObjects, watch } from '../../../actors/objects/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { secondTier } from '../../harness/tiers.js';

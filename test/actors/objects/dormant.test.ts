@@ -2,7 +2,7 @@
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { environment } from '../../../actors/index.js';
-import { tabletsOf } from '../../../actors/core/api/tablets.js';
+import { tabletsOf } from '../../../actors/groups/api/tablets.js';
 import type { ObjectProps } from '../../../actors/objects/index.js';
 import { rowStore } from '../../../actors/objects/replica/rows/rows.js';
 import { TabletStore } from '../../../actors/objects/replica/stored/store.js';

@@ -1,7 +1,7 @@
 /** A failure says where to look: in the log, in the list of failed messages, and in `explain`. */
 import test from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { type Environment, explain } from '../../../actors/index.js';
 import { BrokenInvariant, isBrokenInvariant } from '../../../actors/objects/model/assert.js';
 import { forUser } from '../../../actors/objects/model/describing.js';
@@ -10,7 +10,7 @@ import { areas, under } from '../../../actors/objects/replica/rows/areas.js';
 import { layersOf } from '../../../actors/objects/spawn.js';
 import { chore } from '../../../actors/objects/serving/chore.js';
 import { ProtocolBug } from '../../../lib/assert.js';
-import { askingAt } from '../core/admin/asking.js';
+import { askingAt } from '../groups/admin/asking.js';
 import { coldProps } from './cold/rows.js';
 import { domainOf, never, nodes, script, spawnLists, started, upTo } from './scripted.js';
 

@@ -1,14 +1,14 @@
 /** What the last release has stored before its switch: memos of inner calls without a journal, and failed sends. */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { callAs } from '../../../actors/objects/index.js';
 import type { Shared } from '../../../actors/objects/replica/records/shard.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
 import { needing } from '../../system/processes/release.js';
-import { type Library, type Program, upgraded } from '../core/deploying/last-release.js';
-import { askingAt } from '../core/admin/asking.js';
+import { type Library, type Program, upgraded } from '../groups/deploying/last-release.js';
+import { askingAt } from '../groups/admin/asking.js';
 import { thawedShard } from './cold/thaw.js';
 import { fail, type Lists, never, outcomes, script, spawnLists, upTo } from './scripted.js';
 

@@ -4,7 +4,7 @@ import type { Ref } from 'nact';
 import { read } from '../../../actors/index.js';
 import { callAs, type ObjectProps, watch } from '../../../actors/objects/index.js';
 import { secondTier } from '../../harness/tiers.js';
-import { askingAt } from '../core/admin/asking.js';
+import { askingAt } from '../groups/admin/asking.js';
 import { fail, type Lists, never, nodes, outcomes, script, seen, spawnLists, started, upTo } from './scripted.js';
 
 type Script = Parameters<typeof script>[0];

@@ -17,7 +17,7 @@ import { testDomain } from '../../../actors/testkit/index.js';
 import { runCli } from '../../harness/commands.js';
 import { patient, rememberingLogger, system as systemAt } from '../../harness/systems.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
-import { askingAt } from '../core/admin/asking.js';
+import { askingAt } from '../groups/admin/asking.js';
 
 context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { callAs, defineObject, spawnObjects } from '../../../actors/objects/index.js';
-import { askingAt } from '../core/admin/asking.js';
+import { askingAt } from '../groups/admin/asking.js';
 import { fail, outcomes, script, started } from './scripted.js';
 
 const group = 'lists+0of1';

@@ -2,7 +2,7 @@
 import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { environment } from '../../../actors/index.js';
 import {
   CallFailed,

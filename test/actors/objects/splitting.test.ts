@@ -1,7 +1,7 @@
 /** A type of objects begins as one group. What its callers see goes on through splits, and through crashes in them. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { InvalidOption } from '../../../actors/index.js';
 import { defineObject, emitted, type ObjectProps, spawnObjects } from '../../../actors/objects/index.js';
 import { watch } from '../../../actors/sharding/index.js';

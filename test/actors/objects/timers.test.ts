@@ -3,7 +3,7 @@ import test from 'ava';
 import { explain } from '../../../actors/index.js';
 import { defineObject } from '../../../actors/objects/index.js';
 import { testObject } from '../../../actors/testkit/index.js';
-import { askingAt } from '../core/admin/asking.js';
+import { askingAt } from '../groups/admin/asking.js';
 import { nodes, script, started } from './scripted.js';
 
 for (const attempts of [2, 16]) {

@@ -1,7 +1,7 @@
 /** `watch` and `emitted`, and the terms of a layer, on which objects stand. */
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { groupRef, multicast, read } from '../../../actors/index.js';
 import { emitted, watch } from '../../../actors/objects/index.js';
 import type { KeyedContext } from '../../../actors/sharding/index.js';

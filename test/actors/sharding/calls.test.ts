@@ -13,7 +13,7 @@ import {
   type ReplicatedContext,
   spawnReplicated,
 } from '../../../actors/index.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { type KeyedContext, spawnSharded } from '../../../actors/sharding/index.js';
 import { shardOf } from '../../../actors/sharding/keys.js';
 import { secondTier } from '../../harness/tiers.js';

@@ -1,6 +1,6 @@
 /** When a round of commits waits for more (rule Z12). */
 import test from 'ava';
-import type { Timer } from '../../../actors/core/host/runtime/runtime.js';
+import type { Timer } from '../../../actors/groups/host/runtime/runtime.js';
 import { CommitDelay } from '../../../actors/sharding/serving/commit-delay.js';
 
 function timed() {

@@ -6,7 +6,7 @@ import { explain, type GroupRef, leave, multicast, read, ShardLost, spawnReplica
 import { registerMetrics } from '../../../actors/operations/telemetry/prometheus.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { secondTier } from '../../harness/tiers.js';
-import { askingAt } from '../core/admin/asking.js';
+import { askingAt } from '../groups/admin/asking.js';
 import { first, keysUpTo, type Lists, lists, placementOf, readAll, started, writeAll } from './kit.js';
 
 function table(actors: Lists, name: string) {

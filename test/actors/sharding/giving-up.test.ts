@@ -1,8 +1,8 @@
 /** An operator gives up a durable shard of which a host still has an old log. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
-import { storedGroups } from '../../../actors/core/admin/deleting.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
+import { storedGroups } from '../../../actors/groups/admin/deleting.js';
 import type { SimulatedDisk } from '../../../actors/testkit/disk.js';
 import { secondTier, sweep } from '../../harness/tiers.js';
 import { lists, placementOf, readAll, started, writeAll } from './kit.js';

@@ -1,7 +1,7 @@
 /** Actors and helpers that the tests of sharded actors share. */
 import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { multicast, read } from '../../../actors/index.js';
 import {
   type KeyedContext,

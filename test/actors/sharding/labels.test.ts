@@ -2,11 +2,11 @@
 import test from 'ava';
 import { switchVersion } from '../../../actors/index.js';
 import { encodeValue } from '../../../actors/storage/codec/values.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
-import { Fleet, programOf } from '../core/deploying/fleet.js';
-import { askingAt } from '../core/admin/asking.js';
+import { Fleet, programOf } from '../groups/deploying/fleet.js';
+import { askingAt } from '../groups/admin/asking.js';
 import { lists, readAll, started, writeAll } from './kit.js';
 
 function label(key: string): string {

@@ -1,6 +1,6 @@
 /** `keys()`: its pages, its prefix and its cost. */
 import test from 'ava';
-import { KeyListings } from '../../../actors/core/host/replica/key-listings.js';
+import { KeyListings } from '../../../actors/groups/host/replica/key-listings.js';
 import { createRandom, integer, pick } from '../../../transport/simulation/random.js';
 import { first, keysUpTo, listed, lists, started, writeAll } from './kit.js';
 

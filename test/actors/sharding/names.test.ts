@@ -3,8 +3,8 @@ import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref, spawnStateless } from 'nact';
 import { deleteGroup } from '../../../actors/operations/cli/group-commands.js';
 import type { CommandContext } from '../../../actors/operations/cli/operating.js';
-import { tell } from '../../../actors/core/host/host.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { tell } from '../../../actors/groups/host/host.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import {
   type AuthorizeRequest,
   groupRef,
@@ -15,10 +15,10 @@ import {
   spawnMember,
   spawnReplicated,
 } from '../../../actors/index.js';
-import { operatorWithin } from '../../../actors/core/admin/admin-endpoint.js';
+import { operatorWithin } from '../../../actors/groups/admin/admin-endpoint.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { testDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
-import { askingAt } from '../core/admin/asking.js';
+import { askingAt } from '../groups/admin/asking.js';
 
 const name = 'x+1of4';
 const counter = (system: Ref<never>, group = name, durable = false) =>

@@ -2,11 +2,11 @@
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { firstValueFrom, map } from 'rxjs';
-import { outside } from '../../../actors/core/host/nact/nact-internals.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
-import { groupHolding } from '../../../actors/core/host/shard-route.js';
+import { outside } from '../../../actors/groups/host/nact/nact-internals.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
+import { groupHolding } from '../../../actors/groups/host/shard-route.js';
 import { ask, environment, groupRef, multicast, spawnReplicated } from '../../../actors/index.js';
-import { keyedRef } from '../../../actors/core/messages/references.js';
+import { keyedRef } from '../../../actors/groups/messages/references.js';
 import { type KeyedContext, type ShardedProps, spawnSharded } from '../../../actors/sharding/index.js';
 import { shardOf } from '../../../actors/sharding/keys.js';
 import { testDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';

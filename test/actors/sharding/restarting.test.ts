@@ -1,6 +1,6 @@
 /** What keeps a restart of durable shards short and quiet. */
 import test, { type ExecutionContext } from 'ava';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { explain } from '../../../actors/index.js';
 import type { SimulatedDisk } from '../../../actors/testkit/disk.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';

@@ -1,6 +1,6 @@
 /** Who orders the shards (rule Z9). */
 import test from 'ava';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { keysUpTo, lists, orderedBy, started, writeAll } from './kit.js';

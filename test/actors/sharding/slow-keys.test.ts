@@ -1,7 +1,7 @@
 /** The log, `explain` and timeouts name the key that holds a shard up. */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, start } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { ask, explain, groups, leaveDomain, read } from '../../../actors/index.js';
 import { type KeyedFunc, spawnSharded } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';

@@ -2,8 +2,8 @@
 import test from 'ava';
 import { dispatch, type Ref, stop } from 'nact';
 import { explain, multicast, read, ShardLost, spawnReplicated } from '../../../actors/index.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
-import { beginRejoin } from '../../../actors/core/member/lifecycle.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
+import { beginRejoin } from '../../../actors/groups/member/lifecycle.js';
 import type { KeyedContext } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { secondTier } from '../../harness/tiers.js';

@@ -1,7 +1,7 @@
 /** The actors of different names and the groups that splits make take turns (rule Z9). */
 import test from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import type { Config, GroupState } from '../../../lib/membership/configuration.js';

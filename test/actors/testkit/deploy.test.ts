@@ -22,7 +22,7 @@ import {
   type TestDomain,
   type TestNode,
 } from '../../../actors/testkit/index.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { secondTier } from '../../harness/tiers.js';
 
 type Till = GroupRef<number, number>;

@@ -4,7 +4,7 @@ import { dispatch, type Ref } from 'nact';
 import { environment, explain, groupRef, spawnReplicated } from '../../../actors/index.js';
 import { NotInTime, ReplicasDiffer, type TestDomain } from '../../../actors/testkit/index.js';
 import { jobs, lock, sharedMap } from '../../../actors/toolkit/index.js';
-import { type Ctx, gotBy, messagesOf, recorder, started } from '../core/composing/kit.js';
+import { type Ctx, gotBy, messagesOf, recorder, started } from '../groups/composing/kit.js';
 import { phrases } from '../../harness/phrases.js';
 import { secondTier } from '../../harness/tiers.js';
 

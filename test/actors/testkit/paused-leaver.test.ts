@@ -1,6 +1,6 @@
 /** A process that is held up while it closes its files and sockets stays until it continues or crashes. */
 import test from 'ava';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { leaveDomain, multicast, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 

@@ -1,7 +1,7 @@
 /** Real members go through their phases in the simulator, on the run loop of production. */
 import test from 'ava';
 import { dispatch } from 'nact';
-import { memberOf } from '../../../actors/core/host/registry.js';
+import { memberOf } from '../../../actors/groups/host/registry.js';
 import {
   events,
   type GroupRef,
@@ -12,7 +12,7 @@ import {
   spawnReplicated,
   status,
 } from '../../../actors/index.js';
-import { beginRejoin } from '../../../actors/core/member/lifecycle.js';
+import { beginRejoin } from '../../../actors/groups/member/lifecycle.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { secondTier } from '../../harness/tiers.js';
 

@@ -1,7 +1,7 @@
 /** Whatever the wall clocks do, a ttl, a delay and a window take as long as they say: never less, and not for ever. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { environment } from '../../../actors/index.js';
 import { jobs, rateLimit, sharedMap, topic } from '../../../actors/toolkit/index.js';
 import { secondTier } from '../../harness/tiers.js';

@@ -1,15 +1,15 @@
 /** A process keeps a lock after its release. Its users notice nothing of that but the speed. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import type { LocalMember } from '../../../actors/core/host/host.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import type { LocalMember } from '../../../actors/groups/host/host.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { domain, environment } from '../../../actors/index.js';
-import { advance } from '../../../actors/core/member/lifecycle.js';
+import { advance } from '../../../actors/groups/member/lifecycle.js';
 import type { TestDomainOptions } from '../../../actors/testkit/index.js';
 import { type Hold, type Lock, lock, sharedMap, whileLeader } from '../../../actors/toolkit/index.js';
 import type { LockState } from '../../../actors/toolkit/locks/state.js';
 import type { Handle } from '../../../actors/toolkit/link/handle.js';
-import { askingAt } from '../core/admin/asking.js';
+import { askingAt } from '../groups/admin/asking.js';
 import { times, trio } from './trio.js';
 
 const title = "lock 'till'";

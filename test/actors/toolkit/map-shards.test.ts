@@ -1,13 +1,13 @@
 /** `sharedMap` with shards, in the test kit. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { domain, environment, ShardLost } from '../../../actors/index.js';
-import { decodeShown, encodeShown } from '../../../actors/core/admin/values.js';
+import { decodeShown, encodeShown } from '../../../actors/groups/admin/values.js';
 import type { TestDomainOptions } from '../../../actors/testkit/index.js';
 import { type SpawnedMap, sharedMap, type ShardOptions, type SharedMapOptions } from '../../../actors/toolkit/index.js';
 import { secondTier } from '../../harness/tiers.js';
-import { askingAt } from '../core/admin/asking.js';
+import { askingAt } from '../groups/admin/asking.js';
 import { times, trio } from './trio.js';
 
 type Options<Value> = SharedMapOptions<Value> & ShardOptions;

@@ -1,6 +1,6 @@
 /** A sharded map begins as one group. Its users notice nothing of a split. */
 import test from 'ava';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
 import { sweep } from '../../harness/tiers.js';
 import { keysUpTo, listed } from '../sharding/kit.js';

@@ -8,7 +8,7 @@ import { LimitState } from '../../../actors/toolkit/limits/state.js';
 import type { Machine, Steps, Turn } from '../../../actors/toolkit/link/machine.js';
 import { emptyState } from '../../../actors/toolkit/link/sessions.js';
 import { MapState } from '../../../actors/toolkit/map/state.js';
-import type { View } from '../../../actors/core/types/views.js';
+import type { View } from '../../../actors/groups/types/views.js';
 import { chance, createRandom, integer, type SimulationRandom } from '../../../transport/simulation/random.js';
 import { sweep } from '../../harness/tiers.js';
 import { load, needing } from '../../system/processes/release.js';

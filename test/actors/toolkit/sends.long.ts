@@ -2,7 +2,7 @@
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { jobs, topic } from '../../../actors/toolkit/index.js';
-import { type Ctx, drained, messagesOf, recorder, upTo } from '../core/composing/kit.js';
+import { type Ctx, drained, messagesOf, recorder, upTo } from '../groups/composing/kit.js';
 import { collect, trio } from './trio.js';
 
 function open(system: Ref<unknown>) {

@@ -6,7 +6,7 @@ import { type JobContext, jobs, type JobsOptions, lock, sharedMap, topic } from 
 import { JobState } from '../../../actors/toolkit/jobs/state.js';
 import { SendGate } from '../../../actors/toolkit/link/send-gate.js';
 import { secondTier } from '../../harness/tiers.js';
-import { type Ctx, drained, messagesOf, recorder, upTo } from '../core/composing/kit.js';
+import { type Ctx, drained, messagesOf, recorder, upTo } from '../groups/composing/kit.js';
 import { collect, trio } from './trio.js';
 
 const onDisk = { groups: { directory: 'data' } };

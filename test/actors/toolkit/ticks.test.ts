@@ -1,7 +1,7 @@
 /** The tools keep time by the prop `deadline`: with few messages, whoever is the oldest, and without a system state. */
 import test from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { sharedMap, type SharedMapOptions } from '../../../actors/toolkit/index.js';
 import { trio } from './trio.js';
 

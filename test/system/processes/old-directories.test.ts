@@ -4,7 +4,7 @@ import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { Nobody, start } from 'nact';
 import { RateLimitStore } from '../../../actors/web/adapters/express-rate-limit.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import * as core from '../../../actors/index.js';
 import * as tools from '../../../actors/toolkit/index.js';
 import { stageOf } from '../../harness/stage.js';

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { start } from 'nact';
-import type * as Registry from '../../../actors/core/host/registry.js';
+import type * as Registry from '../../../actors/groups/host/registry.js';
 import type * as Core from '../../../actors/index.js';
 import type { Setup } from './upgrading-node.js';
 import { thisTree } from './release.js';

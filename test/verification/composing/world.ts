@@ -1,6 +1,6 @@
 /** The domain of one run, its traffic, and what can happen to it. */
 import { dispatch, type Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { CannotForce, domain as domainOf, explain, leave, leaveDomain, multicast } from '../../../actors/index.js';
 import { type TestDomain, testDomain } from '../../../actors/testkit/index.js';
 import type { Traced } from '../../../lib/trace/format.js';

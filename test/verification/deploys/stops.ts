@@ -1,5 +1,5 @@
 /** A hasty operator, who stops any node in the first moment in which `readiness` allows it. */
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { readiness, type Readiness } from '../../../actors/index.js';
 import { nameOf } from '../../../lib/ids.js';
 import { between, chance, pick } from '../../../transport/simulation/random.js';

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import type { Ref } from 'nact';
-import type { Host } from '../../../actors/core/host/host.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import type { Host } from '../../../actors/groups/host/host.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { domain, explain, groupRef, multicast, read, spawnReplicated } from '../../../actors/index.js';
 import type { GroupRef, MulticastOptions } from '../../../actors/index.js';
 import { TestDomain } from '../../../actors/testkit/domain.js';

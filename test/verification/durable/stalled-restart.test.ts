@@ -1,6 +1,6 @@
 /** Which stalls decide whether a death counts (D15). */
 import test from 'ava';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { multicast, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { append } from '../../harness/systems.js';

@@ -1,6 +1,6 @@
 /** L6: a member that waits for a log or a holder keeps no message from its node's other groups. */
 import test from 'ava';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { ask, explain, groupRef, read, spawnReplicated, type Context } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { isDue } from '../../../lib/p2p/past.js';

@@ -12,12 +12,12 @@ import {
   SystemState,
   outlineOf,
   type Span,
-} from '../../../actors/core/host/replica/system-state.js';
-import { PageReader, pagesOf } from '../../../actors/core/member/composing/system-pages.js';
-import { applyMarker } from '../../../actors/core/member/composing/receiving.js';
-import { SendLog, tagOf } from '../../../actors/core/queues/send-log.js';
-import { PendingTimer } from '../../../actors/core/queues/timers.js';
-import { NotDecodable } from '../../../actors/core/errors/errors.js';
+} from '../../../actors/groups/host/replica/system-state.js';
+import { PageReader, pagesOf } from '../../../actors/groups/member/composing/system-pages.js';
+import { applyMarker } from '../../../actors/groups/member/composing/receiving.js';
+import { SendLog, tagOf } from '../../../actors/groups/queues/send-log.js';
+import { PendingTimer } from '../../../actors/groups/queues/timers.js';
+import { NotDecodable } from '../../../actors/groups/errors/errors.js';
 import type { Target } from './fuzz.js';
 
 /** The result, or undefined if the parser refuses its input as it should. */

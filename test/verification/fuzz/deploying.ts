@@ -4,8 +4,8 @@ import { encode } from '../../../actors/storage/codec/encoder.js';
 import { printAt } from '../../../actors/storage/codec/fingerprint.js';
 import { announcementIn, switchIn, versionIn, versionPage } from '../../../actors/storage/codec/version-marks.js';
 import { noRefs } from '../../../actors/storage/codec/wire-format.js';
-import { type Message, messageIn } from '../../../actors/core/member/comparing/messages.js';
-import { firstMismatch } from '../../../actors/core/queues/results.js';
+import { type Message, messageIn } from '../../../actors/groups/member/comparing/messages.js';
+import { firstMismatch } from '../../../actors/groups/queues/results.js';
 import { unlessRefused } from './composing.js';
 import type { Target } from './fuzz.js';
 

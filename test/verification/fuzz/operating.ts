@@ -1,8 +1,8 @@
 /** What an operator sends to a node and gets back, and the files that it imports. */
 import { deepStrictEqual, ok } from 'node:assert/strict';
-import { AdminServer } from '../../../actors/core/admin/admin-server.js';
+import { AdminServer } from '../../../actors/groups/admin/admin-server.js';
 import { NoValue } from '../../../actors/operations/json-reading.js';
-import { PartialMessage } from '../../../actors/core/admin/encryption.js';
+import { PartialMessage } from '../../../actors/groups/admin/encryption.js';
 import { entryIn, lineOf } from '../../../actors/operations/cli/entry-lines.js';
 import { PartMaker } from '../../../actors/operations/cli/import-parts.js';
 import { lineOfObject, recordIn } from '../../../actors/operations/cli/object-lines.js';
@@ -14,7 +14,7 @@ import { adminRpc, isOfOperator, type Said } from '../../../lib/inspection/admin
 import { drawShare } from '../../../transport/encryption/key-agreement.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import type { Target } from './fuzz.js';
-import { decodeRows, encodeRows } from '../../../actors/core/admin/backup/row-pages.js';
+import { decodeRows, encodeRows } from '../../../actors/groups/admin/backup/row-pages.js';
 
 function bytesOf(...all: readonly Said[]): Uint8Array {
   const w = new Writer();

@@ -2,7 +2,7 @@
 import { deepStrictEqual, strictEqual } from 'node:assert/strict';
 import { isIPv4 } from 'node:net';
 import { streamMessageBytesMax } from '../../../lib/limits.js';
-import { NotDecodable } from '../../../actors/core/errors/errors.js';
+import { NotDecodable } from '../../../actors/groups/errors/errors.js';
 import { PacketTap, followedMax } from '../../../actors/operations/inspector/packet-tap.js';
 import { Sampling } from '../../../actors/operations/inspector/sampling.js';
 import { SnapshotDecoder, stateEncoder, StateRefused } from '../../../actors/storage/codec/snapshot.js';
@@ -17,7 +17,7 @@ import { parseAsk, parseSend } from '../../../actors/operations/cli/member-send.
 import { contextBytes, contextIfFits, messageAt } from '../../../actors/storage/codec/trace-context.js';
 import { decodeWith, encodeValue, encodeWith } from '../../../actors/storage/codec/values.js';
 import { noRefs } from '../../../actors/storage/codec/wire-format.js';
-import { readSummaries } from '../../../actors/core/host/reports/summaries.js';
+import { readSummaries } from '../../../actors/groups/host/reports/summaries.js';
 import { flushMessage } from '../../../lib/wire/flush-messages.js';
 import { routingMessage } from '../../../lib/wire/routing-messages.js';
 import { linkContext, linkMessage } from '../../../lib/links/messages.js';

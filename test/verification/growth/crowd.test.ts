@@ -3,7 +3,7 @@ import test from 'ava';
 import { dispatch, type Ref, spawnStateless, stop } from 'nact';
 import { read, spawnReplicated, multicast } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { secondTier } from '../../harness/tiers.js';
 
 secondTier('twenty nodes that start at once agree through loss, the crash of the oldest and a partition', async (t) => {

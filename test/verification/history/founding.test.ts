@@ -3,7 +3,7 @@ import test from 'ava';
 import { domain, readiness } from '../../../actors/index.js';
 import { NotInTime, testDomain } from '../../../actors/testkit/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { holdBack } from '../../harness/simulated-faults.js';
 import { type Options, Site } from './site.js';
 

@@ -1,6 +1,6 @@
 /** Only knowledge justifies forgetting: the scenarios of J14, Q2, Q5 and Q8 in docs/internals/protocol.md, as callers see them. */
 import test from 'ava';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { domain as domainOf, DomainRefused, ready } from '../../../actors/index.js';
 import { holdBack, keepLatePackets, rejectInCuts } from '../../harness/simulated-faults.js';
 import { phrases } from '../../harness/phrases.js';

@@ -1,6 +1,6 @@
 /** Voters that come back on their directories with new names and ports (rules Q2 and Q9). */
 import test from 'ava';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { domain as domainOf, explain, multicast, read, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { nameOf } from '../../../lib/ids.js';

@@ -14,7 +14,7 @@ import {
 import { Caller } from './caller.js';
 import type { Surroundings } from './surroundings.js';
 import { Conditions } from './conditions.js';
-import { leaveMillisMax } from '../../../actors/core/node/leave-domain.js';
+import { leaveMillisMax } from '../../../actors/groups/node/leave-domain.js';
 import { type Fact, failureBy, type Fields, only } from './facts.js';
 import { remedies } from './operator.js';
 import type { Plan } from './plan.js';

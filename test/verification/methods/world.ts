@@ -1,9 +1,9 @@
 /** The simulated domain of a round. Two nodes only call: `caller`, which a course may kill, and `witness`. */
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { explain, leaveDomain, read } from '../../../actors/index.js';
 import { TestDomain } from '../../../actors/testkit/domain.js';
-import { askingAt } from '../../actors/core/admin/asking.js';
+import { askingAt } from '../../actors/groups/admin/asking.js';
 import { type Case, caseIdIn } from './case.js';
 import { piecesOf } from './code.js';
 import { type Course, holdersOf, type Level, levels, type Strike } from './courses.js';

@@ -266,7 +266,7 @@ export const mutants: readonly Mutant[] = [
     rule: 'N4',
     name: 'a lease is judged by the monotonic clock alone',
     why: 'After a sleep, a read comes before the core has seen the step of the wall clock.',
-    file: 'actors/core/api/lease.ts',
+    file: 'actors/groups/api/lease.ts',
     find: 'return Math.max(now, runtime.wall() - wall);',
     replace: 'return now;',
     test: 'test/verification/history/leases.test.ts',

@@ -69,7 +69,7 @@ export const mutants: readonly Mutant[] = [
     file: 'lib/node/resuming-sends.ts',
     find: "node.domain?.rules.quorum === 'majority'",
     replace: 'false',
-    test: 'test/actors/core/losses.test.ts',
+    test: 'test/actors/groups/losses.test.ts',
     title: 'a dispatch during a wedge arrives although the quorum is back for a moment before the exclusion',
   },
   {
@@ -99,7 +99,7 @@ export const mutants: readonly Mutant[] = [
     file: 'lib/membership/notices.ts',
     find: 'postings.some(({ isPosted }) => !isPosted)',
     replace: 'postings.length < 0',
-    test: 'test/actors/core/exclusion-notices.test.ts',
+    test: 'test/actors/groups/exclusion-notices.test.ts',
     title: 'D24: nothing is confirmed without a stalled process until its letterbox has the notice',
   },
   {
@@ -109,7 +109,7 @@ export const mutants: readonly Mutant[] = [
     file: 'lib/node/former.ts',
     find: 'isOutdated: wentOnWithout(node, node.domain, group)',
     replace: 'isOutdated: false',
-    test: 'test/actors/core/exclusion-notices.test.ts',
+    test: 'test/actors/groups/exclusion-notices.test.ts',
     title: 'D24: without a directory, a process that wakes alone drops what the others have changed',
   },
   {
@@ -119,7 +119,7 @@ export const mutants: readonly Mutant[] = [
     file: 'lib/membership/directories.ts',
     find: 'used.some((each) => isSame(each, own))',
     replace: 'true',
-    test: 'test/actors/core/directories.test.ts',
+    test: 'test/actors/groups/directories.test.ts',
     title: 'D25: *',
   },
   {
@@ -176,10 +176,10 @@ export const mutants: readonly Mutant[] = [
     rule: 'D23',
     name: "a node serves an operator's request as often as it comes",
     why: 'A request that is repeated takes effect twice.',
-    file: 'actors/core/admin/admin-server.ts',
+    file: 'actors/groups/admin/admin-server.ts',
     find: 'said.number === session.call.number + 1 && session.call.answer',
     replace: 'session.call.answer && said.at === 0',
-    test: 'test/actors/core/admin/requests.test.ts',
+    test: 'test/actors/groups/admin/requests.test.ts',
     title: 'operator: a request that is lost, repeated or replayed takes effect once',
   },
   {
@@ -229,7 +229,7 @@ export const mutants: readonly Mutant[] = [
     file: 'lib/membership/other-versions.ts',
     find: "phase.kind === 'discovering' && wasFirst(m, packet, now)",
     replace: "phase.kind === 'discovering' && !packet.isOfMember && wasFirst(m, packet, now)",
-    test: 'test/actors/core/packet-version.test.ts',
+    test: 'test/actors/groups/packet-version.test.ts',
     title: 'V2: a newcomer is refused over TCP with no key, and the domain goes on',
   },
 ];

@@ -1,6 +1,6 @@
 /** The simulated domain of one run, with a workload in each node. */
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { environment, type GroupRef, leaveDomain, readiness } from '../../../actors/index.js';
 import type { SpawnedObjects } from '../../../actors/objects/index.js';
 import { TestDomain } from '../../../actors/testkit/domain.js';

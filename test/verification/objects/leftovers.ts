@@ -1,6 +1,6 @@
 /** What the replicas of a process keep beside the states. No caller can see that, so this looks inside. */
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { isEffective } from '../../../actors/objects/replica/records/journals.js';
 import { partsOf, type ShardState } from '../../../actors/sharding/shard/state.js';
 import { isStored } from '../../../actors/objects/replica/stored/data.js';

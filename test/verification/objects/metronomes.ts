@@ -1,6 +1,6 @@
 /** Objects that keep a repeating timer and send to plain actors: see ../ticking/metronome.ts. */
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { environment } from '../../../actors/index.js';
 import {
   type ObjectContext,

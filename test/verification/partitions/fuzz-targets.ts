@@ -1,8 +1,8 @@
 /** The fuzz targets of partitions: the packets of components, and the states that a member brings back. */
 import assert from 'node:assert/strict';
-import { contains } from '../../../actors/core/member/merging/contents.js';
-import { packCarried, unpackCarried } from '../../../actors/core/member/merging/carried.js';
-import { NotDecodable } from '../../../actors/core/errors/errors.js';
+import { contains } from '../../../actors/groups/member/merging/contents.js';
+import { packCarried, unpackCarried } from '../../../actors/groups/member/merging/carried.js';
+import { NotDecodable } from '../../../actors/groups/errors/errors.js';
 import { whose } from '../../../lib/wire/packet.js';
 import type { Target } from '../fuzz/fuzz.js';
 import { type Moment, momentOf, takeInAt } from '../fuzz/moments.js';

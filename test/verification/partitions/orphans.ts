@@ -1,5 +1,5 @@
 /** When `cuts` accepts the wait of excluded nodes whose domain has ended without them (J13). */
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { explain } from '../../../actors/index.js';
 import { forceOrphans, orphansIn } from '../excusing/orphans.js';
 import { excuses } from './excuses.js';

@@ -1,14 +1,14 @@
 /** The rules of partitions that take a rare moment. The others have their scenarios in components.test.ts. */
 import test from 'ava';
 import { dispatch } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { ask, groupRef, leave, multicast, spawnReplicated } from '../../../actors/index.js';
 import { describePacket } from '../../harness/packets.js';
 import { acknowledge } from '../../../lib/group/acknowledging.js';
 import { nextTick } from '../../../lib/partitions/node.js';
 import type { SimulatedPacket } from '../../../transport/simulation/network.js';
 import { type Board, boardAt, boardProps, partition, formed, healed, office, pin, viewAt } from './board.js';
-import { contains, shorten, unite } from '../../../actors/core/member/merging/contents.js';
+import { contains, shorten, unite } from '../../../actors/groups/member/merging/contents.js';
 import { ancestorsMax } from '../../../lib/limits.js';
 
 test('X2: a node enters the same component again, and the packets of its first membership come once more', async (t) => {

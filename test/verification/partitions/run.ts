@@ -1,6 +1,6 @@
 /** Plays one seed of the simulation of partitions. */
 import assert from 'node:assert/strict';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { domain as domainOf, explain } from '../../../actors/index.js';
 import { NotInTime } from '../../../actors/testkit/index.js';
 import { chance, pick } from '../../../transport/simulation/random.js';

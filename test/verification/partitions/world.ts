@@ -1,6 +1,6 @@
 /** One random run of groups that go on at both sides of a partition: its setup, its nodes and what their programs have seen. */
 import type { Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { type GroupRef, spawnReplicated, type View, views } from '../../../actors/index.js';
 import { TestDomain } from '../../../actors/testkit/domain.js';
 import { chance, createRandom, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';

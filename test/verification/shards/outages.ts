@@ -1,6 +1,6 @@
 /** Watches when a process is out of the quorum, and when a shard has no replica in it. Only then may a call fail. */
-import type { Host } from '../../../actors/core/host/host.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import type { Host } from '../../../actors/groups/host/host.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import type { TestDomain } from '../../../actors/testkit/domain.js';
 import { nameOf } from '../../../lib/ids.js';
 import { isSettled } from '../../../lib/member/phase.js';

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { inspect } from 'node:util';
 import { escapeName } from '../../../actors/storage/disk/names.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { readiness } from '../../../actors/index.js';
 import { shardGroup } from '../../../lib/shard-names.js';
 import type { GroupedPlacement } from '../../../actors/sharding/index.js';

@@ -1,6 +1,6 @@
 /** Plays one seed: a random program of keyed actors, under faults. */
 import { inspect } from 'node:util';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { read } from '../../../actors/index.js';
 import { lostShard } from '../../../actors/testkit/convergence.js';
 import { parseShardGroup } from '../../../lib/shard-names.js';

@@ -1,7 +1,7 @@
 /** A short form of `npm run verify -- shards`, and a test of its oracle. */
 import test from 'ava';
 import { dispatch } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { multicast } from '../../../actors/index.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import { cutOnly } from '../../harness/simulated-faults.js';

@@ -1,6 +1,6 @@
 /** The domain of one run, and what can happen to it. */
 import { dispatch, type Ref } from 'nact';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import type { Excused } from '../excusing/tally.js';
 import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';

@@ -1,7 +1,7 @@
 /** The others name a member whose function is slow. With `behindMax` they go on without it, even if it is the oldest. */
 import test from 'ava';
 import { multicast, read, spawnReplicated, status } from '../../../actors/index.js';
-import { hostOf } from '../../../actors/core/host/registry.js';
+import { hostOf } from '../../../actors/groups/host/registry.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 
 /** Three counters in memory. The functions of the slow ones take 100 ms, as long as they are in the set. */

@@ -1,5 +1,5 @@
 /** Checks ranges, and reads a page of one. Within an object, a row's key is its collection's encoded name and its own. */
-import { checkChoice, checkOptions, invalidData } from '../../../core/errors/checks.js';
+import { checkChoice, checkOptions, invalidData } from '../../../groups/errors/checks.js';
 import { type Packed, sizeOf } from '../../../storage/codec/packed.js';
 import type { RowRange } from '../../model/collection-types.js';
 import { behindObjects } from '../../model/listing.js';

@@ -1,7 +1,7 @@
 /** Converts the rows of one collection to what the replicas keep, and back. A value is stored with its writer's version. */
 import { inspect } from 'node:util';
-import { InvalidOption } from '../../../core/api/index.js';
-import { invalid } from '../../../core/errors/checks.js';
+import { InvalidOption } from '../../../groups/api/index.js';
+import { invalid } from '../../../groups/errors/checks.js';
 import { type Packed, sizeOf } from '../../../storage/codec/packed.js';
 import type { CollectionDefinition, RowKey } from '../../model/collection-types.js';
 import type { Code, ObjectType } from '../../model/definition.js';

@@ -1,5 +1,5 @@
 /** Keeps the writes of a dry run away from resident data. The tablet does that for its own rows. */
-import type { Codec } from '../../../core/api/index.js';
+import type { Codec } from '../../../groups/api/index.js';
 import type { TabletRows } from '../../../storage/store/tablet-types.js';
 
 /** What all tables of one replica stand on. */

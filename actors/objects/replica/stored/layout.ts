@@ -1,5 +1,5 @@
 /** The keys and values of a stored shard's rows. Volumes hold these forms, and replicas compare sums over them. */
-import type { Codec } from '../../../core/api/index.js';
+import type { Codec } from '../../../groups/api/index.js';
 import { pack, type Packed, unpack } from '../../../storage/codec/packed.js';
 import type { Slot } from '../records/shard.js';
 import type { Span } from '../rows/rows.js';

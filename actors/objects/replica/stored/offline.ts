@@ -1,5 +1,5 @@
 /** Reads the rows of stored shards without a running system. */
-import type { Codec } from '../../../core/api/index.js';
+import type { Codec } from '../../../groups/api/index.js';
 import type { Packed } from '../../../storage/codec/packed.js';
 import type { BoxName, FailedLetter, Letter, Slot } from '../records/shard.js';
 import { type BoxFront, headForm, placedForm } from './boxes.js';

@@ -1,5 +1,5 @@
 /** The rows of shards in either form, and the way from that in memory to the stored one. */
-import type { Codec } from '../../../core/api/index.js';
+import type { Codec } from '../../../groups/api/index.js';
 import type { Packed } from '../../../storage/codec/packed.js';
 import type { TabletData, TabletRows } from '../../../storage/store/tablet-types.js';
 import { emptyShared, type Shared } from '../records/shard.js';

@@ -1,5 +1,5 @@
 /** The rows of a shard in its tablet. Opening them reads nothing. docs/internals/store/rows.md has the layout. */
-import type { Codec } from '../../../core/api/index.js';
+import type { Codec } from '../../../groups/api/index.js';
 import type { TabletRows } from '../../../storage/store/tablet-types.js';
 import { objectKeyIn } from '../../model/listing.js';
 import type { Receipt } from '../records/receipts.js';

@@ -1,5 +1,5 @@
 /** The view of the locks and leaderships that are held. */
-import type { LockRow, AdminActions } from '../../../core/admin/requests.js';
+import type { LockRow, AdminActions } from '../../../groups/admin/requests.js';
 import { Browser, type ListPage, pageRows, type Place, type Shown } from './browser.js';
 import { head } from './columns.js';
 import { confirmed, facts, type Panel } from './data-parts.js';

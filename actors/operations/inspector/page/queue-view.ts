@@ -1,5 +1,5 @@
 /** A queue: its counts, its jobs by state, and one job. It begins with the failed jobs, if there are any. */
-import type { JobStage } from '../../../core/admin/requests.js';
+import type { JobStage } from '../../../groups/admin/requests.js';
 import type { JobValue, ShownJob } from '../data.js';
 import { Browser, type ListPage, pageRows, type Place, type Shown } from './browser.js';
 import { head } from './columns.js';

@@ -1,5 +1,5 @@
 /** The tables in which groups describe their states: locks, jobs, maps, and those of the user's own actors. */
-import type { ShownTable } from '../../../core/types/summary.js';
+import type { ShownTable } from '../../../groups/types/summary.js';
 import type { GroupSeen } from '../format.js';
 import { byId, el, fill, noteRow, tableRow } from './dom.js';
 import { groupAround } from '../../../../lib/inspection/group-rows.js';

@@ -7,14 +7,14 @@
  * writes.
  */
 import { inspect } from 'node:util';
-import { type Environment, type FullEnvironment, InvalidOption, type View } from '../../../core/api/index.js';
+import { type Environment, type FullEnvironment, InvalidOption, type View } from '../../../groups/api/index.js';
 import { asContents } from '../../../../lib/contents.js';
-import { nextTurn } from '../../../core/host/runtime/sleep.js';
+import { nextTurn } from '../../../groups/host/runtime/sleep.js';
 import { nextNumber } from '../../base/one-per.js';
 import type { ToolStatus } from '../../base/types.js';
 import { ReplicaLink } from '../../link/replica.js';
 import type { ToolReducer, ToolState } from '../../link/sessions.js';
-import { checkChoice, checkFunction, invalid } from '../../../core/errors/checks.js';
+import { checkChoice, checkFunction, invalid } from '../../../groups/errors/checks.js';
 import { pack, type Packed, unpack } from '../../../storage/codec/packed.js';
 import { stackOf, thrownOf } from '../../../storage/codec/thrown.js';
 import { ignore } from '../../base/waiting.js';

@@ -1,5 +1,5 @@
 /** One key of a sharded map, as a keyed actor. Its function never throws, so no log shows a key or a value. */
-import { BacklogFull } from '../../../core/api/index.js';
+import { BacklogFull } from '../../../groups/api/index.js';
 import type { KeyedContext } from '../../../sharding/index.js';
 import type { Packed } from '../../../storage/codec/packed.js';
 import { type Contests, stepOut, wins } from '../contests.js';

@@ -15,9 +15,9 @@ import {
   read,
   type Replies,
   type View,
-} from '../../../core/api/index.js';
+} from '../../../groups/api/index.js';
 import type { Placement, SpawnedSharded, ShardedProps } from '../../../sharding/index.js';
-import { invalidData } from '../../../core/errors/checks.js';
+import { invalidData } from '../../../groups/errors/checks.js';
 import { nextNumber, onePer } from '../../base/one-per.js';
 import { ignore } from '../../base/waiting.js';
 import type { ToolCall } from '../../link/calls.js';

@@ -6,9 +6,9 @@ import type { WaitOptions } from '../../base/types.js';
 import { checkWait, none } from '../../base/waiting.js';
 import { type LeasedRow, Remote } from '../writer.js';
 import type { SpawnedMap, ShardOptions, SharedMapOptions } from '../types.js';
-import { checkChoice, checkFunction, checkKey, checkName, invalid } from '../../../core/errors/checks.js';
+import { checkChoice, checkFunction, checkKey, checkName, invalid } from '../../../groups/errors/checks.js';
 import { unpack } from '../../../storage/codec/packed.js';
-import { type Environment, InvalidOption } from '../../../core/api/index.js';
+import { type Environment, InvalidOption } from '../../../groups/api/index.js';
 import { type EntryProps, ShardedLink } from './link.js';
 
 /** The names in {@link ShardOptions}. */

@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { Ref } from 'nact';
-import { environment } from '../../../core/api/index.js';
+import { environment } from '../../../groups/api/index.js';
 
 /** A call in a stack. */
 type StackFrame = readonly [file: string, line: number, column: number];

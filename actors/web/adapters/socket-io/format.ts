@@ -10,7 +10,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { randomUUID } from 'node:crypto';
-import type { Environment } from '../../../core/api/index.js';
+import type { Environment } from '../../../groups/api/index.js';
 import { type Command, isRecoveryRpc, noNamespace, packetTypes, type RecoveryRpc } from './commands.js';
 
 /** A value as a message of a group. In the JSON, `mark` and an index stand for each of the binaries. */

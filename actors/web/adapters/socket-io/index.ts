@@ -6,7 +6,7 @@
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import type { Adapter } from 'socket.io-adapter';
-import { type GroupsOptions, InvalidOption } from '../../../core/api/index.js';
+import { type GroupsOptions, InvalidOption } from '../../../groups/api/index.js';
 import { checkOptions, type OnNode, openOn } from '../node.js';
 import { ServerLink, type SocketIoServer } from './link.js';
 import { type Namespace, NamespaceAdapter } from './namespace.js';

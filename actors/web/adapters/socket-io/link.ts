@@ -1,7 +1,7 @@
 /** What the namespaces of one Socket.IO server share: its place among the servers, its format, and its sessions. */
 import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { environment } from '../../../core/api/index.js';
+import { environment } from '../../../groups/api/index.js';
 import type { OnNode } from '../node.js';
 import { type Command, type RecoveryRpc, isRecoveryRpc, noNamespace } from './commands.js';
 import { Format, type Parser } from './format.js';

@@ -22,7 +22,7 @@ import {
   spawnMember,
   type View,
   views,
-} from '../../../core/api/index.js';
+} from '../../../groups/api/index.js';
 import { attempt, nothing, owned, type PackedCommand, type PackedResult } from './format.js';
 
 /** The name of a command, equal at all servers. The commands of one origin arrive with rising numbers. */

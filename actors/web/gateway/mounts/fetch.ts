@@ -1,6 +1,6 @@
 /** Mounts a gateway where a handler turns a `Request` into a `Response`: Hono, Next.js, Bun and Deno. */
 import type { BodyReader, Exchange, Outcome } from '../exchange.js';
-import { invalid } from '../../../core/errors/checks.js';
+import { invalid } from '../../../groups/errors/checks.js';
 import { answerOf, streamHeaders } from '../output.js';
 import type { Sink } from '../sink.js';
 import { pieceBytes, PulledSink } from './pulled-sink.js';

@@ -2,7 +2,7 @@
  * What one gateway tells another: notes, each once and in order. One batch is under way at a time, so what a slow
  * gateway has not taken waits here, where a newer note can replace it.
  */
-import type { Environment } from '../../../core/api/index.js';
+import type { Environment } from '../../../groups/api/index.js';
 
 /** One piece of news. Each listener picks its own kinds. */
 export type Note =

@@ -12,8 +12,8 @@ import {
   spawnMember,
   status,
   type View,
-} from '../../../core/api/index.js';
-import { inEmptyContext } from '../../../core/host/runtime/async-context.js';
+} from '../../../groups/api/index.js';
+import { inEmptyContext } from '../../../groups/host/runtime/async-context.js';
 import { stackOf, thrownOf } from '../../../storage/codec/thrown.js';
 import { Link, type Note, type Packet, type Peer } from './link.js';
 

@@ -1,5 +1,5 @@
 /** What the gateways of a domain tell each other: who is present, and the text of streams that ride in others. */
-import { type Environment, environment } from '../../../core/api/index.js';
+import { type Environment, environment } from '../../../groups/api/index.js';
 import { Board } from './board.js';
 import { Mesh } from './mesh.js';
 import { Rides } from './rides.js';

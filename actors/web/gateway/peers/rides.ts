@@ -3,7 +3,7 @@
  * address is a random tag of its gateway, a dot, and a secret.
  */
 import { randomBytes, randomUUID } from 'node:crypto';
-import { inEmptyContext } from '../../../core/host/runtime/async-context.js';
+import { inEmptyContext } from '../../../groups/host/runtime/async-context.js';
 import type { Sink } from '../sink.js';
 import { type Carrier, Carriers, type Offer } from './carriers.js';
 import type { Note, Peer } from './link.js';

@@ -1,5 +1,5 @@
 /** Turns what a client asks for, `[query, { input, limit, cursor }]`, into a {@link Query}. No part of it is a bound. */
-import { type Environment, InvalidOption } from '../../../core/api/index.js';
+import { type Environment, InvalidOption } from '../../../groups/api/index.js';
 import type { User } from '../../../objects/index.js';
 import { GatewayGroup } from '../../../objects/client/gateway-group.js';
 import { stackOf, summaryOf, thrownOf } from '../../../storage/codec/thrown.js';

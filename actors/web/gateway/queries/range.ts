@@ -1,6 +1,6 @@
 /** Checks what a query's `range` returns. A slip there must never show more than its author has meant. */
 import type { IndexValue, RowRange } from '../../../objects/index.js';
-import { checkOptions, invalidData } from '../../../core/errors/checks.js';
+import { checkOptions, invalidData } from '../../../groups/errors/checks.js';
 import { Problem } from '../problem.js';
 import type { QueryRange } from './types.js';
 

@@ -6,9 +6,9 @@
  */
 import { inspect, isDeepStrictEqual } from 'node:util';
 import type { Observable, Subscription } from 'rxjs';
-import type { Codec } from '../../../core/api/index.js';
+import type { Codec } from '../../../groups/api/index.js';
 import { CallFailed } from '../../../objects/index.js';
-import { inEmptyContext } from '../../../core/host/runtime/async-context.js';
+import { inEmptyContext } from '../../../groups/host/runtime/async-context.js';
 import type { Share } from '../budget.js';
 import { unavailable } from '../problem.js';
 import type { Query, Window } from './query.js';

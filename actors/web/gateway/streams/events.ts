@@ -3,13 +3,13 @@
  *
  * Invariant: a client never gets a cursor beyond an event that it may see, unless it has got that event or a gap.
  */
-import { ShardLost } from '../../../core/api/index.js';
+import { ShardLost } from '../../../groups/api/index.js';
 import { type Emitted, listen, type Listening } from '../../../objects/index.js';
-import { inEmptyContext } from '../../../core/host/runtime/async-context.js';
+import { inEmptyContext } from '../../../groups/host/runtime/async-context.js';
 import { unavailable } from '../problem.js';
 import type { Target } from './paths.js';
 import type { Part, Stream } from './stream.js';
-import { isOfClosedShard } from '../../../core/errors/closed-shards.js';
+import { isOfClosedShard } from '../../../groups/errors/closed-shards.js';
 
 /** While so many bytes wait for a client, its events wait at their shard. */
 const backlogBytes = 1024 * 1024;

@@ -6,14 +6,14 @@
  */
 import type { AsyncResource } from 'node:async_hooks';
 import type { Observer, Subscription } from 'rxjs';
-import { ShardLost } from '../../../core/api/index.js';
+import { ShardLost } from '../../../groups/api/index.js';
 import type { User } from '../../../objects/index.js';
-import { inEmptyContext } from '../../../core/host/runtime/async-context.js';
+import { inEmptyContext } from '../../../groups/host/runtime/async-context.js';
 import { isWorthLogging } from '../../../objects/model/failing.js';
 import type { Source } from '../exposing.js';
 import { unavailable } from '../problem.js';
 import { Frame } from './frames.js';
-import { isOfClosedShard } from '../../../core/errors/closed-shards.js';
+import { isOfClosedShard } from '../../../groups/errors/closed-shards.js';
 
 /** After a failure, a feed tries again in so many milliseconds. */
 const retryMillis = 250;

@@ -1,5 +1,5 @@
 /** What the streams need of their gateway. */
-import type { Environment } from '../../../core/api/index.js';
+import type { Environment } from '../../../groups/api/index.js';
 import type { Limits } from '../budget.js';
 import type { ChangeWarner } from '../changed-values.js';
 import type { Exposure } from '../exposing.js';

@@ -1,5 +1,5 @@
 /** Brings the pages of a query to one subscription. It judges one window at a time, so no page overtakes a later one. */
-import type { Environment } from '../../../core/api/index.js';
+import type { Environment } from '../../../groups/api/index.js';
 import type { Share } from '../budget.js';
 import { Problem } from '../problem.js';
 import type { Query, Window } from '../queries/query.js';

@@ -1,9 +1,9 @@
 /** A watched range of a collection. Its argument is the percent-encoded JSON of `[collection, range]`. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Observable } from 'rxjs';
-import { InvalidOption } from '../../../core/api/index.js';
+import { InvalidOption } from '../../../groups/api/index.js';
 import type { RowRange } from '../../../objects/index.js';
-import { unawaited } from '../../../core/host/runtime/unawaited.js';
+import { unawaited } from '../../../groups/host/runtime/unawaited.js';
 import { type WatchedRows, type WatchRows, watchRows } from '../../../objects/model/watched-rows.js';
 import { pushed } from '../exposing.js';
 import { validated } from '../input.js';

@@ -2,7 +2,7 @@
  * The call of a tab that rides. If its answer becomes a stream, that rides too, and the request ends at once. Otherwise a
  * few long answers would take all of a browser's connections. If the carrier is gone, the stream takes the usual way.
  */
-import type { Environment } from '../../../core/api/index.js';
+import type { Environment } from '../../../groups/api/index.js';
 import type { BodyReader, Exchange, Outcome, StreamOptions } from '../exchange.js';
 import { peersOf } from '../peers/peers.js';
 import type { Sink } from '../sink.js';

@@ -1,9 +1,9 @@
 /** Ends the streams of users whose rights have changed, also those that are still being admitted by the old rights. */
 import type { Subscription } from 'rxjs';
-import type { Environment } from '../../../core/api/index.js';
+import type { Environment } from '../../../groups/api/index.js';
 import type { User } from '../../../objects/index.js';
 import { GatewayGroup } from '../../../objects/client/gateway-group.js';
-import { sleep } from '../../../core/host/runtime/sleep.js';
+import { sleep } from '../../../groups/host/runtime/sleep.js';
 
 /** A request waits so many milliseconds for the first join, which would end its stream. */
 const joinMillis = 2000;

@@ -3,7 +3,7 @@
  * program's own middleware and `authenticate` judge its rights anew.
  */
 import type { User } from '../../../objects/index.js';
-import { Scope } from '../../../core/host/runtime/async-context.js';
+import { Scope } from '../../../groups/host/runtime/async-context.js';
 import type { Share } from '../budget.js';
 import { Problem } from '../problem.js';
 import type { Sink } from '../sink.js';

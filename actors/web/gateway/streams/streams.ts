@@ -1,6 +1,6 @@
 /** Serves the requests to `watch`, and those that set a presence. */
 import { randomUUID } from 'node:crypto';
-import { inEmptyContext } from '../../../core/host/runtime/async-context.js';
+import { inEmptyContext } from '../../../groups/host/runtime/async-context.js';
 import { type Budget, Share } from '../budget.js';
 import type { Exchange, Visit } from '../exchange.js';
 import { keyLengthMax } from '../exposing.js';

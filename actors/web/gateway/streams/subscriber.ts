@@ -1,5 +1,5 @@
 /** Admits the paths of streams, and begins their subscriptions. */
-import { sleep } from '../../../core/host/runtime/sleep.js';
+import { sleep } from '../../../groups/host/runtime/sleep.js';
 import { stackOf, thrownOf } from '../../../storage/codec/thrown.js';
 import type { Share } from '../budget.js';
 import type { Entry } from '../peers/board.js';

@@ -1,6 +1,6 @@
 /** A subscription to the views of one path. */
 import type { User } from '../../../objects/index.js';
-import type { Scope } from '../../../core/host/runtime/async-context.js';
+import type { Scope } from '../../../groups/host/runtime/async-context.js';
 import type { Watcher } from './feeds.js';
 import type { Base, Bases, Frame } from './frames.js';
 import type { Part, Stream } from './stream.js';

@@ -1,11 +1,11 @@
 /** Backups of payments under load. */
 import type { ExecutionContext } from 'ava';
 import { environment, read } from '../../../../actors/index.js';
-import { Operator } from '../../../../actors/core/admin/operator.js';
+import { Operator } from '../../../../actors/groups/admin/operator.js';
 import type { TestDomain } from '../../../../actors/testkit/index.js';
 import { keys, restoreAnew, startRestored } from '../../operations/backup/office.js';
 import { outcomesOf } from '../../operations/backup/packing.js';
-import { upgraded } from '../../core/deploying/last-release.js';
+import { upgraded } from '../../groups/deploying/last-release.js';
 import { phrases } from '../../../harness/phrases.js';
 import { type Spawned, spawnServices, types } from './services.js';
 

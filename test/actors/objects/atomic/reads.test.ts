@@ -1,7 +1,7 @@
 /** Reads show no intent, and miss no transaction that was confirmed before they began (rule Y8). */
 import test, { type ExecutionContext } from 'ava';
 import { firstValueFrom, from, toArray } from 'rxjs';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { read } from '../../../../actors/index.js';
 import { type ObjectProps, watch, watchRange } from '../../../../actors/objects/index.js';
 import { secondTier } from '../../../harness/tiers.js';

@@ -2,10 +2,10 @@
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { firstValueFrom } from 'rxjs';
-import { memberOf } from '../../../../actors/core/host/registry.js';
+import { memberOf } from '../../../../actors/groups/host/registry.js';
 import { explain, readiness } from '../../../../actors/index.js';
 import { defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
-import { askingAt } from '../../core/admin/asking.js';
+import { askingAt } from '../../groups/admin/asking.js';
 import { domainOf } from '../scripted.js';
 import { phrases } from '../../../harness/phrases.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { start } from 'nact';
 import { filter, firstValueFrom } from 'rxjs';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { groups, leaveDomain } from '../../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { runCli } from '../../../harness/commands.js';

@@ -5,7 +5,7 @@ import { firstValueFrom } from 'rxjs';
 import { explain, type GroupRef, multicast, read, readiness, spawnReplicated } from '../../../../actors/index.js';
 import { defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
 import { type Sharded, spawnSharded } from '../../../../actors/sharding/index.js';
-import { askingAt } from '../../core/admin/asking.js';
+import { askingAt } from '../../groups/admin/asking.js';
 import { domainOf } from '../scripted.js';
 import { started as withStore } from '../../storage/store/keeping/kit.js';
 import { phrases } from '../../../harness/phrases.js';

@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { explain, read } from '../../../../actors/index.js';
 import { collection, defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
-import { askingAt } from '../../core/admin/asking.js';
+import { askingAt } from '../../groups/admin/asking.js';
 import { partsIn } from '../porting/people.js';
 import { domainOf } from '../scripted.js';
 import { phrases } from '../../../harness/phrases.js';

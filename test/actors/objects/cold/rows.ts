@@ -1,5 +1,5 @@
 /** The real stored rows over cold tablets, also for objects in memory and before the switch. */
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import type { Environment } from '../../../../actors/index.js';
 import type { ObjectProps } from '../../../../actors/objects/index.js';
 import { type Rows, type RowStore, rowStore, type Table } from '../../../../actors/objects/replica/rows/rows.js';

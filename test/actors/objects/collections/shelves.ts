@@ -1,7 +1,7 @@
 /** Objects with two collections, whose method `act` runs what a test gives it. The node `z` only calls. */
 import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { environment } from '../../../../actors/index.js';
 import {
   type Caller,

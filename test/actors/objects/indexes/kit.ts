@@ -1,7 +1,7 @@
 /** Objects whose state a test sets, with any indexes. The node `z` only calls. */
 import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import {
   defineObject,
   type IndexDefinition,

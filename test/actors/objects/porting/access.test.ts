@@ -1,7 +1,7 @@
 /** An `authorize` that names only older actions also refuses the newer ones that do the same. */
 import test from 'ava';
-import { encodeShown } from '../../../../actors/core/admin/values.js';
-import { askingAt } from '../../core/admin/asking.js';
+import { encodeShown } from '../../../../actors/groups/admin/values.js';
+import { askingAt } from '../../groups/admin/asking.js';
 import { domainOf } from '../scripted.js';
 import { partsIn, spawnPeople } from './people.js';
 

@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import test from 'ava';
 import { start } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import * as library from '../../../../actors/index.js';
 import * as objects from '../../../../actors/objects/index.js';
-import { deferred } from '../../../../actors/core/queues/deferred.js';
+import { deferred } from '../../../../actors/groups/queues/deferred.js';
 import { feedCli, runCli } from '../../../harness/commands.js';
 import { stageOf } from '../../../harness/stage.js';
 import { patient, rememberingLogger } from '../../../harness/systems.js';

@@ -7,7 +7,7 @@ import { testDomain } from '../../../../actors/testkit/index.js';
 import { runCli } from '../../../harness/commands.js';
 import { lastBackup, startRestored } from '../../operations/backup/office.js';
 import { stagedFrom } from '../../operations/backup/staging.js';
-import { askingAt } from '../../core/admin/asking.js';
+import { askingAt } from '../../groups/admin/asking.js';
 
 function spawn(system: Ref<never>) {
   const teller = defineObject({

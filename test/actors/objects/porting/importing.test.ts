@@ -8,11 +8,11 @@ import { lineOfObject } from '../../../../actors/operations/cli/object-lines.js'
 import type { CommandContext } from '../../../../actors/operations/cli/operating.js';
 import { environment, read } from '../../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
-import { RequestFailed } from '../../../../actors/core/admin/requests.js';
+import { RequestFailed } from '../../../../actors/groups/admin/requests.js';
 import type { TestDomain } from '../../../../actors/testkit/index.js';
 import { stageOf } from '../../../harness/stage.js';
 import { secondTier } from '../../../harness/tiers.js';
-import { askingAt } from '../../core/admin/asking.js';
+import { askingAt } from '../../groups/admin/asking.js';
 import { domainOf, never } from '../scripted.js';
 import { hour, person, spawnPeople } from './people.js';
 

@@ -1,7 +1,7 @@
 /** The objects that the tests of export and import move. */
 import type { Ref } from 'nact';
 import { PartMaker } from '../../../../actors/operations/cli/import-parts.js';
-import type { ImportPart } from '../../../../actors/core/admin/object-records.js';
+import type { ImportPart } from '../../../../actors/groups/admin/object-records.js';
 import { collection, defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
 import { never } from '../scripted.js';
 

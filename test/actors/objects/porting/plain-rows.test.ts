@@ -11,10 +11,10 @@ import { importObjects } from '../../../../actors/operations/cli/object-import.j
 import { recordIn, versionedIn } from '../../../../actors/operations/cli/object-lines.js';
 import type { CommandContext } from '../../../../actors/operations/cli/operating.js';
 import { collection, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
-import { encodeShown } from '../../../../actors/core/admin/values.js';
-import { jsonOf } from '../../../../actors/core/admin/json.js';
+import { encodeShown } from '../../../../actors/groups/admin/values.js';
+import { jsonOf } from '../../../../actors/groups/admin/json.js';
 import { stageOf } from '../../../harness/stage.js';
-import { askingAt } from '../../core/admin/asking.js';
+import { askingAt } from '../../groups/admin/asking.js';
 import { domainOf } from '../scripted.js';
 
 /** The standard error while it works. */

@@ -4,13 +4,13 @@ import { dispatch } from 'nact';
 import { lineOfObject } from '../../../../actors/operations/cli/object-lines.js';
 import { inDomain } from '../../../../actors/operations/cli/object-sources.js';
 import type { CommandContext } from '../../../../actors/operations/cli/operating.js';
-import type { ImportPart, ObjectPage } from '../../../../actors/core/admin/object-records.js';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import type { ImportPart, ObjectPage } from '../../../../actors/groups/admin/object-records.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { callAs, defineObject, spawnObjects, watch, watchRange } from '../../../../actors/objects/index.js';
-import { operatorWithin } from '../../../../actors/core/admin/admin-endpoint.js';
-import { deferred } from '../../../../actors/core/queues/deferred.js';
+import { operatorWithin } from '../../../../actors/groups/admin/admin-endpoint.js';
+import { deferred } from '../../../../actors/groups/queues/deferred.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';
-import { askingAt } from '../../core/admin/asking.js';
+import { askingAt } from '../../groups/admin/asking.js';
 import { domainOf } from '../scripted.js';
 import { hour, partsIn, person, spawnPeople } from './people.js';
 

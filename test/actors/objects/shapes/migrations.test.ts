@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { readiness, versions } from '../../../../actors/index.js';
 import { migrate, type MigrationProgress, removeObject } from '../../../../actors/objects/index.js';
 import { sweep } from '../../../harness/tiers.js';
-import { askingAt } from '../../core/admin/asking.js';
+import { askingAt } from '../../groups/admin/asking.js';
 import { domainOf, upTo } from '../scripted.js';
 import { cleaned, first, program, renamed, upgrading, withIssues } from './issues.js';
 

@@ -1,7 +1,7 @@
 /** Stored shards beyond each number that bounds their memory. */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { environment, multicast } from '../../../../actors/index.js';
 import type { Coordinator } from '../../../../actors/objects/coordinator/coordinator.js';
 import type { ObjectProps } from '../../../../actors/objects/index.js';

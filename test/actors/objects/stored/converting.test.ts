@@ -1,12 +1,12 @@
 /** New durable objects begin in the stored form, and those of an old log get it at one position. */
 import test from 'ava';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { callAs } from '../../../../actors/objects/index.js';
 import { isStored } from '../../../../actors/objects/replica/stored/data.js';
 import { partsOf, type ShardState } from '../../../../actors/sharding/shard/state.js';
 import type { TestDomain } from '../../../../actors/testkit/index.js';
 import { needing } from '../../../system/processes/release.js';
-import { type Program, ranUnswitched, resume } from '../../core/deploying/last-release.js';
+import { type Program, ranUnswitched, resume } from '../../groups/deploying/last-release.js';
 import { domainOf, type Lists, nodes, script, spawnLists, started, upTo } from '../scripted.js';
 
 /** The forms that any replica of any shard has. */

@@ -3,7 +3,7 @@ import test from 'ava';
 import { environment } from '../../../../actors/index.js';
 import { callAs, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { secondTier } from '../../../harness/tiers.js';
-import { askingAt } from '../../core/admin/asking.js';
+import { askingAt } from '../../groups/admin/asking.js';
 import { coldProps } from '../cold/rows.js';
 import { domainOf, fail, script, started, upTo } from '../scripted.js';
 

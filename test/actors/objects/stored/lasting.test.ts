@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { defaultCodec } from '../../../../actors/storage/codec/codec.js';
 import { noRefs } from '../../../../actors/storage/codec/wire-format.js';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { read } from '../../../../actors/index.js';
 import { callAs, defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
 import * as lasting from '../../../../actors/objects/replica/lasting-receipts.js';

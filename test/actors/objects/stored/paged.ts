@@ -1,6 +1,6 @@
 /** A program whose calls have chosen idempotency keys, enough of them for the second switch. */
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import * as objects from '../../../../actors/objects/index.js';
 
 /** Its two shards outgrow their fronts after about half as many calls. */

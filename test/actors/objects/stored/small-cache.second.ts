@@ -1,6 +1,6 @@
 /** All tables at once, in volumes behind a cache that holds a small part of them. */
 import test from 'ava';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { callAs } from '../../../../actors/objects/index.js';
 import { tabletsIn } from '../../../../actors/storage/store/keeping/stored-state.js';
 import { script, started, upTo } from '../scripted.js';

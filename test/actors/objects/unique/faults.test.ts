@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { secondTier } from '../../../harness/tiers.js';
 import { lastBackup, restoreAnew, startRestored } from '../../operations/backup/office.js';
 import { nodes } from '../scripted.js';

@@ -3,7 +3,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, truncateSync, wr
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { start } from 'nact';
-import { hostOf, memberOf } from '../../../../actors/core/host/registry.js';
+import { hostOf, memberOf } from '../../../../actors/groups/host/registry.js';
 import {
   backup,
   domain,
@@ -22,7 +22,7 @@ import {
   type GroupsOptions,
   type ReplicatedFunc,
 } from '../../../../actors/index.js';
-import { operatorWithin } from '../../../../actors/core/admin/admin-endpoint.js';
+import { operatorWithin } from '../../../../actors/groups/admin/admin-endpoint.js';
 import { readManifest, writeManifest } from '../../../../actors/operations/backup/manifest.js';
 import { runCli } from '../../../harness/commands.js';
 import { stageOf } from '../../../harness/stage.js';

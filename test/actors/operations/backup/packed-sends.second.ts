@@ -19,7 +19,7 @@ import { runCli } from '../../../harness/commands.js';
 import { stageOf } from '../../../harness/stage.js';
 import { rememberingLogger } from '../../../harness/systems.js';
 import { eventually } from '../../../harness/waiting.js';
-import { recorder } from '../../core/composing/kit.js';
+import { recorder } from '../../groups/composing/kit.js';
 import { keysUpTo } from '../../sharding/kit.js';
 
 for (const snapshotEvery of [1e6, 1])

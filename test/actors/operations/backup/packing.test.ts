@@ -3,9 +3,9 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { explain, multicast, read, spawnReplicated, versions } from '../../../../actors/index.js';
-import { snapshotSoon } from '../../../../actors/core/member/durable/snapshots.js';
+import { snapshotSoon } from '../../../../actors/groups/member/durable/snapshots.js';
 import { callAs, defineObject } from '../../../../actors/objects/index.js';
 import { halved } from '../../../../actors/operations/packing/planning.js';
 import type { KeyedFunc, ShardedProps } from '../../../../actors/sharding/index.js';
@@ -16,7 +16,7 @@ import type { TestDomain } from '../../../../actors/testkit/index.js';
 import { runCli } from '../../../harness/commands.js';
 import { secondTier } from '../../../harness/tiers.js';
 import { needing } from '../../../system/processes/release.js';
-import { lastLibrary, upgraded } from '../../core/deploying/last-release.js';
+import { lastLibrary, upgraded } from '../../groups/deploying/last-release.js';
 import { placementOf } from '../../sharding/kit.js';
 import {
   expectPayments,

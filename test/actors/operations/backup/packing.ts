@@ -4,7 +4,7 @@ import type { Ref } from 'nact';
 import { survey } from '../../../../actors/operations/cli/disk-survey.js';
 import { readLog } from '../../../../actors/storage/disk/log-reader.js';
 import { systemFiles } from '../../../../actors/storage/disk/system-files.js';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import type { Restored } from '../../../../actors/index.js';
 import { shardOf } from '../../../../actors/sharding/keys.js';
 import { partsOf, type ShardState } from '../../../../actors/sharding/shard/state.js';

@@ -1,9 +1,9 @@
 /** A backup from any step of a split has each call and send once, and its restore finishes the split. */
 import test, { type ExecutionContext } from 'ava';
-import { hostOf } from '../../../../actors/core/host/registry.js';
-import { backupActions } from '../../../../actors/core/admin/backup/pinning.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
+import { backupActions } from '../../../../actors/groups/admin/backup/pinning.js';
 import { readManifest } from '../../../../actors/operations/backup/manifest.js';
-import type { AdminActions } from '../../../../actors/core/admin/requests.js';
+import type { AdminActions } from '../../../../actors/groups/admin/requests.js';
 import { BackupLogs } from '../../../../actors/operations/packing/backup-logs.js';
 import { kindFor } from '../../../../actors/operations/packing/kinds.js';
 import { replay } from '../../../../actors/operations/packing/replaying.js';
@@ -12,7 +12,7 @@ import { testDomain } from '../../../../actors/testkit/index.js';
 import { secondTier, sweep } from '../../../harness/tiers.js';
 import { placementOf } from '../../sharding/kit.js';
 import { needing } from '../../../system/processes/release.js';
-import { upgraded } from '../../core/deploying/last-release.js';
+import { upgraded } from '../../groups/deploying/last-release.js';
 import {
   expectPayments,
   lastBackup,

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { start } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import type * as core from '../../../../actors/index.js';
 import { backup, groups, leaveDomain, read, restore } from '../../../../actors/index.js';
 import { testDomain } from '../../../../actors/testkit/index.js';

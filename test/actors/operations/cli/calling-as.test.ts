@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { printable } from '../../../../actors/operations/cli/terminal.js';
 import * as present from '../../../../actors/index.js';
 import * as objects from '../../../../actors/objects/index.js';
-import { jsonOf } from '../../../../actors/core/admin/json.js';
+import { jsonOf } from '../../../../actors/groups/admin/json.js';
 import { start } from 'nact';
 import { runCli } from '../../../harness/commands.js';
 import { patient, rememberingLogger } from '../../../harness/systems.js';

@@ -1,6 +1,6 @@
 /** The sends of objects that keep failing, in the inspector's overview. */
 import test, { type ExecutionContext } from 'ava';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { memory, memoryHub } from '../../../../actors/index.js';
 import { openInspector } from '../../../../actors/operations/inspector/inspector.js';
 import { Monitor } from '../../../../actors/operations/inspector/monitor.js';

@@ -1,13 +1,13 @@
 /** What the page opens on, its tables, and users' text in them. */
 import anyTest from 'ava';
 import type { Page } from 'playwright-core';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { memoryHub } from '../../../../actors/index.js';
 import { openInspector } from '../../../../actors/operations/inspector/inspector.js';
 import { vantageOf } from '../../../../actors/operations/inspector/vantage.js';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
-import { shownValue } from '../../../../actors/core/admin/browsing.js';
-import { encodeShown } from '../../../../actors/core/admin/values.js';
+import { shownValue } from '../../../../actors/groups/admin/browsing.js';
+import { encodeShown } from '../../../../actors/groups/admin/values.js';
 import { lock } from '../../../../actors/toolkit/index.js';
 import { system } from '../../../harness/systems.js';
 import { secondTier } from '../../../harness/tiers.js';

@@ -2,7 +2,7 @@
 import type { ExecutionContext } from 'ava';
 import { type GroupsOptions, type InspectorOptions, multicast } from '../../../../actors/index.js';
 import { collection, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
-import { deferred } from '../../../../actors/core/queues/deferred.js';
+import { deferred } from '../../../../actors/groups/queues/deferred.js';
 import { spawnSharded } from '../../../../actors/sharding/index.js';
 import { eventually } from '../../../harness/waiting.js';
 import { markup, post, shop, shows } from './shop.js';

@@ -21,7 +21,7 @@ import {
   type Inspector,
   type MemoryHub,
 } from '../../../../actors/index.js';
-import { hosts } from '../../../../actors/core/host/registry.js';
+import { hosts } from '../../../../actors/groups/host/registry.js';
 import { openInspector } from '../../../../actors/operations/inspector/inspector.js';
 import { lookFromOutside } from '../../../../actors/operations/inspector/outside.js';
 import { listenAt } from '../../../../actors/operations/inspector/server.js';

@@ -3,7 +3,7 @@ import type { ExecutionContext } from 'ava';
 import { filter, firstValueFrom } from 'rxjs';
 import { memoryHub, multicast } from '../../../../actors/index.js';
 import { system } from '../../../harness/systems.js';
-import { recorder } from '../../core/composing/kit.js';
+import { recorder } from '../../groups/composing/kit.js';
 import { keysUpTo, lists } from '../../sharding/kit.js';
 
 /** Two nodes with so many shards. Twenty keys have a timer, and a group 'orders' has come after the shards. */

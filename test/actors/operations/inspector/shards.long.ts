@@ -1,13 +1,13 @@
 /** The page and the nodes' reports with many shards. */
 import test from 'ava';
 import { dispatch } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
-import { readSummaries, writeSummaries } from '../../../../actors/core/host/reports/summaries.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
+import { readSummaries, writeSummaries } from '../../../../actors/groups/host/reports/summaries.js';
 import { memory } from '../../../../actors/index.js';
 import { openInspector } from '../../../../actors/operations/inspector/inspector.js';
 import { lookFromOutside } from '../../../../actors/operations/inspector/outside.js';
 import { vantageOf } from '../../../../actors/operations/inspector/vantage.js';
-import { reportOf } from '../../../../actors/core/member/composing/describing.js';
+import { reportOf } from '../../../../actors/groups/member/composing/describing.js';
 import { closeBrowser, faultsOf, openPage, scrollsSideways, until, whyNoBrowser } from './browser.js';
 import { shardedShop } from './sharded-shop.js';
 

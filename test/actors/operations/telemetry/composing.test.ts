@@ -10,7 +10,7 @@ import { explain, groupRef } from '../../../../actors/index.js';
 import { instrument } from '../../../../actors/operations/telemetry/index.js';
 import { registerMetrics } from '../../../../actors/operations/telemetry/prometheus.js';
 import { secondTier } from '../../../harness/tiers.js';
-import { type Ctx, messagesOf, recorder, type Recorder, started, upTo } from '../../core/composing/kit.js';
+import { type Ctx, messagesOf, recorder, type Recorder, started, upTo } from '../../groups/composing/kit.js';
 
 context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
 

@@ -7,7 +7,7 @@ import winston from 'winston';
 import { z } from 'zod';
 import { asContents } from '../../../../lib/contents.js';
 import { expose, gateway } from '../../../../actors/web/gateway/index.js';
-import { literalLogger } from '../../../../actors/core/host/logging/logging.js';
+import { literalLogger } from '../../../../actors/groups/host/logging/logging.js';
 import { groups, leaveDomain, memory, memoryHub, spawnReplicated } from '../../../../actors/index.js';
 import { collection, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { spawnSharded } from '../../../../actors/sharding/index.js';

@@ -20,7 +20,7 @@ import {
   status,
   type GroupRef,
 } from '../../../../actors/index.js';
-import { inside } from '../../../../actors/core/host/nact/nact-internals.js';
+import { inside } from '../../../../actors/groups/host/nact/nact-internals.js';
 import { first, viewOf } from '../../../harness/systems.js';
 import { eventually } from '../../../harness/waiting.js';
 

@@ -4,7 +4,7 @@ import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-ho
 import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor, type ReadableSpan } from '@opentelemetry/sdk-trace';
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
-import { NotDecodable } from '../../../../actors/core/errors/errors.js';
+import { NotDecodable } from '../../../../actors/groups/errors/errors.js';
 import {
   ask,
   groupRef,

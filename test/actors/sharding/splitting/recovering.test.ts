@@ -1,8 +1,8 @@
 /** A hand-over that needs more than waiting: a clearer, an operator, or another version. */
 import test from 'ava';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { domain as domainOf, ShardLost, versions } from '../../../../actors/index.js';
-import { rollouts } from '../../../../actors/core/member/versions/rollout.js';
+import { rollouts } from '../../../../actors/groups/member/versions/rollout.js';
 import { defineObject } from '../../../../actors/objects/index.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { nameOf, type NodeId } from '../../../../lib/ids.js';

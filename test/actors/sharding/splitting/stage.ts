@@ -1,7 +1,7 @@
 /** A domain with counters in two shards, whose split stops at a chosen step. */
 import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
 import { testDomain, type TestDomain } from '../../../../actors/testkit/index.js';
 import { nameOf } from '../../../../lib/ids.js';

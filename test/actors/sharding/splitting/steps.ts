@@ -1,6 +1,6 @@
 /** The steps of a hand-over (rule Z16), as conditions on one node. No caller can see them, so this looks inside. */
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import type { PlacementState, Slot } from '../../../../actors/sharding/placement/state.js';
 import type { ShardState } from '../../../../actors/sharding/shard/state.js';
 import { shardGroup } from '../../../../lib/shard-names.js';

@@ -1,9 +1,9 @@
 /** The terms of a group's shards share their rounds, and a split ends only some of them: rules Z12 and Z15. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { read } from '../../../../actors/index.js';
-import { send } from '../../../../actors/core/messages/sending.js';
+import { send } from '../../../../actors/groups/messages/sending.js';
 import { spawnLayered } from '../../../../actors/sharding/spawn.js';
 import type { ShardLayer, Term } from '../../../../actors/sharding/layer.js';
 import { testDomain } from '../../../../actors/testkit/index.js';

@@ -1,6 +1,6 @@
 /** What each step of a hand-over waits for: rules Z14 to Z16. */
 import test from 'ava';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { Stage } from './stage.js';
 
 test.serial('no child begins while a backup holds the nodes', async (t) => {

@@ -1,7 +1,7 @@
 /** What a `directory` keeps when no spawn says `durable`. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import {
   ask,
   type Context,
@@ -14,12 +14,12 @@ import {
   spawnReplicated,
 } from '../../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
-import { storedGroups } from '../../../../actors/core/admin/deleting.js';
+import { storedGroups } from '../../../../actors/groups/admin/deleting.js';
 import { spawnSharded } from '../../../../actors/sharding/index.js';
 import { TestDomain } from '../../../../actors/testkit/domain.js';
 import { jobs, lock, rateLimit, sharedMap, topic } from '../../../../actors/toolkit/index.js';
-import { MulticastFailed } from '../../../../actors/core/errors/errors.js';
-import type { GroupsOptions } from '../../../../actors/core/types/options.js';
+import { MulticastFailed } from '../../../../actors/groups/errors/errors.js';
+import type { GroupsOptions } from '../../../../actors/groups/types/options.js';
 import { ownerOfGroup } from '../../../../lib/shard-names.js';
 
 const add = (sum: number, n: number, ctx: Pick<Context, 'reply'>): number => (ctx.reply(sum + n), sum + n);

@@ -1,6 +1,6 @@
 /** Keyed actors with sends and timers. A kept directory was written with this function, so it must not change. */
 import type { Ref } from 'nact';
-import { sendTo } from '../../../../actors/core/types/composing.js';
+import { sendTo } from '../../../../actors/groups/types/composing.js';
 import type { KeyedContext } from '../../../../actors/sharding/index.js';
 
 /** A text to keep, and what else to do with it. */

@@ -7,7 +7,7 @@ import test from 'ava';
 import { leaveDomain, memoryHub, multicast, spawnReplicated } from '../../../../actors/index.js';
 import { apply, emptyBoard } from '../../../../actors/operations/cli/demo-board.js';
 import { builtInFunction, loadFunctions } from '../../../../actors/operations/cli/disk-functions.js';
-import { jsonPieces } from '../../../../actors/core/admin/json.js';
+import { jsonPieces } from '../../../../actors/groups/admin/json.js';
 import { survey } from '../../../../actors/operations/cli/disk-survey.js';
 import { runCli, run } from '../../../harness/commands.js';
 import { isActive, startMember } from '../../../harness/member-process.js';

@@ -1,7 +1,7 @@
 /** An actor with sends and timers. A kept directory was written with this function, so it must not change. */
 import type { Ref } from 'nact';
 import type { ReplicatedContext } from '../../../../actors/index.js';
-import { sendTo } from '../../../../actors/core/types/composing.js';
+import { sendTo } from '../../../../actors/groups/types/composing.js';
 
 /** A text to keep, and what else to do with it. */
 export interface Note {

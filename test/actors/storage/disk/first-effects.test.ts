@@ -1,7 +1,7 @@
 /** The first timer and the first send of a group follow from its log, though no record shows them. */
 import test, { type ExecutionContext } from 'ava';
 import { explain, groupRef, multicast, type ReplicatedProps } from '../../../../actors/index.js';
-import { drained, type Got, messagesOf, recorder, started } from '../../core/composing/kit.js';
+import { drained, type Got, messagesOf, recorder, started } from '../../groups/composing/kit.js';
 import { phrases } from '../../../harness/phrases.js';
 
 /** A durable source, which sends on 'send' and sets a timer on 'wait', and its durable target. */

@@ -6,7 +6,7 @@ import { start } from 'nact';
 import { withFile } from '../../../../actors/storage/disk/file-system.js';
 import type { openFolder } from '../../../../actors/storage/disk/folder.js';
 import { decodeHead, encodeHead } from '../../../../actors/storage/disk/format.js';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import * as core from '../../../../actors/index.js';
 import { sealName } from '../../../../actors/legacy/sealing.js';
 import type { Mount, SimulatedDisk } from '../../../../actors/testkit/disk.js';

@@ -11,7 +11,7 @@ import {
   type View,
   views,
 } from '../../../../actors/index.js';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { cutOnly } from '../../../harness/simulated-faults.js';
 import { mayDie, mayLeave, mayStandStill } from './guard.js';
 import type { Said } from './ledger.js';

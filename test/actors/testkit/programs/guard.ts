@@ -3,7 +3,7 @@
  * It must not lose its quorum at once. Where the system reports deaths, the only remaining processes must not pause
  * around a death. With `voters` every step is allowed: the domain has to go on once its machines are back.
  */
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { isQuorumOf } from '../../../verification/simulation/chains.js';
 import type { Incarnation } from './incarnation.js';
 import type { Program } from './program.js';

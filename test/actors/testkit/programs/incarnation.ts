@@ -1,7 +1,7 @@
 /** One incarnation of a process in a program: a node of the test kit with its condition. */
 import type { GroupRef, View } from '../../../../actors/index.js';
 import type { TestNode } from '../../../../actors/testkit/index.js';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { knownConfig } from '../../../../lib/membership/restart/votes.js';
 
 /** The group of all processes. Its state is the list of the messages' ids. */

@@ -1,6 +1,6 @@
 /** The steps of a join, as the nodes of a test show them. At each step a death or a pause can lose something else. */
-import type { Host } from '../../../../actors/core/host/host.js';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import type { Host } from '../../../../actors/groups/host/host.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import type { Incarnation } from './incarnation.js';
 import type { Moment } from './program.js';
 

@@ -9,7 +9,7 @@
  *   or {@link restWithin} after the quorum's return.
  */
 import { read } from '../../../../actors/index.js';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { NotInTime } from '../../../../actors/testkit/index.js';
 import { forceOrphans, orphansIn } from '../../../verification/excusing/orphans.js';
 import type { Excused } from '../../../verification/excusing/tally.js';

@@ -11,7 +11,7 @@ import {
   type LimiterCounts,
   type FastifyRateLimitOptions,
 } from '../../../../actors/web/adapters/fastify-rate-limit.js';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { memoryHub } from '../../../../actors/index.js';
 import { system } from '../../../harness/systems.js';
 import { secondTier } from '../../../harness/tiers.js';

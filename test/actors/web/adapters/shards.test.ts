@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import test from 'ava';
 import { SessionStore } from '../../../../actors/web/adapters/express-session.js';
 import { KeyvStore } from '../../../../actors/web/adapters/keyv.js';
-import { hostOf } from '../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { explain, type GroupRef } from '../../../../actors/index.js';
 import { times, trio } from '../../toolkit/trio.js';
 

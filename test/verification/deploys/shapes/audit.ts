@@ -1,10 +1,10 @@
 /** Collects what the oracle needs: an export of both types, and their indexes. */
-import { hostOf } from '../../../../actors/core/host/registry.js';
-import type { ObjectPage } from '../../../../actors/core/admin/object-records.js';
-import { environment } from '../../../../actors/core/api/index.js';
+import { hostOf } from '../../../../actors/groups/host/registry.js';
+import type { ObjectPage } from '../../../../actors/groups/admin/object-records.js';
+import { environment } from '../../../../actors/groups/api/index.js';
 import { shardGroup } from '../../../../lib/shard-names.js';
 import { pick } from '../../../../transport/simulation/random.js';
-import { askingAt } from '../../../actors/core/admin/asking.js';
+import { askingAt } from '../../../actors/groups/admin/asking.js';
 import { type Exported, faultsIn, type Versioned } from './oracle.js';
 import type { Release, TypeName } from './releases.js';
 import type { ShapesWorld } from './world.js';

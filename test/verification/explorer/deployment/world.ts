@@ -232,7 +232,7 @@ function turn(world: World, machine: Machine, events: NodeEvent[]): void {
   }
 }
 
-/** Begins the next incarnation of a process, as `actors/core/node/restart.ts` does. Returns its first events. */
+/** Begins the next incarnation of a process, as `actors/groups/node/restart.ts` does. Returns its first events. */
 function beginAnew(
   world: World,
   machine: Machine,

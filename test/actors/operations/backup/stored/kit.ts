@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { memoryHub } from '../../../../../actors/index.js';
 import { collection, defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
 import { servedTablets } from '../../../../../actors/storage/store/keeping/stored-state.js';

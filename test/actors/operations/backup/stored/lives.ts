@@ -5,10 +5,10 @@
 import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { dispatch, type Ref } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { environment } from '../../../../../actors/index.js';
 import { callAs, CallFailed, collection, defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
-import { operatorWithin } from '../../../../../actors/core/admin/admin-endpoint.js';
+import { operatorWithin } from '../../../../../actors/groups/admin/admin-endpoint.js';
 import type { TestDomain } from '../../../../../actors/testkit/index.js';
 import {
   chance,

@@ -1,9 +1,9 @@
 /** Who may take a backup, and which keys of a removed object it has. */
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { homeIn, under } from '../../../../../actors/objects/replica/rows/areas.js';
-import { operatorWithin } from '../../../../../actors/core/admin/admin-endpoint.js';
+import { operatorWithin } from '../../../../../actors/groups/admin/admin-endpoint.js';
 import { testDomain } from '../../../../../actors/testkit/index.js';
 import { secondTier, sweep } from '../../../../harness/tiers.js';
 import { lastBackup } from '../office.js';

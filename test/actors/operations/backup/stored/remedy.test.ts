@@ -1,9 +1,9 @@
 /** What an operator learns of a send whose journal is in no backup. */
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
-import { operatorWithin } from '../../../../../actors/core/admin/admin-endpoint.js';
+import { operatorWithin } from '../../../../../actors/groups/admin/admin-endpoint.js';
 import { testDomain } from '../../../../../actors/testkit/index.js';
 import { lastBackup, restoreAnew, startRestored } from '../office.js';
 

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { Coordinator } from '../../../../../actors/objects/coordinator/coordinator.js';
 import { callAs, defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
-import { operatorWithin } from '../../../../../actors/core/admin/admin-endpoint.js';
+import { operatorWithin } from '../../../../../actors/groups/admin/admin-endpoint.js';
 import { readManifest } from '../../../../../actors/operations/backup/manifest.js';
 import { Splits } from '../../../../../actors/sharding/node/splits.js';
 import { partingShard } from '../../../../../actors/storage/store/keeping/stored-state.js';

@@ -9,14 +9,14 @@ import { systemFiles } from '../../../../../actors/storage/disk/system-files.js'
 import { backup, restore } from '../../../../../actors/index.js';
 import { readManifest } from '../../../../../actors/operations/backup/manifest.js';
 import { volumesInFiles } from '../../../../../actors/operations/backup/row-file.js';
-import { pagesOf } from '../../../../../actors/core/admin/backup/row-pages.js';
+import { pagesOf } from '../../../../../actors/groups/admin/backup/row-pages.js';
 import { type KeyRange, restOf, type Row } from '../../../../../actors/storage/store/volume.js';
 import { run, runCli } from '../../../../harness/commands.js';
 import { cli } from '../../../../harness/stage.js';
 import { secondTier } from '../../../../harness/tiers.js';
 import { eventually } from '../../../../harness/waiting.js';
 import { needing } from '../../../../system/processes/release.js';
-import { upgraded } from '../../../core/deploying/last-release.js';
+import { upgraded } from '../../../groups/deploying/last-release.js';
 import { lastBackup, newFolder, restoreAnew } from '../office.js';
 import { outcomesOf, recordsIn } from '../packing.js';
 import {

@@ -1,12 +1,12 @@
 /** What a backup of stored objects holds, and what it does when a holder fails. */
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { areas, homeAt, isDeadItem } from '../../../../../actors/objects/replica/rows/areas.js';
 import { callAs } from '../../../../../actors/objects/index.js';
 import { prefixes } from '../../../../../actors/objects/replica/stored/layout.js';
 import { filesIn, readManifest } from '../../../../../actors/operations/backup/manifest.js';
-import { decodeRows, encodeRows } from '../../../../../actors/core/admin/backup/row-pages.js';
+import { decodeRows, encodeRows } from '../../../../../actors/groups/admin/backup/row-pages.js';
 import { countQuestions, livingKeys, nextErasing } from '../../../../../actors/storage/store/keeping/leftovers.js';
 import { emptyTablet, Tablets } from '../../../../../actors/storage/store/tablets/tablets.js';
 import type { Page, Row } from '../../../../../actors/storage/store/volume.js';

@@ -1,9 +1,9 @@
 /** Open transactions and indexes, for a kept directory: `node dist/test/actors/storage/disk/kept/main.js atomic-7`. */
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
-import { snapshotSoon } from '../../../../../actors/core/member/durable/snapshots.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
+import { snapshotSoon } from '../../../../../actors/groups/member/durable/snapshots.js';
 import { collection, defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
-import { deferred } from '../../../../../actors/core/queues/deferred.js';
+import { deferred } from '../../../../../actors/groups/queues/deferred.js';
 import { testDomain } from '../../../../../actors/testkit/index.js';
 import { never } from '../../../objects/scripted.js';
 import { places } from './forms.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { startRestored } from '../../../operations/backup/office.js';
 import { allOf, doneIn, release } from '../../../operations/backup/staging.js';
-import { askingAt } from '../../../core/admin/asking.js';
+import { askingAt } from '../../../groups/admin/asking.js';
 import { notes, partsOf, spawnCopy, terms } from './copies.js';
 import { places } from './forms.js';
 import { unpack } from './unpacking.js';

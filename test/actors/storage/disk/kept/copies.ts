@@ -3,13 +3,13 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
-import { snapshotSoon } from '../../../../../actors/core/member/durable/snapshots.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
+import { snapshotSoon } from '../../../../../actors/groups/member/durable/snapshots.js';
 import { Participant } from '../../../../../actors/objects/transactions/participant.js';
 import { lastBackup, startRestored } from '../../../operations/backup/office.js';
 import { begin, original, spawnMailers, stagedFrom } from '../../../operations/backup/staging.js';
 import { partsIn, spawnPeople } from '../../../objects/porting/people.js';
-import { askingAt } from '../../../core/admin/asking.js';
+import { askingAt } from '../../../groups/admin/asking.js';
 import { places } from './forms.js';
 
 /** The rows of each imported object. */

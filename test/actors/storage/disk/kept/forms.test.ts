@@ -2,7 +2,7 @@
 import { basename, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { survey } from '../../../../../actors/operations/cli/disk-survey.js';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { explain, read } from '../../../../../actors/index.js';
 import { callAs } from '../../../../../actors/objects/index.js';
 import type { Shared } from '../../../../../actors/objects/replica/records/shard.js';
@@ -10,7 +10,7 @@ import type { ShardState } from '../../../../../actors/sharding/shard/state.js';
 import { type TestDomain, testDomain } from '../../../../../actors/testkit/index.js';
 import { leftoversAt } from '../../../../verification/objects/leftovers.js';
 import { thawed } from '../../../objects/cold/thaw.js';
-import { askingAt } from '../../../core/admin/asking.js';
+import { askingAt } from '../../../groups/admin/asking.js';
 import { ann, dueMillis, type Files, packings, places, spawnForms } from './forms.js';
 import { startFrom, unpack } from './unpacking.js';
 

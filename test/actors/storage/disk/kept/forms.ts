@@ -4,7 +4,7 @@ import { explain } from '../../../../../actors/index.js';
 import { callAs, defineObject, type ObjectProps, spawnObjects } from '../../../../../actors/objects/index.js';
 import type { Control } from '../../../../../actors/objects/replica/records/shard.js';
 import { type TestDomain, testDomain } from '../../../../../actors/testkit/index.js';
-import { askingAt } from '../../../core/admin/asking.js';
+import { askingAt } from '../../../groups/admin/asking.js';
 import { copyDisks } from './voters.js';
 
 /** The names of two kinds with one history. The first has it all in its log, the second in its snapshot. */

@@ -3,7 +3,7 @@ import test from 'ava';
 import { explain, read } from '../../../../../actors/index.js';
 import { callAs } from '../../../../../actors/objects/index.js';
 import { testDomain } from '../../../../../actors/testkit/index.js';
-import { askingAt } from '../../../core/admin/asking.js';
+import { askingAt } from '../../../groups/admin/asking.js';
 import { ann, places } from './forms.js';
 import { numbered, spawnJournals, undone } from './journals.js';
 import { startFrom, unpack } from './unpacking.js';

@@ -1,8 +1,8 @@
 /** Journals in each of their states, for a kept directory: `node dist/test/actors/storage/disk/kept/main.js journals-4`. */
 import { dispatch, type Ref } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { read } from '../../../../../actors/index.js';
-import { snapshotSoon } from '../../../../../actors/core/member/durable/snapshots.js';
+import { snapshotSoon } from '../../../../../actors/groups/member/durable/snapshots.js';
 import { callAs, type Caller, defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
 import { testDomain } from '../../../../../actors/testkit/index.js';
 import { ann, places } from './forms.js';

@@ -10,7 +10,7 @@ import * as kit from '../../../../../actors/testkit/index.js';
 import { stageOf } from '../../../../harness/stage.js';
 import { load, needing } from '../../../../system/processes/release.js';
 import { fail, never } from '../../../objects/scripted.js';
-import { askingAt } from '../../../core/admin/asking.js';
+import { askingAt } from '../../../groups/admin/asking.js';
 import { startFrom } from './unpacking.js';
 import { copyDisks } from './voters.js';
 

@@ -6,7 +6,7 @@ import { survey } from '../../../../../actors/operations/cli/disk-survey.js';
 import { explain, type GroupRef, read } from '../../../../../actors/index.js';
 import { callAs } from '../../../../../actors/objects/index.js';
 import { type TestDomain, testDomain } from '../../../../../actors/testkit/index.js';
-import { askingAt } from '../../../core/admin/asking.js';
+import { askingAt } from '../../../groups/admin/asking.js';
 import { ann, places } from './forms.js';
 import { every, type Periodic, spawnPeriodic } from './periodic.js';
 import { startFrom, unpack } from './unpacking.js';

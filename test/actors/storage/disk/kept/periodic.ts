@@ -1,8 +1,8 @@
 /** Repeating timers and what came with them, for a kept directory: `node dist/test/actors/storage/disk/kept/main.js periodic-3`. */
 import { dispatch, type Ref, spawnStateless } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { type ReplicatedContext, spawnReplicated } from '../../../../../actors/index.js';
-import { snapshotSoon } from '../../../../../actors/core/member/durable/snapshots.js';
+import { snapshotSoon } from '../../../../../actors/groups/member/durable/snapshots.js';
 import { callAs, defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
 import { spawnSharded } from '../../../../../actors/sharding/index.js';
 import { type TestDomain, testDomain } from '../../../../../actors/testkit/index.js';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import test from 'ava';
 import { survey } from '../../../../../actors/operations/cli/disk-survey.js';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { read, spawnReplicated } from '../../../../../actors/index.js';
 import { callAs } from '../../../../../actors/objects/index.js';
 import { partsOf, type ShardState } from '../../../../../actors/sharding/shard/state.js';

@@ -1,8 +1,8 @@
 /** Groups of many shards for a kept directory: `node dist/test/actors/storage/disk/kept/main.js ranges-5`. */
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { groupRef, multicast } from '../../../../../actors/index.js';
-import { snapshotSoon } from '../../../../../actors/core/member/durable/snapshots.js';
+import { snapshotSoon } from '../../../../../actors/groups/member/durable/snapshots.js';
 import { callAs, defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
 import { testDomain } from '../../../../../actors/testkit/index.js';
 import { sharedMap } from '../../../../../actors/toolkit/index.js';

@@ -7,7 +7,7 @@ import { callAs } from '../../../../../actors/objects/index.js';
 import { levelEngine } from '../../../../../actors/storage/store/engine/level-engine.js';
 import type { SimulatedDisk } from '../../../../../actors/testkit/disk.js';
 import { testDomain, type TestDomain } from '../../../../../actors/testkit/index.js';
-import { askingAt } from '../../../core/admin/asking.js';
+import { askingAt } from '../../../groups/admin/asking.js';
 import { processOn } from '../folders.js';
 import { phrases } from '../../../../harness/phrases.js';
 import { ann, dueMillis, packings, places } from './forms.js';

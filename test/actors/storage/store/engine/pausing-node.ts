@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { start } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { groups, memory, memoryHub } from '../../../../../actors/index.js';
 import { levelEngine } from '../../../../../actors/storage/store/engine/level-engine.js';
 import { eventually, patience } from '../../../../harness/waiting.js';

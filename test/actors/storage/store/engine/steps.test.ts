@@ -1,7 +1,7 @@
 /** The steps of a compaction beside a writer that never pauses. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
-import { deferred } from '../../../../../actors/core/queues/deferred.js';
+import { deferred } from '../../../../../actors/groups/queues/deferred.js';
 import type { Level } from '../../../../../actors/storage/store/engine/level-chain.js';
 import { levelEngine } from '../../../../../actors/storage/store/engine/level-engine.js';
 import { Steps } from '../../../../../actors/storage/store/engine/level-steps.js';

@@ -1,7 +1,7 @@
 /** The budget for the write buffers of all databases. */
 import { setImmediate as turn } from 'node:timers/promises';
 import test from 'ava';
-import { deferred } from '../../../../../actors/core/queues/deferred.js';
+import { deferred } from '../../../../../actors/groups/queues/deferred.js';
 import { WriteBuffers } from '../../../../../actors/storage/store/engine/write-buffers.js';
 
 const batch = { keys: ['r'], values: ['x'.repeat(1_000_000)] };

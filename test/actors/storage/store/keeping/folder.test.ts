@@ -4,7 +4,7 @@ import test from 'ava';
 import { engineError } from '../../../../../actors/storage/disk/engine.js';
 import { withFile } from '../../../../../actors/storage/disk/file-system.js';
 import { DiskFailed, ready } from '../../../../../actors/index.js';
-import { deleteGroup } from '../../../../../actors/core/admin/deleting.js';
+import { deleteGroup } from '../../../../../actors/groups/admin/deleting.js';
 import { secondTier, sweep } from '../../../../harness/tiers.js';
 import { processOn } from '../../disk/folders.js';
 import { all, keys, type Kit, rested, restMillis, started } from './kit.js';

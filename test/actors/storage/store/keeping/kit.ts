@@ -1,12 +1,12 @@
 /** A test domain with notes, and looks at its disks. */
 import { dirname } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import type { ObjectProps } from '../../../../../actors/objects/index.js';
 import { tabletsIn } from '../../../../../actors/storage/store/keeping/stored-state.js';
 import type { Mount, SimulatedDisk } from '../../../../../actors/testkit/disk.js';
 import { type TestDomain, testDomain, type TestDomainOptions } from '../../../../../actors/testkit/index.js';
-import { ranUnswitched, resume, type Stopped } from '../../../core/deploying/last-release.js';
+import { ranUnswitched, resume, type Stopped } from '../../../groups/deploying/last-release.js';
 import { noteKeys, type Notes, spawnNotes } from './notes.js';
 
 /** One edit of all keys takes about a third of it. */

@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline';
 import { start } from 'nact';
 import { filter, firstValueFrom } from 'rxjs';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { groups } from '../../../../../actors/index.js';
 import { noteKeys, spawnNotes } from './notes.js';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
 import { start } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import type * as Core from '../../../../../actors/index.js';
 import type * as Objects from '../../../../../actors/objects/index.js';
 import { servedTablets } from '../../../../../actors/storage/store/keeping/stored-state.js';

@@ -1,13 +1,13 @@
 /** What a conversion moves into the store slows no writer (rule CP6). */
 import test from 'ava';
 import type { Ref } from 'nact';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
-import { weighChanges } from '../../../../../actors/core/member/durable/checkpoints.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
+import { weighChanges } from '../../../../../actors/groups/member/durable/checkpoints.js';
 import { tabletsIn } from '../../../../../actors/storage/store/keeping/stored-state.js';
 import type { SimulatedDisk } from '../../../../../actors/testkit/disk.js';
 import { needing } from '../../../../system/processes/release.js';
 import { lastBackup, restoreAnew, startRestored, unswitched } from '../../../operations/backup/office.js';
-import { lastLibrary } from '../../../core/deploying/last-release.js';
+import { lastLibrary } from '../../../groups/deploying/last-release.js';
 import { cacheBytesMax, keys, restMillis } from '../keeping/kit.js';
 import { noteKeys, spawnNotes } from '../keeping/notes.js';
 

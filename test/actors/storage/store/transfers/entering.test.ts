@@ -1,6 +1,6 @@
 /** On each way into a group, a host stays outside until it lacks little. */
 import test from 'ava';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { spawnObjects } from '../../../../../actors/objects/index.js';
 import { Pace } from '../../../../../actors/sharding/fetching/pace.js';
 import { markDamaged } from '../../../../../actors/storage/store/volumes/directory.js';

@@ -2,14 +2,14 @@
 import test from 'ava';
 import { must } from '../../../../../lib/assert.js';
 import type { NodeId } from '../../../../../lib/ids.js';
-import { beginRejoin } from '../../../../../actors/core/member/lifecycle.js';
-import { send } from '../../../../../actors/core/messages/sending.js';
+import { beginRejoin } from '../../../../../actors/groups/member/lifecycle.js';
+import { send } from '../../../../../actors/groups/messages/sending.js';
 import { Copy } from '../../../../../actors/sharding/fetching/copy.js';
 import { emptyTablet } from '../../../../../actors/storage/store/tablets/tablets.js';
 import { Asker, type Batch, type Offer } from '../../../../../actors/sharding/fetching/questions.js';
 import type { Volume } from '../../../../../actors/storage/store/volume.js';
 import { docBytes, docCount, filled, group } from './kit.js';
-import { isTrusted } from '../../../../../actors/core/host/callbacks/calls.js';
+import { isTrusted } from '../../../../../actors/groups/host/callbacks/calls.js';
 import { secondTier, sweep } from '../../../../harness/tiers.js';
 
 const allBytes = docBytes * docCount;

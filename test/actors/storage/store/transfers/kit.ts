@@ -1,9 +1,9 @@
 /** Durable objects with more rows than their cache holds, and a tap on the messages by which rows travel. */
 import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import type { Host } from '../../../../../actors/core/host/host.js';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
-import { checkpointNow } from '../../../../../actors/core/member/durable/snapshots.js';
+import type { Host } from '../../../../../actors/groups/host/host.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
+import { checkpointNow } from '../../../../../actors/groups/member/durable/snapshots.js';
 import { defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
 import type { Batch } from '../../../../../actors/sharding/fetching/questions.js';
 import { servedTablets } from '../../../../../actors/storage/store/keeping/stored-state.js';

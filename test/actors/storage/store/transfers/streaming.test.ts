@@ -2,7 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import type { Database } from '../../../../../actors/storage/disk/engine.js';
-import { hostOf } from '../../../../../actors/core/host/registry.js';
+import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { answerAt, Asker } from '../../../../../actors/sharding/fetching/questions.js';
 import { throttle } from '../../../../harness/throttle.js';
 import { all, started } from '../keeping/kit.js';

@@ -1,6 +1,6 @@
 /** What calls do not wait for while rows travel. */
 import test from 'ava';
-import { restartAfterBug } from '../../../../../actors/core/node/restart.js';
+import { restartAfterBug } from '../../../../../actors/groups/node/restart.js';
 import type { ShardState } from '../../../../../actors/sharding/shard/state.js';
 import { must } from '../../../../../lib/assert.js';
 import { secondTier } from '../../../../harness/tiers.js';

@@ -8,7 +8,7 @@ import { Query, type Window } from '../../../../../actors/web/gateway/queries/qu
 import { Windows } from '../../../../../actors/web/gateway/queries/windows.js';
 import type { Frame } from '../../../../../actors/web/gateway/streams/frames.js';
 import { LivePage } from '../../../../../actors/web/gateway/streams/live-page.js';
-import { Scope } from '../../../../../actors/core/host/runtime/async-context.js';
+import { Scope } from '../../../../../actors/groups/host/runtime/async-context.js';
 import { CallFailed } from '../../../../../actors/objects/index.js';
 import { textOf } from './shop.js';
 
