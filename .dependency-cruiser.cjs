@@ -61,7 +61,7 @@ module.exports = {
     ...upwards('actors/groups', ['types', 'errors', 'queues', 'host', 'messages', 'member', 'admin', 'node', 'api']),
     ...upwards('actors/operations', ['.', 'checker', 'backup', 'telemetry', 'inspector', 'cli']),
     ...upwards('actors/groups/host', [
-      ...['nact', 'runtime', 'logging', 'options', 'incarnation', 'journal', 'replica'],
+      ...['nact', 'runtime', 'logging', 'options', 'incarnation', 'wal', 'replica'],
       ...['.', 'shards', 'callbacks', 'reports'],
     ]),
     ...upwards('actors/objects', [
@@ -70,7 +70,7 @@ module.exports = {
     ]),
     ...upwards('actors/objects/replica', ['records', 'rows', 'stored', '.']),
     ...upwards('lib', [
-      ...['member', 'wire', 'membership', 'legacy', 'keying', 'trace', 'links', 'multicasts'],
+      ...['wire', 'membership', 'legacy', 'keying', 'trace', 'links', 'multicasts'],
       ...['state', 'p2p', 'requests', 'durable', 'group', 'inspection', 'node', 'partitions'],
     ]),
     ...Object.entries(legacyDoors).map(([file, importers]) => ({

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { must } from '../../lib/assert.js';
 import type { Host, LocalMember } from '../groups/host/host.js';
 import { placeOf } from '../groups/member/composing/tracing.js';
-import { memberOfCall } from '../groups/member/context.js';
+import { memberOfCall } from '../groups/member/calling/context.js';
 import { servedTablets } from '../storage/store/keeping/stored-state.js';
 import type { ReplicatedFunc } from '../groups/types/composing.js';
 import { endOf, type History } from './history.js';

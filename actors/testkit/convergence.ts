@@ -1,7 +1,7 @@
 /** Checks whether all nodes of a test are at rest and agree, and says what is missing otherwise. */
 import { onAllDisks } from '../../lib/durable/confirming.js';
 import { gauge } from '../../lib/inspection/inspect.js';
-import { hasState, isJoined } from '../../lib/member/phase.js';
+import { hasState, isJoined } from '../../lib/member-phase.js';
 import { asksToFound, foundersLacking, foundersOf, foundingWait } from '../../lib/membership/founding.js';
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../storage/codec/digest.js';
@@ -9,7 +9,7 @@ import { isBacklogged, outlineOf } from '../groups/host/replica/system-state.js'
 import type { Host, LocalMember } from '../groups/host/host.js';
 import { sendsOf } from '../groups/member/composing/describing.js';
 import { absenceOf } from '../groups/member/composing/obstacles.js';
-import { renewRecord } from '../groups/member/mutation-guard.js';
+import { renewRecord } from '../groups/member/repairing/mutation-guard.js';
 import { copyWith, tabletsIn } from '../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../storage/store/tablet-types.js';
 import { ShardLost } from '../groups/errors/errors.js';

@@ -13,7 +13,7 @@ import { encode } from '../storage/codec/encoder.js';
 import { spies } from '../groups/host/callbacks/calls.js';
 import type { NactRef } from '../groups/host/nact/nact-internals.js';
 import { hosts, memberBehind } from '../groups/host/registry.js';
-import { createRandom } from '../groups/member/random.js';
+import { createRandom } from '../groups/member/calling/random.js';
 import { multicast } from '../groups/api/members.js';
 import { type ReplicatedContext, sendTo, type SendTarget } from '../groups/types/composing.js';
 import type { Context } from '../groups/types/context.js';

@@ -3,7 +3,7 @@
  * mailbox and the user around it are small models, with a bound on what goes wrong.
  */
 import test from 'ava';
-import { firstPhase, isSettled, type MemberEvent, type MemberPhase, stepMember } from '../../lib/member/phase.js';
+import { firstPhase, isSettled, type MemberEvent, type MemberPhase, stepMember } from '../../lib/member-phase.js';
 
 type Kind = 'replicated' | 'plain' | 'divisible';
 type Item = 'state' | 'delivery' | 'left' | 'healed' | 'boundary' | 'refetch' | 'stay';

@@ -4,7 +4,7 @@
  */
 import { nameOf } from '../../../lib/ids.js';
 import { groupNameBytesMax } from '../../../lib/limits.js';
-import { isLeaving } from '../../../lib/member/phase.js';
+import { isLeaving } from '../../../lib/member-phase.js';
 import {
   deletedGroupOf,
   deletionMarkerOf,
@@ -18,7 +18,7 @@ import { type Config, type GroupSettings, membershipIn } from '../../../lib/memb
 import { sleep } from '../host/runtime/sleep.js';
 import { type Host, tell } from '../host/host.js';
 import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
-import { beginLeave } from '../member/lifecycle.js';
+import { beginLeave } from '../member/lifecycle/lifecycle.js';
 import { RequestFailed } from './requests.js';
 import { isShardMark } from '../../../lib/membership/shards.js';
 

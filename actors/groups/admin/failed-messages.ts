@@ -1,5 +1,5 @@
 /** Lets an operator see, retry and remove failed messages (member/composing/failed.ts). */
-import { isSettled } from '../../../lib/member/phase.js';
+import { isSettled } from '../../../lib/member-phase.js';
 import { retrySource } from '../../../lib/trace/format.js';
 import { bodyOf, internal, kindOf, kindOpen, kindSent } from '../../storage/codec/internal.js';
 import { packHeader, prefixBytes } from '../../storage/codec/send-batch.js';

@@ -1,5 +1,5 @@
 /** Lets an operator see and end the hold of a restored copy: see member/composing/hold.ts. */
-import { isSettled } from '../../../lib/member/phase.js';
+import { isSettled } from '../../../lib/member-phase.js';
 import { internal, kindHold } from '../../storage/codec/internal.js';
 import type { LocalMember } from '../host/host.js';
 import { isFenced } from '../host/shard-route.js';

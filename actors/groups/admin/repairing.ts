@@ -1,11 +1,11 @@
-/** Makes the replicas of a group equal again, for an operator: see member/comparing/digests.ts. */
-import { isSettled } from '../../../lib/member/phase.js';
+/** Makes the replicas of a group equal again, for an operator: see member/repairing/digests.ts. */
+import { isSettled } from '../../../lib/member-phase.js';
 import { kindRepair } from '../../storage/codec/internal.js';
 import { sleep } from '../host/runtime/sleep.js';
 import type { LocalMember } from '../host/host.js';
 import { checkReady, sendInternal } from '../messages/sending.js';
 import { RequestFailed } from './requests.js';
-import { repairMillisMax } from '../member/comparing/digests.js';
+import { repairMillisMax } from '../member/repairing/digests.js';
 
 const pollMillis = 20;
 

@@ -1,5 +1,5 @@
 /** Shows and switches versions, for a program or an operator. */
-import { isGone, isSettled } from '../../../lib/member/phase.js';
+import { isGone, isSettled } from '../../../lib/member-phase.js';
 import { sleep } from '../host/runtime/sleep.js';
 import type { LocalMember } from '../host/host.js';
 import { rollouts } from '../member/versions/rollout.js';

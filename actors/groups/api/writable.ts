@@ -1,14 +1,14 @@
 /** `isWritable` and `readiness`: the answers to probes. They ask the core, since the members' own statuses wait in mailboxes. */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
-import { faultOf, isLeaving, isSending, isSettled } from '../../../lib/member/phase.js';
+import { faultOf, isLeaving, isSending, isSettled } from '../../../lib/member-phase.js';
 import { foundingWait } from '../../../lib/membership/founding.js';
 import { haveWeight } from '../../../lib/membership/quorum.js';
 import { coreOf } from '../../../lib/state/node.js';
 import { followClock } from '../host/clock.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { hostOf, memberBehind } from '../host/registry.js';
-import { unsendableStates } from '../member/state-checks.js';
+import { unsendableStates } from '../member/transfer/state-checks.js';
 import { stopObstaclesOf } from '../node/stop-obstacles.js';
 import { InvalidOption } from '../errors/errors.js';
 

@@ -13,7 +13,7 @@ import type { Logger } from 'winston';
 import type { Delivery, GroupItem, NodeEvent } from '../../../lib/events.js';
 import type { NodeId } from '../../../lib/ids.js';
 import type { Config, GroupSettings, Order } from '../../../lib/membership/configuration.js';
-import type { MemberPhase } from '../../../lib/member/phase.js';
+import type { MemberPhase } from '../../../lib/member-phase.js';
 import type { Queue } from '../../../lib/queue.js';
 import type { Transport } from '../../../transport/transport.js';
 import type { Contents } from '../../storage/codec/contents.js';
@@ -32,7 +32,7 @@ import type { FailedMessages, SystemState } from './replica/system-state.js';
 import type { HeldKeys } from './options/keys.js';
 import type { IncarnationState } from './incarnation/incarnation-state.js';
 import type { LimitedLog } from './logging/log-limit.js';
-import type { Membership } from './replica/membership.js';
+import type { Membership } from './replica/replica.js';
 import type { NactActor, NactParent, NactRef, NactSystem } from './nact/nact-internals.js';
 import { GroupStream } from './replica/observables.js';
 import type { ResolvedOptions } from './options/options.js';
@@ -42,8 +42,8 @@ import type { Runtime, Timer } from './runtime/runtime.js';
 import type { ShardLane, ShardRoute } from './shard-route.js';
 import type { Ticker } from './runtime/ticker.js';
 import type { Role } from './role.js';
-import type { CheckpointPauses } from './journal/checkpoint-pauses.js';
-import type { Disk } from './journal/journal.js';
+import type { CheckpointPauses } from './wal/checkpoint-pauses.js';
+import type { Disk } from './wal/write-ahead-log.js';
 import type { Merging } from './replica/merging.js';
 import type { ShardedStatus } from './sharded-status.js';
 import type { Deletions } from './deletions.js';
@@ -249,7 +249,7 @@ export interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** A recorded copy of a state that `read` has shown to users, who must not change it: see member/mutation-guard.ts. */
+/** A recorded copy of a state that `read` has shown to users, who must not change it: see member/repairing/mutation-guard.ts. */
 export interface MutationGuard {
   /**
    * The contents of the state when they were last recorded. `isWhole` is false if the state was too large to record all of it. In that case
@@ -274,7 +274,7 @@ export interface MutationGuard {
   at: number;
 }
 
-/** The settings for comparing digests of the replicas' states: see member/comparing/digests.ts. */
+/** The settings for comparing digests of the replicas' states: see member/repairing/digests.ts. */
 export interface Digests {
   /** The number of positions between two comparisons. */
   readonly every: number;
@@ -389,7 +389,7 @@ export class LocalMember {
     public outbox: Outbox,
     readonly log: ActorLogger,
     public membership: Membership,
-    /** Only member/stepping.ts assigns it. */
+    /** Only member-phase.ts assigns it. */
     readonly phase: MemberPhase,
     props: Omit<ReplicatedProps<unknown, unknown>, 'onDirect'>,
   ) {

@@ -10,9 +10,9 @@ import { memberOf } from '../host/registry.js';
 import { holdMessage, mustWait } from '../messages/backpressure.js';
 import { send } from '../messages/sending.js';
 import { GroupFull, GroupWedged } from '../errors/errors.js';
-import { noteDrop } from './flushes.js';
-import { beginLeave, requestLeave } from './lifecycle.js';
-import { resetMember } from './supervision.js';
+import { noteDrop } from './answering/flushes.js';
+import { beginLeave, requestLeave } from './lifecycle/lifecycle.js';
+import { resetMember } from './lifecycle/supervision.js';
 
 /** Replaces the functions of a member's actor. The member must be registered. */
 export function patchActor(actor: NactActor): void {

@@ -1,14 +1,14 @@
 /** Spawns a member of a group: an ordinary nact actor, but `dispatch`, `stop` and `reset` act on the group. */
 import { inspect } from 'node:util';
 import { type Ref, spawn } from 'nact';
-import { firstPhase } from '../../../lib/member/phase.js';
+import { firstPhase } from '../../../lib/member-phase.js';
 import { type GroupOrder, type GroupSettings, sameSettings } from '../../../lib/membership/configuration.js';
 import { codecOf } from '../../storage/codec/codec.js';
 import type { Behavior, Versioning } from '../host/replica/behavior.js';
 import { isPromise } from '../host/callbacks/calls.js';
 import { type Host, LocalMember } from '../host/host.js';
 import { actorLogger } from '../host/logging/logging.js';
-import { Membership } from '../host/replica/membership.js';
+import { Membership } from '../host/replica/replica.js';
 import { inside, type NactActor, outside } from '../host/nact/nact-internals.js';
 import { checkKeys, checkedFlag, optional, isFunction } from '../host/options/options.js';
 import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
@@ -20,13 +20,13 @@ import { DuplicateMember, InvalidOption, NotAMember } from '../errors/errors.js'
 import type { ReplicatedFunc } from '../types/composing.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { CommonProps, Earlier, GroupFunc, MemberProps, ReplicatedProps } from '../types/props.js';
-import { initialState } from './initial-state.js';
-import { join } from './lifecycle.js';
+import { initialState } from './calling/initial-state.js';
+import { join } from './lifecycle/lifecycle.js';
 import { patchActor, wrapAncestors } from './nact-actor.js';
-import { watchPace } from './pace.js';
+import { watchPace } from './lifecycle/pace.js';
 import { livingMember, Reloads, replaceCode } from './reloading.js';
-import { beginsUndefined } from './returned.js';
-import { keepState } from './supervision.js';
+import { beginsUndefined } from './calling/returned.js';
+import { keepState } from './lifecycle/supervision.js';
 import { mergingFor } from './merging/settings.js';
 import { upgraded, type Version, versionsIn } from '../host/callbacks/versioning.js';
 import { rolloutOf } from './versions/rollout.js';

@@ -9,7 +9,7 @@
 import { clientsMax } from '../../../lib/limits.js';
 import type { GroupItem } from '../../../lib/events.js';
 import { nameOf } from '../../../lib/ids.js';
-import { isJoined, isSettled } from '../../../lib/member/phase.js';
+import { isJoined, isSettled } from '../../../lib/member-phase.js';
 import { Queue } from '../../../lib/queue.js';
 import { messageOfThrown, summaryOf } from '../../storage/codec/thrown.js';
 import { ifPossible } from '../../storage/disk/failures.js';

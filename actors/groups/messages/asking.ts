@@ -6,7 +6,7 @@
 import { Observable, Subject, type Subscriber } from 'rxjs';
 import type { Wanted } from '../../../lib/events.js';
 import { nameOf, type NodeId } from '../../../lib/ids.js';
-import { isSending } from '../../../lib/member/phase.js';
+import { isSending } from '../../../lib/member-phase.js';
 import { guard } from '../host/callbacks/calls.js';
 import { seemsMute } from '../../../lib/requests/answers.js';
 import { AskFailed, AskTimedOut, cannotReply, InvalidOption, notYet, RequestRefused } from '../errors/errors.js';

@@ -6,7 +6,7 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 import { backlogBytesHigh, backlogHigh } from '../../../lib/limits.js';
-import { isSending, isSettled } from '../../../lib/member/phase.js';
+import { isSending, isSettled } from '../../../lib/member-phase.js';
 import { Queue } from '../../../lib/queue.js';
 import { copyOf } from '../../storage/codec/pool.js';
 import { applyingMember, isInTarget } from '../host/callbacks/calls.js';

@@ -8,7 +8,7 @@
 import type { Delivery } from '../../../lib/events.js';
 import type { NodeId } from '../../../lib/ids.js';
 import { largeMulticastBytes } from '../../../lib/limits.js';
-import { isSending, isSettled } from '../../../lib/member/phase.js';
+import { isSending, isSettled } from '../../../lib/member-phase.js';
 import type { Order } from '../../../lib/membership/configuration.js';
 import { MessageTooLarge, NotEncodable } from '../errors/errors.js';
 import type { Host, LocalMember } from '../host/host.js';

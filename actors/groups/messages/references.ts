@@ -11,7 +11,7 @@
 import { Nobody, type ActorPath } from 'nact';
 import type { MemberInfo } from '../../../lib/events.js';
 import type { NodeId } from '../../../lib/ids.js';
-import { isJoined } from '../../../lib/member/phase.js';
+import { isJoined } from '../../../lib/member-phase.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
 import { codecOf } from '../../storage/codec/codec.js';
 import { NotAMember, NotDecodable, NotInDomain } from '../errors/errors.js';

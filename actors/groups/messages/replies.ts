@@ -6,7 +6,7 @@
  */
 import type { RequestHead, RequestId } from '../../../lib/events.js';
 import { replyBytesMax, replyReasonLengthMax } from '../../../lib/limits.js';
-import { isGone } from '../../../lib/member/phase.js';
+import { isGone } from '../../../lib/member-phase.js';
 import { messageOfThrown } from '../../storage/codec/thrown.js';
 import { MessageTooLarge, NotEncodable } from '../errors/errors.js';
 import { tell, type LocalMember } from '../host/host.js';

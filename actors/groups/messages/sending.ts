@@ -3,7 +3,7 @@
  * cannot be sent, the caller gets an error, and the multicast has used no number.
  */
 import type { Ask, NodeEvent, RequestHead } from '../../../lib/events.js';
-import { isJoined, isSending } from '../../../lib/member/phase.js';
+import { isJoined, isSending } from '../../../lib/member-phase.js';
 import type { Order } from '../../../lib/membership/configuration.js';
 import { wedgedFor } from '../../../lib/inspection/inspect.js';
 import { isOnlyDelayed } from '../../../lib/membership/sole-survivor.js';

@@ -1,8 +1,8 @@
 /** How members end when their node leaves. */
-import { isGone } from '../../../lib/member/phase.js';
-import { enqueueOver, takeLastWords } from '../member/group-actor.js';
+import { isGone } from '../../../lib/member-phase.js';
+import { enqueueOver, takeLastWords } from '../member/pipeline/batch.js';
 import { type Host, type LocalMember, noteFailure } from '../host/host.js';
-import { finish } from '../member/lifecycle.js';
+import { finish } from '../member/lifecycle/lifecycle.js';
 import { endHost, leaveMillisMax } from './leave-domain.js';
 import { isInternal } from '../messages/payload.js';
 import { failUndelivered } from '../queues/receipts.js';

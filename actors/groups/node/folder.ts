@@ -16,7 +16,7 @@ import { readVotes } from '../../storage/disk/votes.js';
 import { failure, ifPossible, staysDown } from '../../storage/disk/failures.js';
 import { openFolder } from '../../storage/disk/folder.js';
 import type { Host } from '../host/host.js';
-import type { Disk } from '../host/journal/journal.js';
+import type { Disk } from '../host/wal/write-ahead-log.js';
 import { watchDisk } from '../member/durable/stalls.js';
 import { endHost } from './leave-domain.js';
 import { refuseWithoutEngine, storesFor } from './stores.js';

@@ -1,13 +1,13 @@
 /** What a node that leaves has and no other process does: it waits while that moves, and reports the rest (rule T9). */
 import { joinersOf } from '../../../lib/group/transfer.js';
-import { hasState, isLeaving, isSettled } from '../../../lib/member/phase.js';
+import { hasState, isLeaving, isSettled } from '../../../lib/member-phase.js';
 import { isVolatile } from '../../../lib/membership/roster.js';
 import type { DonorTransfer, Group } from '../../../lib/state/group.js';
 import { coreOf, type Node } from '../../../lib/state/node.js';
 import { hasPending, isSource } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { hasStayer } from '../member/composing/draining.js';
-import { isEmpty } from '../member/written.js';
+import { isEmpty } from '../member/transfer/set-aside.js';
 import type { Leftover } from '../types/domain.js';
 
 /** A transfer counts as moving for so long after its last step, in milliseconds. */

@@ -1,5 +1,5 @@
 /** How a node leaves its domain, and how it ends. */
-import { beginLeave, finish } from '../member/lifecycle.js';
+import { beginLeave, finish } from '../member/lifecycle/lifecycle.js';
 import { endRemote } from '../messages/remote.js';
 import { failRest } from '../queues/receipts.js';
 import { endRequests } from '../queues/requests.js';

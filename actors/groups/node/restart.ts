@@ -1,15 +1,15 @@
 /** A node that was excluded goes on as a new incarnation. */
 import type { NodeId } from '../../../lib/ids.js';
-import { isLeaving } from '../../../lib/member/phase.js';
+import { isLeaving } from '../../../lib/member-phase.js';
 import type { Forced } from '../../../lib/membership/outputs.js';
 import { formerNodeOf } from '../../../lib/node/node.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { textOf } from '../host/logging/logging.js';
-import { carryOver } from '../member/carrying.js';
-import { enqueueRestarted, takeLastWords } from '../member/group-actor.js';
-import { endFlushes } from '../member/flushes.js';
-import { advance, finish } from '../member/lifecycle.js';
-import { endTransfers } from '../member/restore.js';
+import { carryOver } from '../member/lifecycle/carrying.js';
+import { enqueueRestarted, takeLastWords } from '../member/pipeline/batch.js';
+import { endFlushes } from '../member/answering/flushes.js';
+import { advance, finish } from '../member/lifecycle/lifecycle.js';
+import { endTransfers } from '../member/transfer/joiner.js';
 import { endRemote } from '../messages/remote.js';
 import { askAnew } from '../messages/requesting.js';
 import { outboxOf } from '../messages/sending.js';

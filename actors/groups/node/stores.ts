@@ -1,18 +1,18 @@
 /** Connects the stores of the node's folder to its tablets and members, and ends the members of a store that fails. */
 import { join } from 'node:path';
-import { isCurrent, isDiscarding, isGone } from '../../../lib/member/phase.js';
+import { isCurrent, isDiscarding, isGone } from '../../../lib/member-phase.js';
 import { nodeFolders } from '../../storage/disk/directory.js';
 import { ifPossible } from '../../storage/disk/failures.js';
 import type { Folder } from '../../storage/disk/folder.js';
 import { familyOf, parcelName, parseStoreName } from '../../storage/disk/names.js';
 import type { Host, LocalMember } from '../host/host.js';
-import type { DiskWatch } from '../host/journal/disk-watch.js';
-import { hasTablets } from '../member/durable/capturing.js';
-import { weighChanges } from '../member/durable/checkpoints.js';
+import type { DiskWatch } from '../host/wal/disk-watch.js';
+import { hasTablets } from '../member/compaction/capturing.js';
+import { weighChanges } from '../member/compaction/checkpoints.js';
 import { giveUpLog } from '../member/durable/failing.js';
-import { liveTablets, volumesOf } from '../member/durable/volume-users.js';
-import { abandonBatch } from '../member/group-actor.js';
-import { beginRejoin } from '../member/lifecycle.js';
+import { liveTablets, volumesOf } from '../member/compaction/volume-users.js';
+import { abandonBatch } from '../member/pipeline/batch.js';
+import { beginRejoin } from '../member/lifecycle/lifecycle.js';
 import { tabletsIn } from '../../storage/store/keeping/stored-state.js';
 import { Stores } from '../../storage/store/keeping/stores.js';
 import type { Tablet } from '../../storage/store/tablet-types.js';

@@ -12,7 +12,7 @@ import { followClock } from '../host/clock.js';
 import { type Host, type LocalMember, noteFailure } from '../host/host.js';
 import { RunLoop } from '../host/runtime/run-loop.js';
 import type { Runtime } from '../host/runtime/runtime.js';
-import { runBatch } from '../member/group-actor.js';
+import { runBatch } from '../member/pipeline/batch.js';
 import { perform } from './effects.js';
 import { conclude, consentDeadline } from './ending.js';
 import { restartAfterBug } from './restart.js';

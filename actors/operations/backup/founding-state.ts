@@ -4,7 +4,7 @@ import { noRefs } from '../../storage/codec/wire-format.js';
 import { ifPossible } from '../../storage/disk/failures.js';
 import { addCounter, type SystemState } from '../../groups/host/replica/system-state.js';
 import type { Bequest } from '../../groups/member/composing/bequest.js';
-import { firstBlock } from '../../groups/member/state-head.js';
+import { firstBlock } from '../../groups/member/transfer/head.js';
 
 /** What matters here of a `ShardState`. */
 interface Founding {

@@ -9,7 +9,7 @@ import { fieldsOf, type LoggedVolume, type LogRecord, readRecord } from '../../.
 import { isPage } from '../../storage/codec/page-mark.js';
 import { SnapshotDecoder, stateEncoder } from '../../storage/codec/snapshot.js';
 import { familyOf } from '../../storage/disk/names.js';
-import { behind, firstBlock } from '../../groups/member/state-head.js';
+import { behind, firstBlock } from '../../groups/member/transfer/head.js';
 import { keptValue, livingKeys } from '../../storage/store/keeping/leftovers.js';
 import { copyWith, tabletsIn } from '../../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../../storage/store/tablet-types.js';

@@ -3,7 +3,7 @@ import { blocksOf, prefixBytes } from '../../storage/codec/send-batch.js';
 import { messageAt } from '../../storage/codec/trace-context.js';
 import { decodePart } from '../../storage/codec/values.js';
 import { timeUnder } from '../../groups/member/composing/held.js';
-import type { Membership } from '../../groups/host/replica/membership.js';
+import type { Membership } from '../../groups/host/replica/replica.js';
 import { shownRefs } from '../offline.js';
 import type { Codec } from '../../storage/codec/own-codec.js';
 

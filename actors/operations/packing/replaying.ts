@@ -9,8 +9,8 @@ import { failedSwitchAt, switchIn, versionIn } from '../../storage/codec/version
 import type { LocalMember } from '../../groups/host/host.js';
 import type { SystemState } from '../../groups/host/replica/system-state.js';
 import { abortCall, systemStateOf } from '../../groups/member/composing/effects.js';
-import { applyMessage, applyView } from '../../groups/member/replaying.js';
-import { restoreChunk } from '../../groups/member/restore.js';
+import { applyMessage, applyView } from '../../groups/member/calling/replaying.js';
+import { restoreChunk } from '../../groups/member/transfer/joiner.js';
 import { isSwitch } from '../../groups/member/versions/switching.js';
 import { acceptAnyTarget, memberWithoutNode, setLoggedView } from '../offline.js';
 import type { Settings } from '../../sharding/settings.js';

@@ -1,5 +1,5 @@
 /** Finds the tablets of this node from which a copy can begin. A wrong one only costs time: its summary will differ. */
-import { hasState } from '../../../lib/member/phase.js';
+import { hasState } from '../../../lib/member-phase.js';
 import { oldSnapshots } from '../../groups/member/durable/old-snapshots.js';
 import { tabletsIn } from '../../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../../storage/store/tablet-types.js';

@@ -5,7 +5,7 @@
  * Invariant: a copy writes only to a volume that it has created. Any other belongs to a log that may still be needed.
  */
 import type { Host } from '../../groups/host/host.js';
-import { copyRows } from '../../groups/member/durable/cloning.js';
+import { copyRows } from '../../groups/member/compaction/cloning.js';
 import type { TabletData } from '../../storage/store/tablet-types.js';
 import { Frozen } from '../../storage/store/tablets/frozen.js';
 import { changeBytes, detached, rowSize, rowWeight } from '../../storage/store/tablets/weights.js';

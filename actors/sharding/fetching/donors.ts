@@ -1,6 +1,6 @@
 /** Whether this node needs the rows of a group, and whom it can ask for them before it joins. */
 import type { NodeId } from '../../../lib/ids.js';
-import { isLeaving, isSettled } from '../../../lib/member/phase.js';
+import { isLeaving, isSettled } from '../../../lib/member-phase.js';
 import { slotFor } from '../node/hurrying.js';
 import { currentPlacement, knownPlacement, type LocalShard, type Sharding } from '../node/sharding.js';
 import { isAssigned } from '../placement/state.js';

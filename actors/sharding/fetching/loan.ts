@@ -3,7 +3,7 @@ import { must } from '../../../lib/assert.js';
 import type { NodeId } from '../../../lib/ids.js';
 import type { Host } from '../../groups/host/host.js';
 import type { Timer } from '../../groups/host/runtime/runtime.js';
-import { pagesOf } from '../../groups/member/durable/cloning.js';
+import { pagesOf } from '../../groups/member/compaction/cloning.js';
 import type { Descent, RowLoan } from '../../storage/store/row-transfers.js';
 import { unwatched } from '../../groups/queues/deferred.js';
 import { tabletsIn } from '../../storage/store/keeping/stored-state.js';

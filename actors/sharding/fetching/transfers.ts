@@ -6,8 +6,8 @@
  */
 import { Backoff } from '../../../lib/backoff.js';
 import type { NodeId } from '../../../lib/ids.js';
-import { isCurrent, isJoined } from '../../../lib/member/phase.js';
-import { beginRejoin } from '../../groups/member/lifecycle.js';
+import { isCurrent, isJoined } from '../../../lib/member-phase.js';
+import { beginRejoin } from '../../groups/member/lifecycle/lifecycle.js';
 import type { Borrowing, Descent, RowLoan, RowTransfers } from '../../storage/store/row-transfers.js';
 import type { TabletData } from '../../storage/store/tablet-types.js';
 import { DiskFailed } from '../../storage/disk/disk-failed.js';

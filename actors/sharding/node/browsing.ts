@@ -1,4 +1,4 @@
-/** Answers the inspector's questions about objects and keyed actors: see core/admin/browsing.ts. */
+/** Answers the inspector's questions about objects and keyed actors: see groups/admin/browsing.ts. */
 import { digestOf } from '../../groups/api/digest-of.js';
 import { decodeValue, encodeValue } from '../../storage/codec/values.js';
 import { isHeldTime, timeUnder } from '../../groups/member/composing/held.js';

@@ -3,7 +3,7 @@
  *
  * Invariant: it never begins empty, in a way that counts, while the group before it may have its shards.
  */
-import { isJoined } from '../../../lib/member/phase.js';
+import { isJoined } from '../../../lib/member-phase.js';
 import { nextRound } from '../../groups/host/runtime/run-loop.js';
 import { isInEpoch } from '../history.js';
 import type { PlacementState, Slot } from '../placement/state.js';

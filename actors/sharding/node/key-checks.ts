@@ -1,6 +1,6 @@
 /** The oldest holder of a shard checks in the background that the states of changed keys can be sent (rule Z8). */
 import { setRecent } from '../../../lib/lists.js';
-import { BackgroundCheck } from '../../groups/member/state-checks.js';
+import { BackgroundCheck } from '../../groups/member/transfer/state-checks.js';
 import { described, unsendableOf } from '../shard/unsendable-keys.js';
 import { partOf, shardFor, type Sharding } from './sharding.js';
 

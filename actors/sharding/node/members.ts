@@ -1,5 +1,5 @@
 /** Spawns and ends this node's members of the shards, as the placement says (rule Z3). */
-import { hasState, isJoined, isLeaving } from '../../../lib/member/phase.js';
+import { hasState, isJoined, isLeaving } from '../../../lib/member-phase.js';
 import type { LocalMember } from '../../groups/host/host.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
 import { changesOf } from '../../groups/host/replica/observables.js';
@@ -7,7 +7,7 @@ import { memberOf } from '../../groups/host/registry.js';
 import { isFenced, nameClash } from '../../groups/host/shard-route.js';
 import { keepTime } from '../../groups/member/composing/alarm.js';
 import { relay } from '../../groups/member/composing/relay.js';
-import { beginLeave, giveWay } from '../../groups/member/lifecycle.js';
+import { beginLeave, giveWay } from '../../groups/member/lifecycle/lifecycle.js';
 import { spawnReplicated } from '../../groups/member/spawn.js';
 import { isDeleted } from '../../groups/admin/deleting.js';
 import { GroupRefused } from '../../groups/errors/errors.js';

@@ -12,7 +12,7 @@ import type { Timer } from '../../groups/host/runtime/runtime.js';
 import { storedShard } from '../../../lib/membership/shards.js';
 import { rangesOf } from '../../../lib/shard-names.js';
 import { nameClash } from '../../groups/host/shard-route.js';
-import { beginLeave } from '../../groups/member/lifecycle.js';
+import { beginLeave } from '../../groups/member/lifecycle/lifecycle.js';
 import { multicast } from '../../groups/api/members.js';
 import { followHosts, keptOnDisk } from './keeping.js';
 import { storedGroups } from '../../groups/admin/deleting.js';

@@ -1,6 +1,6 @@
 /** Finds what the placement does not know yet of this node. */
 import { holderWait } from '../../../lib/group/copies.js';
-import { isJoined } from '../../../lib/member/phase.js';
+import { isJoined } from '../../../lib/member-phase.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
 import { flush } from '../../groups/api/members.js';
 import { storedGroups } from '../../groups/admin/deleting.js';

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import type { Subject } from 'rxjs';
 import { must } from '../../../lib/assert.js';
-import { isSettled } from '../../../lib/member/phase.js';
+import { isSettled } from '../../../lib/member-phase.js';
 import { shortLabel } from '../label.js';
 import type { Host, LocalMember } from '../../groups/host/host.js';
 import type { Timer } from '../../groups/host/runtime/runtime.js';

@@ -1,6 +1,6 @@
 /** Waits for the placement to reach a state: for a node that leaves (rule Z4), and for an operator who gives a shard up. */
 import { incarnationOf, nameOf, type NodeId } from '../../../lib/ids.js';
-import { hasState } from '../../../lib/member/phase.js';
+import { hasState } from '../../../lib/member-phase.js';
 import { nodeOf } from '../../../lib/membership/configuration.js';
 import { mayHaveSuccessor } from '../../../lib/membership/last-copy.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';

@@ -1,5 +1,5 @@
 /** Which holder serves a shard's watchers, and which coordinates it. Nodes may disagree for a moment, without harm. */
-import { isJoined, isSettled } from '../../../lib/member/phase.js';
+import { isJoined, isSettled } from '../../../lib/member-phase.js';
 import type { GroupState } from '../../../lib/membership/configuration.js';
 import { coordinatorOf } from '../../../lib/membership/sequencers.js';
 import type { LocalMember } from '../../groups/host/host.js';

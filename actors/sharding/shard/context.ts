@@ -9,7 +9,7 @@ import { EffectRefused } from '../../groups/errors/errors.js';
 import type { KeyedContext } from '../types.js';
 import type { KeyedMessage, Part, ShardState } from './state.js';
 import { addTimer, dropTimer, nameInShard, type TimerName, timersOf } from './timers.js';
-import { memberOfCall } from '../../groups/member/context.js';
+import { memberOfCall } from '../../groups/member/calling/context.js';
 import { addressOfPart } from '../../../lib/shard-names.js';
 
 /** The fields that a keyed actor has in common with its shard. */

@@ -1,8 +1,8 @@
 /** While a replica waits for the rows of one message, it fetches those of the next ones, so that they share one wait. */
 import type { ShardName } from '../../../lib/shard-names.js';
 import { isPromise } from '../../groups/host/callbacks/calls.js';
-import { deliveryOfCall, memberOfCall } from '../../groups/member/context.js';
-import { messagesAfter } from '../../groups/member/peeking.js';
+import { deliveryOfCall, memberOfCall } from '../../groups/member/calling/context.js';
+import { messagesAfter } from '../../groups/member/calling/peeking.js';
 import type { Context } from '../../groups/types/context.js';
 import { shardOf } from '../keys.js';
 import type { Settings } from '../settings.js';

@@ -7,7 +7,7 @@ import { unawaited } from '../../groups/host/runtime/unawaited.js';
 import { isPromise } from '../../groups/host/callbacks/calls.js';
 import { nextRound } from '../../groups/host/runtime/run-loop.js';
 import { cancelTimer, systemStateOf } from '../../groups/member/composing/effects.js';
-import { memberOfCall, requestOfCall } from '../../groups/member/context.js';
+import { memberOfCall, requestOfCall } from '../../groups/member/calling/context.js';
 import { sendVerdict } from '../../groups/messages/replies.js';
 import type { ReplicatedContext, ReplicatedFunc } from '../../groups/types/composing.js';
 import { InvalidOption } from '../../groups/errors/errors.js';

@@ -1,5 +1,5 @@
 /**
- * Shallow copies of the objects in a state. The mutation guard (member/mutation-guard.ts) records them before a reader
+ * Shallow copies of the objects in a state. The mutation guard (member/repairing/mutation-guard.ts) records them before a reader
  * runs, compares them afterwards, and rebuilds the state from them if the reader has changed it.
  */
 import { types } from 'node:util';

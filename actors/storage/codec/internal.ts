@@ -10,9 +10,9 @@ import { Marker } from './wire-format.js';
 
 /** Proposes a structure: see structures.ts. */
 export const kindStructure = 1;
-/** The digest of a state: see member/comparing/digests.ts. */
+/** The digest of a state: see member/repairing/digests.ts. */
 export const kindDigest = 3;
-/** Messages that a member left out: see member/comparing/omissions.ts. */
+/** Messages that a member left out: see member/repairing/omissions.ts. */
 export const kindVerdict = 4;
 /** A user's message whose first byte is the marker. */
 export const kindMessage = 2;

@@ -1,6 +1,6 @@
 /** The generator behind `ctx.random()`: replicas of different builds must draw the same. */
 import test from 'ava';
-import { createRandom } from '../../../actors/groups/member/random.js';
+import { createRandom } from '../../../actors/groups/member/calling/random.js';
 
 const drawn = (seed: string, count: number): number[] => {
   const random = createRandom(seed);

@@ -3,7 +3,7 @@ import test from 'ava';
 import { dispatch, type Ref, stop } from 'nact';
 import { explain, multicast, read, ShardLost, spawnReplicated } from '../../../actors/index.js';
 import { hostOf } from '../../../actors/groups/host/registry.js';
-import { beginRejoin } from '../../../actors/groups/member/lifecycle.js';
+import { beginRejoin } from '../../../actors/groups/member/lifecycle/lifecycle.js';
 import type { KeyedContext } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { secondTier } from '../../harness/tiers.js';

@@ -12,7 +12,7 @@ import {
   spawnReplicated,
   status,
 } from '../../../actors/index.js';
-import { beginRejoin } from '../../../actors/groups/member/lifecycle.js';
+import { beginRejoin } from '../../../actors/groups/member/lifecycle/lifecycle.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { secondTier } from '../../harness/tiers.js';
 

@@ -4,7 +4,7 @@ import type { Ref } from 'nact';
 import type { LocalMember } from '../../../actors/groups/host/host.js';
 import { hostOf } from '../../../actors/groups/host/registry.js';
 import { domain, environment } from '../../../actors/index.js';
-import { advance } from '../../../actors/groups/member/lifecycle.js';
+import { advance } from '../../../actors/groups/member/lifecycle/lifecycle.js';
 import type { TestDomainOptions } from '../../../actors/testkit/index.js';
 import { type Hold, type Lock, lock, sharedMap, whileLeader } from '../../../actors/toolkit/index.js';
 import type { LockState } from '../../../actors/toolkit/locks/state.js';

@@ -15,7 +15,7 @@ import { thisTree } from './release.js';
 const { label, options, durable, listen, seeds } = JSON.parse(process.argv[2] ?? '') as Omit<Setup, 'release'>;
 const load = (file: string): Promise<unknown> => import(pathToFileURL(path.join(thisTree, 'actors', file)).href);
 const core = (await load('index.js')) as typeof Core;
-const { hostOf } = (await load('core/host/registry.js')) as typeof Registry;
+const { hostOf } = (await load('groups/host/registry.js')) as typeof Registry;
 const tell = (event: string, fields: object): void => console.log(JSON.stringify({ event, ...fields }));
 
 const system = start(core.groups({ ...options, transport: core.tcp({ listen, seeds: [...seeds] }), insecure: true }));

@@ -1,6 +1,6 @@
 /** The faults that may come in any number and order. None of them may cost a confirmed message or need an operator. */
 import { leaveDomain } from '../../../actors/index.js';
-import { beginRejoin } from '../../../actors/groups/member/lifecycle.js';
+import { beginRejoin } from '../../../actors/groups/member/lifecycle/lifecycle.js';
 import type { Mount } from '../../../actors/testkit/disk.js';
 import { between, chance, integer, pick, shuffled } from '../../../transport/simulation/random.js';
 import { partitionOneWay, movePartition, touchBriefly } from '../../harness/partitions.js';

@@ -1,6 +1,6 @@
 /** The steps of recovery round, resumption, transfer and snapshot, as conditions on the inside of a node. */
 import type { Host } from '../../../actors/groups/host/host.js';
-import type { Journal } from '../../../actors/groups/host/journal/journal.js';
+import type { Journal } from '../../../actors/groups/host/wal/write-ahead-log.js';
 import type { Control } from '../../../lib/membership/control.js';
 import type { Group } from '../../../lib/state/group.js';
 

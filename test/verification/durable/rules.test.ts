@@ -1,6 +1,6 @@
 /** The situation behind each of the rules P1 to P10 in docs/internals/protocol.md. */
 import { leaveDomain } from '../../../actors/index.js';
-import { beginRejoin } from '../../../actors/groups/member/lifecycle.js';
+import { beginRejoin } from '../../../actors/groups/member/lifecycle/lifecycle.js';
 import { phrases } from '../../harness/phrases.js';
 import { confirms, lose, reach, scenario } from './scenario.js';
 

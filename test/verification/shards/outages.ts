@@ -3,7 +3,7 @@ import type { Host } from '../../../actors/groups/host/host.js';
 import { hostOf } from '../../../actors/groups/host/registry.js';
 import type { TestDomain } from '../../../actors/testkit/domain.js';
 import { nameOf } from '../../../lib/ids.js';
-import { isSettled } from '../../../lib/member/phase.js';
+import { isSettled } from '../../../lib/member-phase.js';
 import { shardGroup } from '../../../lib/shard-names.js';
 import { name } from './actor.js';
 import { excuses } from './excuses.js';

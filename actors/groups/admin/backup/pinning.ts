@@ -1,10 +1,10 @@
 /** A node's part in a backup: it holds its relays, pins its logs, and hands them out in pieces. See cutting.ts. */
-import { hasState } from '../../../../lib/member/phase.js';
+import { hasState } from '../../../../lib/member-phase.js';
 import { membershipIn } from '../../../../lib/membership/configuration.js';
 import type { PinnedLog } from '../../../storage/disk/log-writer.js';
 import type { Host } from '../../host/host.js';
-import type { OpenLog } from '../../host/journal/journal.js';
-import { hasTablets } from '../../member/durable/capturing.js';
+import type { OpenLog } from '../../host/wal/write-ahead-log.js';
+import { hasTablets } from '../../member/compaction/capturing.js';
 import type { FrozenVolume } from '../../../storage/store/volume.js';
 import { DiskFailed } from '../../../storage/disk/disk-failed.js';
 import { shardMarks, storedGroups } from '../deleting.js';

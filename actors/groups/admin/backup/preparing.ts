@@ -1,10 +1,10 @@
 /** Before a cut, each member with stored rows takes a checkpoint. So no message from before the backup is in its log. */
-import { hasState } from '../../../../lib/member/phase.js';
+import { hasState } from '../../../../lib/member-phase.js';
 import { siblingOf } from '../../../../lib/shard-names.js';
 import type { Host, LocalMember } from '../../host/host.js';
-import type { Journal } from '../../host/journal/journal.js';
-import { hasTablets } from '../../member/durable/capturing.js';
-import { checkpointNow } from '../../member/durable/snapshots.js';
+import type { Journal } from '../../host/wal/write-ahead-log.js';
+import { hasTablets } from '../../member/compaction/capturing.js';
+import { checkpointNow } from '../../member/compaction/snapshots.js';
 import { partingShard } from '../../../storage/store/keeping/stored-state.js';
 import { ErasureWait } from './erasure-wait.js';
 

@@ -28,7 +28,7 @@ export interface Behavior extends Required<
   readonly isSupervised: boolean;
   /** False if the function has no parameter for the context: see messages/unanswered.ts. */
   readonly mayReply: boolean;
-  /** True if `undefined` is a valid state: see member/returned.ts. */
+  /** True if `undefined` is a valid state: see member/calling/returned.ts. */
   readonly mayBeUndefined: boolean;
   readonly initialStateFunc: ((ctx: unknown) => unknown) | undefined;
 }

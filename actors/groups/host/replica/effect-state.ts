@@ -86,7 +86,7 @@ export class Relay {
     readonly position: number;
     readonly ends: Relay['listed'];
   }[] = [];
-  /** The replicas agree up to this position on which messages are left out: see member/comparing/omissions.ts. */
+  /** The replicas agree up to this position on which messages are left out: see member/repairing/omissions.ts. */
   agreed = 0;
   /** Those that this replica had left out at a later position. */
   doubted?: { readonly position: number; readonly ids: readonly string[] } | undefined;

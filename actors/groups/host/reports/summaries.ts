@@ -6,7 +6,7 @@
  */
 import { inspect } from 'node:util';
 import { summariesBytesMax } from '../../../../lib/limits.js';
-import { hasState } from '../../../../lib/member/phase.js';
+import { hasState } from '../../../../lib/member-phase.js';
 import type { ObserverIdentity } from '../../../../lib/state/options.js';
 import type { ShownTable, SummaryTable } from '../../types/summary.js';
 import { mayEnter } from '../callbacks/authorizing.js';

@@ -4,7 +4,7 @@ import { hashOfBytes, hashOfText, hintsIn, mixed, type Path, type Print } from '
 import { asContents } from '../../../../lib/contents.js';
 import type { StagedEffect } from '../../host/replica/effect-state.js';
 import type { Host, LocalMember } from '../../host/host.js';
-import type { Comparing } from '../../host/replica/membership.js';
+import type { Comparing } from '../../host/replica/replica.js';
 
 /** A member keeps its last message of up to this size, since that may name keys of the state. */
 export const hintBytesMax = 4096;

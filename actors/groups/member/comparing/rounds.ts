@@ -9,13 +9,13 @@
 import { doubled } from '../../../../lib/backoff.js';
 import type { GroupItem, ViewInfo } from '../../../../lib/events.js';
 import { incarnationOf, nameOf, type NodeId } from '../../../../lib/ids.js';
-import { isSettled } from '../../../../lib/member/phase.js';
+import { isSettled } from '../../../../lib/member-phase.js';
 import { mayBeEqual, type Path, type Print, printAt, printsOf } from '../../../storage/codec/fingerprint.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { firstMismatch, Results } from '../../queues/results.js';
-import { BackgroundCheck } from '../state-checks.js';
+import { BackgroundCheck } from '../transfer/state-checks.js';
 import { type Message, messageIn, type Plan, type Report } from './messages.js';
 import { Allowance, basisOf, comparedIn, hintsOf, isOpaque, placeOf } from './recording.js';
 import { printOfWhole } from './whole.js';

@@ -6,7 +6,7 @@ import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import { servedTablets } from '../../../storage/store/keeping/stored-state.js';
 import type { Summary } from '../../../storage/store/volume.js';
 import { allComparedIn, isOpaque } from './recording.js';
-import { isSettled } from '../../../../lib/member/phase.js';
+import { isSettled } from '../../../../lib/member-phase.js';
 
 /** That of the state now. Unless that is opaque, the actor has to wait for it. Rejects as the user's functions throw. */
 export async function printOfWhole(member: LocalMember): Promise<number> {

@@ -7,7 +7,7 @@
  */
 import { backoff } from '../../../../lib/backoff.js';
 import type { Delivery } from '../../../../lib/events.js';
-import { hasState, isSending, isSettled } from '../../../../lib/member/phase.js';
+import { hasState, isSending, isSettled } from '../../../../lib/member-phase.js';
 import { internal, kindFire } from '../../../storage/codec/internal.js';
 import { messageOfThrown } from '../../../storage/codec/thrown.js';
 import { Alarm } from '../../host/replica/effect-state.js';

@@ -5,7 +5,7 @@
  * It asks even if it has nothing to send, so that a later loss of the ancestor holds nothing up.
  */
 import { Backoff } from '../../../../lib/backoff.js';
-import { isGone } from '../../../../lib/member/phase.js';
+import { isGone } from '../../../../lib/member-phase.js';
 import { partIn } from '../../../../lib/shard-names.js';
 import { internal, kindProbe } from '../../../storage/codec/internal.js';
 import { packInquiry, type Precedent, precedentsMax } from '../../../storage/codec/precedents.js';

@@ -1,6 +1,6 @@
 /** Lets a node that leaves its domain wait for the sends of its groups: it may have their last replica. */
 import { waitsForAbsent } from '../../../../lib/group/leaving.js';
-import { isJoined, isLeaving, isSettled } from '../../../../lib/member/phase.js';
+import { isJoined, isLeaving, isSettled } from '../../../../lib/member-phase.js';
 import { partIn } from '../../../../lib/shard-names.js';
 import { internal, kindProbe } from '../../../storage/codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../../../storage/codec/send-batch.js';

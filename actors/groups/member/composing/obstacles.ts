@@ -1,6 +1,6 @@
 /** What keeps a group's sends from leaving for a target. */
 import type { Config } from '../../../../lib/membership/configuration.js';
-import type { Membership } from '../../host/replica/membership.js';
+import type { Membership } from '../../host/replica/replica.js';
 import { groupHolding, type Whereabouts } from '../../host/shard-route.js';
 
 /** What a host knows of its domain's groups. */

@@ -4,7 +4,7 @@
  * outdated report alive.
  */
 import { doubled } from '../../../../lib/backoff.js';
-import { isGone } from '../../../../lib/member/phase.js';
+import { isGone } from '../../../../lib/member-phase.js';
 import { internal, kindProbe } from '../../../storage/codec/internal.js';
 import { probeAnswers } from '../../../storage/codec/send-batch.js';
 import type { Relay } from '../../host/replica/effect-state.js';

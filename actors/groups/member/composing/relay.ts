@@ -7,7 +7,7 @@
  * The same marker tells the replicas what the targets have confirmed. One marker is under way at a time.
  */
 import type { Delivery } from '../../../../lib/events.js';
-import { isSending, isSettled } from '../../../../lib/member/phase.js';
+import { isSending, isSettled } from '../../../../lib/member-phase.js';
 import { encode } from '../../../storage/codec/encoder.js';
 import { decode } from '../../../storage/codec/decoder.js';
 import { bodyOf, internal, kindRelayed } from '../../../storage/codec/internal.js';

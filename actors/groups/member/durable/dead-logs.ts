@@ -12,7 +12,7 @@ import type { Fate } from '../../../storage/disk/discarding.js';
 import type { LogFile } from '../../../storage/disk/log-file.js';
 import { familyOf } from '../../../storage/disk/names.js';
 import type { Host } from '../../host/host.js';
-import type { Disk } from '../../host/journal/journal.js';
+import type { Disk } from '../../host/wal/write-ahead-log.js';
 
 /** The end of the last sweep of each disk. One runs at a time. */
 const sweeps = new WeakMap<Disk, Promise<unknown>>();

@@ -1,10 +1,10 @@
 /** What a member does when its disk fails. It never goes on with a log after a failed write or sync. */
 import type { NodeId } from '../../../../lib/ids.js';
-import { isGone, isLeaving } from '../../../../lib/member/phase.js';
+import { isGone, isLeaving } from '../../../../lib/member-phase.js';
 import { staysDown } from '../../../storage/disk/failures.js';
 import { type LocalMember, noteFailure } from '../../host/host.js';
 import { failRest } from '../../queues/receipts.js';
-import { advance, beginLeave, beginRejoin } from '../lifecycle.js';
+import { advance, beginLeave, beginRejoin } from '../lifecycle/lifecycle.js';
 import { DiskFailed } from '../../../storage/disk/disk-failed.js';
 import { tellStop } from './idle-logs.js';
 

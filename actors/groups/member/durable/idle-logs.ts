@@ -5,7 +5,7 @@
 import { dirname, join } from 'node:path';
 import { must } from '../../../../lib/assert.js';
 import { incarnationOf, nameOf } from '../../../../lib/ids.js';
-import { isSettled } from '../../../../lib/member/phase.js';
+import { isSettled } from '../../../../lib/member-phase.js';
 import { type GroupMember, nodeByIncarnation } from '../../../../lib/membership/configuration.js';
 import { placedShard } from '../../../../lib/membership/shards.js';
 import { isSharded } from '../../../../lib/membership/group-modes.js';

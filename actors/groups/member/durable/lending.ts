@@ -7,19 +7,19 @@
  */
 import { must } from '../../../../lib/assert.js';
 import type { GroupItem, TransferToken, ViewInfo } from '../../../../lib/events.js';
-import { hasState, isGone } from '../../../../lib/member/phase.js';
+import { hasState, isGone } from '../../../../lib/member-phase.js';
 import { concat } from '../../../../lib/wire/bytes.js';
 import { decode } from '../../../storage/codec/decoder.js';
 import { encode } from '../../../storage/codec/encoder.js';
 import { refusalOf, type SnapshotEncoder, stateEncoder } from '../../../storage/codec/snapshot.js';
 import { noRefs } from '../../../storage/codec/wire-format.js';
 import { type LocalMember, tell } from '../../host/host.js';
-import type { Journal } from '../../host/journal/journal.js';
+import type { Journal } from '../../host/wal/write-ahead-log.js';
 import type { Descent, RowLoan, RowTransfers } from '../../../storage/store/row-transfers.js';
 import { copyWith, tabletsIn, totalOf } from '../../../storage/store/keeping/stored-state.js';
-import { behind, withHeads } from '../state-head.js';
-import { refusing, startInstead } from '../transfer.js';
-import { addState } from './snapshots.js';
+import { behind, withHeads } from '../transfer/head.js';
+import { refusing, startInstead } from '../transfer/donor.js';
+import { addState } from '../compaction/snapshots.js';
 
 /** No state begins with these bytes: see ../state-head.ts. */
 const mark = Uint8Array.of(0xff, 0xff, 0xff, 0xfc);

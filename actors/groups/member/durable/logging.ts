@@ -5,11 +5,11 @@
 import { loggedView, messagesOf } from '../../../../lib/durable/records.js';
 import type { GroupItem } from '../../../../lib/events.js';
 import { must } from '../../../../lib/assert.js';
-import { hasState, isCurrent, isGone } from '../../../../lib/member/phase.js';
+import { hasState, isCurrent, isGone } from '../../../../lib/member-phase.js';
 import { type LocalMember, schedule, tell } from '../../host/host.js';
-import { append, Journal, type Disk, type JournalListener } from '../../host/journal/journal.js';
+import { append, Journal, type Disk, type JournalListener } from '../../host/wal/write-ahead-log.js';
 import { takeMissed } from './catching-up.js';
-import { endCheckpoints, reviewCheckpoints } from './checkpoints.js';
+import { endCheckpoints, reviewCheckpoints } from '../compaction/checkpoints.js';
 import { giveUpLog, stopNode } from './failing.js';
 import { takeLent } from './lending.js';
 import {
@@ -21,7 +21,7 @@ import {
   survey,
 } from './old-logs.js';
 import { recoverFrom } from './recovering.js';
-import { beginSnapshot, snapshotAtEnd, snapshotIfDue } from './snapshots.js';
+import { beginSnapshot, snapshotAtEnd, snapshotIfDue } from '../compaction/snapshots.js';
 import { singlesOf } from '../../../../lib/multicasts/deliveries.js';
 
 /** A state that comes in is synced after this many bytes, so that it does not fill the memory. */

@@ -11,14 +11,14 @@ import type { StateCopy, HistoryId } from '../../../../lib/wire/durable-messages
 import { codeOf, lossRemedy } from '../../../storage/disk/failures.js';
 import type { LogFile } from '../../../storage/disk/log-file.js';
 import { tell, type LocalMember } from '../../host/host.js';
-import type { Journal, OldLog } from '../../host/journal/journal.js';
+import type { Journal, OldLog } from '../../host/wal/write-ahead-log.js';
 import { isDamage } from '../../../storage/store/volumes/directory.js';
 import { DiskFailed } from '../../../storage/disk/disk-failed.js';
 import { deletionOf, isDeadLog, sweepLogs } from './dead-logs.js';
 import { refuseLog, stopNode } from './failing.js';
 import { scanForLogs } from './scans.js';
 import { failedSwitchAt, switchIn } from '../../../storage/codec/version-marks.js';
-import { switchesIn, versionAt } from '../../host/journal/log-versions.js';
+import { switchesIn, versionAt } from '../../host/wal/log-versions.js';
 import { lackAt, runnable } from '../versions/switching.js';
 
 /** A log that is more generations behind has missed a restore, which raises the generation to the clock (P13). */

@@ -7,7 +7,7 @@ import type { Host } from '../../host/host.js';
 import type { Stores } from '../../../storage/store/keeping/stores.js';
 import { isDamage } from '../../../storage/store/volumes/directory.js';
 import type { DiskFailed } from '../../../storage/disk/disk-failed.js';
-import { firstBlock } from '../state-head.js';
+import { firstBlock } from '../transfer/head.js';
 
 /** States, the newest first. Their volumes are open, and held until `release`. */
 export interface OldSnapshots {

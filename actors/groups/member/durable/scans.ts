@@ -9,7 +9,7 @@
 import { fieldsOf } from '../../../../lib/durable/records.js';
 import type { DomainId } from '../../../../lib/ids.js';
 import type { LogFile } from '../../../storage/disk/log-file.js';
-import type { Disk, Journal, Scan } from '../../host/journal/journal.js';
+import type { Disk, Journal, Scan } from '../../host/wal/write-ahead-log.js';
 
 /** More groups would hold up the event loop while they create their files. */
 const batchMax = 128;

@@ -8,10 +8,10 @@
  * state. To step out is to leave the group, so P2 holds as before.
  */
 import type { NodeId } from '../../../../lib/ids.js';
-import { hasState, isCurrent, isDiscarding, isGone, isJoined, isLeaving } from '../../../../lib/member/phase.js';
-import { DiskWatch, type OpenCall } from '../../host/journal/disk-watch.js';
+import { hasState, isCurrent, isDiscarding, isGone, isJoined, isLeaving } from '../../../../lib/member-phase.js';
+import { DiskWatch, type OpenCall } from '../../host/wal/disk-watch.js';
 import { tell, type Host, type LocalMember } from '../../host/host.js';
-import type { Journal } from '../../host/journal/journal.js';
+import type { Journal } from '../../host/wal/write-ahead-log.js';
 import { giveUpLog, othersOf } from './failing.js';
 
 /** A disk stalls if something has waited for it this long, in milliseconds. Healthy disks need a hundredth of that. */

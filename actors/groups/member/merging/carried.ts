@@ -2,7 +2,7 @@
  * Carried states: when its component ends, a member keeps the last state as bytes until the group has merged it (X9).
  */
 import { carriedBytesMax } from '../../../../lib/limits.js';
-import { hasState, isGone } from '../../../../lib/member/phase.js';
+import { hasState, isGone } from '../../../../lib/member-phase.js';
 import { bodyOf, internal, kindCarried } from '../../../storage/codec/internal.js';
 import { SnapshotDecoder, snapshotEncoder, stateEncoder } from '../../../storage/codec/snapshot.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
@@ -16,7 +16,7 @@ import { encode } from '../../../storage/codec/encoder.js';
 import { noRefs } from '../../../storage/codec/wire-format.js';
 import { traceAt } from './tracing.js';
 import { contains } from './contents.js';
-import { noteLoss } from '../flushes.js';
+import { noteLoss } from '../answering/flushes.js';
 
 /** Keeps the state of a member whose membership has ended. Never rejects: the log says if the state cannot be kept. */
 export async function carryState(member: LocalMember, merging: Merging): Promise<void> {

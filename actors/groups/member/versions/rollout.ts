@@ -7,7 +7,7 @@
  */
 import type { Delivery, MemberInfo, ViewInfo } from '../../../../lib/events.js';
 import { nameOf } from '../../../../lib/ids.js';
-import { isGone, isSending, isSettled } from '../../../../lib/member/phase.js';
+import { isGone, isSending, isSettled } from '../../../../lib/member-phase.js';
 import { encode } from '../../../storage/codec/encoder.js';
 import { kindSwitch, kindVersions } from '../../../storage/codec/internal.js';
 import { type Announcement, announcementIn } from '../../../storage/codec/version-marks.js';

@@ -5,7 +5,7 @@ import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { explain, multicast, read, spawnReplicated, versions } from '../../../../actors/index.js';
-import { snapshotSoon } from '../../../../actors/groups/member/durable/snapshots.js';
+import { snapshotSoon } from '../../../../actors/groups/member/compaction/snapshots.js';
 import { callAs, defineObject } from '../../../../actors/objects/index.js';
 import { halved } from '../../../../actors/operations/packing/planning.js';
 import type { KeyedFunc, ShardedProps } from '../../../../actors/sharding/index.js';

@@ -89,7 +89,7 @@ export function take(program: Program, item: GroupItem, writes: Writes, inbox: N
   }
 }
 
-/** As `actors/groups/member/bootstrap.ts` does. */
+/** As `actors/groups/member/lifecycle/bootstrap.ts` does. */
 function found(program: Program, resumes: boolean): void {
   const { earlier } = program;
   if (earlier && resumes) setState(program, [...earlier.state, ...earlier.rest]);

@@ -1,7 +1,7 @@
 /** Open transactions and indexes, for a kept directory: `node dist/test/actors/storage/disk/kept/main.js atomic-7`. */
 import type { Ref } from 'nact';
 import { hostOf } from '../../../../../actors/groups/host/registry.js';
-import { snapshotSoon } from '../../../../../actors/groups/member/durable/snapshots.js';
+import { snapshotSoon } from '../../../../../actors/groups/member/compaction/snapshots.js';
 import { collection, defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
 import { deferred } from '../../../../../actors/groups/queues/deferred.js';
 import { testDomain } from '../../../../../actors/testkit/index.js';

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { hostOf } from '../../../../../actors/groups/host/registry.js';
-import { snapshotSoon } from '../../../../../actors/groups/member/durable/snapshots.js';
+import { snapshotSoon } from '../../../../../actors/groups/member/compaction/snapshots.js';
 import { Participant } from '../../../../../actors/objects/transactions/participant.js';
 import { lastBackup, startRestored } from '../../../operations/backup/office.js';
 import { begin, original, spawnMailers, stagedFrom } from '../../../operations/backup/staging.js';

@@ -2,7 +2,7 @@
 import { dispatch, type Ref, spawnStateless } from 'nact';
 import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { type ReplicatedContext, spawnReplicated } from '../../../../../actors/index.js';
-import { snapshotSoon } from '../../../../../actors/groups/member/durable/snapshots.js';
+import { snapshotSoon } from '../../../../../actors/groups/member/compaction/snapshots.js';
 import { callAs, defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
 import { spawnSharded } from '../../../../../actors/sharding/index.js';
 import { type TestDomain, testDomain } from '../../../../../actors/testkit/index.js';

@@ -2,7 +2,7 @@
 import type { Ref } from 'nact';
 import { hostOf } from '../../../../../actors/groups/host/registry.js';
 import { groupRef, multicast } from '../../../../../actors/index.js';
-import { snapshotSoon } from '../../../../../actors/groups/member/durable/snapshots.js';
+import { snapshotSoon } from '../../../../../actors/groups/member/compaction/snapshots.js';
 import { callAs, defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
 import { testDomain } from '../../../../../actors/testkit/index.js';
 import { sharedMap } from '../../../../../actors/toolkit/index.js';

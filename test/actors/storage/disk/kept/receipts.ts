@@ -1,6 +1,6 @@
 /** Paged receipts and votes of format 8, for a kept directory: `node dist/test/actors/storage/disk/kept/main.js receipts-8`. */
 import { hostOf } from '../../../../../actors/groups/host/registry.js';
-import { snapshotSoon } from '../../../../../actors/groups/member/durable/snapshots.js';
+import { snapshotSoon } from '../../../../../actors/groups/member/compaction/snapshots.js';
 import { testDomain } from '../../../../../actors/testkit/index.js';
 import { callCount, spawnTickets } from '../../../objects/stored/paged.js';
 import { copyDisks } from './voters.js';

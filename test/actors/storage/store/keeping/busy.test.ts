@@ -1,7 +1,7 @@
 /** A member keeps its log while its store is only busy, and while no other member has the state. */
 import test, { type ExecutionContext } from 'ava';
 import type { Database } from '../../../../../actors/storage/disk/engine.js';
-import { DiskWatch } from '../../../../../actors/groups/host/journal/disk-watch.js';
+import { DiskWatch } from '../../../../../actors/groups/host/wal/disk-watch.js';
 import { phrases } from '../../../../harness/phrases.js';
 import { secondTier } from '../../../../harness/tiers.js';
 import { all, keys, rested, started } from './kit.js';

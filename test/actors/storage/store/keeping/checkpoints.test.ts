@@ -1,7 +1,7 @@
 /** Checkpoints bound the memory and the logs, and respect those who share a volume. */
 import test from 'ava';
 import { multicast, spawnReplicated } from '../../../../../actors/index.js';
-import { checkpointNow } from '../../../../../actors/groups/member/durable/snapshots.js';
+import { checkpointNow } from '../../../../../actors/groups/member/compaction/snapshots.js';
 import { testDomain } from '../../../../../actors/testkit/index.js';
 import { secondTier } from '../../../../harness/tiers.js';
 import { placementOf } from '../../../sharding/kit.js';

@@ -2,7 +2,7 @@
 import test from 'ava';
 import type { Ref } from 'nact';
 import { hostOf } from '../../../../../actors/groups/host/registry.js';
-import { weighChanges } from '../../../../../actors/groups/member/durable/checkpoints.js';
+import { weighChanges } from '../../../../../actors/groups/member/compaction/checkpoints.js';
 import { tabletsIn } from '../../../../../actors/storage/store/keeping/stored-state.js';
 import type { SimulatedDisk } from '../../../../../actors/testkit/disk.js';
 import { needing } from '../../../../system/processes/release.js';

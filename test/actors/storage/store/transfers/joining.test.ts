@@ -2,7 +2,7 @@
 import test from 'ava';
 import { must } from '../../../../../lib/assert.js';
 import type { NodeId } from '../../../../../lib/ids.js';
-import { beginRejoin } from '../../../../../actors/groups/member/lifecycle.js';
+import { beginRejoin } from '../../../../../actors/groups/member/lifecycle/lifecycle.js';
 import { send } from '../../../../../actors/groups/messages/sending.js';
 import { Copy } from '../../../../../actors/sharding/fetching/copy.js';
 import { emptyTablet } from '../../../../../actors/storage/store/tablets/tablets.js';

@@ -3,7 +3,7 @@ import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import type { Host } from '../../../../../actors/groups/host/host.js';
 import { hostOf } from '../../../../../actors/groups/host/registry.js';
-import { checkpointNow } from '../../../../../actors/groups/member/durable/snapshots.js';
+import { checkpointNow } from '../../../../../actors/groups/member/compaction/snapshots.js';
 import { defineObject, spawnObjects } from '../../../../../actors/objects/index.js';
 import type { Batch } from '../../../../../actors/sharding/fetching/questions.js';
 import { servedTablets } from '../../../../../actors/storage/store/keeping/stored-state.js';

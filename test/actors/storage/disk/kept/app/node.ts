@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dispatch, start } from 'nact';
 import type * as registry from '../../../../../../actors/groups/host/registry.js';
-import type * as snapshots from '../../../../../../actors/groups/member/durable/snapshots.js';
+import type * as snapshots from '../../../../../../actors/groups/member/compaction/snapshots.js';
 import { load, type Release } from '../../../../../system/processes/release.js';
 import type { Confirmed, Plan } from './plans.js';
 import * as program from './program.js';

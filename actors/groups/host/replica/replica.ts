@@ -1,0 +1,200 @@
+/**
+ * The state of a member during one membership in its group. A membership begins when the member joins. It ends when the
+ * member is out of the group, or when its node begins a new incarnation.
+ *
+ * Each membership has a new object (see member/lifecycle/lifecycle.ts), so that nothing of the previous one remains by mistake.
+ * {@link LocalMember} holds what lasts longer: the actor, its settings and what the user has sent.
+ */
+import type { Hash } from 'node:crypto';
+import type { Step } from '../../../../lib/durable/replay.js';
+import type { Deferred } from '../../queues/deferred.js';
+import type { PendingTimer } from '../../queues/timers.js';
+import type { Deliveries, TransferToken, ViewInfo } from '../../../../lib/events.js';
+import type { Feed } from '../../../storage/codec/feed.js';
+import type { SnapshotDecoder } from '../../../storage/codec/snapshot.js';
+import { StructureTable } from '../../../storage/codec/structures.js';
+import type { TabletData } from '../../../storage/store/tablet-types.js';
+import type { Member as ViewMember, View } from '../../types/views.js';
+import type { Alarm, OpenCall, Relay, Staged } from './effect-state.js';
+import type { FailedMessages, SystemState } from './system-state.js';
+import type { Ancestry } from './merging.js';
+import type { Results } from '../../queues/results.js';
+import { KeyListings } from './key-listings.js';
+import type { LeaveProbes } from './leave-probes.js';
+
+/** A point in a group's history: the id of a view, and the position of the last delivery. */
+export interface HistoryPoint {
+  readonly view: number;
+  readonly position: number;
+}
+
+/** One unbroken membership of a node in a group. */
+export class Membership {
+  /** The actor's state. In a replicated group it is the group's state only if its phase says so. */
+  state: unknown;
+  /** The version of that state, and the last attempt to upgrade it: see member/versions/switching.ts. */
+  version = 0;
+  rehearsal?: { readonly version: number; readonly endedAt: number; readonly failure?: string | undefined } | undefined;
+  /** The replicated timers, outbox and counters; undefined until the group needs them. */
+  systemState: SystemState | undefined;
+  failed: FailedMessages | undefined;
+  /** The dispatches of `ctx.send` that wait until their cause is durable; undefined before the first send to an actor. */
+  tellings: [position: number, tell: () => void][] | undefined;
+  /** The timer that has fired last. */
+  fired: PendingTimer | undefined;
+  /** The number of the last send before this view, by target. */
+  inherited: ReadonlyMap<string, number> | undefined;
+  /** The group further down a chain whose sends pile up, by this view's last marker. */
+  heldBy: string | undefined;
+  /** The context of the call of the user's function that has not ended yet. */
+  call: (OpenCall & { readonly mine: boolean }) | undefined;
+  /** What that call has asked for with `ctx.send`, `ctx.after` and `ctx.cancel`. */
+  staged: Staged | undefined;
+  relay: Relay | undefined;
+  alarm: Alarm | undefined;
+  /** Undefined until the member prepares to leave. */
+  leaveProbes: LeaveProbes | undefined;
+  /** The position of the last marker, and the counts of timers and sends there: see member/composing/warnings.ts. */
+  atMarker: readonly [position: number, counts: string] | undefined;
+  /** Set from the first chunk of a transfer or snapshot until the chunk with which the user's state begins. */
+  pages: (Pick<Membership, 'systemState' | 'failed'> & { push(chunk: Uint8Array): void }) | undefined;
+  /** With a trace: the hash of those chunks so far. */
+  pagesHash: Hash | undefined;
+  /** Only a group of shards has any. */
+  readonly listings = new KeyListings();
+  /** True if the group's state began as the initial state of this member. */
+  bootstrapper = false;
+  /** True while the actor applies its log again. */
+  isRecovering = false;
+  /** Meanwhile: the steps of each record that it has read and not begun. */
+  stepsAhead: Iterable<readonly Step[]> | undefined = undefined;
+  /** True if the actor has got messages of users, and its node does not know of a write yet: see member/transfer/set-aside.ts. */
+  hasMessages = false;
+  /** The position of the last delivery. */
+  position = 0;
+  /** In a durable group: the point up to which all members have the history on disk. */
+  onDisks: HistoryPoint | undefined;
+  /** The reads under a lease that have seen a later point, the oldest first: see member/answering/held-reads.ts. */
+  heldReads: { readonly seen: HistoryPoint; readonly done: Deferred }[] | undefined;
+  /** The latest time among the deliveries. */
+  time = 0;
+  view: View | undefined;
+  viewInfo: ViewInfo | undefined;
+  /** This member in the view. */
+  me: ViewMember | undefined;
+  /** Bytes that the actor has consumed and not yet reported to the core. */
+  consumed = 0;
+  /** Set while another member sends the state to this one. */
+  incoming: IncomingTransfer | undefined;
+  /** The tablets that belong into that state, just before its last chunk. */
+  fetched: readonly TabletData[] | undefined;
+  /** The shapes of objects in the group's messages; undefined if the user gave the group a codec. */
+  readonly structures: StructureTable | undefined;
+  readonly comparing = new Comparing();
+  /** The multicasts that the member had received and not delivered when its node's incarnation ended. */
+  rest: readonly Deliveries[] | undefined;
+  /** Only in a partitionable group. */
+  ancestry: Ancestry | undefined;
+
+  /** Set `hasCodec` if the user gave the group a codec. */
+  constructor(hasCodec: boolean, state?: unknown) {
+    this.state = state;
+    this.structures = hasCodec ? undefined : new StructureTable();
+  }
+}
+
+/** A transfer of the group's state from another member to this one. */
+export class IncomingTransfer {
+  /** The complete values so far, for a state that is not an iterable. */
+  readonly values: unknown[] = [];
+  /** The iterable that `restore` reads, for a state that is one. */
+  feed: Feed | undefined;
+  /** Resolves when `restore` has ended. Never rejects. */
+  ended: Promise<void> = Promise.resolve();
+  /** The state that `restore` returned, or the error that it threw. */
+  outcome: { readonly state: unknown } | { readonly error: unknown } | undefined;
+
+  constructor(
+    readonly token: TransferToken,
+    readonly decoder: SnapshotDecoder,
+  ) {}
+}
+
+/** The comparison of this replica with the others: see member/comparing/. */
+export class Comparing {
+  /** Digests of the state, by position. */
+  readonly digests = new Map<number, MemberPoll<string>>();
+  /** True if the log already says that a member does not send its digests. */
+  isBehind = false;
+  /** This member has seen the multicasts of this view and of later ones. */
+  since = 0;
+  /** Undefined until there is something to note: see {@link omissionsOf}. */
+  omissions: Omissions | undefined;
+  /** True while a supervisor decides about a fault, which the omissions do not show yet. */
+  isDeciding?: boolean;
+  /** The results that the other replicas have not got yet, and those that the log has not. */
+  forPeers: Results | undefined;
+  forLog: Results | undefined;
+  /** The last message; and in a shard the last positions, each before its key. */
+  message: unknown;
+  keys: (number | string)[] | undefined;
+  /** What the member has to do before its first message from this time on. */
+  stop: { readonly time: number; run(): void } | undefined;
+  /** The position and time of the log's last sample, and whether a timer waits to take the next. */
+  sampledAt = 0;
+  sampledTime = 0;
+  isLogDue = false;
+  /** By the node of the other replica. `isNewer`: this process has started later. */
+  differences?: Map<string, { readonly why: string; readonly isNewer: boolean }>;
+  /** Each repair's multicast, the node whose state counts, and at its end those whose states do not, or why it failed. */
+  repairs?: {
+    readonly id: string;
+    readonly position: number;
+    readonly time: number;
+    readonly keep: string;
+    end?: string[] | string;
+  }[];
+}
+
+/** What each member has said about one thing, oldest member first; undefined for members that have said nothing yet. */
+export type MemberPoll<Said> = Map<string, Said | undefined>;
+
+/** What a member did with a multicast that another one left out. `not there` means that the member joined the group later. */
+export type OmissionVerdict = 'left out' | 'applied' | 'not there';
+
+/** A verdict that a member sends to the others. */
+export interface SaidVerdict {
+  /** The view in which the multicast was delivered. */
+  readonly view: number;
+  readonly verdict: OmissionVerdict;
+  /** True for a FIFO multicast. A member may get it after it has heard what others did with it. */
+  readonly isFifo: boolean;
+}
+
+/** Multicasts that some member left out, by id. */
+export class Omissions {
+  /** The multicasts that this member left out, and why. */
+  readonly leftOut = new Map<string, 'unreadable' | 'thrown'>();
+  /** The verdicts that this member still has to send. */
+  readonly toTell = new Map<string, SaidVerdict>();
+  /** True while a message with verdicts is under way. The next one waits for it. */
+  isTelling = false;
+  readonly polls = new Map<string, MemberPoll<OmissionVerdict>>();
+  /** The last FIFO multicast from each sender that this member has handled, by the sender's rank in the view. */
+  fifoDone: number[] = [];
+  /** FIFO multicasts that others have a verdict on, but that have not arrived here; with their view. */
+  readonly awaited = new Map<string, number>();
+  /** The last views for which this member's `onView` has returned a state. */
+  readonly viewsApplied: string[] = [];
+}
+
+/** The start of a membership, when no multicast has been left out. The member sees all multicasts from the view `since` on. */
+export function clearOmissions(comparing: Comparing, since: number): void {
+  comparing.since = since;
+  comparing.omissions = undefined;
+}
+
+/** The omissions of a membership. Most groups never have any, so they are made on first use. */
+export function omissionsOf({ comparing }: Membership): Omissions {
+  return (comparing.omissions ??= new Omissions());
+}

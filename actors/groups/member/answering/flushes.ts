@@ -1,0 +1,159 @@
+/**
+ * The user's calls of `flush()`, and the losses that they report. Such a flush waits for stability, and changes no
+ * view.
+ *
+ * A flush covers all that its member has sent and delivered before. If some of that is lost, or may be, the next flush
+ * rejects, even if it begins long afterwards. It does so once: later flushes cover only later messages.
+ *
+ * A *membership* is one unbroken time in a group, from a join to a leave or an exclusion.
+ */
+import type { ViewInfo } from '../../../../lib/events.js';
+import type { NodeId } from '../../../../lib/ids.js';
+import type { LocalMember } from '../../host/host.js';
+import type { Deferred } from '../../queues/deferred.js';
+import type { Outbox } from '../../queues/receipts.js';
+import { FlushFailed } from '../../errors/errors.js';
+
+/** A loss. Only flushes with a token above `after` cover it. */
+interface Loss {
+  readonly why: string;
+  readonly after: number;
+}
+
+/** What the flushes of a member have to know. */
+interface Account {
+  /** What the end of a membership has lost, unless a flush has reported it. */
+  loss?: Loss | undefined;
+  /** The same for dropped dispatches. */
+  drop?: Loss | undefined;
+  /** The last multicast that a flush covers. `isRejected`: that flush has ended with its membership. */
+  covered?: { readonly outbox: Outbox; readonly last: number; isRejected: boolean } | undefined;
+  /** The last view of a membership that has ended with its node's incarnation, until the member is back. */
+  view?: ViewInfo | undefined;
+  /** The other members of which it had delivered messages that were not stable. */
+  unsettled?: readonly NodeId[] | undefined;
+}
+
+/** Most members never flush and never lose anything, and a node may have thousands. */
+const accounts = new WeakMap<LocalMember, Account>();
+
+function accountOf(member: LocalMember): Account {
+  return accounts.getOrInsertComputed(member, () => ({}));
+}
+
+/** The token of the last flush. Tokens are unique in the process. */
+let flushesBegun = 0;
+
+/** Registers a flush and returns its token. Undefined if an earlier loss has rejected the flush. */
+export function beginFlush(member: LocalMember, done: Deferred): number | undefined {
+  const token = ++flushesBegun;
+  if (reportLoss(member, token, done)) return undefined;
+  accountOf(member).covered = { outbox: member.outbox, last: member.outbox.last, isRejected: false };
+  member.flushes.set(token, done);
+  return token;
+}
+
+/** The group says that all before this flush is stable, as far as it is part of the present membership. */
+export function settleFlush(member: LocalMember, token: number): void {
+  const done = member.flushes.get(token);
+  member.flushes.delete(token);
+  if (done && !reportLoss(member, token, done)) done.resolve();
+}
+
+/** Rejects the flush, and all others under way, if it covers a loss. True if it does. */
+function reportLoss(member: LocalMember, token: number, done: Deferred): boolean {
+  const account = accounts.get(member);
+  const losses = [account?.loss, account?.drop].filter((each) => each && each.after < token);
+  const [loss] = losses;
+  if (!account || !loss) return false;
+  const error = new FlushFailed(member.group, loss.why);
+  // flushes that begin before any caller can know cover the loss too
+  void Promise.resolve().then(() => {
+    if (losses.includes(account.loss)) account.loss = undefined;
+    if (losses.includes(account.drop)) account.drop = undefined;
+  });
+  done.reject(error);
+  for (const [other, flush] of member.flushes) {
+    if (other <= loss.after) continue;
+    member.flushes.delete(other);
+    flush.reject(error);
+  }
+  return true;
+}
+
+/** A dispatch was dropped just now. Flushes that are under way do not cover it. */
+export function noteDrop(member: LocalMember, why: string): void {
+  accountOf(member).drop ??= { why, after: flushesBegun };
+}
+
+/** Something that the member has sent from `outbox`, or has delivered, is lost or may be. */
+export function noteLoss(member: LocalMember, why: string, outbox?: Outbox): void {
+  const account = accountOf(member);
+  const { covered } = account;
+  const isReported = covered?.isRejected && covered.outbox.last === covered.last;
+  if (isReported && (outbox ?? covered.outbox) === covered.outbox) return;
+  account.loss ??= { why, after: 0 };
+}
+
+/** The membership has ended while messages of these other members were not stable. */
+export function noteUnsettled(member: LocalMember, senders: readonly NodeId[]): void {
+  accountOf(member).unsettled = senders;
+}
+
+/** The member's node has begun a new incarnation. Call this before its membership ends. */
+export function noteAway(member: LocalMember): void {
+  const { viewInfo, position } = member.membership;
+  // in a component, the merge brings everything back
+  if (viewInfo && !member.merging && (position > 0 || member.order !== 'total')) accountOf(member).view = viewInfo;
+}
+
+/** The member bootstraps its group with the initial state, although it had another before. */
+export function noteBegunAnew(member: LocalMember): void {
+  if (accounts.get(member)?.view) noteLoss(member, 'its node was excluded, and the group has begun anew');
+}
+
+/** The member has the first view of a membership. Checks whether that continues what it had before. */
+export function noteBack(member: LocalMember, view: ViewInfo): void {
+  const account = accounts.get(member);
+  if (!account) return;
+  const { view: former, unsettled = [] } = account;
+  // a bootstrapper has kept its state, or has noted the loss
+  if (former && !member.membership.bootstrapper) {
+    const isOther = former.domain !== view.domain || (former.groupId !== view.groupId && !member.isDurable);
+    const gone = unsettled.filter((id) => !view.members.some((each) => each.id === id));
+    if (isOther && member.settings.kind === 'replicated' && member.host.incarnation.forced === undefined)
+      noteLoss(member, 'the state of this member has given way to one with another history');
+    else if (gone.length > 0) noteLoss(member, `the others may lack the last messages of ${gone.join(', ')}`);
+  }
+  account.view = account.unsettled = undefined;
+  if (account.covered?.isRejected) account.covered = undefined;
+}
+
+/** Rejects all flushes, held ones too: the member is gone, or its node has begun a new incarnation. */
+export function endFlushes(member: LocalMember, why: Error): void {
+  for (const flush of member.flushes.values()) flush.reject(why);
+  if (member.flushes.size > 0) noteRejected(member);
+  member.flushes.clear();
+}
+
+/** Rejects the flushes that the core knows of. Those that the member still holds back count from its next membership. */
+export function endToldFlushes(member: LocalMember, why: Error): void {
+  if (member.flushes.size === 0) return;
+  const held = new Set(member.held.flatMap((event) => (event.kind === 'flush' ? [event.token] : [])));
+  for (const [token, flush] of member.flushes) {
+    if (held.has(token)) continue;
+    member.flushes.delete(token);
+    flush.reject(why);
+  }
+  if (member.flushes.size === 0) noteRejected(member);
+}
+
+/** The last flush has said that all before it may be lost. Unless the member has sent more, no other needs to. */
+function noteRejected(member: LocalMember): void {
+  const account = accountOf(member);
+  const { covered } = account;
+  if (!covered) return;
+  covered.isRejected = true;
+  const isLatest = covered.outbox === member.outbox && covered.outbox.last === covered.last;
+  if (isLatest) account.loss = undefined;
+}

@@ -1,0 +1,38 @@
+/**
+ * Holds the results of reads under a lease until all members have what they show on disk (N6). A durable group resumes
+ * from the log of any member of its last view, so until then a crash of the others can take that state back.
+ */
+import type { LocalMember } from '../../host/host.js';
+import type { HistoryPoint } from '../../host/replica/replica.js';
+import { unwatched } from '../../queues/deferred.js';
+
+/** A view takes no position, but `onView` may change the state. So both must have been reached. */
+function covers(one: HistoryPoint, other: HistoryPoint): boolean {
+  return one.view >= other.view && one.position >= other.position;
+}
+
+/** Resolves when this replica's present state is on all disks; undefined if it is. Unlike a flush, it reports no loss. */
+export function whenOnDisks({ membership }: LocalMember): Promise<void> | undefined {
+  // a state that has just arrived or been replayed may lack its first view, which then covers it
+  const seen = { view: membership.viewInfo?.id ?? 0, position: membership.position };
+  if (membership.onDisks && covers(membership.onDisks, seen)) return undefined;
+  const reads = (membership.heldReads ??= []);
+  const last = reads.at(-1);
+  if (last && covers(last.seen, seen)) return last.done.promise;
+  const done = unwatched();
+  reads.push({ seen, done });
+  return done.promise;
+}
+
+/** Called when all members have everything up to this point on disk. */
+export function releaseReads({ membership }: LocalMember, onDisks: HistoryPoint): void {
+  membership.onDisks = onDisks;
+  const reads = membership.heldReads;
+  const released = reads?.splice(0, reads.findLastIndex(({ seen }) => covers(onDisks, seen)) + 1);
+  for (const { done } of released ?? []) done.resolve();
+}
+
+/** Called when the membership ends. It will never hear whether these states have reached the disks. */
+export function failHeldReads({ membership }: LocalMember, why: Error): void {
+  for (const { done } of membership.heldReads?.splice(0) ?? []) done.reject(why);
+}

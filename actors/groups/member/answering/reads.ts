@@ -1,0 +1,44 @@
+/**
+ * Answers reads. A read waits until the state has what its caller has sent and what was delivered when it was called.
+ */
+import { hasReached, placed, type ReadIndex } from '../../../../lib/group/leased-reads.js';
+import { wedgedFor } from '../../../../lib/inspection/inspect.js';
+import { hasState } from '../../../../lib/member-phase.js';
+import type { LocalMember, Waiter } from '../../host/host.js';
+import { sentBefore } from '../../queues/receipts.js';
+
+/** Runs the reads that need not wait any more. */
+export function answerReads(member: LocalMember): void {
+  if (member.waiters.length === 0 || !hasState(member)) return;
+  // until the merge, the state lacks what this member has seen in its component
+  if (member.merging && member.merging.carried.length > 0) return;
+  const waiters = member.waiters;
+  member.waiters = [];
+  for (const waiter of waiters) {
+    if (waiter.index?.held) place(member, waiter, waiter.index);
+    const isThere = (!waiter.isHeld && sentBefore(waiter.outbox, waiter.mark)) || (waiter.isLocal && isWedged(member));
+    if (member.mailbox.applied >= waiter.enqueued && isThere && isAtIndex(member, waiter)) waiter.run();
+    else member.waiters.push(waiter);
+  }
+}
+
+/** Once the core has delivered what it held at the call, the read waits for the mailbox as it is then. */
+function place({ host, group, mailbox }: LocalMember, waiter: Waiter, index: ReadIndex): void {
+  if (host.incarnation.core) waiter.index = placed(host.incarnation.core, group, index);
+  if (waiter.index !== index) waiter.enqueued = mailbox.enqueued;
+}
+
+function isAtIndex({ membership: { viewInfo, position } }: LocalMember, { index }: Waiter): boolean {
+  return index === null || (viewInfo !== undefined && hasReached(index, viewInfo, position));
+}
+
+/** Notes the state with which the member answers a read under a lease. */
+export function traceLeasedRead({ host, group, membership: { viewInfo, position } }: LocalMember, since: number): void {
+  host.incarnation.trace?.record({ e: 'leased', g: group, v: String(viewInfo?.id), pos: position, since });
+}
+
+/** True if the member is cut off. Reads do not wait for what it has sent, because that may never be delivered. */
+export function isWedged({ host, group }: LocalMember): boolean {
+  const { core } = host.incarnation;
+  return core !== undefined && wedgedFor(core, group) !== null;
+}

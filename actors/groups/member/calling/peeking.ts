@@ -1,0 +1,43 @@
+/** Shows a function that waits for its disk which messages come next. They are a guess: it must not act on them. */
+import type { Deliveries, Delivery } from '../../../../lib/events.js';
+import { takeOne } from '../../../../lib/multicasts/deliveries.js';
+import { kindOf, kindSent } from '../../../storage/codec/internal.js';
+import { prefixBytes } from '../../../storage/codec/send-batch.js';
+import { messageAt } from '../../../storage/codec/trace-context.js';
+import { decodePart } from '../../../storage/codec/values.js';
+import type { LocalMember } from '../../host/host.js';
+import { decodePayload, isInternal } from '../../messages/payload.js';
+
+/** So much is decoded at a time. */
+const peekMax = { messages: 256, bytes: 1024 * 1024 };
+
+/** The next messages after this one. Undefined stands for one that is not for the function, or cannot be read yet. */
+export function messagesAfter(member: LocalMember, current: Delivery): unknown[] {
+  const messages: unknown[] = [];
+  let bytes = 0;
+  for (const deliveries of waitingAfter(member, current)) {
+    for (const rest = { ...deliveries }; rest.count > 0;) {
+      const item = takeOne(rest);
+      bytes += item.end - item.start;
+      if (messages.push(peek(member, item)) >= peekMax.messages || bytes > peekMax.bytes) return messages;
+    }
+  }
+  return messages;
+}
+
+function* waitingAfter({ mailbox, membership }: LocalMember, { among }: Delivery): Iterable<Deliveries> {
+  yield among;
+  for (const items of membership.stepsAhead ?? [mailbox.entries])
+    for (const item of items) if (item.kind === 'deliveries' && item !== among) yield item;
+}
+
+function peek(member: LocalMember, item: Delivery): unknown {
+  const { among, start, end } = item;
+  try {
+    if (!isInternal(item)) return decodePayload(member, item, true);
+    if (kindOf(item.payload) !== kindSent) return undefined;
+    return decodePart(among.bytes, member.host.refs, messageAt(among.bytes, start + prefixBytes, end), end);
+  } catch {
+    return undefined;
+  }
+}

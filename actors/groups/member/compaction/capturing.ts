@@ -1,0 +1,42 @@
+/** Copies a stored state for a snapshot. The rows' values are shared with the copy, so that is quick. */
+import { CheckpointState } from '../../host/wal/checkpoint-state.js';
+import type { LocalMember } from '../../host/host.js';
+import { append, type Journal, type OpenLog } from '../../host/wal/write-ahead-log.js';
+import { copyWith, isStored, servedTablets } from '../../../storage/store/keeping/stored-state.js';
+import type { TabletData } from '../../../storage/store/tablet-types.js';
+
+/** True if the member's state has tablets. Only a shard's can: any other state is the user's. */
+export function hasTablets({ isDurable, host, group, membership }: LocalMember): boolean {
+  return isDurable && host.routes.has(group) && isStored(membership.state);
+}
+
+/** Names the state's volumes in the draft, and returns the copy to encode. Notes what to flush. Throws `DiskFailed`. */
+export function captureState({ host, membership }: LocalMember, journal: Journal, draft: OpenLog): unknown {
+  const { state, position } = membership;
+  const checkpoints = (journal.checkpoints ??= new CheckpointState());
+  const captured = new Map<TabletData, TabletData>();
+  const copy = copyWith(state, (data) => {
+    const capture = host.tablets.open(data).capture();
+    captured.set(data, capture);
+    return capture;
+  });
+  const volumes = [...captured.values()].flatMap(({ base, version }) =>
+    base ? { ...base, base: base.version, version } : [],
+  );
+  host.disk?.stores.noteDraft(draft.writer, volumes);
+  append(draft, { kind: 'volumes', volumes });
+  for (const data of checkpoints.counted) if (!captured.has(data)) host.tablets.release(data);
+  checkpoints.counted = [...captured.keys()];
+  checkpoints.isEncoding = true;
+  if (checkpoints.isFlushing) return copy;
+  // a parting's volumes are for the child to write
+  const served = new Set(servedTablets(state));
+  const tablets = new Map([...captured].filter(([data, { changes }]) => served.has(data) && changes.size > 0));
+  const isFlushed = tablets.size > 0 && (checkpoints.wantsFlush || checkpoints.capture !== undefined);
+  checkpoints.capture = isFlushed ? { log: draft, position, tablets } : undefined;
+  // a small group keeps its rows in its log for good
+  checkpoints.isLogStale = tablets.size > 0 && (volumes.length > 0 || !checkpoints.wantsSnapshot);
+  checkpoints.wantsSnapshot = false;
+  checkpoints.wantsFlush = false;
+  return copy;
+}

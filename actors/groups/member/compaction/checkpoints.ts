@@ -1,0 +1,204 @@
+/**
+ * Decides when a group with stored rows takes a *checkpoint*: a snapshot, and then a flush of the changes in it (rules
+ * CP5 and CP6). Once its log holds neither messages nor flushed changes, it runs no timer.
+ *
+ * Invariant: an actor is slowed only for work that goes on without any actor.
+ */
+import { must } from '../../../../lib/assert.js';
+import { isSettled } from '../../../../lib/member-phase.js';
+import { familyOf } from '../../../storage/disk/names.js';
+import { type Host, type LocalMember, schedule } from '../../host/host.js';
+import { type Capture, CheckpointState } from '../../host/wal/checkpoint-state.js';
+import type { Journal } from '../../host/wal/write-ahead-log.js';
+import { isConverting, servedTablets, tabletsIn, totalOf } from '../../../storage/store/keeping/stored-state.js';
+import { type Stores, volumeKey } from '../../../storage/store/keeping/stores.js';
+import { hasTablets } from './capturing.js';
+import { flushCapture } from './flushing.js';
+import { trySnapshot } from './snapshots.js';
+import { volumesOf } from './volume-users.js';
+
+/** The shares of `limits.cacheBytesMax` at which changes are flushed, and at which writers wait for that. */
+const dirtyShare = { flush: 3 / 8, slow: 5 / 8 };
+/** A group with fewer bytes of rows needs no store, and a smaller log is quick to replay. */
+const smallBytes = 512 * 1024;
+/** A larger log is replaced after this time without messages, in milliseconds. */
+const quietMillis = 1000;
+/** Any log with messages is replaced after this time. Without the engine, each snapshot holds all rows. */
+const ageMillis = { usual: 30_000, withoutEngine: 600_000 };
+/** A flush that waits for others tries again this often. It clones after a time, which is short if writers wait. */
+const sharedMillis = { retry: 250, slowed: 3000, most: 60_000 };
+const cloneBytesPerMilli = 100_000;
+/** Meanwhile a slowed actor runs in one of so many milliseconds: the others may be waiting for it. */
+const trickleMillis = { slowed: 10, full: 200 };
+
+/** A member that serves a stored state. */
+interface Keeper {
+  readonly member: LocalMember;
+  readonly journal: Journal;
+  readonly stores: Stores;
+  readonly checkpoints: CheckpointState;
+}
+
+function keeperOf(member: LocalMember): Keeper | undefined {
+  const { disk, incarnation } = member.host;
+  const journal = disk?.journals.get(member.group);
+  if (!disk || !journal?.current || journal.isOver || journal.incarnation !== incarnation) return undefined;
+  if (!isSettled(member) || !hasTablets(member)) return undefined;
+  // the first weighing must find all that is inherited
+  if (!journal.checkpoints && isConverting(member.membership.state)) return undefined;
+  return { member, journal, stores: disk.stores, checkpoints: (journal.checkpoints ??= new CheckpointState()) };
+}
+
+function keepersOf({ members }: Host): Keeper[] {
+  return [...members.values()].flatMap((member) => keeperOf(member) ?? []);
+}
+
+function dirtyBytesOf({ member: { host, membership } }: Keeper): number {
+  return totalOf(host.tablets, servedTablets(membership.state), 'dirtyBytes');
+}
+
+/** Compares the node's changes with its budget. Above that, each group that has its share of them flushes. */
+export function weighChanges(host: Host): void {
+  const weighed = keepersOf(host).map((keeper) => ({ ...keeper, bytes: dirtyBytesOf(keeper) }));
+  const total = weighed.reduce((sum, { bytes }) => sum + bytes, 0);
+  for (const { checkpoints, bytes } of weighed)
+    checkpoints.inheritedBytes = Math.min(checkpoints.inheritedBytes, bytes);
+  const written = weighed.reduce((rest, { checkpoints }) => rest - checkpoints.inheritedBytes, total);
+  const budget = dirtyShare.flush * host.tablets.bytesMax;
+  for (const { member, stores, checkpoints, bytes } of weighed) {
+    const isHeavy = !stores.lacksEngine && total >= budget && bytes >= budget / weighed.length;
+    checkpoints.isSlowed = isHeavy && written >= dirtyShare.slow * host.tablets.bytesMax;
+    checkpoints.isFull = written >= host.tablets.bytesMax;
+    if (!isHeavy || checkpoints.capture) continue;
+    checkpoints.wantsSnapshot = true;
+    checkpoints.wantsFlush = true;
+    reviewCheckpoints(member);
+  }
+}
+
+/** True if the actor is to apply nothing for a moment, since flushes have fallen behind. */
+export function awaitsFlush({ host, group }: LocalMember): boolean {
+  const journal = host.disk?.journals.get(group);
+  if (!journal?.checkpoints?.isSlowed || journal.isOver) return false;
+  const { isEncoding, isFlushing, isCloning, isFull, sharedSince } = journal.checkpoints;
+  if (isCloning && isFull) return true;
+  if (isCloning || sharedSince < Infinity) return host.runtime.random(trickleMillis[isFull ? 'full' : 'slowed']) > 0;
+  return isEncoding || isFlushing || journal.isPublishing;
+}
+
+/** Takes the next step that is due. Call it after each batch, and when a log is published. */
+export function reviewCheckpoints(member: LocalMember): void {
+  const keeper = keeperOf(member);
+  if (!keeper) return;
+  const { journal, checkpoints } = keeper;
+  if (checkpoints.reviewed !== journal.current) noteNewLog(keeper);
+  const { capture, isFlushing, wantsSnapshot, timers } = checkpoints;
+  if (isFlushing || journal.draft) return;
+  if (!capture) checkpoints.sharedSince = Infinity;
+  // its snapshot has failed, or was replaced during a flush
+  if (capture && capture.log !== journal.current) checkpoints.capture = undefined;
+  else if (capture && journal.durable >= capture.position && !timers.shared) return beginFlush(keeper, capture);
+  if (wantsSnapshot && trySnapshot(member, journal)) return schedule(member);
+  watchLog(keeper);
+}
+
+function noteNewLog({ member, journal, stores, checkpoints }: Keeper): void {
+  const isFirst = checkpoints.reviewed === undefined;
+  checkpoints.reviewed = journal.current;
+  stores.sweepSoon(familyOf(member.group));
+  if (!isFirst) return;
+  checkpoints.counted = tabletsIn(member.membership.state);
+  // a state may come with any amount of changes
+  checkpoints.isLogStale = servedTablets(member.membership.state).some(({ changes }) => changes.size > 0);
+  void Promise.resolve().then(() => weighChanges(member.host));
+}
+
+/** Sets the timers by which messages and flushed changes leave the log. */
+function watchLog(keeper: Keeper): void {
+  const { journal, stores, checkpoints } = keeper;
+  const { timers } = checkpoints;
+  const { cursor } = must(journal.current, 'the log of a keeper');
+  if (cursor.messages === 0 && !checkpoints.isLogStale) return;
+  if (!timers.age)
+    setTimer(keeper, 'age', ageMillis[stores.lacksEngine ? 'withoutEngine' : 'usual'], () => tidy(keeper));
+  const { position, messageBytes, snapshotBytes } = cursor;
+  if (timers.quiet || stores.lacksEngine || messageBytes + snapshotBytes < smallBytes) return;
+  setTimer(keeper, 'quiet', quietMillis, () => {
+    if (journal.current?.cursor.position === position) tidy(keeper);
+  });
+}
+
+function tidy(keeper: Keeper): void {
+  const { member, stores, checkpoints } = keeper;
+  const hasVolumes = servedTablets(member.membership.state).some(({ base }) => base);
+  member.host.runtime.cancel(checkpoints.timers.age);
+  checkpoints.timers.age = undefined;
+  checkpoints.wantsSnapshot = true;
+  checkpoints.wantsFlush ||= !stores.lacksEngine && (hasVolumes || dirtyBytesOf(keeper) >= smallBytes);
+}
+
+function setTimer(keeper: Keeper, name: keyof CheckpointState['timers'], millis: number, run: () => void): void {
+  const { member, journal, checkpoints } = keeper;
+  const fire = (): void => {
+    checkpoints.timers[name] = undefined;
+    if (keeperOf(member)?.journal !== journal) return;
+    run();
+    reviewCheckpoints(member);
+  };
+  checkpoints.timers[name] = member.host.runtime.after(millis, fire, 'background');
+}
+
+/** How long a flush waits for others before it clones. Slowed writers wait about as long as the clone would take. */
+function patienceOf({ member, checkpoints }: Keeper, { tablets }: Capture): number {
+  if (!checkpoints.isSlowed) return sharedMillis.most;
+  const bytes = totalOf(member.host.tablets, tablets.keys(), 'bytes');
+  return Math.min(Math.max(sharedMillis.slowed, bytes / cloneBytesPerMilli), sharedMillis.most);
+}
+
+function beginFlush(keeper: Keeper, capture: Capture): void {
+  const { member, journal, checkpoints } = keeper;
+  const { host } = member;
+  const clones = host.runtime.now() - checkpoints.sharedSince >= patienceOf(keeper, capture);
+  const progress = (): void => {
+    checkpoints.isLogStale = !keeper.stores.lacksEngine;
+    if (checkpoints.isSlowed) weighChanges(host);
+  };
+  checkpoints.isFlushing = true;
+  // the next membership reads the log only after this
+  journal.later(async () => {
+    if (!journal.isOver) await flushCapture({ ...keeper, clones, progress }, capture);
+    checkpoints.isFlushing = false;
+    checkpoints.isCloning = false;
+    if (journal.isOver) return;
+    if (capture.tablets.size > 0) awaitOthers(keeper);
+    else {
+      checkpoints.capture = undefined;
+      checkpoints.inheritedBytes = 0;
+    }
+    weighChanges(host);
+    reviewCheckpoints(member);
+  });
+}
+
+function awaitOthers(keeper: Keeper): void {
+  const { host } = keeper.member;
+  keeper.checkpoints.sharedSince = Math.min(keeper.checkpoints.sharedSince, host.runtime.now());
+  setTimer(keeper, 'shared', sharedMillis.retry, () => weighChanges(host));
+  // a parent's log names the volumes of a dropped parting until its next snapshot
+  for (const { member, journal, checkpoints } of keepersOf(host)) {
+    const needed = new Set(volumesOf(member).map(volumeKey));
+    if (journal.draft || journal.current?.cursor.volumes.every((name) => needed.has(volumeKey(name)))) continue;
+    checkpoints.wantsSnapshot = true;
+    reviewCheckpoints(member);
+  }
+}
+
+/** Frees what a closed journal has kept. */
+export function endCheckpoints({ host, group }: LocalMember, journal: Journal): void {
+  const { checkpoints } = journal;
+  if (!checkpoints) return;
+  journal.checkpoints = undefined;
+  for (const timer of Object.values(checkpoints.timers)) host.runtime.cancel(timer);
+  for (const data of checkpoints.counted) host.tablets.release(data);
+  host.disk?.stores.sweepSoon(familyOf(group));
+}

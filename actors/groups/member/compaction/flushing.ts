@@ -1,0 +1,85 @@
+/**
+ * Writes the changes that the current log's snapshot has into the volumes (rule CP1).
+ *
+ * Invariant: no volume is written while another log, member or fetch needs it as it is (rule CP3).
+ */
+import { must } from '../../../../lib/assert.js';
+import { asideEnd, familyOf } from '../../../storage/disk/names.js';
+import type { LocalMember } from '../../host/host.js';
+import type { Capture } from '../../host/wal/checkpoint-state.js';
+import type { Journal } from '../../host/wal/write-ahead-log.js';
+import { servedTablets } from '../../../storage/store/keeping/stored-state.js';
+import { type Stores, volumeKey } from '../../../storage/store/keeping/stores.js';
+import type { TabletData } from '../../../storage/store/tablet-types.js';
+import { flushLanes } from '../../../storage/store/tablets/flush-room.js';
+import type { Volume, VolumeName } from '../../../storage/store/volume.js';
+import { copyRows } from './cloning.js';
+import { volumesOf } from './volume-users.js';
+
+/** One run over a capture. */
+export interface Flush {
+  readonly member: LocalMember;
+  readonly journal: Journal;
+  readonly stores: Stores;
+  /** True if it copies the volumes that others need, and does not wait for those. */
+  readonly clones: boolean;
+  /** Is called after each tablet. */
+  readonly progress: () => void;
+}
+
+/** Flushes the tablets of a capture, and takes them out of it. Those that have to wait stay. */
+export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<void> {
+  const { member, journal, stores } = flush;
+  const own = must(journal.current, 'the log of a flush').writer.path;
+  const logs = (await stores.references(familyOf(member.group))).filter(({ path }) => path !== own);
+  const others = [...member.host.members.values()].filter((each) => each !== member);
+  const drafted = stores.drafted(journal.draft?.writer);
+  const keysOf = (names: readonly VolumeName[]) => new Set(names.map(volumeKey));
+  // whoever comes later starts from this log or these tablets, and so has these changes
+  const shared = keysOf([...logs.flatMap(({ volumes = [] }) => volumes), ...drafted, ...others.flatMap(volumesOf)]);
+  const setAside = keysOf(logs.flatMap(({ path, volumes = [] }) => (asideEnd.test(path) ? volumes : [])));
+  const waiting = tablets.entries();
+  const run = async (): Promise<void> => {
+    for (const [data, captured] of waiting) {
+      const { turn, leave } = member.host.tablets.flushRoom.enter(captured.changes, familyOf(member.group));
+      if (turn) await turn;
+      try {
+        if (journal.isOver) return;
+        const key = data.base ? volumeKey(data.base) : '';
+        const isShared = shared.has(key) || keysOf(stores.held).has(key);
+        const isServed = servedTablets(member.membership.state).includes(data);
+        if (isServed && isShared && !flush.clones && !setAside.has(key)) continue;
+        // a clone may take minutes
+        if (isShared) leave();
+        if (isServed) await flushTablet(flush, data, captured, isShared);
+      } finally {
+        leave();
+      }
+      tablets.delete(data);
+      flush.progress();
+    }
+  };
+  const runs = Array.from({ length: flushLanes }, run);
+  await Promise.allSettled(runs);
+  await Promise.all(runs);
+}
+
+async function flushTablet(flush: Flush, data: TabletData, captured: TabletData, isShared: boolean): Promise<void> {
+  const { member, journal, stores } = flush;
+  const { base } = data;
+  const tablet = member.host.tablets.open(data);
+  if (base && !isShared) return tablet.flush(captured, stores.demand(base));
+  const made = await stores.create(member.group, (base ?? captured).version);
+  if (!made) return;
+  try {
+    if (base) await clone(journal, stores.demand(base), made.volume);
+    if (!journal.isOver) await tablet.flush(captured, made.volume);
+  } finally {
+    made.release();
+  }
+}
+
+async function clone(journal: Journal, source: Volume, target: Volume): Promise<void> {
+  if (journal.checkpoints) journal.checkpoints.isCloning = true;
+  for await (const _ of copyRows(source, target)) if (journal.isOver) return;
+}

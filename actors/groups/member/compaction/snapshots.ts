@@ -1,0 +1,225 @@
+/**
+ * Log compaction. A snapshot begins a new log at some point of the order. The actor encodes its state when it reaches
+ * that point, as it does for a joiner. Meanwhile the old log goes on, so messages still become durable.
+ */
+import { createHash } from 'node:crypto';
+import { servedAt, type Cursor } from '../../../../lib/durable/cursor.js';
+import { type LogRecordOf } from '../../../../lib/durable/records.js';
+import { hasState, isCurrent, isDiscarding, isLeaving } from '../../../../lib/member-phase.js';
+import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../../storage/codec/snapshot.js';
+import { summaryOf } from '../../../storage/codec/thrown.js';
+import { outlineOf } from '../../host/replica/system-state.js';
+import { type LocalMember, schedule } from '../../host/host.js';
+import { append, type Journal, type OpenLog } from '../../host/wal/write-ahead-log.js';
+import { nextRound } from '../../host/runtime/run-loop.js';
+import { withHeads } from '../transfer/head.js';
+import { captureState, hasTablets } from './capturing.js';
+
+/** A snapshot that has to wait for another tries again after so many milliseconds. */
+const retryMillis = 50;
+/** Messages between two snapshots by default. A restart replays all logs of a node, so they divide this number. */
+const snapshotEveryDefault = 100_000;
+const snapshotEveryMin = 1000;
+/**
+ * By default a log is at least this old when it is replaced. A restart applies its messages in no more time than they
+ * took.
+ */
+const logMillisMin = 2000;
+/** Logs that name volumes divide this number of messages, since a replay may have to read rows for each. */
+const storedMessagesMax = 10_000;
+/**
+ * When the messages in all logs of a node have this many bytes, each log with its share of them is replaced, unless
+ * its snapshot is larger. They then stay below twice as many. A log adds them up after each step of its own.
+ */
+const messageBytesMax = 32 * 1024 * 1024;
+const weighBytes = 64 * 1024;
+/** Encoding waits for the disk after this many bytes, which also gives the event loop a turn. */
+const sliceBytes = 2 * 1024 * 1024;
+/** A member that leaves has the time for a last snapshot of about this many bytes. */
+const lastSnapshotBytesMax = 128 * 1024 * 1024;
+
+/** Begins a snapshot if the log has grown enough. By default, snapshots never cost more bytes than the messages do. */
+export function snapshotIfDue(member: LocalMember, journal: Journal): void {
+  const cursor = journal.current?.cursor;
+  if (!cursor || journal.draft || cursor.messages < journal.snapshotFrom) return;
+  // a snapshot now would repeat the changes that are on their way into the volumes
+  if (journal.checkpoints?.isFlushing && cursor.messageBytes < messageBytesMax) return;
+  const { snapshotEvery } = member;
+  const isWorthIt = cursor.messageBytes >= cursor.snapshotBytes;
+  const hasVolumes = cursor.volumes.length > 0;
+  const messagesMax = hasVolumes ? storedMessagesMax : snapshotEveryDefault;
+  const share = Math.max(snapshotEveryMin, messagesMax / (member.host.disk?.journals.size ?? 1));
+  const isLong =
+    snapshotEvery === undefined
+      ? (isWorthIt || hasVolumes) && cursor.messages >= share && member.host.runtime.now() >= journal.snapshotAfter
+      : cursor.messages >= snapshotEvery;
+  if (isLong || (isWorthIt && isHeavy(member, journal, cursor))) trySnapshot(member, journal);
+}
+
+function isHeavy({ host: { disk } }: LocalMember, journal: Journal, { messageBytes }: Cursor): boolean {
+  if (!disk || messageBytes < Math.max(journal.weighFrom, messageBytesMax / disk.journals.size)) return false;
+  journal.weighFrom = messageBytes + weighBytes;
+  const logs = [...disk.journals.values()].map(({ current }) => current?.cursor.messageBytes ?? 0);
+  return logs.reduce((sum, bytes) => sum + bytes, 0) >= messageBytesMax;
+}
+
+/** Begins a snapshot. False if one is under way. */
+export function trySnapshot(member: LocalMember, journal: Journal): boolean {
+  const cursor = journal.current?.cursor;
+  if (!cursor || journal.draft) return false;
+  beginSnapshot(member, journal, startAt(journal, cursor));
+  return true;
+}
+
+/** Resolves when the log has none of the messages so far. With false, if the membership ends or the snapshot fails. */
+export async function checkpointNow(member: LocalMember): Promise<boolean> {
+  const journal = member.host.disk?.journals.get(member.group);
+  if (!journal) return false;
+  const pause = () => member.host.runtime.files.sleep(retryMillis / 10);
+  const earlier = journal.draft;
+  while (!journal.isOver && (!journal.current || (earlier && journal.draft === earlier))) await pause();
+  const before = journal.current;
+  if (journal.isOver || !before) return false;
+  if (!journal.draft && before.cursor.messages === 0) return true;
+  if (!journal.draft) beginSnapshot(member, journal, startAt(journal, before.cursor));
+  schedule(member);
+  while (!journal.isOver && journal.draft && journal.current === before) await pause();
+  return !journal.isOver && journal.current !== before;
+}
+
+/** Takes a snapshot as soon as the files allow it, so that no restart applies the messages so far again. */
+export function snapshotSoon(member: LocalMember): void {
+  const { host, group, isDurable, membership } = member;
+  const journal = isDurable ? host.disk?.journals.get(group) : undefined;
+  const attempt = (): void => {
+    if (!journal || journal.isOver || member.membership !== membership || !isCurrent(member)) return;
+    if (!journal.current || journal.draft) return void host.runtime.after(retryMillis, attempt, 'background');
+    beginSnapshot(member, journal, startAt(journal, journal.current.cursor));
+    schedule(member);
+  };
+  attempt();
+}
+
+/**
+ * Begins the last snapshot of a member that has left in good order; false if it takes none. The next start then applies
+ * no message again, and so may bring another version of the function.
+ */
+export function snapshotAtEnd(member: LocalMember, journal: Journal): boolean {
+  if (!wantsLastSnapshot(member, journal)) return false;
+  const run = async (): Promise<void> => {
+    if (journal.draft && wantsLastSnapshot(member, journal)) {
+      // no message comes any more, so an earlier snapshot can end first
+      await journal.snapshotting;
+      await journal.syncing;
+    }
+    if (!journal.current || journal.draft || !wantsLastSnapshot(member, journal)) return;
+    await addState(member, journal, beginDraft(member, journal, startAt(journal, journal.current.cursor)));
+  };
+  member.mailbox.put({ kind: 'task', run });
+  return true;
+}
+
+function wantsLastSnapshot(member: LocalMember, { current, isOver }: Journal): boolean {
+  if (!current || isOver || !isLeaving(member) || isDiscarding(member)) return false;
+  const { messages, messageBytes, snapshotBytes } = current.cursor;
+  return messages > 0 && snapshotBytes + messageBytes <= lastSnapshotBytesMax;
+}
+
+/** What a new log takes over from the point of the order at which it begins. */
+type SnapshotStart = Pick<LogRecordOf<'start'>, 'served' | 'within' | 'rules'>;
+
+function startAt(journal: Journal, cursor: Cursor): SnapshotStart {
+  const { view, position, time, order } = cursor;
+  // a client that is out of the domain never asks again
+  const served = servedAt(cursor).filter(({ client }) => journal.incarnation.core?.addresses.has(client) ?? true);
+  return { served, within: view && { view, position, time, order }, rules: cursor.rules };
+}
+
+/** Begins a new log here, and lets the actor add its state once it has applied all that is in its mailbox now. */
+export function beginSnapshot(member: LocalMember, journal: Journal, at: SnapshotStart): void {
+  const draft = beginDraft(member, journal, at);
+  member.mailbox.put({ kind: 'task', run: () => addState(member, journal, draft) });
+}
+
+function beginDraft({ host, codec }: LocalMember, journal: Journal, at: SnapshotStart): OpenLog {
+  const draft = journal.begin();
+  journal.snapshotAfter = host.runtime.now() + logMillisMin;
+  append(draft, { kind: 'start', codec: codec.name, ...at });
+  return draft;
+}
+
+/** Writes the actor's state into the draft, and publishes that. Returns what the actor has to wait for. */
+export function addState(member: LocalMember, journal: Journal, draft: OpenLog): Promise<void> | undefined {
+  if (journal.isOver || !hasState(member)) return undefined;
+  const encoded = encode(member, journal, draft);
+  const written = (journal.snapshotting = encoded
+    .then(async (isWhole) => {
+      if (!isWhole) return;
+      // the current log's syncs would wait while a large draft is published
+      if (journal.current) await draft.writer.sync();
+      journal.publish(draft);
+    })
+    .catch((error: unknown) => drop(member, journal, error))
+    .finally(() => {
+      if (journal.checkpoints) journal.checkpoints.isEncoding = false;
+    }));
+  if (isLeaving(member)) return written;
+  if (encodesBeside(member) || hasTablets(member)) return undefined;
+  // once the state is encoded, the actor need not wait for the disk
+  return encoded.then(
+    () => undefined,
+    () => written,
+  );
+}
+
+/** True if the actor may go on while its state is encoded, because what is encoded cannot change. */
+export function encodesBeside({ behavior }: LocalMember): boolean {
+  return behavior.snapshot !== undefined || behavior.immutable === true;
+}
+
+function encoderOf({ behavior, membership: { state }, host }: LocalMember): SnapshotEncoder {
+  return behavior.snapshot ? snapshotEncoder(behavior.snapshot(state), host.refs) : stateEncoder(state, host.refs);
+}
+
+/** A checksum of the snapshot that the actor's state gives now. */
+export async function checksumOf(member: LocalMember): Promise<string> {
+  const encoder = encoderOf(member);
+  const hash = createHash('sha256');
+  const { systemState, version } = member.membership;
+  if (version > 0) hash.update(String(version));
+  if (systemState) hash.update(JSON.stringify(outlineOf(systemState)));
+  for (;;) {
+    const { chunk, last } = await encoder.next();
+    hash.update(chunk);
+    if (last) return hash.digest('base64');
+    await nextRound(member.host.runtime.scheduler);
+  }
+}
+
+/** Writes the state into the draft. False if the membership ends first. */
+async function encode(member: LocalMember, journal: Journal, draft: OpenLog): Promise<boolean> {
+  const copy = hasTablets(member) ? captureState(member, journal, draft) : undefined;
+  const encoder = withHeads(member, copy ? stateEncoder(copy, member.host.refs) : encoderOf(member));
+  try {
+    for (;;) {
+      const { chunk, last } = await encoder.next();
+      if (journal.isOver) return false;
+      append(draft, { kind: 'chunk', last, body: chunk });
+      if (last) return true;
+      if (draft.writer.pendingBytes >= sliceBytes) await draft.writer.sync();
+      // small rows take a quarter of a second for one slice
+      else if (copy) await nextRound(member.host.runtime.scheduler);
+    }
+  } finally {
+    encoder.cancel();
+  }
+}
+
+/** A snapshot has failed. The old log goes on if there is one. */
+function drop({ log, group }: LocalMember, journal: Journal, error: unknown): void {
+  // without snapshots, the changes of stored rows would fill the memory
+  if (!journal.current || journal.isOver || journal.checkpoints?.isSlowed) return journal.fail(error);
+  journal.dropDraft();
+  journal.snapshotFrom = 2 * journal.current.cursor.messages;
+  log.error(`'${group}' cannot write a snapshot, so its log grows: ${summaryOf(error)}`);
+}

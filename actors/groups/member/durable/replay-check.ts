@@ -1,0 +1,115 @@
+/**
+ * Notices a replay that does not give the results of the first time (rule U5). A log's records of progress hold the
+ * hashes of all replies, sends and timers, and fingerprints of parts of the state that have probably changed.
+ */
+import { isSettled } from '../../../../lib/member-phase.js';
+import { mayBeEqual, type Path, type Print, printAt, printsOf } from '../../../storage/codec/fingerprint.js';
+import type { LocalMember } from '../../host/host.js';
+import type { OpenLog } from '../../host/wal/write-ahead-log.js';
+import { firstMismatch, Results } from '../../queues/results.js';
+import { handOver, takeBack } from '../repairing/mutation-guard.js';
+import { Allowance, basisOf, comparedIn, hintsOf, isOpaque, placeOf } from '../comparing/recording.js';
+
+/** A line of JSON in such a record. The fingerprints are those at the position `to`. */
+type Line = readonly [from: number, to: number, cells: readonly number[], prints: [Path, number][], basis?: number];
+
+/** Results are synced with the next messages, or after so many milliseconds. */
+const delayMillis = 100;
+/** The user's digest may be costly, so a busy actor calls it only once in so many milliseconds. */
+const digestMillis = 1000;
+
+const allowance = new Allowance();
+
+/** Called after each batch of a durable member. */
+export function logResults(member: LocalMember, results: Results, isLate = false): void {
+  const { membership, host, group } = member;
+  const { comparing, position } = membership;
+  const journal = host.disk?.journals.get(group);
+  if (!journal || !isSettled(member) || (position <= results.from && !isLate)) return;
+  const { from, to, cells } = results.take(position);
+  const isCheap = basisOf(member) === 0 || membership.time >= comparing.sampledTime + digestMillis;
+  const prints = isLate || (isCheap && allowance.left(host) > 0) ? sampleOf(member) : [];
+  const line: Line = [from, to, cells, prints.map(([path, hash]) => [path, hash]), basisOf(member)];
+  if (to > from || prints.length > 0) journal.results.push(JSON.stringify(line));
+  journal.writeResults(isLate);
+  if (!isLate && !comparing.isLogDue) logWhenQuiet(member, results);
+}
+
+function logWhenQuiet(member: LocalMember, results: Results): void {
+  const { membership, host } = member;
+  const { comparing, position } = membership;
+  const poll = (): void => {
+    comparing.isLogDue = false;
+    if (member.membership !== membership || !isSettled(member)) return;
+    if (member.batch !== 'none' || membership.position !== position) return logWhenQuiet(member, results);
+    takeBack(member);
+    logResults(member, results, true);
+    handOver(member);
+  };
+  comparing.isLogDue = true;
+  host.runtime.after(delayMillis, poll, 'background');
+}
+
+function sampleOf(member: LocalMember): Print[] {
+  const { comparing, position, time, viewInfo } = member.membership;
+  const prints: Print[] = [];
+  // `onView` may have changed the state since that position
+  if (position === comparing.sampledAt || position === viewInfo?.position || isOpaque(member)) return prints;
+  try {
+    const changed = printsOf(comparedIn(member), hintsOf(member, comparing.sampledAt));
+    allowance.draw(member.host, changed, prints, [300, 2000]);
+  } catch {
+    // a getter or the user's digest has thrown, which other checks report
+  }
+  [comparing.sampledAt, comparing.sampledTime] = [position, time];
+  return prints;
+}
+
+/** Compares a replay with its log. */
+export class ReplayCheck {
+  /** The first difference, in words. */
+  mismatch: string | undefined;
+  readonly #lines: Iterator<Line, undefined>;
+  #next: Line | undefined;
+
+  constructor(
+    private readonly member: LocalMember,
+    { results }: OpenLog,
+  ) {
+    this.#lines = linesIn(member.isCompared ? results.splice(0) : []);
+    this.#next = this.#lines.next().value;
+  }
+
+  /** Call it before each message. */
+  before(position: number): void {
+    if (this.#next) this.member.membership.comparing.forLog ??= new Results(position - 1);
+  }
+
+  /** Call it after each message. */
+  after(position: number): void {
+    const { member } = this;
+    for (; this.#next && this.#next[1] <= position; this.#next = this.#lines.next().value) {
+      const [from, to, cells, prints, basis = 0] = this.#next;
+      const own = to === position && this.mismatch === undefined && member.membership.comparing.forLog?.take(to);
+      if (!own) continue;
+      const result = firstMismatch(own, { from, to, cells });
+      const path = result || basis !== basisOf(member) ? undefined : this.#otherPart(prints);
+      if (result) this.mismatch = `${result.what} ${placeOf(member, result.position)}`;
+      else if (path) this.mismatch = `the state ${placeOf(member, position, path)}`;
+    }
+  }
+
+  #otherPart(prints: Line[3]): Path | undefined {
+    if (prints.length === 0) return undefined;
+    try {
+      const state = comparedIn(this.member);
+      return prints.find(([path, hash]) => !mayBeEqual(hash, printAt(state, path)[1]))?.[0];
+    } catch {
+      return [];
+    }
+  }
+}
+
+function* linesIn(records: readonly string[]): Generator<Line, undefined> {
+  for (const record of records) for (const line of record.split('\n')) yield JSON.parse(line) as Line;
+}

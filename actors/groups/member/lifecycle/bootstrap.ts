@@ -1,0 +1,128 @@
+/**
+ * The state with which a group begins if no member has one: the state from an earlier incarnation of this node, or the
+ * initial state.
+ */
+import type { GroupItem } from '../../../../lib/events.js';
+import { hasState } from '../../../../lib/member-phase.js';
+import { eachOf } from '../../../../lib/multicasts/deliveries.js';
+import { summaryOf } from '../../../storage/codec/thrown.js';
+import { isPromise } from '../../host/callbacks/calls.js';
+import { hasPending, noteBreak } from '../../host/replica/system-state.js';
+import type { FormerState, LocalMember } from '../../host/host.js';
+import type { Membership } from '../../host/replica/replica.js';
+import type { Undelivered } from '../../queues/mailbox.js';
+import { abortCall } from '../composing/effects.js';
+import { noteBegunAnew } from '../answering/flushes.js';
+import { applyMessage } from '../calling/replaying.js';
+import { initialState } from '../calling/initial-state.js';
+import { installState } from '../../host/member-phase.js';
+import { tryState } from '../transfer/donor.js';
+import { adoptVersion } from '../versions/switching.js';
+import { isEmpty } from '../transfer/set-aside.js';
+
+/**
+ * Gives the bootstrapper of a group its state. That is the initial state, or the state from this member's earlier
+ * incarnation in these cases, unless the group has gone on without that state (D24):
+ * - The group `resumes` from it.
+ * - Nobody else can have gone on from it.
+ * - An operator has continued the domain without a quorum.
+ */
+export function bootstrapState(
+  member: LocalMember,
+  { resumes, isOutdated }: Extract<GroupItem, { kind: 'found' }>,
+): Promise<void> | undefined {
+  const { former, group } = member;
+  member.former = undefined;
+  if (former?.hadState && !isOutdated && (resumes || former.forced || former.wasAlone)) {
+    // on one machine a node that has outlived all others forces itself on
+    const isSoleSurvivor = former.forced && member.host.incarnation.core?.options.quorum === 'verified-deaths';
+    const why = former.forced
+      ? isSoleSurvivor
+        ? 'the domain goes on without the missing nodes'
+        : 'an operator has forced the domain on'
+      : former.wasAlone
+        ? 'nobody else was a member when it was excluded'
+        : 'it is the latest that a running node has';
+    if (mayLackWrites(member, former))
+      member.log[isSoleSurvivor ? 'warn' : 'error'](
+        `'${group}' goes on with the state of ${member.host.incarnation.id}: ${why}. Check whether it lacks writes`,
+      );
+    const resume = (from: Pick<Membership, 'state' | 'systemState' | 'failed' | 'version'>): undefined => {
+      const { state, systemState, failed, version } = from;
+      adoptVersion(member, version);
+      if (systemState) noteBreak(systemState);
+      Object.assign(member.membership, { systemState, failed });
+      installState(member, state);
+    };
+    if (resumes && former.membership) return withRest(member, former.membership).then(resume);
+    return resume({ ...former, state: former.previous });
+  }
+  if (former?.hadState) {
+    noteBegunAnew(member);
+    logLoss(member, former);
+  }
+  adoptVersion(member);
+  // if this throws, the member has no state
+  const state = initialState(member);
+  const begin = (value: unknown) => {
+    installState(member, value);
+    tryState(member);
+  };
+  if (isPromise(state)) return state.then(begin);
+  begin(state);
+  return undefined;
+}
+
+/** Says that a group begins anew. Of sharded actors, each shard says so, and not their placement. */
+function logLoss({ behavior, group, log, sharded }: LocalMember, { previous, systemState }: FormerState): void {
+  if (sharded) return;
+  const why = `nobody has a state of '${group}' any more, and the one that this node had is from before its exclusion`;
+  if (isEmpty(behavior.isEmpty, previous) && !hasPending(systemState))
+    log.warn(`${why}. That one was empty, but whatever the others have written since is lost`);
+  else log.error(`${why}. Its data is lost: a durable group would keep it on disk`);
+}
+
+/** False for an empty or transient state that nobody else has had, and for the placement of a process that holds no shards. */
+function mayLackWrites({ behavior, sharded }: LocalMember, { wasAlone, previous }: FormerState): boolean {
+  return sharded?.isHost !== false && !(wasAlone && (behavior.isTransient || isEmpty(behavior.isEmpty, previous)));
+}
+
+/** The state of an earlier membership, with the multicasts that the membership has left undelivered. They have no other effect. */
+async function withRest(member: LocalMember, membership: Membership): Promise<Membership> {
+  const earlier = { ...member, membership: { ...membership, isRecovering: true } };
+  adoptVersion(earlier, membership.version);
+  for (const item of (membership.rest ?? []).flatMap(eachOf)) {
+    try {
+      await applyMessage(earlier, item);
+    } catch (error) {
+      abortCall(earlier);
+      member.log.error(
+        `'${member.group}' leaves out a message of its last life, as its function threw: ${summaryOf(error)}`,
+      );
+    }
+  }
+  return earlier.membership;
+}
+
+/** Keeps what the member had in the incarnation that is over, for `restore`. */
+export function rememberFormer(member: LocalMember, undelivered: Undelivered): void {
+  const { forced, isDisplaced, unsent, uncertain, dispatched } = undelivered;
+  const { former, membership } = member;
+  const { state, view } = membership;
+  const isUsable = hasState(member);
+  member.former = {
+    // if the last incarnation never got a state, the state from the incarnation before it still counts
+    previous: isUsable ? state : former?.previous,
+    version: isUsable ? membership.version : (former?.version ?? 0),
+    systemState: isUsable ? membership.systemState : former?.systemState,
+    failed: isUsable ? membership.failed : former?.failed,
+    hadState: isUsable || former?.hadState === true,
+    unsent: [...(former?.unsent ?? []), ...unsent],
+    uncertain: [...(former?.uncertain ?? []), ...uncertain],
+    dispatched: [...(former?.dispatched ?? []), ...dispatched],
+    forced: forced || (former?.forced === true && !isUsable),
+    isDisplaced: isDisplaced || (former?.isDisplaced === true && !isUsable),
+    membership: isUsable ? membership.rest && { ...membership } : former?.membership,
+    wasAlone: isUsable ? view?.members.length === 1 : former?.wasAlone === true,
+  };
+}

@@ -1,0 +1,227 @@
+/**
+ * Carries multicasts over from one membership in a group (host/replica/replica.ts) to the next: those that a member
+ * has accepted from its user, but flow control has not let in yet.
+ *
+ * No other member can have seen these. So the member sends them once it is in its group again, in a new incarnation of
+ * its node or after fetching the state anew. It sends them once, in the same order, and before anything that it has
+ * accepted since. They get new numbers, and their receipts and the reads that wait for them follow. A multicast that
+ * was let in but is not stable may have been delivered, and is never sent again.
+ *
+ * Only messages of the user are carried over. Messages among the members, questions, and requests of other nodes belong
+ * to one membership.
+ */
+import type { GroupItem, NodeEvent } from '../../../../lib/events.js';
+import type { NodeId } from '../../../../lib/ids.js';
+import { isGone, isLeaving } from '../../../../lib/member-phase.js';
+import { summaryOf } from '../../../storage/codec/thrown.js';
+import type { LocalMember, Waiter } from '../../host/host.js';
+import { renewed } from '../../messages/payload.js';
+import {
+  classOf,
+  closeAll,
+  failUnsent,
+  markSent,
+  noteFailed,
+  ofClass,
+  type Outbox,
+  renumber,
+} from '../../queues/receipts.js';
+import { endRequest } from '../../queues/requests.js';
+import { noteDrop, noteLoss } from '../answering/flushes.js';
+import { stopWaiting } from '../merging/holding.js';
+import type { Merging } from '../../host/replica/merging.js';
+
+const resendRemedy = 'Read the state, and send again what it lacks';
+
+/** A multicast on its way to the core. */
+type CarriedMulticast = Extract<NodeEvent, { kind: 'multicast' }>;
+
+function isMulticast(event: NodeEvent): event is CarriedMulticast {
+  return event.kind === 'multicast';
+}
+
+/** The number just before the first multicast that the member holds back until it is in its group. */
+function lastBeforeHeld({ held, outbox }: LocalMember): number {
+  return (held.find(isMulticast)?.message ?? outbox.last + 1) - 1;
+}
+
+/**
+ * Called when a membership is over. The core reports the multicasts that it had not made stable. Those that were not
+ * sent count as failed only if this member will not join again.
+ */
+export function noteEnd(member: LocalMember, end: Extract<GroupItem, { kind: 'failed' }>): void {
+  const { first, maybeDelivered, why } = end;
+  const isOver = isLeaving(member) || isGone(member);
+  const last = isOver ? end.last : Math.min(end.last, first - 1 + maybeDelivered);
+  if (last < first) return;
+  const { outbox, log, group } = member;
+  noteFailed(outbox, first, last, maybeDelivered, why);
+  noteLoss(member, `multicasts ${first} to ${last} failed: ${why}`, outbox);
+  log.warn(`multicasts ${first} to ${last} of '${group}' failed: ${why}. ${resendRemedy}`);
+}
+
+/** Puts what is left of an earlier membership in this incarnation ahead of what the member has held back since. */
+export function carryAcrossJoin(member: LocalMember): void {
+  const { outbox, host, held, merging } = member;
+  const before = lastBeforeHeld(member);
+  const left = () => neverSent(member, outbox.accepted + 1, before, host.incarnation.id);
+  if (merging && member.phase.kind === 'merging') {
+    const ofUser = new Set(outbox.waiting.between(1, outbox.last).map(({ number }) => number));
+    const kept = held.filter((event) => isMulticast(event) && (event.ask !== undefined || ofUser.has(event.message)));
+    member.held = behindPlaceholder(member, merging, outbox, [...left(), ...kept]);
+  } else if (Math.max(outbox.accepted, outbox.unsent) < before)
+    member.held = moveAll(member, outbox, [...left(), ...held]);
+}
+
+/**
+ * Moves what nobody else can have seen from the outbox of the former incarnation to that of the new one. If the actor
+ * has a `restore`, that function gets these messages instead.
+ */
+export function carryOver(member: LocalMember, former: Outbox, node: NodeId): NodeEvent[] {
+  const isCurrent = member.host.members.get(member.group) === member;
+  const before = isCurrent ? former.accepted : lastBeforeHeld({ ...member, outbox: former });
+  if (member.merging && isCurrent)
+    return behindPlaceholder(member, member.merging, former, neverSent(member, before + 1, former.last, node, former));
+  const isRestored = member.behavior.restore !== undefined && isCurrent;
+  if (isCurrent && former.accepted > former.stable)
+    noteLoss(member, 'multicasts were under way when its node began anew', former);
+  if (isRestored && former.waiting.countBetween(before + 1, former.last) > 0)
+    noteLoss(member, "its node began anew, and 'restore' gets the messages that were not sent", former);
+  const left = isRestored ? [] : neverSent(member, before + 1, former.last, node, former);
+  return moveAll(member, former, left);
+}
+
+/**
+ * Called when the member will not be in its group again. Nobody will send what it has accepted, so the receipts are
+ * told that these multicasts have failed.
+ */
+export function giveUp(member: LocalMember, why: string): void {
+  const { host, held, outbox, group, log } = member;
+  const isCurrent = host.members.get(group) === member;
+  const next = isCurrent ? host.successors.get(group) : undefined;
+  const from = isCurrent ? outbox.accepted : lastBeforeHeld(member);
+  const to = next ? lastBeforeHeld(next) : outbox.last;
+  const count = outbox.waiting.countBetween(from + 1, to);
+  for (const { number } of outbox.waiting.between(from + 1, to)) failUnsent(outbox, number, why);
+  if (count > 0) log.warn(`${count} multicasts of '${group}' were never sent: ${why}. ${resendRemedy}`);
+  for (const event of held.splice(0)) {
+    if (!isMulticast(event)) continue;
+    failUnsent(outbox, event.message, why);
+    if (!event.ask) continue;
+    endRequest(host.incarnation.requests, event.ask.number, { outcome: 'failed', missing: [], maybeDone: false, why });
+  }
+}
+
+/**
+ * Called when this member bootstraps its group. No `restore` is called then, so the messages that were dispatched in a
+ * former incarnation and not sent are sent now. A multicast with a receipt is not sent again: its caller knows that it
+ * failed, and decides.
+ */
+export function sendDispatched(member: LocalMember): void {
+  const { actor, former, log, group, outbox, waiters } = member;
+  const messages = former?.dispatched ?? [];
+  if (messages.length === 0) return;
+  log.info(`'${group}' is founded without a call of 'restore': ${messages.length} earlier messages are sent now`);
+  for (const message of messages) {
+    try {
+      actor.dispatch(message);
+    } catch (error) {
+      log.error(`a message to '${group}' is dropped: ${summaryOf(error)}`);
+      noteDrop(member, `a dispatch was dropped: ${summaryOf(error)}`);
+    }
+  }
+  // these reads came after the messages, so they wait for them
+  for (const waiter of waiters) if (waiter.outbox === outbox) waiter.mark = markSent(outbox);
+}
+
+/**
+ * The user's messages with these numbers, as bytes that do not depend on a membership or an incarnation. `node`: the id
+ * under which this node's own refs were written.
+ */
+function neverSent(
+  member: LocalMember,
+  from: number,
+  to: number,
+  node: NodeId,
+  former = member.outbox,
+): CarriedMulticast[] {
+  const { group, log } = member;
+  const events: CarriedMulticast[] = [];
+  for (const { number, payload, kind } of former.waiting.between(from, to)) {
+    try {
+      const bytes = renewed(member, payload, node);
+      events.push({ kind: 'multicast', group, message: number, payload: bytes, ...ofClass(kind) });
+    } catch (error) {
+      const why = `it cannot be sent in another life: ${summaryOf(error)}`;
+      log.error(`multicast ${number} of '${group}' is dropped: ${why}`);
+      failUnsent(former, number, why);
+      noteLoss(member, `multicast ${number} was dropped: ${why}`, former);
+    }
+  }
+  return events;
+}
+
+/**
+ * Puts the events behind an empty multicast, which keeps a place for the states of a component (X8). Open flushes
+ * follow them.
+ */
+function behindPlaceholder(
+  member: LocalMember,
+  merging: Merging,
+  former: Outbox,
+  events: readonly NodeEvent[],
+): NodeEvent[] {
+  const { group } = member;
+  const payload = new Uint8Array(0);
+  const place: CarriedMulticast = { kind: 'multicast', group, message: 0, payload, order: 'total', uniform: false };
+  const flushes = [...member.flushes.keys()].map((token) => ({ kind: 'flush', group, token }) as const);
+  stopWaiting(member, merging);
+  return moveAll(member, former, [place, ...events, ...flushes]);
+}
+
+/** Gives the events new numbers in the member's current outbox. */
+function moveAll(member: LocalMember, former: Outbox, events: readonly NodeEvent[]): NodeEvent[] {
+  const { outbox, waiters } = member;
+  const ofUser = new Set(former.waiting.between(1, former.last).map(({ number }) => number));
+  const kept = new Map([...former.kept].map(({ number, message }) => [number, message]));
+  const moved: Moved[] = [];
+  // within one incarnation, everything that was let in is stable by now, and the new state includes it
+  const placed = outbox === former ? outbox.accepted : 0;
+  if (outbox === former) closeAll(outbox);
+  const told = events.map((event) => {
+    if (!isMulticast(event)) return event;
+    const { message: old, payload, order, uniform } = event;
+    const kind = classOf(order, uniform);
+    const message = renumber(former, old, outbox, payload.length, kind);
+    if (ofUser.has(old)) outbox.waiting.add(message, payload, kind);
+    if (kept.has(old)) outbox.kept.push({ number: message, message: kept.get(old) });
+    moved.push({ old, message, kind });
+    return { ...event, message };
+  });
+  for (const waiter of waiters) if (waiter.outbox === former) moveRead(waiter, outbox, moved, placed);
+  return told;
+}
+
+/** A multicast with its old and its new number. */
+interface Moved {
+  readonly old: number;
+  readonly message: number;
+  readonly kind: number;
+}
+
+/**
+ * Makes a read wait for the same multicasts under their new numbers. A linearizable read whose marker was not sent
+ * fails, unless the marker is sent now.
+ */
+function moveRead(waiter: Waiter, outbox: Outbox, moved: readonly Moved[], placed: number): void {
+  if (waiter.marker <= placed) waiter.marker = 0;
+  else {
+    const marker = moved.find(({ old }) => old === waiter.marker);
+    if (!marker) return;
+    waiter.marker = marker.message;
+  }
+  waiter.mark = waiter.mark.map(
+    (last, kind) => moved.findLast((one) => one.kind === kind && one.old <= last)?.message ?? 0,
+  );
+  waiter.outbox = outbox;
+}

@@ -1,0 +1,241 @@
+/**
+ * Drives a member through its life cycle: raises the events of lib/member-phase.ts, and carries out their effects.
+ *
+ * A stopped nact actor is gone at once, but a member has to apply what its group still delivers. So a member that leaves
+ * is taken out of nact's tree at once: its name is free, and dispatches to it end, as users of nact expect. nact's own
+ * stop, with `afterStop`, follows when the member has left. Only a member that gives way keeps its place, since it may stay.
+ */
+import { assertNever } from '../../../../lib/assert.js';
+import { backoff } from '../../../../lib/backoff.js';
+import { groupsLeftMax } from '../../../../lib/limits.js';
+import { setRecent } from '../../../../lib/lists.js';
+import { faultOf, isCurrent, isSending, type MemberEffect, type MemberEvent } from '../../../../lib/member-phase.js';
+import { coreOf } from '../../../../lib/state/node.js';
+import { type LocalMember, tell } from '../../host/host.js';
+import { Membership } from '../../host/replica/replica.js';
+import type { NactParent } from '../../host/nact/nact-internals.js';
+import { emitStatus } from '../../host/replica/observables.js';
+import { endHolding, returnRequests } from '../../messages/backpressure.js';
+import { closeUnsent, failRest, failUnconfirmed } from '../../queues/receipts.js';
+import { NotAMember } from '../../errors/errors.js';
+import { carryAcrossJoin, giveUp } from './carrying.js';
+import { failHeldReads } from '../answering/held-reads.js';
+import { warnOfLost } from '../composing/draining.js';
+import { endFlushes, endToldFlushes } from '../answering/flushes.js';
+import { abandonComponent, sendHeld } from '../merging/holding.js';
+import { abandonState, endTransfers } from '../transfer/joiner.js';
+import { noteReplica, step } from '../../host/member-phase.js';
+
+/** Steps the member and carries out the effects. */
+export function advance(member: LocalMember, event: MemberEvent): void {
+  for (const effect of step(member, event)) perform(member, effect);
+}
+
+/** Joins the group. No other member of this node may be in it. */
+export function join(member: LocalMember): void {
+  const { settings, merging, flushes } = member;
+  const hasToMerge = merging !== undefined && (merging.carried.length > 0 || flushes.size > 0);
+  advance(member, { kind: 'join', ownsState: settings.kind === 'plain', hasToMerge });
+}
+
+/** Leaves the group and joins it again, to get the group's state anew. Multicasts wait meanwhile. */
+export function beginRejoin(member: LocalMember): void {
+  if (member.gate) returnRequests(member);
+  advance(member, { kind: 'refetch' });
+}
+
+/**
+ * Begins to leave. `fault` says why the member cannot go on with its state. If it is given, the member throws away what
+ * is still delivered, no joiner waits for its state, and later uses of the member fail with this reason.
+ */
+export function beginLeave(member: LocalMember, fault?: string, isWithNode = false): void {
+  const { outbox, membership } = member;
+  if (member.gate) endHolding(member, fault === undefined);
+  // it needs its state to send what it has accepted
+  const dropsTransfer = membership.incoming !== undefined && outbox.last <= outbox.accepted;
+  advance(member, { kind: 'leave', fault, dropsTransfer, isWithNode });
+}
+
+/** Begins to leave because others have the state. An active member in memory stays if it turns out to have the last copy. */
+export function giveWay(member: LocalMember): void {
+  if (member.isDurable || member.phase.kind !== 'active' || !isCurrent(member)) return beginLeave(member);
+  if (member.gate) endHolding(member, true);
+  advance(member, { kind: 'give-way' });
+}
+
+/** Begins to leave at the user's wish. A member that has something to hand over does that first. */
+export function requestLeave(member: LocalMember): void {
+  if (member.handOver) void member.handOver().then(() => beginLeave(member));
+  else beginLeave(member);
+}
+
+/** Ends a member that has left or will never join. */
+export function finish(member: LocalMember, cause: Error, status: 'left' | 'excluded' = 'left'): void {
+  const error = cause instanceof NotAMember ? (member.host.diskFailure ?? cause) : cause;
+  advance(member, { kind: 'end', error, status, fault: undefined });
+}
+
+/** The actor has taken the last item of an ended incarnation. Unless the member waits, it has asked to join already. */
+export function catchUp(member: LocalMember, why: string): void {
+  endMembership(member, why);
+  renewMembership(member);
+  noteReplica(member, { kind: 'caught-up', ownsState: member.settings.kind === 'plain' });
+  if (member.phase.kind !== 'waiting' || !isCurrent(member)) return;
+  emitStatus(member.stream, 'joining', why);
+  joinPrepared(member);
+}
+
+function perform(member: LocalMember, effect: MemberEffect): void {
+  const { host, group } = member;
+  switch (effect.kind) {
+    case 'begin-membership':
+      host.members.set(group, member);
+      host.lastMembers?.set(group, member);
+      host.faults.delete(group);
+      host.refusals.delete(group);
+      // comes first, because it reads messages that were encoded in the last membership
+      carryAcrossJoin(member);
+      return renewMembership(member);
+    case 'end-membership':
+      endTransfers(member, effect.why);
+      return endMembership(member, effect.why);
+    case 'join-group':
+      return joinGroup(member);
+    case 'leave-group':
+      return tell(host, { ...effect, group });
+    case 'send-held':
+      return sendHeld(member);
+    case 'abandon-transfer':
+      return abandonState(member, 'the member leaves');
+    case 'detach':
+      return detach(member);
+    case 'report':
+      return emitStatus(member.stream, effect.status, effect.why);
+    case 'rejoin':
+      return effect.backsOff ? backOff(member) : join(member);
+    case 'finish':
+      return finish(member, new NotAMember(group, effect.why));
+    case 'clean-up':
+      return cleanUp(member, effect.error, effect.status);
+    default:
+      return assertNever(effect);
+  }
+}
+
+function joinGroup(member: LocalMember): void {
+  const { host, group, settings, waitsForHolders, outbox, held } = member;
+  const after = outbox.last - held.filter(({ kind }) => kind === 'multicast').length;
+  closeUnsent(outbox);
+  tell(host, { kind: 'join-group', group, settings, after, waitsForHolders, isShard: host.routes.has(group) });
+  if (isSending(member)) for (const event of held.splice(0)) tell(host, event);
+}
+
+/** Ends what waits for a membership that is over: a `restore`, and flushes, which covered what was delivered in it. */
+function endMembership(member: LocalMember, why: string): void {
+  const { membership, stream, group } = member;
+  membership.view = membership.viewInfo = stream.view = undefined;
+  abandonState(member, why);
+  failUnconfirmed(member.outbox, why);
+  failHeldReads(member, new NotAMember(group, why));
+  // after a partition they wait for the merge instead
+  if (!member.merging) endToldFlushes(member, new NotAMember(group, why));
+}
+
+/** Only the state stays. A plain member goes on with it, and a replicated one keeps it for `afterStop`. */
+function renewMembership(member: LocalMember): void {
+  const { structures, state } = member.membership;
+  member.membership = new Membership(structures === undefined, state);
+}
+
+/** A member that was in its group for at least this long joins again at once. In milliseconds. */
+const calmMillis = 10_000;
+/** The first and the longest back-off. In milliseconds. */
+const pauseMillisMin = 250;
+const pauseMillisMax = 15_000;
+
+/**
+ * Joins again with exponential back-off. Without it, a state that cannot be sent, or a function that makes the replica
+ * differ again, would give the others two views for each attempt, many times a second.
+ */
+function backOff(member: LocalMember): void {
+  const { runtime } = member.host;
+  const rejoins = (member.rejoins ??= { count: 0, last: 0, timer: undefined });
+  if (runtime.now() - rejoins.last > calmMillis) rejoins.count = 0;
+  const pause = rejoins.count === 0 ? 0 : backoff(pauseMillisMin, pauseMillisMax, rejoins.count - 1);
+  rejoins.count += 1;
+  rejoins.last = runtime.now() + pause;
+  runtime.cancel(rejoins.timer);
+  if (pause > 0) rejoins.timer = runtime.after(pause, () => joinPrepared(member));
+  const when = pause === 0 ? '' : ` in ${pause} ms, because it had to do so shortly before`;
+  emitStatus(member.stream, 'joining', `fetches the state anew${when}`);
+  if (pause === 0) joinPrepared(member);
+}
+
+/** A member of a stored shard first fetches most rows, since its group would wait for them. */
+function joinPrepared(member: LocalMember): void {
+  const prefetched = member.host.routes.get(member.group)?.rows?.prefetch();
+  if (prefetched) void prefetched.then((mayJoin) => mayJoin && join(member));
+  else join(member);
+}
+
+/** Takes the actor out of nact's tree. Its context still shows the former parent. */
+function detach({ actor }: LocalMember): void {
+  const { parent } = actor;
+  if (!parent || parent.children.get(actor.name) !== actor) return;
+  parent.childStopped(actor);
+  actor.parent = Object.assign(Object.create(parent) as NactParent, { childStopped: () => undefined });
+}
+
+/** Calls nact's own stop, and rejects everything that waits for the member. */
+function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): void {
+  const { actor, host, stream, group } = member;
+  if (member.merging) abandonComponent(member, member.merging);
+  if (member.gate) endHolding(member, false);
+  warnOfLost(member);
+  const fault = faultOf(member);
+  if (fault !== undefined) setRecent(host.faults, group, fault, groupsLeftMax);
+  if (stream.status !== status) emitStatus(stream, status, why.message);
+  for (const waiter of member.waiters) waiter.reject(why);
+  member.waiters = [];
+  failHeldReads(member, why);
+  endFlushes(member, why);
+  giveUp(member, why instanceof NotAMember ? why.why : why.message);
+  host.runtime.cancel(member.rejoins?.timer);
+  member.mailbox.clear();
+  endTransfers(member, why.message);
+  // for `afterStop`
+  actor.state = member.membership.state;
+  (Object.getPrototypeOf(actor) as NactParent).stop.call(actor);
+  stream.subject.complete();
+  member.left.resolve();
+  if (host.successors.get(group) === member) host.successors.delete(group);
+  if (host.members.get(group) === member) vacate(member, why.message);
+}
+
+/** Gives the member's place to its successor, if it has one. */
+function vacate(member: LocalMember, why: string): void {
+  const { host, group } = member;
+  host.members.delete(group);
+  failUnconfirmed(member.outbox, why);
+  closeJournal(member);
+  const next = host.successors.get(group);
+  host.successors.delete(group);
+  if (next) join(next);
+  else forgetOutbox(member, why);
+}
+
+/** The journal stays known until its files are closed, because the group's next member has to wait for that. */
+function closeJournal({ host: { disk }, group }: LocalMember): void {
+  const journal = disk?.journals.get(group);
+  void journal?.close().then(() => disk?.journals.get(group) === journal && disk.journals.delete(group));
+}
+
+/** Ends the receipts of a group that has no member here any more, and keeps only their highest number. */
+function forgetOutbox({ host: { incarnation }, group, outbox }: LocalMember, why: string): void {
+  const { core, outboxes } = incarnation;
+  // a core that still has the group still counts its multicasts
+  if (!core || coreOf(core, group).groups.has(group) || outboxes.get(group) !== outbox) return;
+  failRest(outbox, why);
+  outboxes.delete(group);
+  incarnation.lastLeft = Math.max(incarnation.lastLeft, outbox.last);
+}

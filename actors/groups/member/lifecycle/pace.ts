@@ -1,0 +1,77 @@
+/**
+ * Limits how long a slow member may hold up its group. All senders of a group wait for a member whose actor does not
+ * keep up. With `limits.behindMax`, such a member leaves after that time and comes back with the group's state, which
+ * costs less than applying what it has missed.
+ *
+ * If all members were behind at once and left, the state would be lost. So the oldest member leaves only when the second
+ * oldest offers *relief*. That one has applied everything, and from then on stays as if it were the oldest.
+ */
+import { assertNever } from '../../../../lib/assert.js';
+import type { GroupItem } from '../../../../lib/events.js';
+import { canRelieve, isBehind, isDispensable } from '../../../../lib/inspection/inspect.js';
+import { isGone, isSettled } from '../../../../lib/member-phase.js';
+import { coreOf } from '../../../../lib/state/node.js';
+import { tell, type LocalMember } from '../../host/host.js';
+import type { Membership } from '../../host/replica/replica.js';
+import { noteQuickDisk, tryOwnDisk } from '../durable/stalls.js';
+import { beginRejoin } from './lifecycle.js';
+
+/** How often the member is checked within `behindMax`. */
+const polls = 8;
+
+/** Checks a member regularly until it is gone. */
+export function watchPace(member: LocalMember): void {
+  const { host, group } = member;
+  const { behindMax } = host.options;
+  if (behindMax === undefined) return;
+  const { runtime } = host;
+  const [own, oldest] = [lasting(behindMax), lasting(behindMax)];
+  /** The membership in which this member has offered relief. */
+  let relieving: Membership | undefined;
+  const poll = (): void => {
+    if (isGone(member)) return;
+    runtime.after(behindMax / polls, poll, 'background');
+    const core = isSettled(member) && host.incarnation.core ? coreOf(host.incarnation.core, group) : undefined;
+    const now = runtime.now();
+    const isSlow = own(core !== undefined && isBehind(core, group), now);
+    const isOldestSlow = oldest(core !== undefined && canRelieve(core, group), now);
+    if (isOldestSlow && member.mailbox.isEmpty) {
+      relieving = member.membership;
+      tell(host, { kind: 'notice', group, notice: 'relief' });
+    } else if (isSlow && core && isDispensable(core, group) && relieving !== member.membership) stepOut(member);
+  };
+  runtime.after(behindMax / polls, poll, 'background');
+}
+
+/** Handles another member's notice about a slow disk or a slow actor. */
+export function takeNotice(member: LocalMember, { notice, from }: GroupItem & { kind: 'notice' }): void {
+  switch (notice) {
+    case 'disk-stalls':
+      return tryOwnDisk(member, from);
+    case 'disk-works':
+      return noteQuickDisk(member);
+    case 'relief':
+      if (member.host.options.behindMax !== undefined && isSettled(member)) stepOut(member);
+      return;
+    default:
+      return assertNever(notice);
+  }
+}
+
+/** A function that says whether a condition has held at all its calls for `millis`. */
+function lasting(millis: number): (holds: boolean, now: number) => boolean {
+  let since = Infinity;
+  return (holds, now) => {
+    since = holds ? Math.min(since, now) : Infinity;
+    return now - since >= millis;
+  };
+}
+
+function stepOut(member: LocalMember): void {
+  const { host, group, log } = member;
+  const millis = String(host.options.behindMax);
+  log.warn(
+    `the actor of '${group}' has been behind for ${millis} ms (limits.behindMax): it fetches the state anew. Make its function quicker, or raise that limit`,
+  );
+  beginRejoin(member);
+}

@@ -1,0 +1,62 @@
+/** Calls the user's `merge` for the states that a member has brought back from its component. */
+import type { Delivery } from '../../../../lib/events.js';
+import { isGone } from '../../../../lib/member-phase.js';
+import { summaryOf } from '../../../storage/codec/thrown.js';
+import { call } from '../../host/callbacks/calls.js';
+import type { LocalMember } from '../../host/host.js';
+import type { CarriedState, Merging } from '../../host/replica/merging.js';
+import { endCall } from '../composing/effects.js';
+import { contextOf } from '../calling/context.js';
+import { account } from './delivering.js';
+import { installState } from '../../host/member-phase.js';
+import { ancestryOf, noteMerged } from '../merging/ancestry.js';
+import { reportLoss, stateOf, unpackCarried } from '../merging/carried.js';
+import { offerInTurn, dropContained } from '../lifecycle/offering.js';
+import { must } from '../../../../lib/assert.js';
+import { traceAt } from '../merging/tracing.js';
+import { contains } from '../merging/contents.js';
+
+/**
+ * Merges each state of a multicast that the group's state does not contain. Rejects with the first error, after it has
+ * tried all. A state at which `merge` throws is not tried again: it would throw each time, at every member.
+ */
+export async function takeCarried(member: LocalMember, merging: Merging, item: Delivery): Promise<void> {
+  const errors: unknown[] = [];
+  member.membership.position = item.position;
+  for (const other of unpackCarried(item.payload)) {
+    if (contains(ancestryOf(member).contents, other.contents)) continue;
+    try {
+      await mergeOne(member, merging, item, other);
+    } catch (error) {
+      reportLoss(member, other, `its merge failed: ${summaryOf(error)}`);
+      errors.push(error);
+    }
+    noteMerged(member, other.contents);
+    dropContained(member, merging);
+  }
+
+  offerInTurn(member, merging);
+  if (errors.length > 0) throw errors[0];
+  account(member, item);
+}
+
+async function mergeOne(member: LocalMember, { merge }: Merging, item: Delivery, other: CarriedState): Promise<void> {
+  const { membership, group, log } = member;
+  const from = membership.view?.members[item.fromRank];
+  const state = await stateOf(member, other);
+  if (!from || isGone(member)) return;
+  const { id: c, members: m } = other;
+  traceAt(member, item.view, item.position, { e: 'merge', c, m });
+  const merged = await call(member, merge, membership.state, state, contextOf(member, item, from, item.mine));
+  endCall(member);
+  if (merged === undefined) throw new TypeError('merge returned nothing: return the merged state');
+  membership.state = merged;
+  log.info(`'${group}' has merged the state of the side of ${m.join(', ')}`);
+}
+
+/** Gives the bootstrapper of a group the last state that it has brought along. */
+export async function bootstrapWith(member: LocalMember, merging: Merging): Promise<void> {
+  const carried = must(merging.carried.at(-1), 'a carried state');
+  installState(member, await stateOf(member, carried));
+  noteMerged(member, carried.contents);
+}

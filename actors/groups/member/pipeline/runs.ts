@@ -1,0 +1,67 @@
+/**
+ * Applies a *run*: multicasts that came together, and need nothing but a call of the member's function. What holds for
+ * all of them is looked up once. Without runs, small messages take a fifth more processor time (`npm run bench -- rates`).
+ *
+ * Invariant: no user can tell a run from the same multicasts one by one. So a run ends as soon as a call has changed
+ * anything that it has looked up, and items.ts handles whatever is unusual.
+ */
+import type { Deliveries } from '../../../../lib/events.js';
+import { isDiscarding } from '../../../../lib/member-phase.js';
+import { Marker } from '../../../storage/codec/wire-format.js';
+import { callTrusted, isPromise, isTrusted } from '../../host/callbacks/calls.js';
+import type { LocalMember } from '../../host/host.js';
+import { isShared } from '../../../storage/codec/pool.js';
+import { decodePayload } from '../../messages/payload.js';
+import type { Member as ViewMember } from '../../types/views.js';
+import { contextOf } from '../calling/context.js';
+import { delivered, whenDelivered } from './delivering.js';
+import { crash, crashIfRejected, leaveOutUnreadable } from './items.js';
+
+/** True if the next of these multicasts, which are the first in the mailbox, may be a part of a run. */
+export function isRun(member: LocalMember, among: Deliveries): boolean {
+  if (among.request !== null || member.merging || !isTrusted(member)) return false;
+  if (member.membership.view?.members[among.fromRank] === undefined) return false;
+  return (member.outbox.senders.size === 0 || among.from.id !== member.outbox.node) && goesOn(member, among);
+}
+
+function goesOn(member: LocalMember, { bytes, start, end }: Deliveries): boolean {
+  return start < end && bytes[start] !== Marker.internal && !isDiscarding(member);
+}
+
+/** Applies at most `most` multicasts of a run. Returns a promise if the member has to wait for it, as `attempt` does. */
+export function applyRun(member: LocalMember, among: Deliveries, most: number): Promise<void> | undefined {
+  const { membership, mailbox } = member;
+  const { f } = member.behavior;
+  const { bytes, mine } = among;
+  const from = membership.view?.members[among.fromRank] as ViewMember;
+  /** The frame's memory, once a byte array has been handed out as a part of it. */
+  let shared: ArrayBufferLike | undefined;
+  let offset = 0;
+  do {
+    const item = mailbox.takeAmong(among);
+    const { start, end } = item;
+    let message: unknown;
+    try {
+      try {
+        if (shared && bytes[start] === Marker.raw)
+          message = new Uint8Array(shared, offset + start + 1, end - start - 1);
+        else {
+          message = decodePayload(member, item);
+          if (membership.structures && bytes[start] === Marker.raw && isShared(bytes)) {
+            shared = bytes.buffer;
+            offset = bytes.byteOffset;
+          }
+        }
+      } catch (error) {
+        return void leaveOutUnreadable(member, item, error);
+      }
+      const state = callTrusted(member, f, membership.state, message, contextOf(member, item, from, mine, undefined));
+      if (isPromise(state))
+        return crashIfRejected(member, item, message, whenDelivered(member, item, message, from, state));
+      delivered(member, item, message, from, state);
+    } catch (error) {
+      return crash(member, item, message, error);
+    }
+  } while (--most > 0 && !mailbox.isEmpty && mailbox.first === among && goesOn(member, among));
+  return undefined;
+}

@@ -1,0 +1,84 @@
+/**
+ * The head of a state transfer, at the start of the first chunk: its length, and the structures that the group has
+ * agreed on (codec/structures.ts). A plain member sends no state, but it sends the head too.
+ *
+ * The version and a system state come before that chunk: see composing/system-pages.ts.
+ *
+ * In a partitionable group, the ancestry of the state follows, with a length of its own.
+ */
+import type { SnapshotChunk, SnapshotEncoder } from '../../../storage/codec/snapshot.js';
+import { pagesOf } from '../composing/system-pages.js';
+import { traceSaved } from '../composing/tracing.js';
+import { packTable, unpackTable } from '../../../storage/codec/structures.js';
+import type { LocalMember } from '../../host/host.js';
+import { Ancestry } from '../../host/replica/merging.js';
+import { NotDecodable } from '../../errors/errors.js';
+import { asContents, asNames } from '../merging/ancestry.js';
+import { decode } from '../../../storage/codec/decoder.js';
+import { encode } from '../../../storage/codec/encoder.js';
+import { noRefs } from '../../../storage/codec/wire-format.js';
+import { versionPage } from '../../../storage/codec/version-marks.js';
+import { concat } from '../../../../lib/wire/bytes.js';
+
+const lengthBytes = 4;
+
+/** Puts the system state and the head before the chunks of an encoder. Both are those of this moment. */
+export function withHeads(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncoder {
+  const { systemState, failed, version } = member.membership;
+  const pages = pagesOf(systemState, failed);
+  const whole = behind(headOf(member), encoder, systemState ? traceSaved(member, systemState, pages) : pages);
+  return version === 0 ? whole : behind(new Uint8Array(0), whole, [versionPage(version)]);
+}
+
+/** Puts whole chunks before those of an encoder, and a head before its first one. */
+export function behind(head: Uint8Array, encoder: SnapshotEncoder, chunks: Iterable<Uint8Array> = []): SnapshotEncoder {
+  const before = chunks[Symbol.iterator]();
+  let isFirst = true;
+  const headed = ({ chunk, last }: SnapshotChunk): SnapshotChunk => {
+    isFirst = false;
+    return { chunk: concat([head], chunk), last };
+  };
+  return {
+    next() {
+      if (!isFirst) return encoder.next();
+      const page = before.next();
+      if (!page.done) return { chunk: page.value, last: false };
+      const first = encoder.next();
+      return first instanceof Promise ? first.then(headed) : headed(first);
+    },
+    cancel: () => encoder.cancel(),
+  };
+}
+
+/** Returns the head with the current structures. */
+function headOf({ membership }: LocalMember): Uint8Array {
+  const { structures, ancestry } = membership;
+  const table = withLength(structures ? packTable(structures) : new Uint8Array(0));
+  return ancestry ? concat([table], withLength(encode([ancestry.contents, ancestry.missing], noRefs))) : table;
+}
+
+function withLength(block: Uint8Array): Uint8Array {
+  const bytes = concat([new Uint8Array(lengthBytes)], block);
+  new DataView(bytes.buffer).setUint32(0, block.length);
+  return bytes;
+}
+
+/** Takes in the head of a first chunk and returns the rest. Throws {@link NotDecodable}. */
+export function takeHead({ membership, merging }: LocalMember, chunk: Uint8Array): Uint8Array {
+  const [table, rest] = firstBlock(chunk);
+  if (membership.structures) unpackTable(membership.structures, table);
+  if (!merging) return rest;
+  const [block, state] = firstBlock(rest);
+  const said = decode(block, noRefs);
+  const [contents, missing] = Array.isArray(said) ? (said as unknown[]) : [];
+  membership.ancestry = Object.assign(new Ancestry(), { contents: asContents(contents), missing: asNames(missing) });
+  return state;
+}
+
+/** Divides a chunk behind the block with which it begins. Throws {@link NotDecodable}. */
+export function firstBlock(chunk: Uint8Array): [block: Uint8Array, rest: Uint8Array] {
+  const view = new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
+  const end = lengthBytes + (chunk.length < lengthBytes ? Infinity : view.getUint32(0));
+  if (end > chunk.length) throw new NotDecodable('the head of the state is cut off');
+  return [chunk.subarray(lengthBytes, end), chunk.subarray(end)];
+}
