@@ -6,7 +6,7 @@ import { codecOf } from '../storage/codec/codec.js';
 import { codecName } from '../storage/codec/values.js';
 import type { RefCodec } from '../storage/codec/wire-format.js';
 import type { LocalMember } from '../groups/host/host.js';
-import { Membership } from '../groups/host/replica/replica.js';
+import { Replica } from '../groups/host/replica/replica.js';
 import { noteRules } from '../legacy/views.js';
 import { viewOf } from '../groups/member/calling/views.js';
 import { anyRefs } from '../groups/messages/references.js';
@@ -46,7 +46,7 @@ export function acceptAnyTarget(ctx: object): void {
 }
 
 /** Drops the sends to unknown targets, which no logged confirmation would remove. Returns their number. */
-export function dropUnknownSends({ membership: { systemState } }: LocalMember): number {
+export function dropUnknownSends({ replica: { systemState } }: LocalMember): number {
   const [log] = systemState?.outboxes.get(unknownTarget) ?? [];
   if (!systemState || !log) return 0;
   systemState.outboxes.delete(unknownTarget);
@@ -73,7 +73,7 @@ export function memberWithoutNode(group: string, loggedCodec: string, { restore,
     behavior: { restore },
     mailbox: { entries: [] },
     codec: loggedCodec === codecName ? codecOf(undefined, shownRefs) : codec ? codecOf(codec, shownRefs) : asBytes,
-    membership: { ...new Membership(loggedCodec !== codecName), isRecovering: true },
+    replica: { ...new Replica(loggedCodec !== codecName), isRecovering: true },
     host: {
       runtime: { scheduler: { defer: setImmediate } },
       refs: shownRefs,
@@ -89,8 +89,8 @@ export function memberWithoutNode(group: string, loggedCodec: string, { restore,
 }
 
 /** Puts such a member into a view of its log. */
-export function setLoggedView({ membership, group }: LocalMember, info: ViewInfo, rules: Rules): void {
-  membership.viewInfo = info;
-  membership.view = viewOf(info, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
-  noteRules(membership.view, rules);
+export function setLoggedView({ replica, group }: LocalMember, info: ViewInfo, rules: Rules): void {
+  replica.viewInfo = info;
+  replica.view = viewOf(info, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
+  noteRules(replica.view, rules);
 }

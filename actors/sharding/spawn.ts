@@ -129,7 +129,7 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   const rollout = new Rollout(placement, {
     runs: settings.versions.map((each) => each.version),
     waitsForWord: settings.isHost && switchWhen === 'told',
-    replicas: () => shards.flatMap(({ member }) => member ?? []),
+    members: () => shards.flatMap(({ member }) => member ?? []),
     counts: (node) => knownPlacement(sharding)?.hosts.has(node) === true,
     isIncomplete: () =>
       knownPlacement(sharding)?.slots.some(({ holders, phase }) => holders.length === 0 && phase !== 'inside') ?? true,
@@ -144,7 +144,7 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     services?.touch(memberOfCall(ctx).group, shard, key, commit);
     if (key === undefined) return sharding.wake();
     meter.count(key, ctx);
-    noteKey(memberOfCall(ctx).membership.comparing, ctx.position, key);
+    noteKey(memberOfCall(ctx).replica.comparing, ctx.position, key);
     if (ctx.view.rank !== 0) return;
     growth?.noteChange(shard);
     if (!settings.layer) noteChanged(key);
@@ -230,7 +230,7 @@ function admit(sharding: Sharding, message: unknown): true {
   throw Object.assign(new GroupFull(shard.group, 0, 0), { message: why });
 }
 
-function momentOf({ membership: { viewInfo: view, position } }: LocalMember): string {
+function momentOf({ replica: { viewInfo: view, position } }: LocalMember): string {
   return `${String(view?.domain)} ${String(view?.id)} ${position}`;
 }
 

@@ -39,7 +39,7 @@ export class Blame {
     const member = host?.members.get(g);
     const { snapshot, restore, onView } = member?.behavior ?? {};
     if (restore || (!host?.routes.has(g) && (snapshot || onView))) this.#converting.add(keyOf(p, g, v));
-    const view = member?.membership.viewInfo;
+    const view = member?.replica.viewInfo;
     if (!member?.isCompared || view?.position !== record.pos) return;
     this.#hashes.set(keyOf(p, g, v), h);
     const first = this.#firsts.getOrInsertComputed(keyOf(g, view.domain, v), () => record);

@@ -85,15 +85,15 @@ export function unrestOf(member: LocalMember, hosts: readonly Host[]): string | 
   return what !== undefined && lossOf(member.host, member.group) ? undefined : what;
 }
 
-function isHeldForGood({ group, membership: { heldBy = group } }: LocalMember, hosts: readonly Host[]): boolean {
-  return hosts.some(({ members }) => isBacklogged(members.get(heldBy)?.membership.systemState));
+function isHeldForGood({ group, replica: { heldBy = group } }: LocalMember, hosts: readonly Host[]): boolean {
+  return hosts.some(({ members }) => isBacklogged(members.get(heldBy)?.replica.systemState));
 }
 
 /** The sends that a target has not confirmed although it exists, in words; undefined if there are none. */
 export function unconfirmed(hosts: readonly Host[]): string | undefined {
-  const sources = hosts.flatMap(({ members }) => [...members.values()]).filter((each) => each.membership.systemState);
+  const sources = hosts.flatMap(({ members }) => [...members.values()]).filter((each) => each.replica.systemState);
   // the oldest member transmits the sends, and knows best what holds them up
-  const rankOf = ({ membership }: LocalMember): number => membership.view?.rank ?? 0;
+  const rankOf = ({ replica }: LocalMember): number => replica.view?.rank ?? 0;
   for (const member of sources.sort((one, other) => rankOf(one) - rankOf(other))) {
     const sends = sendsOf(member).find(
       ({ target }) => absenceOf(member, target) === undefined && !hosts.some((host) => lossOf(host, target)),
@@ -157,7 +157,7 @@ function unwritten({ groups }: Node, { group, host }: LocalMember): string | und
   const { durability, position = 0 } = groups.get(group) ?? {};
   if (!durability) return undefined;
   if (onAllDisks(durability) < position) return `position ${position} is not on all disks`;
-  return host.disk?.journals.get(group)?.isBusy ? 'it still writes or removes a log' : undefined;
+  return host.disk?.wals.get(group)?.isBusy ? 'it still writes or removes a log' : undefined;
 }
 
 function isSame(some: readonly string[], others: readonly string[]): boolean {
@@ -187,7 +187,7 @@ export function differenceOf(members: readonly LocalMember[]): Record<string, un
   if (members[0]?.settings.kind !== 'replicated') return undefined;
   const isInMemory = members.every((member) => tabletsOf(member).every(({ base }) => !base));
   const stateOf = (member: LocalMember): unknown => {
-    const { state } = member.membership;
+    const { state } = member.replica;
     return tabletsOf(member).length > 0 ? copyWith(state, (data) => commonPartOf(data, isInMemory)) : state;
   };
   for (const partOf of [stateOf, systemPartOf]) {
@@ -197,8 +197,8 @@ export function differenceOf(members: readonly LocalMember[]): Record<string, un
   return undefined;
 }
 
-function tabletsOf({ host, group, membership }: LocalMember): TabletData[] {
-  return host.routes.has(group) ? tabletsIn(membership.state) : [];
+function tabletsOf({ host, group, replica }: LocalMember): TabletData[] {
+  return host.routes.has(group) ? tabletsIn(replica.state) : [];
 }
 
 /** Each replica flushes when it likes. Until one has, the rows can be compared without a read. */
@@ -208,7 +208,7 @@ function commonPartOf({ version, changes }: TabletData, withRows: boolean): obje
 }
 
 /** The outline decides. The other fields tell a reader what it is about. */
-function systemPartOf({ membership: { systemState } }: LocalMember): unknown {
+function systemPartOf({ replica: { systemState } }: LocalMember): unknown {
   return {
     pendingTimers: systemState?.timers.size ?? 0,
     nextTimerAt: systemState?.timers.first?.at,

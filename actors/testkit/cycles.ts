@@ -36,7 +36,7 @@ export class CycleWatch {
     const groups = [...membersByGroup(hosts)];
     for (const [group, members] of groups) {
       if (this.#rested.has(group) || members.some((member) => unrestOf(member, hosts) !== undefined)) continue;
-      if (new Set(members.map(({ membership }) => membership.position)).size > 1) continue;
+      if (new Set(members.map(({ replica }) => replica.position)).size > 1) continue;
       this.#rested.add(group);
       this.atRest?.(group, members);
     }
@@ -44,15 +44,15 @@ export class CycleWatch {
   }
 }
 
-const hasOutboxes = ({ membership }: LocalMember): boolean => Boolean(membership.systemState?.outboxes.size);
+const hasOutboxes = ({ replica }: LocalMember): boolean => Boolean(replica.systemState?.outboxes.size);
 
 function outboxesOf(member: LocalMember): (() => boolean)[] {
-  const { membership, host } = member;
-  return [...(membership.systemState?.outboxes ?? [])].flatMap(([target, logs]) =>
+  const { replica, host } = member;
+  return [...(replica.systemState?.outboxes ?? [])].flatMap(([target, logs]) =>
     logs
       .map((log) => {
         const { last } = log;
-        const isStaying = (): boolean => member.membership === membership && host.phase === 'running';
+        const isStaying = (): boolean => member.replica === replica && host.phase === 'running';
         return () => log.confirmed < last && isStaying() && absenceOf(member, target) === undefined;
       })
       .filter((isOpen) => isOpen()),

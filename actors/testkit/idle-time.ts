@@ -135,7 +135,7 @@ function hasEnded({ isOver }: Wait): boolean {
 function untilAlarm({ members }: Host): number {
   let first = Infinity;
   for (const member of members.values()) {
-    const at = member.membership.alarm?.at ?? Infinity;
+    const at = member.replica.alarm?.at ?? Infinity;
     if (at < Infinity) first = Math.min(first, at - groupTimeOf(member));
   }
   return first;
@@ -151,6 +151,6 @@ function followSkip(host: Host, millis: number): void {
   const now = host.runtime.now();
   const { lease } = core.membership;
   if (lease.wantedUntil > now && (lease.wantedUntil -= millis) <= now) voidLease(core.membership, now);
-  for (const { membership } of host.members.values())
-    for (const link of membership.relay?.links.values() ?? []) link.since -= millis;
+  for (const { replica } of host.members.values())
+    for (const link of replica.relay?.links.values() ?? []) link.since -= millis;
 }

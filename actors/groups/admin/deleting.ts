@@ -151,22 +151,22 @@ export function followDeletions(host: Host, config: Config, before: Config | und
 }
 
 function endMembers(host: Host, group: string): void {
-  const journal = host.disk?.journals.get(group);
+  const wal = host.disk?.wals.get(group);
   for (const member of [host.successors.get(group), host.members.get(group)]) {
     if (!member) continue;
     if (!isLeaving(member)) member.log.warn(`this member of '${group}' ends: an operator has deleted the group`);
     host.lastMembers?.delete(group);
     beginLeave(member, deletedText);
     const ended = member.left.promise.then(() => host.faults.get(group) === deletedText && host.faults.delete(group));
-    if (journal) tidy(host, [group], () => ended.then(() => journal.close()));
+    if (wal) tidy(host, [group], () => ended.then(() => wal.close()));
   }
 }
 
-/** Waits for the journals before it takes a turn among the sweeps: a journal that closes may need such a turn itself. */
+/** Waits for the WALs before it takes a turn among the sweeps: a WAL that closes may need such a turn itself. */
 function sweep(host: Host, groups: readonly string[], isWitness: boolean): void {
   for (const group of groups) {
-    const journal = host.disk?.journals.get(group);
-    if (journal?.isOver) tidy(host, [group], () => journal.close());
+    const wal = host.disk?.wals.get(group);
+    if (wal?.isOver) tidy(host, [group], () => wal.close());
   }
   tidy(host, groups, () => sweepLogs(host, groups, isWitness));
 }

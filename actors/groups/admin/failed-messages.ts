@@ -22,7 +22,7 @@ const underway = new WeakMap<FailedMessage, object>();
 /** Only the oldest member serves, so that two operators cannot retry one message twice. */
 function oldestOf(host: Host, group: string): LocalMember {
   const member = host.members.get(group);
-  if (member?.membership.view?.rank === 0 && isSettled(member) && !isFenced(member)) return member;
+  if (member?.replica.view?.rank === 0 && isSettled(member) && !isFenced(member)) return member;
   throw new RequestFailed('missing', `the oldest member of '${group}' is not ready`);
 }
 
@@ -32,7 +32,7 @@ export async function listFailed(
   group: string,
   offset: number,
 ): Promise<AdminActions['failed.list']['answer']> {
-  const { messages, dropped = 0 } = oldestOf(host, group).membership.failed ?? {};
+  const { messages, dropped = 0 } = oldestOf(host, group).replica.failed ?? {};
   const own = [...(messages?.values() ?? [])].map(failureOf);
   const layer = host.routes.get(group)?.backlog();
   const rows: FailedRow[] = [];
@@ -67,16 +67,16 @@ export async function settleFailed(
   const inLayer = await host.routes.get(group)?.backlog()?.failure(id);
   const member = oldestOf(host, group);
   if (inLayer?.settle) return inLayer.settle(step);
-  const { membership, outbox } = member;
-  const failed = membership.failed?.messages.get(id);
-  if (!failed || underway.get(failed) === membership) return 'unknown';
+  const { replica, outbox } = member;
+  const failed = replica.failed?.messages.get(id);
+  if (!failed || underway.get(failed) === replica) return 'unknown';
   const payload = step !== 'remove' ? failed[4] : internal(kindSent, new Uint8Array(0));
   checkReady(member, 'total');
   checkLength(member, payload);
   // the header must not go without its message
   if (outbox.last - outbox.accepted + 2 > host.options.queueLengthMax) return 'busy';
   if (step !== 'remove' && whyHeld(member) !== undefined) return 'busy';
-  underway.set(failed, membership);
+  underway.set(failed, replica);
   const header = { source: retrySource, epoch: id, isDurable: false, floor: 0, first: 1, count: 1 };
   sendInMembership(member, internal(kindOpen, packHeader(header)));
   const receipt = new OwnReceipt(outbox, sendInMembership(member, payload));

@@ -11,7 +11,7 @@ const pollMillis = 20;
 
 /** Resolves with the nodes whose replicas give way: to that of the node `keep`, or else to most. */
 export async function repairGroup(member: LocalMember, keep = ''): Promise<readonly string[]> {
-  const { membership, host, group, settings, order, merging, outbox } = member;
+  const { replica, host, group, settings, order, merging, outbox } = member;
   if (settings.kind === 'plain' || order !== 'total' || merging)
     throw new RequestFailed('failed', `the members of '${group}' need not be equal, so there is nothing to repair`);
   if (!isSettled(member)) throw new RequestFailed('failed', `a member of '${group}' is not ready; try again later`);
@@ -20,10 +20,10 @@ export async function repairGroup(member: LocalMember, keep = ''): Promise<reado
   const [id, until] = [`${outbox.node}:${outbox.last}`, host.runtime.now() + repairMillisMax];
   for (;;) {
     await sleep(host.runtime, pollMillis);
-    const end = membership.comparing.repairs?.find((repair) => repair.id === id)?.end;
+    const end = replica.comparing.repairs?.find((repair) => repair.id === id)?.end;
     if (typeof end === 'string') throw new RequestFailed('failed', `'${group}' is not repaired: ${end}`);
     if (end) return end;
-    if (member.membership !== membership || !isSettled(member) || host.runtime.now() > until)
+    if (member.replica !== replica || !isSettled(member) || host.runtime.now() > until)
       throw new RequestFailed('uncertain', `a member of '${group}' has left or has not answered; run the repair again`);
   }
 }

@@ -12,7 +12,7 @@ const pollsOfGrace = 20;
 
 /** See `versions`. */
 export function describeVersions(member: LocalMember): Versions {
-  const { version, view } = member.membership;
+  const { version, view } = member.replica;
   const nodes = Object.fromEntries(view?.members.map(({ name }) => [name, [version]]) ?? []);
   return rollouts.get(member)?.describe() ?? { current: version, nodes, unneeded: [] };
 }

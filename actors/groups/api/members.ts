@@ -230,7 +230,7 @@ async function readKeyed(ref: KeyedRef, f: (state: unknown) => unknown, options?
 
 function readContext(member: LocalMember): ReadContext {
   const { status, view = null } = member.stream;
-  return { wedged: isWedged(member), status, position: member.membership.position, view };
+  return { wedged: isWedged(member), status, position: member.replica.position, view };
 }
 
 /**
@@ -351,7 +351,7 @@ function explainMember(member: LocalMember): Explanation {
   const pauses = host.checkpointPauses.explain(ownerOfGroup(member.group));
   if (pauses !== undefined) waiting.push(pauses);
   waiting.push(...(member.sharded?.waiting() ?? []));
-  for (const { why } of member.membership.comparing.differences?.values() ?? []) waiting.push(why);
+  for (const { why } of member.replica.comparing.differences?.values() ?? []) waiting.push(why);
   const rollout = rollouts.get(member);
   const versions = rollout?.newest() ? rollout.describe() : undefined;
   if (versions?.waiting) waiting.push(versions.waiting);

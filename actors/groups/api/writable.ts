@@ -103,11 +103,11 @@ export function readiness(system: Ref<never>): Readiness {
     const { awaited = [], others = [] } = member.sharded?.shortages() ?? {};
     (member.wasReady ? risks : obstacles).push(...awaited);
     risks.push(...others);
-    const unsendable = unsendableStates.get(member.membership);
+    const unsendable = unsendableStates.get(member.replica);
     if (unsendable !== undefined) risks.push(unsendable);
   }
-  for (const { membership } of host.members.values())
-    for (const { why, isNewer } of membership.comparing.differences?.values() ?? [])
+  for (const { replica } of host.members.values())
+    for (const { why, isNewer } of replica.comparing.differences?.values() ?? [])
       (isNewer ? obstacles : risks).push(why);
   if (obstacles.length === 0) for (const each of [host.readiness, ...members]) each.wasReady = true;
   const reasons = [...obstacles, ...risks];

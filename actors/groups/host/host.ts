@@ -32,7 +32,7 @@ import type { FailedMessages, SystemState } from './replica/system-state.js';
 import type { HeldKeys } from './options/keys.js';
 import type { IncarnationState } from './incarnation/incarnation-state.js';
 import type { LimitedLog } from './logging/log-limit.js';
-import type { Membership } from './replica/replica.js';
+import type { Replica } from './replica/replica.js';
 import type { NactActor, NactParent, NactRef, NactSystem } from './nact/nact-internals.js';
 import { GroupStream } from './replica/observables.js';
 import type { ResolvedOptions } from './options/options.js';
@@ -222,7 +222,7 @@ export interface FormerState extends Earlier<unknown, unknown>, Undelivered {
   readonly systemState: SystemState | undefined;
   readonly failed: FailedMessages | undefined;
   /** The membership in which the member had the state, if it left multicasts undelivered. */
-  readonly membership: Membership | undefined;
+  readonly replica: Replica | undefined;
   /** True if the member was alone in its group, so that nobody else can have changed the state since. */
   readonly wasAlone: boolean;
 }
@@ -310,7 +310,7 @@ export interface RequestAdmission {
   readonly handled: Map<NodeId, number>;
 }
 
-/** This node's member of a group. Its {@link Membership} lasts from a join until it is out of the group; the rest lasts longer. */
+/** This node's member of a group. Its {@link Replica} lasts from a join until it is out of the group; the rest lasts longer. */
 export class LocalMember {
   readonly order: Order;
   /** Undefined without the prop `digests`. */
@@ -388,7 +388,7 @@ export class LocalMember {
     readonly queueLengthMax: number,
     public outbox: Outbox,
     readonly log: ActorLogger,
-    public membership: Membership,
+    public replica: Replica,
     /** Only member-phase.ts assigns it. */
     readonly phase: MemberPhase,
     props: Omit<ReplicatedProps<unknown, unknown>, 'onDirect'>,

@@ -16,6 +16,6 @@ export function noteReplica(member: LocalMember, event: ReplicaEvent): void {
 
 /** Gives the member a state that it can use from now on. */
 export function installState(member: LocalMember, state: unknown): undefined {
-  member.membership.state = state;
+  member.replica.state = state;
   step(member, { kind: 'state-installed' });
 }

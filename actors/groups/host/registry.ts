@@ -69,7 +69,7 @@ function memberAt(ref: NactRef): LocalMember | undefined {
 /** The fields of a log line that say which actor wrote it. */
 export function logFieldsOf(ref: NactRef): object {
   const member = memberBehind(ref);
-  return { actor: String(ref.path), ...(member && { group: member.group, view: member.membership.viewInfo?.id }) };
+  return { actor: String(ref.path), ...(member && { group: member.group, view: member.replica.viewInfo?.id }) };
 }
 
 /** Logs a line about what other nodes do to a member of this node. Such lines are limited: see {@link LimitedLog}. */

@@ -55,7 +55,7 @@ export function replaceCode(
 ): void {
   const run = (): undefined => {
     member.versions = versions;
-    member.behavior = versions?.behaviors.get(member.membership.version) ?? behavior;
+    member.behavior = versions?.behaviors.get(member.replica.version) ?? behavior;
     snapshotSoon(member);
   };
   member.mailbox.put({ kind: 'task', run });

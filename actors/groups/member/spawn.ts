@@ -8,7 +8,7 @@ import type { Behavior, Versioning } from '../host/replica/behavior.js';
 import { isPromise } from '../host/callbacks/calls.js';
 import { type Host, LocalMember } from '../host/host.js';
 import { actorLogger } from '../host/logging/logging.js';
-import { Membership } from '../host/replica/replica.js';
+import { Replica } from '../host/replica/replica.js';
 import { inside, type NactActor, outside } from '../host/nact/nact-internals.js';
 import { checkKeys, checkedFlag, optional, isFunction } from '../host/options/options.js';
 import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
@@ -209,7 +209,7 @@ function spawnGroup(
     queueLengthMax,
     outboxOf(host, group, props.durable),
     actor.log ?? actorLogger(host.log, logFieldsOf, ref),
-    new Membership(props.codec !== undefined, state),
+    new Replica(props.codec !== undefined, state),
     firstPhase(kind === 'plain' && !isPromise(state)),
     props,
   );

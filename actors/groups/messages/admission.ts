@@ -122,7 +122,7 @@ function judge(member: LocalMember, { previous, request, payload, incarnation }:
 
 function answerProbe(member: LocalMember, client: RequestItem['request']['client'], body: Uint8Array): string | Later {
   const { host, group } = member;
-  const { systemState } = member.membership;
+  const { systemState } = member.replica;
   if (body.length === 0) return probeAnswers[isCongested(member) ? 'backlogged' : 'free'];
   if (body[0] === ProbeQuestion.stays) {
     if (isSettled(member) && !host.isFinishing) return probeAnswers.stays;
@@ -174,8 +174,8 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
 }
 
 /** The shards of a group share one queue. Requests leave half of it, since a commit without room would end all terms. */
-function crowdsOutCommits({ membership, outbox, queueLengthMax, host }: LocalMember): boolean {
-  if ((membership.systemState?.width ?? 1) === 1) return false;
+function crowdsOutCommits({ replica, outbox, queueLengthMax, host }: LocalMember): boolean {
+  if ((replica.systemState?.width ?? 1) === 1) return false;
   return 2 * (outbox.last - outbox.accepted) > queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax;
 }
 

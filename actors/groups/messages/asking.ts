@@ -225,7 +225,7 @@ class RunningAsk implements PendingRequest {
 
   private viewMember(id: NodeId): ViewMember {
     const { target } = this;
-    const members = isMember(target) ? target.membership.view?.members : undefined;
+    const members = isMember(target) ? target.replica.view?.members : undefined;
     const group = this.passage?.event.group ?? target.group;
     return members?.find((each) => each.id === id) ?? memberAt(target.host, group, id);
   }

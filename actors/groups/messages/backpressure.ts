@@ -33,13 +33,13 @@ const stallMillis = 60_000;
 
 /** Why the group's callers have to wait; undefined if they need not. */
 export function whyHeld(member: LocalMember): string | undefined {
-  const { heldBy } = member.membership;
+  const { heldBy } = member.replica;
   if (heldBy !== undefined) return `the sends of '${heldBy}', further down the chain, pile up`;
   return isCongested(member) ? 'its targets have not confirmed its sends' : undefined;
 }
 
 /** True if the group's own sends hold back callers, here and up the chain. */
-export function isCongested({ membership: { systemState, failed }, host }: LocalMember): boolean {
+export function isCongested({ replica: { systemState, failed }, host }: LocalMember): boolean {
   if (!systemState || !isBacklogged(systemState)) return false;
   const shares = outboxSharesOf(systemState);
   let [count, bytes] = [0, 0];
@@ -59,8 +59,8 @@ export function isCongested({ membership: { systemState, failed }, host }: Local
 
 /** True if a new call has to wait. So has the rest of a large burst: the queue of multicasts could not stop it. */
 export function mustWait(member: LocalMember): boolean {
-  const { gate, membership, outbox } = member;
-  if (!gate && !isSource(membership.systemState)) return false;
+  const { gate, replica, outbox } = member;
+  if (!gate && !isSource(replica.systemState)) return false;
   const isBusy = gate !== undefined || queuedBytes(outbox) >= backlogBytesHigh || whyHeld(member) !== undefined;
   return isBusy && applyingMember() !== member && !isInTarget();
 }
@@ -81,7 +81,7 @@ export function hold(member: LocalMember, caller: string, call: HeldCall): void 
     outbox,
     mark: markSent(outbox),
   });
-  if (member.membership.heldBy !== undefined) gate.pace ??= 'ready';
+  if (member.replica.heldBy !== undefined) gate.pace ??= 'ready';
   const lane = gate.lanes.get(caller) ?? new Queue();
   lane.push(call);
   gate.lanes.set(caller, lane);
@@ -133,7 +133,7 @@ export function holdMessage(
   if (count >= member.queueLengthMax || (queued > 0 && queued + bytes.length > host.options.queueBytesMax))
     throw new GroupFull(member.group, count, queued);
   const node = host.incarnation.id;
-  const renewed = () => (member.membership.structures ? renewedRequest(host, bytes, node) : bytes);
+  const renewed = () => (member.replica.structures ? renewedRequest(host, bytes, node) : bytes);
   const run = () => go(codec.decode(renewed()));
   // the message stays in its caller's trace
   const inTrace = host.tracing ? AsyncResource.bind(run) : run;
@@ -166,7 +166,7 @@ export function ownHeld({ gate }: LocalMember): number {
 export function admitHeld(member: LocalMember, gate: Gate): void {
   if (!canAdmit(member)) return;
   if (isFenced(member)) return returnRequests(member);
-  if (member.membership.heldBy !== undefined) gate.pace ??= 'ready';
+  if (member.replica.heldBy !== undefined) gate.pace ??= 'ready';
   if (whyHeld(member) !== undefined) return void (gate.window = 1);
   const { outbox } = member;
   if (gate.pace === 'pausing' || (gate.outbox === outbox && !sentBefore(outbox, gate.mark))) return;
@@ -232,11 +232,11 @@ export function returnRequests(member: LocalMember): void {
  */
 export function endHolding(member: LocalMember, maySend: boolean): void {
   returnRequests(member);
-  const { gate, isDurable, membership, group } = member;
+  const { gate, isDurable, replica, group } = member;
   const lane = gate?.lanes.get(ownCaller);
   if (!gate || !lane) return;
   member.gate = undefined;
-  const losesSends = !isDurable && membership.view?.members.length === 1 && whyHeld(member) !== undefined;
+  const losesSends = !isDurable && replica.view?.members.length === 1 && whyHeld(member) !== undefined;
   const error = new NotAMember(group, 'it has left while a slow target held the call back');
   while (maySend && lane.length > 0) {
     if (losesSends && !lane.first?.isDispatch) lane.shift()?.fail(error);

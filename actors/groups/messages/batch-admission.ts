@@ -41,9 +41,9 @@ export function judgeBatch(member: LocalMember, client: NodeId, payload: Uint8Ar
   try {
     const batch = unpackBatch(payload);
     // they would overtake the held sends in its inboxes
-    if (batch.header.isOfBackup && member.membership.systemState?.held)
+    if (batch.header.isOfBackup && member.replica.systemState?.held)
       return 'it holds the work from the backup: see nact-groups hold show';
-    const width = member.membership.systemState?.width ?? 1;
+    const width = member.replica.systemState?.width ?? 1;
     // this only saves work, and keeps `accept` from seeing them: the replicas decide in their order
     if (sectionsOf(batch.header).some(({ part }) => part >= width)) return `'${member.group}' does not hold that shard`;
     return judgeRest(member, client, new AdmittedBatch(batch));

@@ -23,7 +23,7 @@ import { Marker, type RefCodec } from '../../storage/codec/wire-format.js';
 /** Encodes the message of a multicast. Throws {@link NotEncodable}. */
 export function encodePayload(member: LocalMember, message: unknown, order: Order): Uint8Array {
   const { codec, host } = member;
-  const { structures } = member.membership;
+  const { structures } = member.replica;
   if (!structures) return detached(guarded(codec.encode(message)));
   // a FIFO multicast may overtake the message that defines its structures
   if (order === 'fifo' || !canAllRead(member, structures)) return codec.encode(message);
@@ -54,7 +54,7 @@ function canAllRead(member: LocalMember, structures: StructureTable): boolean {
  */
 export function decodePayload(member: LocalMember, item: Delivery, isShown = false): unknown {
   const { codec, host } = member;
-  const { structures } = member.membership;
+  const { structures } = member.replica;
   const { bytes } = item.among;
   const start = bytes[item.start] === Marker.internal ? messageAt(bytes, item.start, item.end) : item.start;
   if (structures && bytes[start] === Marker.raw)
@@ -70,8 +70,8 @@ export function decodePayload(member: LocalMember, item: Delivery, isShown = fal
  *
  * Throws {@link NotDecodable}, {@link NotEncodable}, {@link MessageTooLarge}.
  */
-export function renewed({ membership, host }: LocalMember, payload: Uint8Array, former: NodeId): Uint8Array {
-  const { structures } = membership;
+export function renewed({ replica, host }: LocalMember, payload: Uint8Array, former: NodeId): Uint8Array {
+  const { structures } = replica;
   if (!structures) return payload;
   const start = messageAt(payload, 0, payload.length);
   const hasRecords = payload[start] === Marker.record || payload[start] === Marker.records;
@@ -103,9 +103,9 @@ function redirected(packed: unknown, from: NodeId, to: NodeId): unknown {
 }
 
 /** Decodes a request from outside the group, for `accept`. Throws what the codec throws. */
-export function decodeRequest({ membership, codec }: LocalMember, payload: Uint8Array): unknown {
+export function decodeRequest({ replica, codec }: LocalMember, payload: Uint8Array): unknown {
   const message = payload.subarray(messageAt(payload, 0, payload.length));
-  return codec.decode(membership.structures ? message : unguarded(message));
+  return codec.decode(replica.structures ? message : unguarded(message));
 }
 
 /**
@@ -132,15 +132,15 @@ export function isInternal({ among: { bytes }, start, end }: Delivery): boolean 
 
 /** Handles an internal message. Throws {@link NotDecodable}. */
 export function takeInternal(member: LocalMember, { payload }: Delivery): void {
-  const { structures } = member.membership;
+  const { structures } = member.replica;
   if (structures && kindOf(payload) === kindStructure) define(structures, bodyOf(payload));
 }
 
 /** Decodes messages that wait for the actor, in their order. Leaves out those that cannot be decoded, as the actor will do later. */
 export function waitingMessages(member: LocalMember): unknown[] {
-  const { membership } = member;
-  const structures = membership.structures && copyTable(membership.structures);
-  const ahead = { ...member, membership: { ...membership, structures } };
+  const { replica } = member;
+  const structures = replica.structures && copyTable(replica.structures);
+  const ahead = { ...member, replica: { ...replica, structures } };
   const messages: unknown[] = [];
   for (const item of member.mailbox.deliveries().filter(({ request }) => !request?.repeated)) {
     try {

@@ -59,7 +59,7 @@ export function sendVerdict(
   verdict: keyof typeof verdicts,
   isContact: boolean,
 ): void {
-  const { me, isRecovering } = member.membership;
+  const { me, isRecovering } = member.replica;
   const isSpare = verdict === 'held' && request.wantsOne && !isContact;
   if (me && !isRecovering) send(member, me.id, request, verdicts[verdict], isSpare);
 }

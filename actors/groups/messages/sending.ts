@@ -91,7 +91,7 @@ export function commit(
   }
   // kept until it is stable: if it fails, `restore` gets it among the messages that were not sent
   if (member.behavior.restore && !member.merging) member.outbox.kept.push({ number, message });
-  const { structures } = member.membership;
+  const { structures } = member.replica;
   if (structures && structures.wanted.length > 0) propose(member, structures);
   return number;
 }
@@ -215,12 +215,12 @@ function postInBatch(member: LocalMember, number: number, payload: Uint8Array, o
 
 /** As {@link handPlain}, for a byte array that is not encoded yet. Undefined unless it can join a batch. */
 function handBytes(member: LocalMember, message: Uint8Array, order: Order, uniform: boolean): number | undefined {
-  const { host, outbox, group, membership } = member;
+  const { host, outbox, group, replica } = member;
   // the byte `Marker.raw` comes first
   const length = message.length + 1;
   // an empty array may be detached, and would throw when it has its number
   if (length === 1 || length > host.options.messageBytesMax) return undefined;
-  if (!membership.structures || !isSending(member)) return undefined;
+  if (!replica.structures || !isSending(member)) return undefined;
   const head = headIn(host.inbox, group, order, uniform);
   if (!head || !mayFollow(head, outbox.last + 1, length)) return undefined;
   const kind = classOf(order, uniform);

@@ -19,11 +19,11 @@ export function mayReply(f: (...all: never[]) => unknown): boolean {
 
 /** Tells the asker that this member will not reply, and why. Has no effect if the member has replied already. */
 export function excuse(member: LocalMember, { request }: Delivery, why: string): void {
-  if (request && isAwaited(request) && member.membership.me) sendFailure(member, member.membership.me.id, request, why);
+  if (request && isAwaited(request) && member.replica.me) sendFailure(member, member.replica.me.id, request, why);
 }
 
 /** Tells the asker that this member's function has returned and will probably not reply. */
-export function noteUnreplied({ host, group, membership: { me } }: LocalMember, { request }: Delivery): void {
+export function noteUnreplied({ host, group, replica: { me } }: LocalMember, { request }: Delivery): void {
   if (!request?.wantsReply || me?.id !== host.incarnation.id) return;
   const { client, number } = request;
   tell(host, { kind: 'silent', group, request: { client, number }, why: seemsMute });

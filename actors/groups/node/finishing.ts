@@ -72,7 +72,7 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
   for (let round = 0; round <= sendRoundsMax; round++) {
     if (round > 0 && unconfirmedOf(host, handOvers).length === 0) break;
     const busy = [...handOvers.sending.keys()];
-    const sources = busy.filter(({ membership }) => isSource(membership.systemState));
+    const sources = busy.filter(({ replica }) => isSource(replica.systemState));
     // any group may yet send, but hand-overs and targets may need the others until now
     for (const member of round > 0 && sources.length === 0 ? busy : sources) closeAdmission(member);
     for (let awaited; (awaited = handOvers.awaited());) {

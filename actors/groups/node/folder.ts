@@ -35,7 +35,7 @@ export async function openDisk(host: Host, directory: string): Promise<void> {
   await refuseWithoutEngine(host, directory);
   const folder = await openFolder(watch.files, { directory, domain, name, node });
   const stores = storesFor(host, folder, watch);
-  host.disk = { folder, stores, watch, stalls: new Map(), votes: undefined, journals: new Map(), scans: [] };
+  host.disk = { folder, stores, watch, stalls: new Map(), votes: undefined, wals: new Map(), scans: [] };
   if (host.phase !== 'opening') await folder.close();
 }
 

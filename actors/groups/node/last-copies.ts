@@ -64,7 +64,7 @@ export class HandOvers {
       return isOnlyReplica(group) || (!isRunning && now < this.#steppedAt + movingMillis);
     });
     const senders = [...this.sending].filter(([member, steppedAt]) => {
-      const hasSent = isSource(member.membership.systemState);
+      const hasSent = isSource(member.replica.systemState);
       // a group that has never sent may yet do so, but only while its function returns
       if (!isRunning || isLeaving(member) || (!hasSent && now >= steppedAt + hungMillis)) return false;
       return isAlone(member) || (now < this.graceEnd && hasSent) || !hasStayer(member);
@@ -119,22 +119,22 @@ function isOnlyReplica(group: Group): boolean {
   return group.current?.size === joinersOf(group).size + 1;
 }
 
-function isAlone({ membership }: LocalMember): boolean {
-  return membership.view?.members.length === 1;
+function isAlone({ replica }: LocalMember): boolean {
+  return replica.view?.members.length === 1;
 }
 
-function sendsOf({ membership }: LocalMember): number {
-  return membership.systemState?.unconfirmed ?? 0;
+function sendsOf({ replica }: LocalMember): number {
+  return replica.systemState?.unconfirmed ?? 0;
 }
 
 /** True if the member has a state that is worth keeping, if only from before an exclusion. */
 export function holdsData(member: LocalMember): boolean {
-  const { settings, behavior, membership, former } = member;
+  const { settings, behavior, replica, former } = member;
   if (settings.kind !== 'replicated' || !(hasState(member) || former?.hadState)) return false;
   return (
-    hasPending(membership.systemState) ||
-    Boolean(membership.failed?.messages.size) ||
-    !isEmpty(behavior.isEmpty, membership.state)
+    hasPending(replica.systemState) ||
+    Boolean(replica.failed?.messages.size) ||
+    !isEmpty(behavior.isEmpty, replica.state)
   );
 }
 
@@ -145,7 +145,7 @@ export function leftoversOf(
   sending: ReadonlySet<LocalMember>,
 ): Leftover[] {
   return members.flatMap((member) => {
-    const isWritten = member.membership.position > 0 || core.membership.isWritten;
+    const isWritten = member.replica.position > 0 || core.membership.isWritten;
     const why = isWritten && holdsData(member) ? whyLeft(core, member, sending.has(member)) : undefined;
     return why ? [{ group: member.group, why, isOnDisk: member.isDurable, sends: sendsOf(member) }] : [];
   });

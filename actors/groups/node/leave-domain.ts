@@ -77,8 +77,8 @@ export function endHost(host: Host, error: Error | undefined): void {
   host.notes.close();
   const { transport, next, disk } = host;
   // the folder stays locked until all logs are synced and closed
-  const journals = Promise.all([...(disk?.journals.values() ?? [])].map((journal) => journal.close()));
-  const stores = journals.then(() => disk?.stores.close());
+  const wals = Promise.all([...(disk?.wals.values() ?? [])].map((wal) => wal.close()));
+  const stores = wals.then(() => disk?.stores.close());
   const millisMax = Math.max(0, host.leaveBy - host.runtime.now()) + lastBytesMillis;
   void Promise.all([transport?.close(millisMax), next?.close(millisMax), stores.then(() => disk?.folder.close())])
     .catch((failure: unknown) => host.log.info('the transport did not close', { why: String(failure) }))

@@ -51,7 +51,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
     takeLastWords(member);
   }
   // after a bug no status has closed them, and a member may wait long for its next one
-  for (const journal of host.disk?.journals.values() ?? []) void journal.close();
+  for (const wal of host.disk?.wals.values() ?? []) void wal.close();
   endRemote(host, `this node starts anew: ${why}`);
   // the new incarnation counts its messages anew, so events of the old incarnation must not reach the new core
   host.incarnation = newIncarnation(host, forced);

@@ -64,15 +64,13 @@ export function storesFor(host: Host, folder: Folder, watch: DiskWatch): Stores 
 }
 
 function needsStore(member: LocalMember, id: string): boolean {
-  const logged = member.host.disk?.journals.get(member.group)?.current?.cursor.volumes ?? [];
+  const logged = member.host.disk?.wals.get(member.group)?.current?.cursor.volumes ?? [];
   return [...volumesOf(member), ...logged].some(({ store }) => store === id);
 }
 
 /** A state that is given up may have lost its volumes, which says nothing against their store. */
 function readFailed({ members }: Host, stores: Stores, { data }: Tablet, error: Error): void {
-  const owner = [...members.values()].find(
-    (each) => hasTablets(each) && tabletsIn(each.membership.state).includes(data),
-  );
+  const owner = [...members.values()].find((each) => hasTablets(each) && tabletsIn(each.replica.state).includes(data));
   if (!owner || !data.base) return;
   if (liveTablets(owner).length > 0) stores.fail(data.base, error);
   else freeActor(owner);
@@ -80,10 +78,10 @@ function readFailed({ members }: Host, stores: Stores, { data }: Tablet, error: 
 
 /** It cannot wait for its turn in the mailbox, since the actor may wait for a read. */
 function giveUpState(member: LocalMember, error: Error): void {
-  const journal = member.host.disk?.journals.get(member.group);
+  const wal = member.host.disk?.wals.get(member.group);
   if (isGone(member) || isDiscarding(member)) return;
   if (!isCurrent(member)) return beginRejoin(member);
-  journal?.abandon();
+  wal?.abandon();
   giveUpLog(member, error);
 }
 

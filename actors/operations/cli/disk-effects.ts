@@ -3,12 +3,12 @@ import { blocksOf, prefixBytes } from '../../storage/codec/send-batch.js';
 import { messageAt } from '../../storage/codec/trace-context.js';
 import { decodePart } from '../../storage/codec/values.js';
 import { timeUnder } from '../../groups/member/composing/held.js';
-import type { Membership } from '../../groups/host/replica/replica.js';
+import type { Replica } from '../../groups/host/replica/replica.js';
 import { shownRefs } from '../offline.js';
 import type { Codec } from '../../storage/codec/own-codec.js';
 
 /** A line for each pending timer, in the order in which they fire, and for each unconfirmed send. */
-export function* pendingLines({ systemState }: Membership, codec: Codec): Iterable<object> {
+export function* pendingLines({ systemState }: Replica, codec: Codec): Iterable<object> {
   if (!systemState) return;
   for (const timer of systemState.timers.all().toSorted((a, b) => a.at - b.at || a.number - b.number)) {
     const { name, message } = timer;

@@ -132,20 +132,20 @@ class Playback {
     if (version > 0) return printLine({ event: 'version', version });
     await restoreChunk(this.#member, { kind: 'state', token, chunk, first: this.#chunks++ === 0, last });
     if (last && !this.#apply)
-      for (const line of pendingLines(this.#member.membership, this.#member.codec)) await printLine(line);
+      for (const line of pendingLines(this.#member.replica, this.#member.codec)) await printLine(line);
   }
 
   async #takeView({ kind, info, position, rules }: Extract<Step, { info: ViewInfo }>): Promise<void> {
-    const { membership } = this.#member;
+    const { replica } = this.#member;
     this.#position = position;
     setLoggedView(this.#member, info, rules);
     if (kind === 'start') return;
     const { id, time, members } = info;
     const { onView } = this.functions;
-    if (membership.systemState) followView(membership.systemState, info);
+    if (replica.systemState) followView(replica.systemState, info);
     if (!this.#apply) await printLine({ event: 'view', id, position, time, members: members.map(({ name }) => name) });
     else if (onView)
-      await this.#call(onView, membership.view, info, 0).catch((error) => this.#leaveOut(error, position + 1));
+      await this.#call(onView, replica.view, info, 0).catch((error) => this.#leaveOut(error, position + 1));
   }
 
   async #takeMessage(item: Delivery): Promise<void> {
@@ -170,7 +170,7 @@ class Playback {
       const value = messageIn(this.#member, item);
       if (value === noMessage) return;
       if (this.#apply) return await this.#call(this.#apply, value, item, fromRank);
-      const batch = kind === kindSent ? this.#member.membership.systemState?.cursors.get(from.id) : undefined;
+      const batch = kind === kindSent ? this.#member.replica.systemState?.cursors.get(from.id) : undefined;
       const source = batch && { source: batch.counter.source };
       await printLine({ event: 'message', position, time, from: from.name, ...source, value });
     } catch (error) {
@@ -179,11 +179,11 @@ class Playback {
   }
 
   async #call(f: Apply, what: unknown, occasion: Delivery | ViewInfo, rank: number): Promise<void> {
-    const { membership } = this.#member;
-    const ctx = contextOf(this.#member, occasion, must(membership.view?.members[rank], 'the sender'), false, undefined);
+    const { replica } = this.#member;
+    const ctx = contextOf(this.#member, occasion, must(replica.view?.members[rank], 'the sender'), false, undefined);
     acceptAnyTarget(ctx);
-    const state = await f.call(ctx, membership.state, what, ctx);
-    if (state !== undefined) membership.state = state;
+    const state = await f.call(ctx, replica.state, what, ctx);
+    if (state !== undefined) replica.state = state;
     endCall(this.#member);
     this.#unknownSends += dropUnknownSends(this.#member);
   }
@@ -202,10 +202,10 @@ class Playback {
 
   async end(): Promise<void> {
     if (this.#apply) {
-      const { state: value } = this.#member.membership;
+      const { state: value } = this.#member.replica;
       const lines = this.functions.linesOf?.(value) ?? [{ event: 'state', position: this.#position, value }];
       for await (const line of lines) await printLine(line);
-      for (const line of pendingLines(this.#member.membership, this.#member.codec)) await printLine(line);
+      for (const line of pendingLines(this.#member.replica, this.#member.codec)) await printLine(line);
     }
     const what = this.#unknown();
     if (what !== undefined) await printLine({ event: 'unknown', what });

@@ -85,7 +85,7 @@ export function vantageOf(host: Host): Vantage {
     load: () => ({ unstableBytes: inCore(unstableBytes, 0), lag: host.ticker.lag }),
     lack: () => inCore(lack, null),
     component: () => host.incarnation.core?.partition.component?.core.domain ?? undefined,
-    installed: () => [...host.members.values()].flatMap(({ membership }) => membership.viewInfo ?? []),
+    installed: () => [...host.members.values()].flatMap(({ replica }) => replica.viewInfo ?? []),
     hearing: () => inCore((core) => hearing(core, performance.now()), []),
     departures: () => inCore(departures, new Map()),
     waits: () => inCore((core) => [...host.members.keys()].map((group) => waitsOf(host, core, group)), []),

@@ -42,7 +42,7 @@ export class Merger {
     for (const counter of [...shard.systemState.counters.values()].flat())
       addCounter(systemState, { ...counter, part });
     for (const { target, message } of owed) commitSend(member, target, message, tagOf(++this.#cause, 0));
-    this.#takeFailed(shard.member.membership.failed, part);
+    this.#takeFailed(shard.member.replica.failed, part);
   }
 
   /** The packed group. It forgets the sources that have become parts, which never repeat a send. */
@@ -79,9 +79,9 @@ export class Merger {
   /** An id is unique only in its shard. */
   #takeFailed(theirs: FailedMessages | undefined, part: number): void {
     if (!theirs) return;
-    const { membership } = this.group.member;
-    membership.failed ??= new FailedMessages();
-    membership.failed.dropped += theirs.dropped;
-    for (const [id, ...rest] of theirs.messages.values()) addFailed(membership.failed, [`${id}-${part}`, ...rest]);
+    const { replica } = this.group.member;
+    replica.failed ??= new FailedMessages();
+    replica.failed.dropped += theirs.dropped;
+    for (const [id, ...rest] of theirs.messages.values()) addFailed(replica.failed, [`${id}-${part}`, ...rest]);
   }
 }

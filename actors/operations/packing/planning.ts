@@ -48,7 +48,7 @@ export async function planOf(
     let bytes = 0;
     for await (const { chunk } of chunksOf(shard.member)) bytes += chunk.length;
     const volumeBytes = log.volumes?.[0]?.bytes ?? 0;
-    shards.push({ log, bytes, volumeBytes, isStored: isStored(shard.state), version: shard.member.membership.version });
+    shards.push({ log, bytes, volumeBytes, isStored: isStored(shard.state), version: shard.member.replica.version });
   }
   if (!kind.isProven) throw foreign();
   if (shards.length < type.shards)

@@ -10,7 +10,7 @@ import type { Replayed } from './replaying.js';
 
 /** The snapshot of a member, with its version and its system state. */
 export async function* chunksOf(member: LocalMember): AsyncIterable<SnapshotChunk> {
-  const encoder = withHeads(member, stateEncoder(member.membership.state, member.host.refs));
+  const encoder = withHeads(member, stateEncoder(member.replica.state, member.host.refs));
   for (;;) {
     const next = await encoder.next();
     yield next;

@@ -86,7 +86,7 @@ class Playback {
     const token = {} as TransferToken;
     await restoreChunk(this.#member, { kind: 'state', token, chunk, first: this.#chunks++ === 0, last });
     if (!last) return;
-    const state = this.#member.membership.state as ShardState;
+    const state = this.#member.replica.state as ShardState;
     if (!('history' in state && state.actors instanceof Map && state.timers instanceof Map)) throw foreign();
     this.kind.checkSnapshot(state);
   }
@@ -107,13 +107,13 @@ class Playback {
   end(): Replayed {
     const member = this.#member;
     const { thrown, hasSnapshot, view } = this.#cursor;
-    const state = member.membership.state as ShardState;
+    const state = member.replica.state as ShardState;
     if (!hasSnapshot || !view || !state.history || !this.#thrown.every((position) => thrown.has(position)))
       throw foreign();
     if (this.kind.layer) state.shared ??= this.kind.layer.shared();
     else if (state.term) throw foreign();
     const switches = this.#switches.filter(({ position }) => !thrown.has(failedSwitchAt(position)));
-    member.membership.version = Math.max(this.#version, ...switches.map(({ version }) => version));
+    member.replica.version = Math.max(this.#version, ...switches.map(({ version }) => version));
     return { member, cursor: this.#cursor, state, systemState: systemStateOf(member) };
   }
 }

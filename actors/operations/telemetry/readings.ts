@@ -118,19 +118,19 @@ export class Readings {
   }
 
   #readMember(member: LocalMember, name: string): void {
-    const { host, group, outbox, mailbox, membership } = member;
+    const { host, group, outbox, mailbox, replica } = member;
     const attributes = attributesOf(host, name);
     const { core } = host.incarnation;
     const { unstableBytes, behind } = core ? holding(coreOf(core, group), group) : { unstableBytes: 0, behind: 0 };
     this.#put(attributes, {
-      members: membership.view?.members.length ?? 0,
+      members: replica.view?.members.length ?? 0,
       behind,
       queueLength: outbox.last - outbox.accepted,
       queueSize: queuedBytes(outbox),
       mailbox: mailbox.length,
       unstable: unstableBytes,
     });
-    if (membership.systemState || this.#targets.has(member)) this.#readPending(member, name, attributes);
+    if (replica.systemState || this.#targets.has(member)) this.#readPending(member, name, attributes);
     // only the member of a placement has them
     const { sharded } = member;
     const counts = sharded?.counts();
@@ -172,7 +172,7 @@ export class Readings {
   /** Only for a group that has had a timer or a send. A series goes to 0: an exporter may repeat the last value of one that ends. */
   #readPending(member: LocalMember, name: string, attributes: Attributes): void {
     // only its oldest member counts those of a shard, so that the sum over all nodes is right
-    const isCounted = name === member.group || member.membership.view?.rank === 0;
+    const isCounted = name === member.group || member.replica.view?.rank === 0;
     const { timers, inbox, failed, sends = [] }: ReturnType<typeof pendingOf> = isCounted ? pendingOf(member) : {};
     const byTarget = new Map(sends.map((each) => [each.target, each]));
     const quiet = [...(this.#targets.get(member) ?? [])].filter((target) => !byTarget.has(target));

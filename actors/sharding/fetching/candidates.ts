@@ -14,7 +14,7 @@ type Take = (shard: number, data: TabletData, source?: string) => void;
 export async function findCandidates(sharding: Sharding, shard: LocalShard, take: Take): Promise<void> {
   const earlier = sharding.shards.slice(0, shard.number);
   const parent = earlier.findLast(({ member }) => member && hasState(member));
-  const state = parent?.member?.membership.state as ShardState | undefined;
+  const state = parent?.member?.replica.state as ShardState | undefined;
   const parting = state?.parting?.first === shard.number ? state.parting : undefined;
   const split = parting && splitName(parting.epoch, parting.position);
   if (parent) tabletsIn(state).forEach((data, i) => take(parent.number + i, data, split));

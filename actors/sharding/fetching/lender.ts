@@ -25,7 +25,7 @@ export function lendRows(sharding: Sharding): void {
       return null;
     }
     for (const [earlier, of] of loans) if (of === shard && earlier.borrower === from) earlier.close();
-    const { state, viewInfo } = shard.member.membership;
+    const { state, viewInfo } = shard.member.replica;
     const descent = descentOf(shard.member, must(viewInfo, 'the view of a holder'));
     const loan = new Loan(host, shard, state as ShardState, from, descent);
     const forget = (): void => void loans.delete(loan);

@@ -54,7 +54,7 @@ function shortened(text: string): string {
 /** What this node knows to be wrong with a type. */
 export function troublesOf(sharding: Sharding): Troubles {
   const placement = knownPlacement(sharding);
-  const oldest = sharding.heads.flatMap(({ member }) => (member?.membership.view?.rank === 0 ? member : []));
+  const oldest = sharding.heads.flatMap(({ member }) => (member?.replica.view?.rank === 0 ? member : []));
   return {
     ...stuckIn(oldest.flatMap((member) => reportOf(member)?.sends ?? [])),
     counts: placement?.terms && countsOf(placement),
@@ -99,8 +99,8 @@ export class Browsing {
   }
 
   /** `first` is the first shard of the member's group. */
-  async keys({ membership }: LocalMember, first: number, { prefix, after }: Args<'browse.keys'>): Promise<object> {
-    const parts = partsOf(membership.state as ShardState);
+  async keys({ replica }: LocalMember, first: number, { prefix, after }: Args<'browse.keys'>): Promise<object> {
+    const parts = partsOf(replica.state as ShardState);
     const from = after === null || after < prefix ? prefix : `${after}\0`;
     let found: { key: string; part: Part }[] = [];
     let count = 0;
@@ -121,7 +121,7 @@ export class Browsing {
     const stored = await this.#stored(part, key);
     return {
       label: this.#label(key),
-      version: stored?.version ?? member.membership.version,
+      version: stored?.version ?? member.replica.version,
       state: stored ? this.#shown(stored.state, isWhole ? Infinity : charsMax.value) : null,
       timers: some(timersOfActor(member, part, key).map((timer) => this.#timer(member, timer))),
       inbox: nothing,
@@ -227,7 +227,7 @@ function firstKeys(keys: Iterable<string>, from: string, prefix: string): string
 }
 
 /** The next timers of a keyed actor. */
-function timersOfActor({ membership: { systemState } }: LocalMember, part: Part, key: string) {
+function timersOfActor({ replica: { systemState } }: LocalMember, part: Part, key: string) {
   const all = [...timersOf(part.timers, key)].flatMap(
     (name) => systemState?.timers.named(nameInShard(key, name)) ?? [],
   );

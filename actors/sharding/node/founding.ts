@@ -68,7 +68,7 @@ function sourceOf(sharding: Sharding, { slots, name }: PlacementState, first: nu
   const before = shards[firstOf(slots, first - 1)] as LocalShard;
   const parent = parentOf(slots, first);
   const isCurrent = isInEpoch(historyOf(before), parent?.recorded);
-  const { state, version = 0 } = before.member?.membership ?? {};
+  const { state, version = 0 } = before.member?.replica ?? {};
   const parting = isCurrent ? (state as ShardState).parting : undefined;
   const isGivenUp = phase === 'given-up';
   // a backup must not get the child without the parent's split

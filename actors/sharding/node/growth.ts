@@ -90,7 +90,7 @@ export class Growth {
       // each half may still be too large
       this.#changed.add(first);
       // the child's empty outbox would let more sends in, which only wait behind the parent's
-      if (isBacklogged(head.member?.membership.systemState)) continue;
+      if (isBacklogged(head.member?.replica.systemState)) continue;
       if (hosts === state.hosts.size && isStill(state.slots[first] as Slot)) this.#split(head, why);
     }
     if (this.#changed.size + this.#streaks.size > 0) this.#reviewLater();
@@ -110,9 +110,9 @@ export class Growth {
   }
 
   #whyLarge({ member, number: first }: LocalShard, next: number, hasRoom: boolean): string | undefined {
-    if (member?.membership.view?.rank !== 0) return undefined;
+    if (member?.replica.view?.rank !== 0) return undefined;
     for (let shard = first; shard < next; shard++) if (this.#bytes[shard] === undefined) this.#changed.add(shard);
-    if (4 * (member.membership.systemState?.timers.size ?? 0) > timersMax) return 'it has many timers';
+    if (4 * (member.replica.systemState?.timers.size ?? 0) > timersMax) return 'it has many timers';
     const most = storedBytesMax[hasRoom ? 'spreading' : 'otherwise'];
     // without the engine they are all in memory
     if (storedBytesOf(member) > (member.host.disk?.stores.lacksEngine ? groupBytesMax : most))
@@ -142,7 +142,7 @@ export function hasBulk({ heads }: Sharding): boolean {
 }
 
 function storedBytesOf(member: LocalShard['member']): number {
-  return member ? totalOf(member.host.tablets, servedTablets(member.membership.state), 'bytes') : 0;
+  return member ? totalOf(member.host.tablets, servedTablets(member.replica.state), 'bytes') : 0;
 }
 
 function residentOf(shared: unknown): unknown {

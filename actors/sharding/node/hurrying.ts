@@ -18,7 +18,7 @@ export function smallAmong({ shards }: Sharding, { slots, terms }: PlacementStat
     const { phase, holders, staying } = slots[number] as Slot;
     const isBack = phase === 'begun' && holders.length === 0 && status !== null && status !== 'stuck';
     if (!isBack || !terms?.isDurable || staying.length >= terms.replicas) return [];
-    return sizeOf(shards[number]?.member?.membership.state, share) < share ? [number] : [];
+    return sizeOf(shards[number]?.member?.replica.state, share) < share ? [number] : [];
   });
 }
 

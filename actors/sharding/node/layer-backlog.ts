@@ -20,7 +20,7 @@ type Totals = ReturnType<LayerMonitor['totals']>;
 export function backlogOf({ host, settings, shards }: Sharding, head: LocalShard): LayerBacklog | undefined {
   const { member } = head;
   const monitor = settings.layer?.monitor;
-  const state = member?.membership.state as ShardState | undefined;
+  const state = member?.replica.state as ShardState | undefined;
   if (!monitor || !member || state?.shared === undefined) return undefined;
   const parts = partsOf(state);
   const failureAt = (offset: number, kept: KeptMessage): Failure =>

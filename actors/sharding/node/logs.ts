@@ -55,7 +55,7 @@ export class ShardLogs {
     const { host, isLeaving } = this.sharding;
     const slot = slots[number];
     if (!slot || member || isLeaving || isAssigned(slot, host.incarnation.id)) return false;
-    if (host.disk?.journals.has(group)) {
+    if (host.disk?.wals.has(group)) {
       this.sharding.wake(pollMillis);
       return false;
     }

@@ -71,7 +71,7 @@ function isInTheWay(member: LocalMember, { phase }: Slot): boolean {
  * True if the shard loses nothing with this member. Without holders it may have the last copy, as when its node comes
  * back from a partition. And a holder that has just died may be missing from its view before the placement knows.
  */
-function isSpare({ membership: { view } }: LocalMember, { holders }: Slot): boolean {
+function isSpare({ replica: { view } }: LocalMember, { holders }: Slot): boolean {
   return holders.length > 0 && holders.every((node) => view?.members.some(({ id }) => id === node) ?? true);
 }
 
@@ -114,10 +114,10 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
       const cause = host.refusals.get(shard.group) ?? host.faults.get(shard.group);
       shard.clash = cause?.includes(why) ? new GroupRefused(settings.name, why) : undefined;
       // the holders may have dropped a key that kept the shard from being sent
-      const triesAgain = hasFailed && !shard.hasFailed && member.membership.view === undefined;
+      const triesAgain = hasFailed && !shard.hasFailed && member.replica.view === undefined;
       shard.hasFailed = hasFailed;
       if (triesAgain) return sharding.wake();
-      if (hasFailed || member.membership.view === undefined) shard.pausedUntil = host.runtime.now() + retryMillis;
+      if (hasFailed || member.replica.view === undefined) shard.pausedUntil = host.runtime.now() + retryMillis;
       if (hasFailed) shard.avoidedUntil = host.runtime.now() + avoidMillis;
       sharding.wake();
     },

@@ -158,8 +158,8 @@ async function readObjects({ host, settings }: Sharding, head: LocalShard, query
   const isCutOff = host.incarnation.core?.quorate === false;
   if (isCutOff && query.mustBeCurrent)
     throw new RequestFailed('missing', `${host.incarnation.id} is cut off from the others, and may be out of date`);
-  const read = async ({ shared = layer.shared(), actors }: Part, { membership }: LocalMember): Promise<object> => ({
-    held: query.shard === head.number ? heldSendsIn(membership.systemState) : 0,
+  const read = async ({ shared = layer.shared(), actors }: Part, { replica }: LocalMember): Promise<object> => ({
+    held: query.shard === head.number ? heldSendsIn(replica.systemState) : 0,
     ...(await page(shared, actors, query)),
   });
   const found = await readShard(head, query.shard, (part, member) =>
@@ -172,7 +172,7 @@ async function readObjects({ host, settings }: Sharding, head: LocalShard, query
 
 async function keysIn(
   { settings }: Sharding,
-  { membership: { listings } }: LocalMember,
+  { replica: { listings } }: LocalMember,
   part: Part,
   { after, prefix }: Page,
 ): Promise<object> {
@@ -183,7 +183,7 @@ async function keysIn(
 
 function actorIn(member: LocalMember, state: Part, key: string): ActorRow | null {
   if (!state.actors.has(key)) return null;
-  const { systemState, version } = member.membership;
+  const { systemState, version } = member.replica;
   const timers = [...timersOf(state.timers, key)].flatMap((name) => {
     const timer = systemState?.timers.named(nameInShard(key, name));
     if (!timer) return [];

@@ -61,8 +61,8 @@ export function reportOf(sharding: Sharding, state: PlacementState, found: reado
 /** See `Report.intact`. An empty state may itself be from a lineage that has given way. */
 function isIntact({ host, shards }: Sharding, first: number): boolean {
   const { group, member } = shards[first] as LocalShard;
-  const isWritten = (member?.membership.state as ShardState | undefined)?.isWritten === true;
-  return isWritten && host.disk?.journals.get(group)?.current?.cursor.view?.history.forced === 0;
+  const isWritten = (member?.replica.state as ShardState | undefined)?.isWritten === true;
+  return isWritten && host.disk?.wals.get(group)?.current?.cursor.view?.history.forced === 0;
 }
 
 /** A leaver's shards may wait their turn behind transfers that it cannot see. An empty report tells it that those move. */
@@ -105,7 +105,7 @@ function newsOf(sharding: Sharding, shard: LocalShard, slot: Slot): ReplicaStatu
   // a group without a width holds one shard, and is nobody's child
   const isStray = slot.isGathering && history?.width === undefined;
   if (history && !isStray && continues(history, slot.recorded, sharding.settings.isDurable)) {
-    const isOldest = shard.member?.membership.view?.rank === 0;
+    const isOldest = shard.member?.replica.view?.rank === 0;
     return !isHolder || (isAhead(history, slot.recorded) && isOldest)
       ? flushedHistory(sharding, shard, history)
       : undefined;

@@ -85,17 +85,17 @@ function isOpen(sharding: Sharding, head: LocalShard): boolean {
   if (!slot || !isInEpoch(historyOf(head), slot.recorded) || slot.isGathering || slot.overreaches) return false;
   if (name === undefined || slot.recorded?.width !== undefined) return true;
   // an empty group without a width may be a stray, which only the first group can tell
-  const { isWritten } = must(head.member, 'the member of a shard').membership.state as ShardState;
+  const { isWritten } = must(head.member, 'the member of a shard').replica.state as ShardState;
   return isWritten || slots?.[0]?.recorded !== undefined || sharding.shards[0]?.isRefusing === true;
 }
 
 /** Undefined if no crash can take the member's present state back. Otherwise resolves with whether that has come about. */
 function untilSafe(member: LocalMember): Promise<boolean> | undefined {
-  const { host, group, membership } = member;
+  const { host, group, replica } = member;
   const durability = host.incarnation.core?.groups.get(group)?.durability;
-  if (!member.isDurable || (durability && onAllDisks(durability) >= membership.position)) return undefined;
+  if (!member.isDurable || (durability && onAllDisks(durability) >= replica.position)) return undefined;
   return flush(outside(member.ref)).then(
-    () => member.membership === membership,
+    () => member.replica === replica,
     () => false,
   );
 }
@@ -252,7 +252,7 @@ export class Route implements ShardRoute {
       lags = !isCaughtUp && !(isPlain && at.wedged) && mayLag(this.sharding.settings, part, key);
       if (lags) return undefined;
       isRead = true;
-      const { version } = member.membership;
+      const { version } = member.replica;
       const store = storeOf(this.sharding.settings, part);
       // a layer presents copies of packed states, so those can wait for the disks (rule Z13)
       const isPacked = this.sharding.settings.layer?.present !== undefined;

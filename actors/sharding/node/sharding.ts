@@ -115,26 +115,22 @@ export class LocalShard {
 
 /** The placement, if this node's member has its current state. */
 export function currentPlacement({ placement }: Sharding): PlacementState | undefined {
-  return isSettled(placement) && placement.membership.view ? (placement.membership.state as PlacementState) : undefined;
+  return isSettled(placement) && placement.replica.view ? (placement.replica.state as PlacementState) : undefined;
 }
 
 /** The last placement that this node has had. */
 export function knownPlacement({ placement }: Sharding): PlacementState | undefined {
-  return placement.membership.state as PlacementState | undefined;
+  return placement.replica.state as PlacementState | undefined;
 }
 
 /** The history of this node's replica of a shard; undefined unless it has a current one. */
 export function historyOf({ member }: LocalShard): History | undefined {
-  return member && isSettled(member) && member.membership.view
-    ? (member.membership.state as ShardState).history
-    : undefined;
+  return member && isSettled(member) && member.replica.view ? (member.replica.state as ShardState).history : undefined;
 }
 
 /** True while this node's replica has a version whose code the program lacks: see `ShardLayer.earlierVersions`. */
 export function lacksCode({ settings }: Sharding, { member }: LocalShard): boolean {
-  return (
-    !!member && isSettled(member) && !settings.versions.some(({ version }) => version === member.membership.version)
-  );
+  return !!member && isSettled(member) && !settings.versions.some(({ version }) => version === member.replica.version);
 }
 
 /** True if the shards are durable. A process that only calls need not say so itself. */
@@ -154,7 +150,7 @@ export function labelOf({ settings }: Sharding, key: string): string {
 
 /** This node's replica of a shard, if it has one. */
 export function partOf({ head, number }: LocalShard): Part | undefined {
-  const state = head.member?.membership.state as ShardState | undefined;
+  const state = head.member?.replica.state as ShardState | undefined;
   return state && partAt(state, number - head.number);
 }
 

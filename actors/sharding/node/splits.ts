@@ -32,9 +32,7 @@ export class Splits {
       return;
     }
     const step =
-      history &&
-      member?.membership.view?.rank === 0 &&
-      stepOf(slots, number, history, member.membership.state as ShardState);
+      history && member?.replica.view?.rank === 0 && stepOf(slots, number, history, member.replica.state as ShardState);
     if (step && this.#isDue(shard, history)) ifPossible(() => send(member, step, 'total', true));
   }
 

@@ -44,7 +44,7 @@ export function canServe(member: LocalMember): boolean {
 export class Service {
   readonly #ending = new AbortController();
   readonly signal: AbortSignal = this.#ending.signal;
-  protected readonly membership: LocalMember['membership'];
+  protected readonly replica: LocalMember['replica'];
 
   constructor(
     readonly sharding: Sharding,
@@ -52,18 +52,18 @@ export class Service {
     /** The shard's place in the group. */
     protected readonly offset = 0,
   ) {
-    this.membership = member.membership;
+    this.replica = member.replica;
   }
 
   /** The group's state. */
   get state(): ShardState {
-    return this.membership.state as ShardState;
+    return this.replica.state as ShardState;
   }
 
   /** Ends the service unless it may go on, and tells whether it does. */
   check(isWanted = true): boolean {
     if (this.signal.aborted) return false;
-    const isServing = isWanted && this.member.membership === this.membership && canServe(this.member);
+    const isServing = isWanted && this.member.replica === this.replica && canServe(this.member);
     if (isServing && partAt(this.state, this.offset)) return true;
     this.#ending.abort(new Error(`this process no longer serves '${this.member.group}'`));
     this.sharding.wake();

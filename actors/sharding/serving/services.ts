@@ -160,7 +160,7 @@ export class Services implements LayerPort {
     const offset = shard - first;
     if (!running || !member || sharding.end) return undefined;
     if (service === 'term') return running.terms?.wake(offset);
-    if (service !== 'watch' || !canServe(member) || !partAt(member.membership.state as ShardState, offset))
+    if (service !== 'watch' || !canServe(member) || !partAt(member.replica.state as ShardState, offset))
       return undefined;
     const watched = running.watched.getOrInsertComputed(offset, () => new Watched(sharding, member, offset));
     return watched.check() ? watched : undefined;

@@ -55,7 +55,7 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
   }
 
   get version(): number {
-    return this.membership.version;
+    return this.replica.version;
   }
 
   get shared(): unknown {
@@ -63,10 +63,10 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
   }
 
   get backlog(): number {
-    const { unconfirmed = 0, unconfirmedWeight = 0 } = this.membership.systemState ?? {};
+    const { unconfirmed = 0, unconfirmedWeight = 0 } = this.replica.systemState ?? {};
     return (
       (2 * Math.max(unconfirmed / sendsMax, unconfirmedWeight / sendsBytesMax)) /
-      outboxSharesOf(this.membership.systemState)
+      outboxSharesOf(this.replica.systemState)
     );
   }
 

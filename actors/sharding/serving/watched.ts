@@ -174,7 +174,7 @@ export class Watched extends Service {
       if (!part) return [];
       const store = storeOf(this.sharding.settings, part);
       const encode = (actors: Part['actors']): ToWatcher[] =>
-        keys.map((key) => [key, this.#encoded(actors.has(key) ? [actors.get(key), this.membership.version] : [], key)]);
+        keys.map((key) => [key, this.#encoded(actors.has(key) ? [actors.get(key), this.replica.version] : [], key)]);
       const found = store ? statesIn(store, keys).then(encode) : encode(part.actors);
       if (viewed.length === 0) return found;
       return Promise.all([found, this.#changedViews(part, takeStale(subscriber, viewed))]).then((all) => all.flat());

@@ -69,7 +69,7 @@ export class KeyedCall implements KeyedContext<unknown> {
       timers.delete(key);
       actors.delete(key);
     } else if (actors.size < actors.set(key, result === undefined ? before : result).size) {
-      memberOfCall(call.#ctx).membership.listings.noteAdded(actors, key);
+      memberOfCall(call.#ctx).replica.listings.noteAdded(actors, key);
     }
     call.#phase = 'ended';
     return call.#state;
@@ -118,7 +118,7 @@ export class KeyedCall implements KeyedContext<unknown> {
 
   get source(): string {
     const { client, from } = this.#ctx;
-    const cursors = memberOfCall(this.#ctx).membership.systemState?.cursors;
+    const cursors = memberOfCall(this.#ctx).replica.systemState?.cursors;
     return client?.id ?? (this.isOwn ? undefined : cursors?.get(from.id)?.counter.source) ?? from.id;
   }
 

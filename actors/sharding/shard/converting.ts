@@ -23,9 +23,9 @@ export function withStores({ isDurable, layer }: Settings, empty: ShardState): S
 }
 
 /** True if the next claim of this member should convert. The member must have a state. */
-export function isToConvert({ isDurable, membership }: LocalMember, settings: Settings): boolean {
+export function isToConvert({ isDurable, replica }: LocalMember, settings: Settings): boolean {
   if (!isDurable || !settings.layer?.convert) return false;
-  return partsOf(membership.state as ShardState).some((part) => !storeOf(settings, part));
+  return partsOf(replica.state as ShardState).some((part) => !storeOf(settings, part));
 }
 
 /** Converts each shard that has no store yet. Readers meanwhile find each whole, in one form or the other. */

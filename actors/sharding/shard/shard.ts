@@ -106,7 +106,7 @@ export function shardFunction(
       return next;
     }
     confirmAsHeld(ctx, offset);
-    if (timer !== undefined && !memberOfCall(ctx).membership.systemState?.timers.named(nameInShard(key, timer))?.every)
+    if (timer !== undefined && !memberOfCall(ctx).replica.systemState?.timers.named(nameInShard(key, timer))?.every)
       dropTimer(part.timers, key, timer);
     state.isWritten = true;
     watch?.(ctx, name.shard + offset, key, isCommit ? given : undefined);
@@ -219,7 +219,7 @@ function obey(
       show(actors.has(command[2]) ? [ctx.position, actors.get(command[2]), ctx.version] : [ctx.position]);
       break;
     case 'keys':
-      show(memberOfCall(ctx).membership.listings.pageOf(actors, command[2], command[3]));
+      show(memberOfCall(ctx).replica.listings.pageOf(actors, command[2], command[3]));
       break;
     case 'count':
       show(actors.size);
@@ -264,7 +264,7 @@ export function shardProps(settings: Settings, touched?: TouchedKeys): Replicate
     initialStateFunc: emptyShard,
     onView(state, { joined }, ctx) {
       const member = memberOfCall(ctx);
-      const { id } = must(member.membership.viewInfo, 'the view of a call');
+      const { id } = must(member.replica.viewInfo, 'the view of a call');
       // a joiner knows no earlier keys
       if (digests > 0) touched?.reset(state);
       takeBequest(member, state);

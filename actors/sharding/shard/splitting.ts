@@ -33,7 +33,7 @@ export function split(member: LocalMember, state: ShardState, { shard, shards }:
   for (const part of parts) part.firstEpoch ??= history.origin;
   const timers = parts.flatMap((part) => namesInShard(part.timers));
   const bequest = bequeath(member, at - shard, timers, (key) => shardOf(key, shards) >= at);
-  const { position } = member.membership.call ?? member.membership;
+  const { position } = member.replica.call ?? member.replica;
   state.parting = {
     first: at,
     parts,

@@ -170,7 +170,7 @@ secondTier.serial('replicas raise no alarm while members join, leave, are killed
       [],
     );
   }
-  t.is(memberOf(a.ref).membership.comparing.digests.size, 0);
+  t.is(memberOf(a.ref).replica.comparing.digests.size, 0);
 });
 
 secondTier.serial(

@@ -21,7 +21,7 @@ import { encode } from '../../../actors/storage/codec/encoder.js';
 import { memberOf } from '../../../actors/groups/host/registry.js';
 import type { LocalMember } from '../../../actors/groups/host/host.js';
 import { internal, kindVerdict } from '../../../actors/storage/codec/internal.js';
-import { clearOmissions, Membership, omissionsOf } from '../../../actors/groups/host/replica/replica.js';
+import { clearOmissions, Replica as ReplicaState, omissionsOf } from '../../../actors/groups/host/replica/replica.js';
 import { takeVerdicts } from '../../../actors/groups/member/repairing/omissions.js';
 import { noRefs } from '../../../actors/storage/codec/wire-format.js';
 import type { Delivery } from '../../../lib/events.js';
@@ -122,7 +122,7 @@ function upTo(count: number, without: readonly number[] = []): number[] {
 
 /** Whether nothing waits to be told or compared. */
 function isSettled({ ref }: Replica): boolean {
-  const { polls, toTell, awaited, isTelling } = omissionsOf(memberOf(ref).membership);
+  const { polls, toTell, awaited, isTelling } = omissionsOf(memberOf(ref).replica);
   return polls.size + toTell.size + awaited.size === 0 && !isTelling;
 }
 
@@ -198,7 +198,7 @@ for (const name of ['b', 'everybody'] as const) {
       isSlow = true;
       dispatch(c.ref, 7);
       // a is told before it has it; it asks another for it soon
-      while (omissionsOf(memberOf(a.ref).membership).awaited.size === 0) await new Promise(setImmediate);
+      while (omissionsOf(memberOf(a.ref).replica).awaited.size === 0) await new Promise(setImmediate);
       isSlow = false;
       if (name === 'b') {
         await eventually(() => b.statuses.at(-1) === 'left', 'b stops');
@@ -288,7 +288,7 @@ secondTier.serial(
     for (const { ref, lines, statuses } of replicas) {
       t.is(statuses.at(-1), 'active');
       t.is(memberOf(ref).dropped, count);
-      const told = memberOf(ref).membership.position - count;
+      const told = memberOf(ref).replica.position - count;
       t.true(told > 0 && told < count / 4, `${told} multicasts tell of ${count}`);
       t.true(lines.filter((line) => line.includes('cannot be decoded')).length < 20);
     }
@@ -296,11 +296,11 @@ secondTier.serial(
 );
 
 test('a joiner says that it never had the messages from before its time, and waits for no reports on them', (t) => {
-  const membership = new Membership(false);
-  clearOmissions(membership.comparing, 5);
-  const omissions = omissionsOf(membership);
+  const replica = new ReplicaState(false);
+  clearOmissions(replica.comparing, 5);
+  const omissions = omissionsOf(replica);
   const view = { members: ['a#1', 'b#2', 'c#3'].map((id) => ({ id, joined: 1 })) };
-  const member = { membership, outbox: { node: 'c#3' }, phase: 'joining' } as unknown as LocalMember;
+  const member = { replica, outbox: { node: 'c#3' }, phase: 'joining' } as unknown as LocalMember;
   const say = (said: unknown): void => {
     const payload = internal(kindVerdict, encode(said, noRefs));
     takeVerdicts(member, { payload, from: view.members[1], view } as unknown as Delivery);

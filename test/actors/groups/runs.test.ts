@@ -54,7 +54,7 @@ test('each call has a context of its own, and the member keeps count', async (t)
   const members = await pair(t, (log, n, ctx) => (contexts.push(ctx), append(log, n)));
   for (const n of burst) dispatch(members.refs[0], n);
   await read(members.refs[0], (log) => log);
-  t.like(memberOf(members.refs[0]).membership, { position: burst.length, time: contexts.at(-1)?.time });
+  t.like(memberOf(members.refs[0]).replica, { position: burst.length, time: contexts.at(-1)?.time });
   await read(members.refs[1], (log) => log, { linearizable: true });
   for (const name of ['a', 'b'])
     t.deepEqual(

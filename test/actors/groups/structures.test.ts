@@ -203,7 +203,7 @@ interface Order {
 type Orders = readonly Order[];
 const collect = (state: Orders, order: Order): Orders => [...state, order];
 const order = (sku: string, n: number): Order => ({ sku, n, tags: [{ tag: sku }] });
-const tableOf = (ref: Ref<never>) => memberOf(ref).membership.structures as StructureTable;
+const tableOf = (ref: Ref<never>) => memberOf(ref).replica.structures as StructureTable;
 const structuresOf = (ref: Ref<never>) => tableOf(ref).reader.structures.map((keys) => keys.join());
 
 function sendMany(ref: GroupRef<Order, Orders>, sku: string, count: number): void {
@@ -338,7 +338,7 @@ test.serial('plain groups have a table too; FIFO multicasts and custom codecs us
         ['one', 'two'].flatMap((sku) => Array.from({ length: 41 }, (_, n) => order(sku, n))),
       );
       if (structures) t.deepEqual([...structuresOf(ref)].sort(), structures);
-      else t.is(memberOf(ref).membership.structures, undefined);
+      else t.is(memberOf(ref).replica.structures, undefined);
     }
   }
   t.is(encoded.length, 82);

@@ -274,7 +274,7 @@ function catchUncaught(env: Environment): unknown[] {
 
 /** `ctx.shared` of the only shard of `shelves`. */
 function sharedAt(system: Ref<never>): object {
-  return (hostOf(system).members.get('shelves+0of1')?.membership.state as { shared: object }).shared;
+  return (hostOf(system).members.get('shelves+0of1')?.replica.state as { shared: object }).shared;
 }
 
 test('a state or a result that cannot be committed names its method and its user', async (t) => {

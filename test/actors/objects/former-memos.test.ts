@@ -92,7 +92,7 @@ withRelease('a repetition after the switch gets the answers of its try before it
   await domain.advance(1000);
   t.deepEqual([runs, await list('voucher'), await list('card')], [2, [1], []]);
   // the first run might still make the last call
-  const state = thawedShard(hostOf(domain.node('a').system).members.get(group)?.membership.state) as ShardState;
+  const state = thawedShard(hostOf(domain.node('a').system).members.get(group)?.replica.state) as ShardState;
   t.is([...(state.shared as Shared).memos.values()].filter(({ ticket }) => ticket).length, 1);
 });
 

@@ -117,7 +117,7 @@ export async function started(
     list: (key: string): Promise<unknown[]> => domain.until(lists.of(key).list()),
     /** A holder's replica of the shard. */
     replica: (node = coordinator) =>
-      thawedShard(hostOf(domain.node(node).system).members.get('lists+0of1')?.membership.state) as ShardState & {
+      thawedShard(hostOf(domain.node(node).system).members.get('lists+0of1')?.replica.state) as ShardState & {
         shared: Shared;
       },
     /** Expects a {@link CallFailed}. */

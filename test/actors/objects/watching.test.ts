@@ -39,8 +39,8 @@ for (const option of ['linearizable', 'lease'])
     await domain.advance(500);
     for (const node of nodes) domain.disk(node).syncDelay = [200, 200];
     void Promise.allSettled([lists.of('k').add(2)]);
-    const { position } = member.membership;
-    await domain.until(() => member.membership.position > position);
+    const { position } = member.replica;
+    await domain.until(() => member.replica.position > position);
     const since = domain.now;
     t.deepEqual(await look(), [1, 2]);
     // a power loss may spare a write by luck

@@ -79,7 +79,7 @@ secondTier.serial('the logs of a node divide the messages between two snapshots'
   await domain.advance(2000);
   await writeAll(domain, Array<string>(1100).fill('k'), 1);
   await domain.expectConverged();
-  const journals = [...hostOf(domain.nodes[0]!.system).disk!.journals.values()];
+  const journals = [...hostOf(domain.nodes[0]!.system).disk!.wals.values()];
   t.true(journals.every(({ current }) => current!.cursor.messages <= 100));
 });
 

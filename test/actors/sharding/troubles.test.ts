@@ -44,7 +44,7 @@ secondTier('a shard that cannot be sent holds up no other move', async (t) => {
   const domain = await started(t, { nodes: 4, spawn: (system) => lists(system, { moves: 1 }) });
   const { shard, holders } = (await settled(domain)).shards.find((each) => each.holders.includes('d')) ?? t.fail();
   for (const name of holders) {
-    const { state } = hostOf(domain.node(name).system).members.get(`lists+${shard}of8`)?.membership ?? t.fail();
+    const { state } = hostOf(domain.node(name).system).members.get(`lists+${shard}of8`)?.replica ?? t.fail();
     Object.assign(state as object, { unsendable: lists });
   }
   domain.crash('d');

@@ -212,8 +212,8 @@ test.serial(
     const own = await testDomain({ groups, spawn: program('replicated', add, { restore }) });
     await t.throwsAsync(own.expectConverged(), { instanceOf: ReplicasDiffer });
     const domain = await testDomain({ groups, spawn: program('replicated', add) });
-    const { membership } = hostOf(domain.start('d').system).members.get('till')!;
-    Object.defineProperty(membership, 'state', { get: () => 7, set: () => undefined });
+    const { replica } = hostOf(domain.start('d').system).members.get('till')!;
+    Object.defineProperty(replica, 'state', { get: () => 7, set: () => undefined });
     await t.throwsAsync(domain.expectConverged(), { instanceOf: GuaranteeViolated });
   },
 );

@@ -106,7 +106,7 @@ secondTier(
       domain.simulation.preemption = 1 / 16;
       for (let n = 0; n < 20_000; n++) dispatch(domain.node('a').actors, n);
       await domain.advance(0);
-      t.is(memberOf(domain.node('a').actors).membership.state, 20_000);
+      t.is(memberOf(domain.node('a').actors).replica.state, 20_000);
       domain.stop();
       return cuts;
     };

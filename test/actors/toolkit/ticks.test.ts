@@ -28,7 +28,7 @@ test.serial('a deadline costs one multicast, the wait for it none, and the group
   t.is(multicasts(), before);
   await shop.advance(4000);
   t.deepEqual([[...a.keys()], multicasts()], [['late'], before + 1]);
-  t.true(members.every(({ membership }) => membership.systemState === undefined));
+  t.true(members.every(({ replica }) => replica.systemState === undefined));
 });
 
 test.serial('the next replica ticks when the oldest has crashed', async (t) => {

@@ -173,9 +173,7 @@ for (const [seed, millis] of sweep([
       let groups = 0;
       let wasLate = false;
       const isLate = (name: string): boolean =>
-        cluster
-          .host(name)
-          .disk!.scans.some(({ journal }) => journal.group === 'g' && (journal.draft ?? journal.current));
+        cluster.host(name).disk!.scans.some(({ wal }) => wal.group === 'g' && (wal.draft ?? wal.current));
       // their blank logs hold up each look
       const spawnOthers = async (rounds: number): Promise<void> => {
         for (let round = 0; round < rounds; round++) {

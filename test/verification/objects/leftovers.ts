@@ -28,10 +28,10 @@ type Held = [address: string, shared: ReturnType<typeof thawed>];
 
 /** The shards that a process holds, by their addresses. */
 function shardsAt(system: Ref<never>): Promise<Held[]> {
-  const shards = [...hostOf(system).members].flatMap(([group, { membership }]) => {
+  const shards = [...hostOf(system).members].flatMap(([group, { replica }]) => {
     const first = parseShardGroup(group);
-    if (!first || !membership.state) return [];
-    return partsOf(membership.state as ShardState).map(async ({ shared }, offset): Promise<Held> => [
+    if (!first || !replica.state) return [];
+    return partsOf(replica.state as ShardState).map(async ({ shared }, offset): Promise<Held> => [
       shardGroup(first.name, first.shard + offset, first.shards),
       thawed(await withAllRows(system, shared)),
     ]);

@@ -22,8 +22,8 @@ function beginRoughFaults(world: World): void {
 
 /** The test's own messages that a node's replica of a key has applied. */
 function appliedAt({ domain }: World, node: string, key: string): string[] {
-  return [...hostOf(domain.node(node).system).members.values()].flatMap(({ membership }) => {
-    const books = (membership.state as Partial<ShardState> | undefined)?.actors?.get(key) as Books | undefined;
+  return [...hostOf(domain.node(node).system).members.values()].flatMap(({ replica }) => {
+    const books = (replica.state as Partial<ShardState> | undefined)?.actors?.get(key) as Books | undefined;
     return books?.got.filter((id) => id.startsWith('test:')) ?? [];
   });
 }

@@ -244,7 +244,7 @@ export class World {
     const states = this.domain.nodes.flatMap(({ name: node, system, actors }) => {
       const member = hostOf(system).members.get(shardGroup(name, shard, this.plan.shards));
       const hasLeft = !actors.keyed && member?.phase.kind === 'leaving';
-      const state = node === gone || hasLeft ? undefined : (member?.membership.state as ShardState | undefined);
+      const state = node === gone || hasLeft ? undefined : (member?.replica.state as ShardState | undefined);
       return [...(state?.actors.values() ?? [])] as Books[];
     });
     return new Set(states.flatMap(({ got }) => got));

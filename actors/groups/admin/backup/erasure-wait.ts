@@ -30,7 +30,7 @@ export class ErasureWait {
     schedule(member);
     do await this.#pause();
     while (isBehind && !this.isOver());
-    const waits = servedTablets(member.membership.state).map((data) =>
+    const waits = servedTablets(member.replica.state).map((data) =>
       this.#leads(data).then(() => this.#questions(data)),
     );
     await Promise.all(waits);
@@ -53,10 +53,10 @@ export class ErasureWait {
   }
 
   async #neededChild(): Promise<string | undefined> {
-    const { group, host, membership } = this.member;
-    const first = partingShard(membership.state);
+    const { group, host, replica } = this.member;
+    const first = partingShard(replica.state);
     if (first === undefined) return undefined;
-    const parting = tabletsIn(membership.state).slice(servedTablets(membership.state).length);
+    const parting = tabletsIn(replica.state).slice(servedTablets(replica.state).length);
     const marks = await Promise.all(parting.map((data) => nextErasing(host.tablets.open(data))));
     return marks.some(Boolean) ? siblingOf(group, first) : undefined;
   }
@@ -75,7 +75,7 @@ export class ErasureWait {
   }
 
   #has(data: TabletData): boolean {
-    return !this.isOver() && servedTablets(this.member.membership.state).includes(data);
+    return !this.isOver() && servedTablets(this.member.replica.state).includes(data);
   }
 
   #pause(): Promise<void> {

@@ -136,13 +136,13 @@ function pin(
   if (!release) throw new RequestFailed('refused', `${id} pins nothing before backup.hold`);
   if (!config || config.number < least) throw new RequestFailed('failed', `${id} is behind the other nodes`);
   const unfit: { group: string; why: string }[] = [];
-  for (const [group, journal] of host.disk?.journals ?? []) {
-    const { current, isOver, incarnation } = journal;
+  for (const [group, wal] of host.disk?.wals ?? []) {
+    const { current, isOver, incarnation } = wal;
     const member = host.members.get(group);
     if (!current || isOver || incarnation !== host.incarnation || !member || !hasState(member)) continue;
     const isPresent = membershipIn(config.groups.get(group), id)?.joined === current.cursor.owner?.joined;
     if (!isPresent || pins.has(group)) continue;
-    const pinned = preparation?.isStale(member, journal)
+    const pinned = preparation?.isStale(member, wal)
       ? `${id} ${preparation.whyStale(member)}`
       : pinWithVolumes(host, current);
     if (typeof pinned === 'string') unfit.push({ group, why: pinned });
@@ -150,7 +150,7 @@ function pin(
   }
   const logs = [...pins].map(([group, { salt, bytes, volumes }]) => {
     const member = host.members.get(group);
-    const splitAt = member && hasTablets(member) ? splitPositionOf(member.membership.state) : undefined;
+    const splitAt = member && hasTablets(member) ? splitPositionOf(member.replica.state) : undefined;
     const needs = member && preparation?.childNeededBy(member);
     const summaries = volumes.map(({ summary }) => summary);
     return {

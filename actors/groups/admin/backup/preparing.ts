@@ -2,7 +2,7 @@
 import { hasState } from '../../../../lib/member-phase.js';
 import { siblingOf } from '../../../../lib/shard-names.js';
 import type { Host, LocalMember } from '../../host/host.js';
-import type { Journal } from '../../host/wal/write-ahead-log.js';
+import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { hasTablets } from '../../member/compaction/capturing.js';
 import { checkpointNow } from '../../member/compaction/snapshots.js';
 import { partingShard } from '../../../storage/store/keeping/stored-state.js';
@@ -13,9 +13,9 @@ export const preparingMillis = 1000;
 
 /** That of one node for one cut. */
 export class Preparation {
-  readonly #begun = new Set<Journal>();
+  readonly #begun = new Set<WriteAheadLog>();
   readonly #waits = new Map<LocalMember, ErasureWait>();
-  readonly #fresh = new Set<Journal>();
+  readonly #fresh = new Set<WriteAheadLog>();
   readonly #running = new Set<Promise<unknown>>();
   /** The groups at its start. */
   readonly #older: ReadonlySet<string>;
@@ -34,9 +34,9 @@ export class Preparation {
   /** Begins the checkpoints that are missing. Resolves with 0 if none goes on, or else with a number that rises with progress. */
   async advance(): Promise<number> {
     const { disk, members, runtime } = this.host;
-    for (const [group, journal] of disk?.journals ?? []) {
+    for (const [group, wal] of disk?.wals ?? []) {
       const member = members.get(group);
-      if (member && hasState(member) && hasTablets(member) && !this.#begun.has(journal)) this.#begin(member, journal);
+      if (member && hasState(member) && hasTablets(member) && !this.#begun.has(wal)) this.#begin(member, wal);
     }
     await new Promise<void>((resolve) => {
       runtime.after(preparingMillis, resolve, 'background');
@@ -46,8 +46,8 @@ export class Preparation {
   }
 
   /** True if this log needs a checkpoint, and has had none. */
-  isStale(member: LocalMember, journal: Journal): boolean {
-    return hasTablets(member) && !this.#fresh.has(journal) && (this.#begun.has(journal) || !this.#isChild(member));
+  isStale(member: LocalMember, wal: WriteAheadLog): boolean {
+    return hasTablets(member) && !this.#fresh.has(wal) && (this.#begun.has(wal) || !this.#isChild(member));
   }
 
   /** What holds a stale log up, and the remedy. */
@@ -69,26 +69,26 @@ export class Preparation {
       const wait = this.#waits.get(parent);
       // then the child has to erase first
       if (wait && (!wait.isDone || wait.neededChild === group)) return false;
-      const first = partingShard(parent.membership.state);
+      const first = partingShard(parent.replica.state);
       return first !== undefined && siblingOf(parent.group, first) === group;
     });
   }
 
-  #begin(member: LocalMember, journal: Journal): void {
+  #begin(member: LocalMember, wal: WriteAheadLog): void {
     const onProgress = (): void => void (this.#progress += 1);
-    const wait = new ErasureWait(member, () => this.#isOver || journal.isOver, onProgress);
+    const wait = new ErasureWait(member, () => this.#isOver || wal.isOver, onProgress);
     const work = wait
       .run()
       .then((isErased) => isErased && checkpointNow(member))
       // the member reports a failure of its disk itself
       .catch(() => false)
       .then((isDone) => {
-        if (isDone) this.#fresh.add(journal);
+        if (isDone) this.#fresh.add(wal);
         if (this.#older.has(member.group)) onProgress();
         this.#running.delete(work);
       });
     this.#waits.set(member, wait);
-    this.#begun.add(journal);
+    this.#begun.add(wal);
     this.#running.add(work);
   }
 }

@@ -136,7 +136,7 @@ export function guardOf(host: Host): Guard {
 
 /** True if the caller is the member's function during a replay of the log. It has sent its messages before. */
 export function isRepeating(member: LocalMember): boolean {
-  if (!member.membership.isRecovering) return false;
+  if (!member.replica.isRecovering) return false;
   const inside = calls.getStore()?.member;
   return trusted === member || (inside?.host === member.host && inside.group === member.group);
 }
@@ -152,7 +152,7 @@ export function applyingMember(): LocalMember | undefined {
 
 /** True if the caller is in the function of a group that gets sends. A backlog may be waiting for that function. */
 export function isInTarget(): boolean {
-  return (applyingMember()?.membership.systemState?.counters.size ?? 0) > 0;
+  return (applyingMember()?.replica.systemState?.counters.size ?? 0) > 0;
 }
 
 /** The members that have been warned of {@link warnIfRepeated}. */
@@ -164,7 +164,7 @@ const warned = new WeakSet<LocalMember>();
  */
 export function warnIfRepeated(target: string): void {
   const member = applyingMember();
-  if (!member || member.membership.call?.mine !== false || member.group === target) return;
+  if (!member || member.replica.call?.mine !== false || member.group === target) return;
   if (member.settings.kind !== 'replicated' || warned.has(member)) return;
   warned.add(member);
   member.log.warn(

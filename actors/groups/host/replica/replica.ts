@@ -29,7 +29,7 @@ export interface HistoryPoint {
 }
 
 /** One unbroken membership of a node in a group. */
-export class Membership {
+export class Replica {
   /** The actor's state. In a replicated group it is the group's state only if its phase says so. */
   state: unknown;
   /** The version of that state, and the last attempt to upgrade it: see member/versions/switching.ts. */
@@ -57,7 +57,7 @@ export class Membership {
   /** The position of the last marker, and the counts of timers and sends there: see member/composing/warnings.ts. */
   atMarker: readonly [position: number, counts: string] | undefined;
   /** Set from the first chunk of a transfer or snapshot until the chunk with which the user's state begins. */
-  pages: (Pick<Membership, 'systemState' | 'failed'> & { push(chunk: Uint8Array): void }) | undefined;
+  pages: (Pick<Replica, 'systemState' | 'failed'> & { push(chunk: Uint8Array): void }) | undefined;
   /** With a trace: the hash of those chunks so far. */
   pagesHash: Hash | undefined;
   /** Only a group of shards has any. */
@@ -195,6 +195,6 @@ export function clearOmissions(comparing: Comparing, since: number): void {
 }
 
 /** The omissions of a membership. Most groups never have any, so they are made on first use. */
-export function omissionsOf({ comparing }: Membership): Omissions {
+export function omissionsOf({ comparing }: Replica): Omissions {
   return (comparing.omissions ??= new Omissions());
 }

@@ -29,10 +29,10 @@ const tellersMax = 8;
 
 /** The tables of a member; none while it has no state. If the user's function fails, one table says why. */
 export function summaryOf(member: LocalMember): readonly ShownTable[] {
-  const { behavior, membership } = member;
+  const { behavior, replica } = member;
   if (behavior.summary === undefined || !hasState(member)) return [];
   try {
-    return cutTables(behavior.summary(membership.state));
+    return cutTables(behavior.summary(replica.state));
   } catch (error) {
     const why = error instanceof Error ? error.message : textOf(error);
     return [{ title: 'The summary failed', columns: ['error'], rows: [[cutText(why)]], total: 1 }];
@@ -93,8 +93,8 @@ function* reportsFor(
   const shards: LocalMember[] = [];
   for (const [group, member] of host.members) {
     const hasBacklog = host.routes.get(group)?.backlog() !== undefined;
-    if (member.behavior.summary === undefined && !member.membership.systemState && !hasBacklog) continue;
-    const rank = member.membership.view?.rank ?? Infinity;
+    if (member.behavior.summary === undefined && !member.replica.systemState && !hasBacklog) continue;
+    const rank = member.replica.view?.rank ?? Infinity;
     if (host.routes.has(group)) {
       if (rank === 0) shards.push(member);
     } else if (mayEnter(host, observerIdentity, group)) {

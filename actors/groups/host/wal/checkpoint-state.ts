@@ -1,4 +1,4 @@
-/** What the journal of a group with stored rows remembers of its checkpoints: see member/compaction/checkpoints.ts. */
+/** What the WAL of a group with stored rows remembers of its checkpoints: see member/compaction/checkpoints.ts. */
 import type { TabletData } from '../../../storage/store/tablet-types.js';
 import type { Timer } from '../runtime/runtime.js';
 

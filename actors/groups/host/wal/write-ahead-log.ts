@@ -1,5 +1,5 @@
 /**
- * The journal: the write-ahead log of a durable member during one membership in its group (see membership.ts).
+ * The WAL: the write-ahead log of a durable member during one membership in its group (see membership.ts).
  *
  * A log file holds a snapshot, and the views and messages after it. One file is the *current* log. Beside it there may
  * be a *draft*, which is *published* and replaces it once it holds a whole state. Views and messages go into both, so
@@ -20,7 +20,7 @@ import type { Borrowing } from '../../../storage/store/row-transfers.js';
 import type { IncarnationState } from '../incarnation/incarnation-state.js';
 import { versionAt } from './log-versions.js';
 
-/** The open folder and journals of a node with the option `directory`. */
+/** The open folder and WALs of a node with the option `directory`. */
 export interface Disk {
   readonly folder: Folder;
   readonly stores: Stores;
@@ -29,15 +29,15 @@ export interface Disk {
   readonly stalls: Map<NodeId, { count: number; readonly since: number; at: number }>;
   /** The votes (Paxos acceptor state) that the node wrote last. Its next incarnation inherits them. */
   votes: Uint8Array | undefined;
-  /** The latest journal of each group. The next one waits until it is closed. */
-  readonly journals: Map<string, Journal>;
+  /** The latest WAL of each group. The next one waits until it is closed. */
+  readonly wals: Map<string, WriteAheadLog>;
   /** The running and waiting scans of the directory: see member/durable/scans.ts. */
   readonly scans: Scan[];
 }
 
 /** A group's request to scan the directory for its logs. */
 export interface Scan {
-  readonly journal: Journal;
+  readonly wal: WriteAheadLog;
   readonly domain: DomainId;
   readonly resolve: (files: readonly LogFile[] | undefined) => void;
   readonly reject: (error: unknown) => void;
@@ -77,8 +77,8 @@ class Stall {
   joinsInVain = 0;
 }
 
-/** The callbacks of a journal. */
-export interface JournalListener {
+/** The callbacks of a WAL. */
+export interface WalListener {
   now(): number;
   synced(progress: Pick<NodeEvent & { kind: 'synced' }, 'view' | 'position' | 'bytes'>): void;
   /** The last position that the actor's function has applied in this membership. */
@@ -87,7 +87,7 @@ export interface JournalListener {
   published(): void;
   /** The files are closed. It may be called again. */
   closed(): void;
-  /** Called once. The journal writes nothing more. */
+  /** Called once. The WAL writes nothing more. */
   failed(error: unknown): void;
 }
 
@@ -100,7 +100,7 @@ export function append(log: OpenLog, record: LogRecord): void {
 }
 
 /** The log files of one membership. */
-export class Journal {
+export class WriteAheadLog {
   /** The logs of earlier memberships, by path. */
   readonly old = new Map<string, OldLog>();
   /** The log that a restart would read; undefined until the first draft is published. */
@@ -152,8 +152,8 @@ export class Journal {
     readonly folder: Folder,
     readonly group: string,
     readonly incarnation: IncarnationState,
-    private readonly listener: JournalListener,
-    earlier: Journal | undefined,
+    private readonly listener: WalListener,
+    earlier: WriteAheadLog | undefined,
   ) {
     this.#work = earlier?.close() ?? Promise.resolve();
     this.stall.joinsInVain = earlier?.stall.joinsInVain ?? 0;
@@ -174,7 +174,7 @@ export class Journal {
     return this.#isDraftWhole;
   }
 
-  /** Runs work on the files after all earlier work. The journal fails if the work does. */
+  /** Runs work on the files after all earlier work. The WAL fails if the work does. */
   later(work: () => Promise<void>): void {
     this.#jobs += 1;
     this.#work = this.#work

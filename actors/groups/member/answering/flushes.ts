@@ -102,7 +102,7 @@ export function noteUnsettled(member: LocalMember, senders: readonly NodeId[]): 
 
 /** The member's node has begun a new incarnation. Call this before its membership ends. */
 export function noteAway(member: LocalMember): void {
-  const { viewInfo, position } = member.membership;
+  const { viewInfo, position } = member.replica;
   // in a component, the merge brings everything back
   if (viewInfo && !member.merging && (position > 0 || member.order !== 'total')) accountOf(member).view = viewInfo;
 }
@@ -118,7 +118,7 @@ export function noteBack(member: LocalMember, view: ViewInfo): void {
   if (!account) return;
   const { view: former, unsettled = [] } = account;
   // a bootstrapper has kept its state, or has noted the loss
-  if (former && !member.membership.bootstrapper) {
+  if (former && !member.replica.bootstrapper) {
     const isOther = former.domain !== view.domain || (former.groupId !== view.groupId && !member.isDurable);
     const gone = unsettled.filter((id) => !view.members.some((each) => each.id === id));
     if (isOther && member.settings.kind === 'replicated' && member.host.incarnation.forced === undefined)

@@ -12,11 +12,11 @@ function covers(one: HistoryPoint, other: HistoryPoint): boolean {
 }
 
 /** Resolves when this replica's present state is on all disks; undefined if it is. Unlike a flush, it reports no loss. */
-export function whenOnDisks({ membership }: LocalMember): Promise<void> | undefined {
+export function whenOnDisks({ replica }: LocalMember): Promise<void> | undefined {
   // a state that has just arrived or been replayed may lack its first view, which then covers it
-  const seen = { view: membership.viewInfo?.id ?? 0, position: membership.position };
-  if (membership.onDisks && covers(membership.onDisks, seen)) return undefined;
-  const reads = (membership.heldReads ??= []);
+  const seen = { view: replica.viewInfo?.id ?? 0, position: replica.position };
+  if (replica.onDisks && covers(replica.onDisks, seen)) return undefined;
+  const reads = (replica.heldReads ??= []);
   const last = reads.at(-1);
   if (last && covers(last.seen, seen)) return last.done.promise;
   const done = unwatched();
@@ -25,14 +25,14 @@ export function whenOnDisks({ membership }: LocalMember): Promise<void> | undefi
 }
 
 /** Called when all members have everything up to this point on disk. */
-export function releaseReads({ membership }: LocalMember, onDisks: HistoryPoint): void {
-  membership.onDisks = onDisks;
-  const reads = membership.heldReads;
+export function releaseReads({ replica }: LocalMember, onDisks: HistoryPoint): void {
+  replica.onDisks = onDisks;
+  const reads = replica.heldReads;
   const released = reads?.splice(0, reads.findLastIndex(({ seen }) => covers(onDisks, seen)) + 1);
   for (const { done } of released ?? []) done.resolve();
 }
 
 /** Called when the membership ends. It will never hear whether these states have reached the disks. */
-export function failHeldReads({ membership }: LocalMember, why: Error): void {
-  for (const { done } of membership.heldReads?.splice(0) ?? []) done.reject(why);
+export function failHeldReads({ replica }: LocalMember, why: Error): void {
+  for (const { done } of replica.heldReads?.splice(0) ?? []) done.reject(why);
 }

@@ -28,12 +28,12 @@ function place({ host, group, mailbox }: LocalMember, waiter: Waiter, index: Rea
   if (waiter.index !== index) waiter.enqueued = mailbox.enqueued;
 }
 
-function isAtIndex({ membership: { viewInfo, position } }: LocalMember, { index }: Waiter): boolean {
+function isAtIndex({ replica: { viewInfo, position } }: LocalMember, { index }: Waiter): boolean {
   return index === null || (viewInfo !== undefined && hasReached(index, viewInfo, position));
 }
 
 /** Notes the state with which the member answers a read under a lease. */
-export function traceLeasedRead({ host, group, membership: { viewInfo, position } }: LocalMember, since: number): void {
+export function traceLeasedRead({ host, group, replica: { viewInfo, position } }: LocalMember, since: number): void {
   host.incarnation.trace?.record({ e: 'leased', g: group, v: String(viewInfo?.id), pos: position, since });
 }
 

@@ -110,11 +110,11 @@ class CallContext implements ReplicatedContext<unknown> {
   }
 
   get recovering(): boolean {
-    return this.#member.membership.isRecovering;
+    return this.#member.replica.isRecovering;
   }
 
   get version(): number {
-    return this.#member.membership.version;
+    return this.#member.replica.version;
   }
 
   get rank(): number {
@@ -168,19 +168,19 @@ class CallContext implements ReplicatedContext<unknown> {
 
   /** A replay sends no reply, but compares it with the logged one. */
   #replyAgain(value: unknown): void {
-    if (this.#replied || !isRecorded(this.#member.membership.comparing)) return;
+    if (this.#replied || !isRecorded(this.#member.replica.comparing)) return;
     this.#replied = true;
     try {
       this.#note(encodedReply(this.#member, value));
     } catch (error) {
       // it has thrown the first time too, if the caller wanted a reply
-      const journal = this.#member.host.disk?.journals.get(this.#member.group);
-      if ((journal?.current ?? journal?.draft)?.cursor.thrown.has(this.position)) throw error;
+      const wal = this.#member.host.disk?.wals.get(this.#member.group);
+      if ((wal?.current ?? wal?.draft)?.cursor.thrown.has(this.position)) throw error;
     }
   }
 
   #note(reply: Uint8Array): void {
-    const { comparing, call } = this.#member.membership;
+    const { comparing, call } = this.#member.replica;
     if (call === this && !this.#isPersonal && isRecorded(comparing)) noteReply(comparing, this.position, reply);
   }
 
@@ -213,8 +213,8 @@ class CallContext implements ReplicatedContext<unknown> {
 }
 
 /** The {@link CallReason} for a direct message that the member has just taken from its mailbox. */
-export function directOf({ group, mailbox, membership }: LocalMember): Direct {
-  const { position, time } = membership;
+export function directOf({ group, mailbox, replica }: LocalMember): Direct {
+  const { position, time } = replica;
   return { direct: mailbox.applied, group, position, time };
 }
 
@@ -245,7 +245,7 @@ export function contextOf(
   sender?: unknown,
 ): Context {
   if (member.versions && !('direct' in reason)) traceVersion(member, reason.position);
-  const { membership } = member;
-  const ctx = new CallContext(member, reason, membership.view as View, from, mine, (sender as Ref<unknown>) ?? nobody);
-  return (membership.call = ctx);
+  const { replica } = member;
+  const ctx = new CallContext(member, reason, replica.view as View, from, mine, (sender as Ref<unknown>) ?? nobody);
+  return (replica.call = ctx);
 }

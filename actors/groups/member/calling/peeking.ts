@@ -25,9 +25,9 @@ export function messagesAfter(member: LocalMember, current: Delivery): unknown[]
   return messages;
 }
 
-function* waitingAfter({ mailbox, membership }: LocalMember, { among }: Delivery): Iterable<Deliveries> {
+function* waitingAfter({ mailbox, replica }: LocalMember, { among }: Delivery): Iterable<Deliveries> {
   yield among;
-  for (const items of membership.stepsAhead ?? [mailbox.entries])
+  for (const items of replica.stepsAhead ?? [mailbox.entries])
     for (const item of items) if (item.kind === 'deliveries' && item !== among) yield item;
 }
 

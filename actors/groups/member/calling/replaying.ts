@@ -15,8 +15,8 @@ import { takeHold } from '../composing/hold.js';
 
 /** Calls `onView` for the member's current view. Throws or rejects as that does. */
 export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
-  const { behavior, membership } = member;
-  const { view, state } = membership;
+  const { behavior, replica } = member;
+  const { view, state } = replica;
   enterView(member, info);
   if (!behavior.onView || !view) return undefined;
   const result = call(member, behavior.onView, state, view, contextOf(member, info, view.coordinator, false));
@@ -28,7 +28,7 @@ export function applyMessage(member: LocalMember, item: Delivery): Promise<void>
   if (item.request?.repeated) return undefined;
   if (isSwitch(item)) return applySwitch(member, item);
   if (isInternal(item) && !isIndirect(item)) return void applyInternal(member, item);
-  const { view, state } = member.membership;
+  const { view, state } = member.replica;
   const message = messageIn(member, item);
   if (message === noMessage) return undefined;
   const ctx = contextOf(member, item, must(view?.members[item.fromRank], 'the sender'), false);
@@ -46,7 +46,7 @@ export function applyMessage(member: LocalMember, item: Delivery): Promise<void>
 
 /** The message that a multicast brings the actor's function, or `noMessage`. Call it once. Throws {@link NotDecodable}. */
 export function messageIn(member: LocalMember, item: Delivery): unknown {
-  if (member.membership.failed) noteRetried(member, member.membership.failed, item);
+  if (member.replica.failed) noteRetried(member, member.replica.failed, item);
   return isIndirect(item) ? takeIndirect(member, item) : decodePayload(member, item);
 }
 
@@ -59,7 +59,7 @@ export function applyInternal(member: LocalMember, item: Delivery): void {
 
 function adopt(member: LocalMember, result: unknown, otherwise: () => unknown): Promise<void> | undefined {
   if (isPromise(result)) return result.then((state) => adopt(member, state, otherwise));
-  member.membership.state = result === undefined ? otherwise() : result;
+  member.replica.state = result === undefined ? otherwise() : result;
   endCall(member);
   return undefined;
 }

@@ -25,8 +25,8 @@ export function beginsUndefined(
 
 /** The state after a message for which the function returned nothing. */
 export function stateWithout(member: LocalMember, item: Delivery, message: unknown): unknown {
-  const { settings, behavior, membership, host, group, ref } = member;
-  const { state } = membership;
+  const { settings, behavior, replica, host, group, ref } = member;
+  const { state } = replica;
   if (state === undefined || settings.kind === 'plain') return undefined;
   const count = ++member.returnedNothing;
   const { mayBeUndefined } = behavior;

@@ -1,19 +1,19 @@
 /** Copies a stored state for a snapshot. The rows' values are shared with the copy, so that is quick. */
 import { CheckpointState } from '../../host/wal/checkpoint-state.js';
 import type { LocalMember } from '../../host/host.js';
-import { append, type Journal, type OpenLog } from '../../host/wal/write-ahead-log.js';
+import { append, type WriteAheadLog, type OpenLog } from '../../host/wal/write-ahead-log.js';
 import { copyWith, isStored, servedTablets } from '../../../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../../../storage/store/tablet-types.js';
 
 /** True if the member's state has tablets. Only a shard's can: any other state is the user's. */
-export function hasTablets({ isDurable, host, group, membership }: LocalMember): boolean {
-  return isDurable && host.routes.has(group) && isStored(membership.state);
+export function hasTablets({ isDurable, host, group, replica }: LocalMember): boolean {
+  return isDurable && host.routes.has(group) && isStored(replica.state);
 }
 
 /** Names the state's volumes in the draft, and returns the copy to encode. Notes what to flush. Throws `DiskFailed`. */
-export function captureState({ host, membership }: LocalMember, journal: Journal, draft: OpenLog): unknown {
-  const { state, position } = membership;
-  const checkpoints = (journal.checkpoints ??= new CheckpointState());
+export function captureState({ host, replica }: LocalMember, wal: WriteAheadLog, draft: OpenLog): unknown {
+  const { state, position } = replica;
+  const checkpoints = (wal.checkpoints ??= new CheckpointState());
   const captured = new Map<TabletData, TabletData>();
   const copy = copyWith(state, (data) => {
     const capture = host.tablets.open(data).capture();

@@ -9,7 +9,7 @@ import { isSettled } from '../../../../lib/member-phase.js';
 import { familyOf } from '../../../storage/disk/names.js';
 import { type Host, type LocalMember, schedule } from '../../host/host.js';
 import { type Capture, CheckpointState } from '../../host/wal/checkpoint-state.js';
-import type { Journal } from '../../host/wal/write-ahead-log.js';
+import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { isConverting, servedTablets, tabletsIn, totalOf } from '../../../storage/store/keeping/stored-state.js';
 import { type Stores, volumeKey } from '../../../storage/store/keeping/stores.js';
 import { hasTablets } from './capturing.js';
@@ -34,27 +34,27 @@ const trickleMillis = { slowed: 10, full: 200 };
 /** A member that serves a stored state. */
 interface Keeper {
   readonly member: LocalMember;
-  readonly journal: Journal;
+  readonly wal: WriteAheadLog;
   readonly stores: Stores;
   readonly checkpoints: CheckpointState;
 }
 
 function keeperOf(member: LocalMember): Keeper | undefined {
   const { disk, incarnation } = member.host;
-  const journal = disk?.journals.get(member.group);
-  if (!disk || !journal?.current || journal.isOver || journal.incarnation !== incarnation) return undefined;
+  const wal = disk?.wals.get(member.group);
+  if (!disk || !wal?.current || wal.isOver || wal.incarnation !== incarnation) return undefined;
   if (!isSettled(member) || !hasTablets(member)) return undefined;
   // the first weighing must find all that is inherited
-  if (!journal.checkpoints && isConverting(member.membership.state)) return undefined;
-  return { member, journal, stores: disk.stores, checkpoints: (journal.checkpoints ??= new CheckpointState()) };
+  if (!wal.checkpoints && isConverting(member.replica.state)) return undefined;
+  return { member, wal, stores: disk.stores, checkpoints: (wal.checkpoints ??= new CheckpointState()) };
 }
 
 function keepersOf({ members }: Host): Keeper[] {
   return [...members.values()].flatMap((member) => keeperOf(member) ?? []);
 }
 
-function dirtyBytesOf({ member: { host, membership } }: Keeper): number {
-  return totalOf(host.tablets, servedTablets(membership.state), 'dirtyBytes');
+function dirtyBytesOf({ member: { host, replica } }: Keeper): number {
+  return totalOf(host.tablets, servedTablets(replica.state), 'dirtyBytes');
 }
 
 /** Compares the node's changes with its budget. Above that, each group that has its share of them flushes. */
@@ -78,59 +78,59 @@ export function weighChanges(host: Host): void {
 
 /** True if the actor is to apply nothing for a moment, since flushes have fallen behind. */
 export function awaitsFlush({ host, group }: LocalMember): boolean {
-  const journal = host.disk?.journals.get(group);
-  if (!journal?.checkpoints?.isSlowed || journal.isOver) return false;
-  const { isEncoding, isFlushing, isCloning, isFull, sharedSince } = journal.checkpoints;
+  const wal = host.disk?.wals.get(group);
+  if (!wal?.checkpoints?.isSlowed || wal.isOver) return false;
+  const { isEncoding, isFlushing, isCloning, isFull, sharedSince } = wal.checkpoints;
   if (isCloning && isFull) return true;
   if (isCloning || sharedSince < Infinity) return host.runtime.random(trickleMillis[isFull ? 'full' : 'slowed']) > 0;
-  return isEncoding || isFlushing || journal.isPublishing;
+  return isEncoding || isFlushing || wal.isPublishing;
 }
 
 /** Takes the next step that is due. Call it after each batch, and when a log is published. */
 export function reviewCheckpoints(member: LocalMember): void {
   const keeper = keeperOf(member);
   if (!keeper) return;
-  const { journal, checkpoints } = keeper;
-  if (checkpoints.reviewed !== journal.current) noteNewLog(keeper);
+  const { wal, checkpoints } = keeper;
+  if (checkpoints.reviewed !== wal.current) noteNewLog(keeper);
   const { capture, isFlushing, wantsSnapshot, timers } = checkpoints;
-  if (isFlushing || journal.draft) return;
+  if (isFlushing || wal.draft) return;
   if (!capture) checkpoints.sharedSince = Infinity;
   // its snapshot has failed, or was replaced during a flush
-  if (capture && capture.log !== journal.current) checkpoints.capture = undefined;
-  else if (capture && journal.durable >= capture.position && !timers.shared) return beginFlush(keeper, capture);
-  if (wantsSnapshot && trySnapshot(member, journal)) return schedule(member);
+  if (capture && capture.log !== wal.current) checkpoints.capture = undefined;
+  else if (capture && wal.durable >= capture.position && !timers.shared) return beginFlush(keeper, capture);
+  if (wantsSnapshot && trySnapshot(member, wal)) return schedule(member);
   watchLog(keeper);
 }
 
-function noteNewLog({ member, journal, stores, checkpoints }: Keeper): void {
+function noteNewLog({ member, wal, stores, checkpoints }: Keeper): void {
   const isFirst = checkpoints.reviewed === undefined;
-  checkpoints.reviewed = journal.current;
+  checkpoints.reviewed = wal.current;
   stores.sweepSoon(familyOf(member.group));
   if (!isFirst) return;
-  checkpoints.counted = tabletsIn(member.membership.state);
+  checkpoints.counted = tabletsIn(member.replica.state);
   // a state may come with any amount of changes
-  checkpoints.isLogStale = servedTablets(member.membership.state).some(({ changes }) => changes.size > 0);
+  checkpoints.isLogStale = servedTablets(member.replica.state).some(({ changes }) => changes.size > 0);
   void Promise.resolve().then(() => weighChanges(member.host));
 }
 
 /** Sets the timers by which messages and flushed changes leave the log. */
 function watchLog(keeper: Keeper): void {
-  const { journal, stores, checkpoints } = keeper;
+  const { wal, stores, checkpoints } = keeper;
   const { timers } = checkpoints;
-  const { cursor } = must(journal.current, 'the log of a keeper');
+  const { cursor } = must(wal.current, 'the log of a keeper');
   if (cursor.messages === 0 && !checkpoints.isLogStale) return;
   if (!timers.age)
     setTimer(keeper, 'age', ageMillis[stores.lacksEngine ? 'withoutEngine' : 'usual'], () => tidy(keeper));
   const { position, messageBytes, snapshotBytes } = cursor;
   if (timers.quiet || stores.lacksEngine || messageBytes + snapshotBytes < smallBytes) return;
   setTimer(keeper, 'quiet', quietMillis, () => {
-    if (journal.current?.cursor.position === position) tidy(keeper);
+    if (wal.current?.cursor.position === position) tidy(keeper);
   });
 }
 
 function tidy(keeper: Keeper): void {
   const { member, stores, checkpoints } = keeper;
-  const hasVolumes = servedTablets(member.membership.state).some(({ base }) => base);
+  const hasVolumes = servedTablets(member.replica.state).some(({ base }) => base);
   member.host.runtime.cancel(checkpoints.timers.age);
   checkpoints.timers.age = undefined;
   checkpoints.wantsSnapshot = true;
@@ -138,10 +138,10 @@ function tidy(keeper: Keeper): void {
 }
 
 function setTimer(keeper: Keeper, name: keyof CheckpointState['timers'], millis: number, run: () => void): void {
-  const { member, journal, checkpoints } = keeper;
+  const { member, wal, checkpoints } = keeper;
   const fire = (): void => {
     checkpoints.timers[name] = undefined;
-    if (keeperOf(member)?.journal !== journal) return;
+    if (keeperOf(member)?.wal !== wal) return;
     run();
     reviewCheckpoints(member);
   };
@@ -156,7 +156,7 @@ function patienceOf({ member, checkpoints }: Keeper, { tablets }: Capture): numb
 }
 
 function beginFlush(keeper: Keeper, capture: Capture): void {
-  const { member, journal, checkpoints } = keeper;
+  const { member, wal, checkpoints } = keeper;
   const { host } = member;
   const clones = host.runtime.now() - checkpoints.sharedSince >= patienceOf(keeper, capture);
   const progress = (): void => {
@@ -165,11 +165,11 @@ function beginFlush(keeper: Keeper, capture: Capture): void {
   };
   checkpoints.isFlushing = true;
   // the next membership reads the log only after this
-  journal.later(async () => {
-    if (!journal.isOver) await flushCapture({ ...keeper, clones, progress }, capture);
+  wal.later(async () => {
+    if (!wal.isOver) await flushCapture({ ...keeper, clones, progress }, capture);
     checkpoints.isFlushing = false;
     checkpoints.isCloning = false;
-    if (journal.isOver) return;
+    if (wal.isOver) return;
     if (capture.tablets.size > 0) awaitOthers(keeper);
     else {
       checkpoints.capture = undefined;
@@ -185,19 +185,19 @@ function awaitOthers(keeper: Keeper): void {
   keeper.checkpoints.sharedSince = Math.min(keeper.checkpoints.sharedSince, host.runtime.now());
   setTimer(keeper, 'shared', sharedMillis.retry, () => weighChanges(host));
   // a parent's log names the volumes of a dropped parting until its next snapshot
-  for (const { member, journal, checkpoints } of keepersOf(host)) {
+  for (const { member, wal, checkpoints } of keepersOf(host)) {
     const needed = new Set(volumesOf(member).map(volumeKey));
-    if (journal.draft || journal.current?.cursor.volumes.every((name) => needed.has(volumeKey(name)))) continue;
+    if (wal.draft || wal.current?.cursor.volumes.every((name) => needed.has(volumeKey(name)))) continue;
     checkpoints.wantsSnapshot = true;
     reviewCheckpoints(member);
   }
 }
 
-/** Frees what a closed journal has kept. */
-export function endCheckpoints({ host, group }: LocalMember, journal: Journal): void {
-  const { checkpoints } = journal;
+/** Frees what a closed WAL has kept. */
+export function endCheckpoints({ host, group }: LocalMember, wal: WriteAheadLog): void {
+  const { checkpoints } = wal;
   if (!checkpoints) return;
-  journal.checkpoints = undefined;
+  wal.checkpoints = undefined;
   for (const timer of Object.values(checkpoints.timers)) host.runtime.cancel(timer);
   for (const data of checkpoints.counted) host.tablets.release(data);
   host.disk?.stores.sweepSoon(familyOf(group));

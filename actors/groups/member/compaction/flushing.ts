@@ -7,7 +7,7 @@ import { must } from '../../../../lib/assert.js';
 import { asideEnd, familyOf } from '../../../storage/disk/names.js';
 import type { LocalMember } from '../../host/host.js';
 import type { Capture } from '../../host/wal/checkpoint-state.js';
-import type { Journal } from '../../host/wal/write-ahead-log.js';
+import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { servedTablets } from '../../../storage/store/keeping/stored-state.js';
 import { type Stores, volumeKey } from '../../../storage/store/keeping/stores.js';
 import type { TabletData } from '../../../storage/store/tablet-types.js';
@@ -19,7 +19,7 @@ import { volumesOf } from './volume-users.js';
 /** One run over a capture. */
 export interface Flush {
   readonly member: LocalMember;
-  readonly journal: Journal;
+  readonly wal: WriteAheadLog;
   readonly stores: Stores;
   /** True if it copies the volumes that others need, and does not wait for those. */
   readonly clones: boolean;
@@ -29,11 +29,11 @@ export interface Flush {
 
 /** Flushes the tablets of a capture, and takes them out of it. Those that have to wait stay. */
 export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<void> {
-  const { member, journal, stores } = flush;
-  const own = must(journal.current, 'the log of a flush').writer.path;
+  const { member, wal, stores } = flush;
+  const own = must(wal.current, 'the log of a flush').writer.path;
   const logs = (await stores.references(familyOf(member.group))).filter(({ path }) => path !== own);
   const others = [...member.host.members.values()].filter((each) => each !== member);
-  const drafted = stores.drafted(journal.draft?.writer);
+  const drafted = stores.drafted(wal.draft?.writer);
   const keysOf = (names: readonly VolumeName[]) => new Set(names.map(volumeKey));
   // whoever comes later starts from this log or these tablets, and so has these changes
   const shared = keysOf([...logs.flatMap(({ volumes = [] }) => volumes), ...drafted, ...others.flatMap(volumesOf)]);
@@ -44,10 +44,10 @@ export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<
       const { turn, leave } = member.host.tablets.flushRoom.enter(captured.changes, familyOf(member.group));
       if (turn) await turn;
       try {
-        if (journal.isOver) return;
+        if (wal.isOver) return;
         const key = data.base ? volumeKey(data.base) : '';
         const isShared = shared.has(key) || keysOf(stores.held).has(key);
-        const isServed = servedTablets(member.membership.state).includes(data);
+        const isServed = servedTablets(member.replica.state).includes(data);
         if (isServed && isShared && !flush.clones && !setAside.has(key)) continue;
         // a clone may take minutes
         if (isShared) leave();
@@ -65,21 +65,21 @@ export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<
 }
 
 async function flushTablet(flush: Flush, data: TabletData, captured: TabletData, isShared: boolean): Promise<void> {
-  const { member, journal, stores } = flush;
+  const { member, wal, stores } = flush;
   const { base } = data;
   const tablet = member.host.tablets.open(data);
   if (base && !isShared) return tablet.flush(captured, stores.demand(base));
   const made = await stores.create(member.group, (base ?? captured).version);
   if (!made) return;
   try {
-    if (base) await clone(journal, stores.demand(base), made.volume);
-    if (!journal.isOver) await tablet.flush(captured, made.volume);
+    if (base) await clone(wal, stores.demand(base), made.volume);
+    if (!wal.isOver) await tablet.flush(captured, made.volume);
   } finally {
     made.release();
   }
 }
 
-async function clone(journal: Journal, source: Volume, target: Volume): Promise<void> {
-  if (journal.checkpoints) journal.checkpoints.isCloning = true;
-  for await (const _ of copyRows(source, target)) if (journal.isOver) return;
+async function clone(wal: WriteAheadLog, source: Volume, target: Volume): Promise<void> {
+  if (wal.checkpoints) wal.checkpoints.isCloning = true;
+  for await (const _ of copyRows(source, target)) if (wal.isOver) return;
 }

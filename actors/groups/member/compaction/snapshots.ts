@@ -10,7 +10,7 @@ import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../../st
 import { summaryOf } from '../../../storage/codec/thrown.js';
 import { outlineOf } from '../../host/replica/system-state.js';
 import { type LocalMember, schedule } from '../../host/host.js';
-import { append, type Journal, type OpenLog } from '../../host/wal/write-ahead-log.js';
+import { append, type WriteAheadLog, type OpenLog } from '../../host/wal/write-ahead-log.js';
 import { nextRound } from '../../host/runtime/run-loop.js';
 import { withHeads } from '../transfer/head.js';
 import { captureState, hasTablets } from './capturing.js';
@@ -39,62 +39,62 @@ const sliceBytes = 2 * 1024 * 1024;
 const lastSnapshotBytesMax = 128 * 1024 * 1024;
 
 /** Begins a snapshot if the log has grown enough. By default, snapshots never cost more bytes than the messages do. */
-export function snapshotIfDue(member: LocalMember, journal: Journal): void {
-  const cursor = journal.current?.cursor;
-  if (!cursor || journal.draft || cursor.messages < journal.snapshotFrom) return;
+export function snapshotIfDue(member: LocalMember, wal: WriteAheadLog): void {
+  const cursor = wal.current?.cursor;
+  if (!cursor || wal.draft || cursor.messages < wal.snapshotFrom) return;
   // a snapshot now would repeat the changes that are on their way into the volumes
-  if (journal.checkpoints?.isFlushing && cursor.messageBytes < messageBytesMax) return;
+  if (wal.checkpoints?.isFlushing && cursor.messageBytes < messageBytesMax) return;
   const { snapshotEvery } = member;
   const isWorthIt = cursor.messageBytes >= cursor.snapshotBytes;
   const hasVolumes = cursor.volumes.length > 0;
   const messagesMax = hasVolumes ? storedMessagesMax : snapshotEveryDefault;
-  const share = Math.max(snapshotEveryMin, messagesMax / (member.host.disk?.journals.size ?? 1));
+  const share = Math.max(snapshotEveryMin, messagesMax / (member.host.disk?.wals.size ?? 1));
   const isLong =
     snapshotEvery === undefined
-      ? (isWorthIt || hasVolumes) && cursor.messages >= share && member.host.runtime.now() >= journal.snapshotAfter
+      ? (isWorthIt || hasVolumes) && cursor.messages >= share && member.host.runtime.now() >= wal.snapshotAfter
       : cursor.messages >= snapshotEvery;
-  if (isLong || (isWorthIt && isHeavy(member, journal, cursor))) trySnapshot(member, journal);
+  if (isLong || (isWorthIt && isHeavy(member, wal, cursor))) trySnapshot(member, wal);
 }
 
-function isHeavy({ host: { disk } }: LocalMember, journal: Journal, { messageBytes }: Cursor): boolean {
-  if (!disk || messageBytes < Math.max(journal.weighFrom, messageBytesMax / disk.journals.size)) return false;
-  journal.weighFrom = messageBytes + weighBytes;
-  const logs = [...disk.journals.values()].map(({ current }) => current?.cursor.messageBytes ?? 0);
+function isHeavy({ host: { disk } }: LocalMember, wal: WriteAheadLog, { messageBytes }: Cursor): boolean {
+  if (!disk || messageBytes < Math.max(wal.weighFrom, messageBytesMax / disk.wals.size)) return false;
+  wal.weighFrom = messageBytes + weighBytes;
+  const logs = [...disk.wals.values()].map(({ current }) => current?.cursor.messageBytes ?? 0);
   return logs.reduce((sum, bytes) => sum + bytes, 0) >= messageBytesMax;
 }
 
 /** Begins a snapshot. False if one is under way. */
-export function trySnapshot(member: LocalMember, journal: Journal): boolean {
-  const cursor = journal.current?.cursor;
-  if (!cursor || journal.draft) return false;
-  beginSnapshot(member, journal, startAt(journal, cursor));
+export function trySnapshot(member: LocalMember, wal: WriteAheadLog): boolean {
+  const cursor = wal.current?.cursor;
+  if (!cursor || wal.draft) return false;
+  beginSnapshot(member, wal, startAt(wal, cursor));
   return true;
 }
 
 /** Resolves when the log has none of the messages so far. With false, if the membership ends or the snapshot fails. */
 export async function checkpointNow(member: LocalMember): Promise<boolean> {
-  const journal = member.host.disk?.journals.get(member.group);
-  if (!journal) return false;
+  const wal = member.host.disk?.wals.get(member.group);
+  if (!wal) return false;
   const pause = () => member.host.runtime.files.sleep(retryMillis / 10);
-  const earlier = journal.draft;
-  while (!journal.isOver && (!journal.current || (earlier && journal.draft === earlier))) await pause();
-  const before = journal.current;
-  if (journal.isOver || !before) return false;
-  if (!journal.draft && before.cursor.messages === 0) return true;
-  if (!journal.draft) beginSnapshot(member, journal, startAt(journal, before.cursor));
+  const earlier = wal.draft;
+  while (!wal.isOver && (!wal.current || (earlier && wal.draft === earlier))) await pause();
+  const before = wal.current;
+  if (wal.isOver || !before) return false;
+  if (!wal.draft && before.cursor.messages === 0) return true;
+  if (!wal.draft) beginSnapshot(member, wal, startAt(wal, before.cursor));
   schedule(member);
-  while (!journal.isOver && journal.draft && journal.current === before) await pause();
-  return !journal.isOver && journal.current !== before;
+  while (!wal.isOver && wal.draft && wal.current === before) await pause();
+  return !wal.isOver && wal.current !== before;
 }
 
 /** Takes a snapshot as soon as the files allow it, so that no restart applies the messages so far again. */
 export function snapshotSoon(member: LocalMember): void {
-  const { host, group, isDurable, membership } = member;
-  const journal = isDurable ? host.disk?.journals.get(group) : undefined;
+  const { host, group, isDurable, replica } = member;
+  const wal = isDurable ? host.disk?.wals.get(group) : undefined;
   const attempt = (): void => {
-    if (!journal || journal.isOver || member.membership !== membership || !isCurrent(member)) return;
-    if (!journal.current || journal.draft) return void host.runtime.after(retryMillis, attempt, 'background');
-    beginSnapshot(member, journal, startAt(journal, journal.current.cursor));
+    if (!wal || wal.isOver || member.replica !== replica || !isCurrent(member)) return;
+    if (!wal.current || wal.draft) return void host.runtime.after(retryMillis, attempt, 'background');
+    beginSnapshot(member, wal, startAt(wal, wal.current.cursor));
     schedule(member);
   };
   attempt();
@@ -104,22 +104,22 @@ export function snapshotSoon(member: LocalMember): void {
  * Begins the last snapshot of a member that has left in good order; false if it takes none. The next start then applies
  * no message again, and so may bring another version of the function.
  */
-export function snapshotAtEnd(member: LocalMember, journal: Journal): boolean {
-  if (!wantsLastSnapshot(member, journal)) return false;
+export function snapshotAtEnd(member: LocalMember, wal: WriteAheadLog): boolean {
+  if (!wantsLastSnapshot(member, wal)) return false;
   const run = async (): Promise<void> => {
-    if (journal.draft && wantsLastSnapshot(member, journal)) {
+    if (wal.draft && wantsLastSnapshot(member, wal)) {
       // no message comes any more, so an earlier snapshot can end first
-      await journal.snapshotting;
-      await journal.syncing;
+      await wal.snapshotting;
+      await wal.syncing;
     }
-    if (!journal.current || journal.draft || !wantsLastSnapshot(member, journal)) return;
-    await addState(member, journal, beginDraft(member, journal, startAt(journal, journal.current.cursor)));
+    if (!wal.current || wal.draft || !wantsLastSnapshot(member, wal)) return;
+    await addState(member, wal, beginDraft(member, wal, startAt(wal, wal.current.cursor)));
   };
   member.mailbox.put({ kind: 'task', run });
   return true;
 }
 
-function wantsLastSnapshot(member: LocalMember, { current, isOver }: Journal): boolean {
+function wantsLastSnapshot(member: LocalMember, { current, isOver }: WriteAheadLog): boolean {
   if (!current || isOver || !isLeaving(member) || isDiscarding(member)) return false;
   const { messages, messageBytes, snapshotBytes } = current.cursor;
   return messages > 0 && snapshotBytes + messageBytes <= lastSnapshotBytesMax;
@@ -128,40 +128,40 @@ function wantsLastSnapshot(member: LocalMember, { current, isOver }: Journal): b
 /** What a new log takes over from the point of the order at which it begins. */
 type SnapshotStart = Pick<LogRecordOf<'start'>, 'served' | 'within' | 'rules'>;
 
-function startAt(journal: Journal, cursor: Cursor): SnapshotStart {
+function startAt(wal: WriteAheadLog, cursor: Cursor): SnapshotStart {
   const { view, position, time, order } = cursor;
   // a client that is out of the domain never asks again
-  const served = servedAt(cursor).filter(({ client }) => journal.incarnation.core?.addresses.has(client) ?? true);
+  const served = servedAt(cursor).filter(({ client }) => wal.incarnation.core?.addresses.has(client) ?? true);
   return { served, within: view && { view, position, time, order }, rules: cursor.rules };
 }
 
 /** Begins a new log here, and lets the actor add its state once it has applied all that is in its mailbox now. */
-export function beginSnapshot(member: LocalMember, journal: Journal, at: SnapshotStart): void {
-  const draft = beginDraft(member, journal, at);
-  member.mailbox.put({ kind: 'task', run: () => addState(member, journal, draft) });
+export function beginSnapshot(member: LocalMember, wal: WriteAheadLog, at: SnapshotStart): void {
+  const draft = beginDraft(member, wal, at);
+  member.mailbox.put({ kind: 'task', run: () => addState(member, wal, draft) });
 }
 
-function beginDraft({ host, codec }: LocalMember, journal: Journal, at: SnapshotStart): OpenLog {
-  const draft = journal.begin();
-  journal.snapshotAfter = host.runtime.now() + logMillisMin;
+function beginDraft({ host, codec }: LocalMember, wal: WriteAheadLog, at: SnapshotStart): OpenLog {
+  const draft = wal.begin();
+  wal.snapshotAfter = host.runtime.now() + logMillisMin;
   append(draft, { kind: 'start', codec: codec.name, ...at });
   return draft;
 }
 
 /** Writes the actor's state into the draft, and publishes that. Returns what the actor has to wait for. */
-export function addState(member: LocalMember, journal: Journal, draft: OpenLog): Promise<void> | undefined {
-  if (journal.isOver || !hasState(member)) return undefined;
-  const encoded = encode(member, journal, draft);
-  const written = (journal.snapshotting = encoded
+export function addState(member: LocalMember, wal: WriteAheadLog, draft: OpenLog): Promise<void> | undefined {
+  if (wal.isOver || !hasState(member)) return undefined;
+  const encoded = encode(member, wal, draft);
+  const written = (wal.snapshotting = encoded
     .then(async (isWhole) => {
       if (!isWhole) return;
       // the current log's syncs would wait while a large draft is published
-      if (journal.current) await draft.writer.sync();
-      journal.publish(draft);
+      if (wal.current) await draft.writer.sync();
+      wal.publish(draft);
     })
-    .catch((error: unknown) => drop(member, journal, error))
+    .catch((error: unknown) => drop(member, wal, error))
     .finally(() => {
-      if (journal.checkpoints) journal.checkpoints.isEncoding = false;
+      if (wal.checkpoints) wal.checkpoints.isEncoding = false;
     }));
   if (isLeaving(member)) return written;
   if (encodesBeside(member) || hasTablets(member)) return undefined;
@@ -177,7 +177,7 @@ export function encodesBeside({ behavior }: LocalMember): boolean {
   return behavior.snapshot !== undefined || behavior.immutable === true;
 }
 
-function encoderOf({ behavior, membership: { state }, host }: LocalMember): SnapshotEncoder {
+function encoderOf({ behavior, replica: { state }, host }: LocalMember): SnapshotEncoder {
   return behavior.snapshot ? snapshotEncoder(behavior.snapshot(state), host.refs) : stateEncoder(state, host.refs);
 }
 
@@ -185,7 +185,7 @@ function encoderOf({ behavior, membership: { state }, host }: LocalMember): Snap
 export async function checksumOf(member: LocalMember): Promise<string> {
   const encoder = encoderOf(member);
   const hash = createHash('sha256');
-  const { systemState, version } = member.membership;
+  const { systemState, version } = member.replica;
   if (version > 0) hash.update(String(version));
   if (systemState) hash.update(JSON.stringify(outlineOf(systemState)));
   for (;;) {
@@ -197,13 +197,13 @@ export async function checksumOf(member: LocalMember): Promise<string> {
 }
 
 /** Writes the state into the draft. False if the membership ends first. */
-async function encode(member: LocalMember, journal: Journal, draft: OpenLog): Promise<boolean> {
-  const copy = hasTablets(member) ? captureState(member, journal, draft) : undefined;
+async function encode(member: LocalMember, wal: WriteAheadLog, draft: OpenLog): Promise<boolean> {
+  const copy = hasTablets(member) ? captureState(member, wal, draft) : undefined;
   const encoder = withHeads(member, copy ? stateEncoder(copy, member.host.refs) : encoderOf(member));
   try {
     for (;;) {
       const { chunk, last } = await encoder.next();
-      if (journal.isOver) return false;
+      if (wal.isOver) return false;
       append(draft, { kind: 'chunk', last, body: chunk });
       if (last) return true;
       if (draft.writer.pendingBytes >= sliceBytes) await draft.writer.sync();
@@ -216,10 +216,10 @@ async function encode(member: LocalMember, journal: Journal, draft: OpenLog): Pr
 }
 
 /** A snapshot has failed. The old log goes on if there is one. */
-function drop({ log, group }: LocalMember, journal: Journal, error: unknown): void {
+function drop({ log, group }: LocalMember, wal: WriteAheadLog, error: unknown): void {
   // without snapshots, the changes of stored rows would fill the memory
-  if (!journal.current || journal.isOver || journal.checkpoints?.isSlowed) return journal.fail(error);
-  journal.dropDraft();
-  journal.snapshotFrom = 2 * journal.current.cursor.messages;
+  if (!wal.current || wal.isOver || wal.checkpoints?.isSlowed) return wal.fail(error);
+  wal.dropDraft();
+  wal.snapshotFrom = 2 * wal.current.cursor.messages;
   log.error(`'${group}' cannot write a snapshot, so its log grows: ${summaryOf(error)}`);
 }

@@ -8,12 +8,12 @@ import { hasTablets } from './capturing.js';
 
 /** The tablets of a member, unless it has given its state up. */
 export function liveTablets(member: LocalMember): TabletData[] {
-  const { state, isRecovering } = member.membership;
+  const { state, isRecovering } = member.replica;
   return hasTablets(member) && (hasState(member) || isRecovering) ? tabletsIn(state) : [];
 }
 
 /** The volumes of a member's tablets, and of its draft. */
 export function volumesOf(member: LocalMember): VolumeName[] {
-  const draft = member.host.disk?.journals.get(member.group)?.draft;
+  const draft = member.host.disk?.wals.get(member.group)?.draft;
   return [...liveTablets(member).flatMap(({ base }) => base ?? []), ...(draft?.cursor.volumes ?? [])];
 }

@@ -46,7 +46,7 @@ export function noteKey(comparing: Comparing, position: number, key: string): vo
 }
 
 /** What the members compare: the actors of a shard, the user's digest, or the state. Throws as `digest` does. */
-export function comparedIn({ behavior, membership: { state }, host, group }: LocalMember): unknown {
+export function comparedIn({ behavior, replica: { state }, host, group }: LocalMember): unknown {
   return host.routes.has(group)
     ? (state as { actors: unknown }).actors
     : behavior.digest
@@ -56,8 +56,8 @@ export function comparedIn({ behavior, membership: { state }, host, group }: Loc
 
 /** As {@link comparedIn}, for a repair. Only that compares a group of several shards. */
 export function allComparedIn(member: LocalMember): unknown {
-  const { host, group, membership } = member;
-  const others = host.routes.has(group) && (membership.state as { others?: { actors: unknown }[] }).others;
+  const { host, group, replica } = member;
+  const others = host.routes.has(group) && (replica.state as { others?: { actors: unknown }[] }).others;
   return others ? [comparedIn(member), ...others.map(({ actors }) => actors)] : comparedIn(member);
 }
 
@@ -72,7 +72,7 @@ export function isOpaque({ behavior, host, group }: LocalMember): boolean {
 }
 
 /** Keys at which the state has probably changed after this position, the latest first. */
-export function hintsOf({ membership: { comparing } }: LocalMember, after: number): Iterable<unknown> {
+export function hintsOf({ replica: { comparing } }: LocalMember, after: number): Iterable<unknown> {
   const { keys, message } = comparing;
   if (!keys) return hintsIn(message);
   const hints = new Set<unknown>();
@@ -82,8 +82,8 @@ export function hintsOf({ membership: { comparing } }: LocalMember, after: numbe
 }
 
 /** In words: the position, and the key or the part of the state. */
-export function placeOf({ host, group, membership }: LocalMember, position: number, path: Path = []): string {
-  const { keys = [] } = membership.comparing;
+export function placeOf({ host, group, replica }: LocalMember, position: number, path: Path = []): string {
+  const { keys = [] } = replica.comparing;
   const route = host.routes.get(group);
   const key = path[0] ?? (keys.includes(position) ? keys[keys.indexOf(position) + 1] : undefined);
   if (key === undefined) return `at position ${position}`;

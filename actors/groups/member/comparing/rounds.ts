@@ -30,13 +30,13 @@ const snapshotRest = { millis: 10_000, factor: 50 };
 const allowance = new Allowance();
 const leaders = new WeakMap<ViewInfo, Leader>();
 
-function peersOf({ membership }: LocalMember): NodeId[] {
-  return (membership.viewInfo?.members ?? []).map(({ id }) => id);
+function peersOf({ replica }: LocalMember): NodeId[] {
+  return (replica.viewInfo?.members ?? []).map(({ id }) => id);
 }
 
 /** Called when a member has taken a view. A difference stays known while both replicas stay. */
 export function beginRounds(member: LocalMember, view: ViewInfo): void {
-  const { comparing } = member.membership;
+  const { comparing } = member.replica;
   const peers = member.isCompared ? peersOf(member) : [];
   comparing.stop = undefined;
   if (member.isCompared && member.isDurable) comparing.forLog ??= new Results(view.position);
@@ -46,7 +46,7 @@ export function beginRounds(member: LocalMember, view: ViewInfo): void {
 }
 
 /** Called after each batch. */
-export function requestRound({ membership: { viewInfo } }: LocalMember): void {
+export function requestRound({ replica: { viewInfo } }: LocalMember): void {
   if (viewInfo) leaders.get(viewInfo)?.request();
 }
 
@@ -66,7 +66,7 @@ export function takeOutOfBand(member: LocalMember, { from, view, payload }: Grou
 }
 
 function take(member: LocalMember, from: NodeId, view: number, message: Message): void {
-  const { viewInfo, comparing } = member.membership;
+  const { viewInfo, comparing } = member.replica;
   const isInView = viewInfo?.id === view && isSettled(member);
   if ('plan' in message) {
     const answer = (report: Report): void => post(member, from, view, { report });
@@ -79,12 +79,12 @@ function take(member: LocalMember, from: NodeId, view: number, message: Message)
 }
 
 function stopFor(member: LocalMember, plan: Plan, own: Results, answer: (report: Report) => void): void {
-  const { membership, host } = member;
-  const { comparing } = membership;
+  const { replica, host } = member;
+  const { comparing } = replica;
   const { round, time, lead } = plan;
   const run = (): void => {
     comparing.stop = undefined;
-    const results = own.take(membership.position);
+    const results = own.take(replica.position);
     hashesOf(member, plan).then(
       (hashes) => answer({ round, results, hashes }),
       () => answer({ round, results }),
@@ -92,9 +92,9 @@ function stopFor(member: LocalMember, plan: Plan, own: Results, answer: (report:
   };
   const stop = (comparing.stop = { time, run });
   const poll = (position: number): void => {
-    if (comparing.stop !== stop || member.membership !== membership || !isSettled(member)) return;
-    if (member.batch === 'none' && position === membership.position) run();
-    else host.runtime.after(lead, poll.bind(undefined, membership.position), 'background');
+    if (comparing.stop !== stop || member.replica !== replica || !isSettled(member)) return;
+    if (member.batch === 'none' && position === replica.position) run();
+    else host.runtime.after(lead, poll.bind(undefined, replica.position), 'background');
   };
   poll(-1);
 }
@@ -108,9 +108,9 @@ async function hashesOf(member: LocalMember, { basis, paths, isWhole }: Plan): P
 
 /** Notes and logs that this replica differs from another. `where` says in what. */
 export function noteDifference(member: LocalMember, other: NodeId, where: string): void {
-  const { membership, group, host } = member;
+  const { replica, group, host } = member;
   const { id } = host.incarnation;
-  const differences = (membership.comparing.differences ??= new Map());
+  const differences = (replica.comparing.differences ??= new Map());
   if (differences.has(other)) return;
   const why = `the replicas of '${group}' at ${[nameOf(id), nameOf(other)].sort().join(' and ')} differ in ${where}`;
   // the oldest process stays ready, so that the service does
@@ -150,7 +150,7 @@ class Leader {
   }
 
   get #isDue(): boolean {
-    return this.#sweep !== undefined || this.#prints.length > 0 || this.member.membership.position > this.#sweepFrom;
+    return this.#sweep !== undefined || this.#prints.length > 0 || this.member.replica.position > this.#sweepFrom;
   }
 
   take(from: NodeId, report: Report): void {
@@ -161,21 +161,21 @@ class Leader {
   get #isOver(): boolean {
     const { member, view } = this;
     const decided = member.host.incarnation.core?.domain?.groups.get(member.group)?.view;
-    return member.membership.viewInfo !== view || decided !== view.id || !isSettled(member);
+    return member.replica.viewInfo !== view || decided !== view.id || !isSettled(member);
   }
 
   *#steps(): Generator<void, void> {
     if (this.#isOver) return;
     const { member, view } = this;
-    const { membership, host } = member;
+    const { replica, host } = member;
     const [peers, began] = [peersOf(member), host.runtime.now()];
     const suspect = began >= this.#restUntil ? this.#suspect : undefined;
     if (!suspect && !this.#isDue) return this.request();
     if (!suspect && this.#prints.length === 0) this.#choose();
     const [paths, isWhole] = suspect ? [[suspect], true] : [this.#prints.map(([path]) => path), false];
     const lead = this.#lead;
-    const plan = { round: ++this.#round, time: membership.time + lead, lead, basis: basisOf(member), paths, isWhole };
-    this.#roundFrom = membership.position;
+    const plan = { round: ++this.#round, time: replica.time + lead, lead, basis: basisOf(member), paths, isWhole };
+    this.#roundFrom = replica.position;
     this.#reports.clear();
     for (const peer of peers) post(member, peer, view.id, { plan });
     for (let step = 0; this.#reports.size < peers.length && step < stepsMax && !this.#isOver; yield)
@@ -193,8 +193,8 @@ class Leader {
 
   #choose(): void {
     const { member } = this;
-    const { host, membership } = member;
-    if (!this.#sweep) this.#sweepFrom = membership.position;
+    const { host, replica } = member;
+    if (!this.#sweep) this.#sweepFrom = replica.position;
     try {
       const state = comparedIn(member);
       allowance.draw(host, printsOf(state, hintsOf(member, this.#roundFrom)), this.#prints, [50, 2000]);
@@ -219,7 +219,7 @@ class Leader {
     const where = result
       ? `${result.what} ${placeOf(member, result.position)}`
       : path && `the state ${placeOf(member, position, path)}`;
-    const repaired = member.membership.comparing.repairs?.at(-1)?.position ?? 0;
+    const repaired = member.replica.comparing.repairs?.at(-1)?.position ?? 0;
     if (where !== undefined && (result?.position ?? position) > repaired) {
       noteDifference(member, peer, where);
       post(member, peer, view.id, { differs: where });

@@ -10,10 +10,10 @@ import { isSettled } from '../../../../lib/member-phase.js';
 
 /** That of the state now. Unless that is opaque, the actor has to wait for it. Rejects as the user's functions throw. */
 export async function printOfWhole(member: LocalMember): Promise<number> {
-  const { behavior, membership, host } = member;
+  const { behavior, replica, host } = member;
   const { scheduler } = host.runtime;
-  const value = isOpaque(member) ? behavior.snapshot?.(membership.state) : allComparedIn(member);
-  const tablets = host.routes.has(member.group) ? servedTablets(membership.state) : [];
+  const value = isOpaque(member) ? behavior.snapshot?.(replica.state) : allComparedIn(member);
+  const tablets = host.routes.has(member.group) ? servedTablets(replica.state) : [];
   const summaries: Summary[] = [];
   for (const data of tablets) {
     const frozen = host.tablets.open(data).freeze();

@@ -34,15 +34,15 @@ const firesMax = 1000;
 
 /** Sets the alarm to the next deadline. Called after each batch of the member. */
 export function keepTime(member: LocalMember): void {
-  const { membership, outbox } = member;
-  if (!hasState(member) || membership.view?.rank !== 0) return;
+  const { replica, outbox } = member;
+  if (!hasState(member) || replica.view?.rank !== 0) return;
   // most batches bring no earlier deadline, so that comes first
   const own = dueOf(member, deadlineOf(member));
-  const at = membership.systemState ? Math.min(nextTimerOf(member), own) : own;
-  if (at >= (membership.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
-  const alarm = (membership.alarm ??= new Alarm());
+  const at = replica.systemState ? Math.min(nextTimerOf(member), own) : own;
+  if (at >= (replica.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
+  const alarm = (replica.alarm ??= new Alarm());
   if (alarm.sent > (outbox.deliveredByClass[classOf('total', true)] ?? 0)) return;
-  setAlarm(member, alarm, at, at <= membership.time ? 0 : Math.max(waitMillisMin, at - groupTimeOf(member)));
+  setAlarm(member, alarm, at, at <= replica.time ? 0 : Math.max(waitMillisMin, at - groupTimeOf(member)));
 }
 
 function setAlarm(member: LocalMember, alarm: Alarm, at: number, millis: number): void {
@@ -53,18 +53,18 @@ function setAlarm(member: LocalMember, alarm: Alarm, at: number, millis: number)
 
 /** The deadline of the next timer, if it is up to this member. */
 function nextTimerOf(member: LocalMember): number {
-  const { systemState, view } = member.membership;
+  const { systemState, view } = member.replica;
   const at = view?.rank === 0 ? systemState?.timers.first?.at : undefined;
   return at === undefined || isFenced(member) ? Infinity : at;
 }
 
-function dueOf({ membership }: LocalMember, own: Deadline<unknown> | undefined): number {
-  return Math.max(own?.at ?? Infinity, membership.alarm?.retryAt ?? -Infinity);
+function dueOf({ replica }: LocalMember, own: Deadline<unknown> | undefined): number {
+  return Math.max(own?.at ?? Infinity, replica.alarm?.retryAt ?? -Infinity);
 }
 
 /** Called when a message is left out. If it is this member's for a `deadline`, the next attempt backs off. */
 export function delayDeadline(member: LocalMember, { from, message }: Delivery): void {
-  const { alarm } = member.membership;
+  const { alarm } = member.replica;
   if (alarm?.attempt !== message || from.id !== member.outbox.node) return;
   alarm.attempt = 0;
   alarm.retryAt = groupTimeOf(member) + backoff(retryMillis, backOffMillisMax, alarm.failures++);
@@ -77,10 +77,10 @@ function sendDeadline(member: LocalMember, alarm: Alarm, { message }: Deadline<u
 
 /** The state's own deadline. */
 function deadlineOf(member: LocalMember): Deadline<unknown> | undefined {
-  const { behavior, membership, group } = member;
+  const { behavior, replica, group } = member;
   if (holdsDeadline(member)) return undefined;
   try {
-    const next = behavior.deadline?.(membership.state);
+    const next = behavior.deadline?.(replica.state);
     if (next === undefined) return undefined;
     if (typeof next.at !== 'number' || Number.isNaN(next.at)) throw new TypeError(`'at' is ${String(next.at)}`);
     return next;
@@ -116,6 +116,6 @@ function fireDue(member: LocalMember, alarm: Alarm, now: number): void {
   // half of the room stays for the member's own multicasts
   const most = Math.min(firesMax, Math.ceil(roomOf(member) / 2));
   const fire = internal(kindFire, new Uint8Array(0));
-  for (let left = member.membership.systemState?.timers.countDue(now, most) ?? 0; left > 0; left--)
+  for (let left = member.replica.systemState?.timers.countDue(now, most) ?? 0; left > 0; left--)
     alarm.sent = sendInMembership(member, fire);
 }

@@ -45,7 +45,7 @@ export function clearedTargets({ precedents }: SystemState, { cleared }: Relay):
 
 function beginRound(asking: Asking): void {
   const { member, state, ancestor } = asking;
-  const all = [...(member.membership.systemState?.precedents.values() ?? [])].flat();
+  const all = [...(member.replica.systemState?.precedents.values() ?? [])].flat();
   const open = all.filter((each) => each[1] === ancestor && !state.cleared.has(each));
   const hopeful = open.filter(([target]) => !isAbsent(member.host, target));
   if (open.length > 0) ask(asking, hopeful);
@@ -54,7 +54,7 @@ function beginRound(asking: Asking): void {
 function ask(asking: Asking, rest: readonly Precedent[]): void {
   const { member, state, ancestor, wake } = asking;
   const { host, group } = member;
-  if (member.membership.relay !== state || isGone(member) || host.phase !== 'running') return;
+  if (member.replica.relay !== state || isGone(member) || host.phase !== 'running') return;
   if (rest.length === 0 || isAbsent(host, ancestor) || host.routes.get(ancestor)?.refusal()) {
     host.runtime.after(asking.backoff.next(), () => beginRound(asking), 'background');
     return;

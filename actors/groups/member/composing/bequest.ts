@@ -82,10 +82,7 @@ function narrow(systemState: SystemState, width: number): Counter[] {
 }
 
 /** Only the group that holds its key can retry a message. */
-function takeFailed(
-  { host, membership: { failed } }: LocalMember,
-  isLeaving: (key: string) => boolean,
-): FailedMessage[] {
+function takeFailed({ host, replica: { failed } }: LocalMember, isLeaving: (key: string) => boolean): FailedMessage[] {
   if (!failed) return [];
   const leaving: FailedMessage[] = [];
   for (const message of failed.messages.values()) {
@@ -112,5 +109,5 @@ export function inherit(member: LocalMember, bequest: Bequest): void {
   }
   for (const counter of bequest.counters) addCounter(systemState, copyOfValue(counter));
   for (const precedent of bequest.precedents) addPrecedent(systemState, precedent);
-  for (const message of bequest.failed) addFailed((member.membership.failed ??= new FailedMessages()), message);
+  for (const message of bequest.failed) addFailed((member.replica.failed ??= new FailedMessages()), message);
 }

@@ -15,7 +15,7 @@ const slowMillis = 1000;
 export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'sends' | 'inbox' | 'failed'> {
   const timers = timersOf(member);
   const sends = sendsOf(member);
-  const { messages, bytes = 0, dropped = 0 } = member.membership.failed ?? {};
+  const { messages, bytes = 0, dropped = 0 } = member.replica.failed ?? {};
   const failed = { count: messages?.size ?? 0, bytes, dropped };
   return {
     ...(timers && { timers }),
@@ -27,7 +27,7 @@ export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'se
 
 /** The same for observers. Undefined if the group has never had a timer or a send, and its layer keeps none. */
 export function reportOf(member: LocalMember): PendingReport | undefined {
-  const { systemState, view } = member.membership;
+  const { systemState, view } = member.replica;
   const backlog = member.host.routes.get(member.group)?.backlog();
   if (!systemState && !backlog) return undefined;
   const { timers, inbox, failed, sends: unconfirmed = [] } = pendingOf(member);
@@ -51,7 +51,7 @@ function heldIn(held: SystemState['outboxes']): PendingSends {
 }
 
 function timersOf(member: LocalMember): PendingTimers | undefined {
-  const timers = member.membership.systemState?.timers;
+  const timers = member.replica.systemState?.timers;
   if (!timers?.first) return undefined;
   const { name } = timers.first;
   const at = timeUnder(false, timers.first.at);
@@ -61,7 +61,7 @@ function timersOf(member: LocalMember): PendingTimers | undefined {
 
 /** The group's unconfirmed sends, the target with the most first. */
 export function sendsOf(member: LocalMember): PendingSends[] {
-  const { systemState, relay } = member.membership;
+  const { systemState, relay } = member.replica;
   const all = [...(systemState?.outboxes ?? [])].map(([target, logs]): PendingSends => {
     const link = logs[0] && relay?.links.get(logs[0]);
     const waited = link ? member.host.runtime.now() - link.since : 0;

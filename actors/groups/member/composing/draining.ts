@@ -18,18 +18,18 @@ const pollMillis = 5;
 /** The time between two probes of a group, in milliseconds. */
 const probeMillis = 1000;
 
-function probesOf({ membership }: LocalMember): LeaveProbes {
-  return (membership.leaveProbes ??= new LeaveProbes());
+function probesOf({ replica }: LocalMember): LeaveProbes {
+  return (replica.leaveProbes ??= new LeaveProbes());
 }
 
 /** True if the member leaves, and may yet send to a single actor. No other replica would do that for it. */
 function mayStillTell(member: LocalMember): boolean {
-  return isLeaving(member) && member.membership.tellings !== undefined;
+  return isLeaving(member) && member.replica.tellings !== undefined;
 }
 
 /** True once a replica has answered whose node had not begun to leave. So two nodes never count on each other. */
 export function hasStayer(member: LocalMember): boolean {
-  const { view } = member.membership;
+  const { view } = member.replica;
   if (!view) return false;
   const { stayers } = probesOf(member);
   if (!stayers.has(view)) {
@@ -56,12 +56,12 @@ function ask(member: LocalMember, group: string, body: readonly number[], take: 
  * Undefined if there is nothing to wait for. Calls `stepped` whenever the end has come closer.
  */
 export function untilConfirmed(member: LocalMember, stepped: () => void): Promise<void> | undefined {
-  const { membership, host, settings, order, merging } = member;
+  const { replica, host, settings, order, merging } = member;
   if (settings.kind === 'plain' || order !== 'total' || merging) return undefined;
   const stages = remaining(member);
   let last: number | undefined;
   const isDone = (): boolean => {
-    if (member.membership !== membership || host.phase !== 'running') return true;
+    if (member.replica !== replica || host.phase !== 'running') return true;
     if (!isJoined(member) && !mayStillTell(member)) return true;
     const { core } = host.incarnation;
     const group = core?.groups.get(member.group);
@@ -80,13 +80,13 @@ export function untilConfirmed(member: LocalMember, stepped: () => void): Promis
 
 /** Yields how much is left: of the calls that are held back, then of the messages to apply, then of their sends. */
 function* remaining(member: LocalMember): Generator<number, undefined> {
-  const { membership, outbox, mailbox } = member;
+  const { replica, outbox, mailbox } = member;
   const calls = { areHeld: ownHeld(member) > 0 };
   const release = () => (calls.areHeld = false);
   if (calls.areHeld) hold(member, ownCaller, { bytes: 0, run: release, fail: release });
   while (calls.areHeld) yield ownHeld(member) + unapplied(member, endsOf(member));
   const [mark, enqueued] = [markSent(outbox), isSettled(member) ? mailbox.enqueued : 0];
-  while (!sentBefore(outbox, mark) || mailbox.applied < enqueued) yield -membership.position;
+  while (!sentBefore(outbox, mark) || mailbox.applied < enqueued) yield -replica.position;
   const ends = endsOf(member);
   while (isSettled(member)) {
     const open = ends.filter(
@@ -95,10 +95,10 @@ function* remaining(member: LocalMember): Generator<number, undefined> {
     if (open.length === 0) return;
     yield unapplied(member, open);
   }
-  while (mayStillTell(member)) yield -membership.position;
+  while (mayStillTell(member)) yield -replica.position;
 }
 
-function endsOf({ membership: { systemState } }: LocalMember): { target: string; log: SendLog; last: number }[] {
+function endsOf({ replica: { systemState } }: LocalMember): { target: string; log: SendLog; last: number }[] {
   return [...(systemState?.outboxes ?? [])].flatMap(([target, logs]) =>
     logs.map((log) => ({ target, log, last: log.last })),
   );
@@ -124,7 +124,7 @@ function unapplied(member: LocalMember, ends: ReturnType<typeof endsOf>): number
 }
 
 /** Called when a member ends. Logs what is lost with the last replica of a group in memory. */
-export function warnOfLost({ membership: { systemState, failed, view }, isDurable, group, log }: LocalMember): void {
+export function warnOfLost({ replica: { systemState, failed, view }, isDurable, group, log }: LocalMember): void {
   if (isDurable || view?.members.length !== 1) return;
   if (failed?.messages.size)
     log.error(

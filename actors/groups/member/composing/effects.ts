@@ -42,11 +42,11 @@ export function stagedFor(
   call: EffectRefused['call'],
   reason: 'message' | 'view' | 'direct',
 ): Staged {
-  const { membership } = member;
-  if (membership.call === ctx && membership.staged) return membership.staged;
+  const { replica } = member;
+  if (replica.call === ctx && replica.staged) return replica.staged;
   const why = obstacleTo(member, ctx, reason === 'direct');
   if (why !== undefined) throw new EffectRefused(member.group, call, why);
-  return (membership.staged = {
+  return (replica.staged = {
     effects: [],
     isOfView: reason === 'view',
     sends: 0,
@@ -61,33 +61,33 @@ function obstacleTo(member: LocalMember, ctx: object, isDirect: boolean): string
   if (member.order !== 'total') return `its replicas may differ in the order '${member.order}'; use the order 'total'`;
   if (member.merging) return "with whenCut: 'both' each side of a partition would do it again; remove that prop";
   if (isDirect) return 'onDirect runs at one replica only; multicast a message, and make the call in the function';
-  if (member.membership.call !== ctx) return 'the call that got this context has ended; make it before you return';
+  if (member.replica.call !== ctx) return 'the call that got this context has ended; make it before you return';
   return replaysWithoutEffects(member) ? whyNoEffects : undefined;
 }
 
 /** True while the member replays a part of an old log whose rules allowed no sends and timers. */
-export function replaysWithoutEffects({ membership: { systemState, view } }: LocalMember): boolean {
+export function replaysWithoutEffects({ replica: { systemState, view } }: LocalMember): boolean {
   return systemState === undefined && (view === undefined || predatesEffects(view));
 }
 
 /** The group's system state. Creates it on first use. */
-export function systemStateOf({ membership }: LocalMember): SystemState {
-  return (membership.systemState ??= new SystemState(must(membership.viewInfo, 'the view of a call')));
+export function systemStateOf({ replica }: LocalMember): SystemState {
+  return (replica.systemState ??= new SystemState(must(replica.viewInfo, 'the view of a call')));
 }
 
 /** Lets the system state, if there is one, take a view before `onView` does. */
 export function enterView(member: LocalMember, info: ViewInfo): void {
-  if (!member.membership.systemState) return;
-  followView(member.membership.systemState, info);
-  member.membership.inherited = new Map(member.membership.systemState.numbers);
+  if (!member.replica.systemState) return;
+  followView(member.replica.systemState, info);
+  member.replica.inherited = new Map(member.replica.systemState.numbers);
   // the relay of this view says it anew
-  member.membership.heldBy = undefined;
+  member.replica.heldBy = undefined;
   traceEntered(member, info);
 }
 
 /** Removes a timer at once, even if the open call then throws. */
 export function cancelTimer(member: LocalMember, name: string): void {
-  const timer = member.membership.systemState?.timers.named(name);
+  const timer = member.replica.systemState?.timers.named(name);
   if (!timer) return;
   systemStateOf(member).timers.remove(timer);
   traceTimer(member, 'cancel', timer);
@@ -95,7 +95,7 @@ export function cancelTimer(member: LocalMember, name: string): void {
 
 /** Removes all pending timers. */
 export function cancelAll(member: LocalMember): void {
-  const timers = member.membership.systemState?.timers;
+  const timers = member.replica.systemState?.timers;
   for (let first = timers?.first; first; first = timers?.first) {
     timers?.remove(first);
     traceTimer(member, 'cancel', first);
@@ -104,20 +104,17 @@ export function cancelAll(member: LocalMember): void {
 
 /** Stages a `ctx.send`. `cause` is the message for which the function runs. */
 export function stageSend(member: LocalMember, staged: Staged, to: unknown, given: unknown, cause?: Delivery): void {
-  const { host, group, membership } = member;
-  if (isActor(to) && !predatesRepeats(membership.view))
+  const { host, group, replica } = member;
+  if (isActor(to) && !predatesRepeats(replica.view))
     return void (staged.tellings ??= []).push(tellingOf(member, to, checked(encodeValue(given, host.refs)), cause));
   const { group: target, message: sent } = addressOf(host, to, given);
   // not in the target's codec: a replica without a member of the target does not know it
   const message = checked(encodeValue(sent, host.refs));
-  const count = (membership.systemState?.unconfirmed ?? 0) + staged.sends;
-  const weight = (membership.systemState?.unconfirmedWeight ?? 0) + staged.sendsWeight;
-  const shares = staged.passesLimits ? Infinity : outboxSharesOf(membership.systemState);
+  const count = (replica.systemState?.unconfirmed ?? 0) + staged.sends;
+  const weight = (replica.systemState?.unconfirmedWeight ?? 0) + staged.sendsWeight;
+  const shares = staged.passesLimits ? Infinity : outboxSharesOf(replica.systemState);
   if (count >= sendsMax * shares || weight + message.length > sendsBytesMax * shares)
-    throw noted(
-      staged,
-      new BacklogFull(group, 'sends', count, weight, slowestTarget(membership.systemState) ?? target),
-    );
+    throw noted(staged, new BacklogFull(group, 'sends', count, weight, slowestTarget(replica.systemState) ?? target));
   checkTarget(member, staged, target, message.length);
   staged.sends += 1;
   staged.sendsWeight += message.length;
@@ -141,13 +138,13 @@ export function addressOf(host: Host, to: unknown, given: unknown): { group: str
 }
 
 /** One target may take half of the outbox, so that it cannot block the others. All sends of the call count for it. */
-function checkTarget({ group, membership }: LocalMember, staged: Staged, target: string, bytes: number): void {
+function checkTarget({ group, replica }: LocalMember, staged: Staged, target: string, bytes: number): void {
   let { sends: count, sendsWeight: weight } = staged;
-  for (const log of membership.systemState?.outboxes.get(target) ?? none) {
+  for (const log of replica.systemState?.outboxes.get(target) ?? none) {
     count += log.count;
     weight += log.weight;
   }
-  const shares = staged.passesLimits ? Infinity : outboxSharesOf(membership.systemState);
+  const shares = staged.passesLimits ? Infinity : outboxSharesOf(replica.systemState);
   if (2 * count >= sendsMax * shares || 2 * (weight + bytes) > sendsBytesMax * shares)
     throw noted(staged, new BacklogFull(group, 'sends', count, weight, target));
 }
@@ -196,12 +193,12 @@ export function stageTimer(
   time: number | undefined,
   [millis, given, options]: readonly [number, unknown, TimerOptions | undefined],
 ): void {
-  const { group, codec, membership } = member;
+  const { group, codec, replica } = member;
   if (typeof millis !== 'number' || !Number.isFinite(millis))
     throw new InvalidOption(`ctx.after needs a finite number of milliseconds, not ${asContents(inspect(millis))}`);
   const { name, every } = checkedOptions(member, options);
   const bytes = checked(codec.encode(given));
-  const timers = membership.systemState?.timers;
+  const timers = replica.systemState?.timers;
   const replaced = name === undefined ? undefined : timers?.named(name);
   const count = (timers?.size ?? 0) + staged.timers;
   const weight = (timers?.weight ?? 0) + staged.timersWeight;
@@ -221,7 +218,7 @@ export function stageTimer(
 /** Returns the options of a `ctx.after`. Throws {@link InvalidOption}. */
 export function checkedOptions(member: LocalMember, options: TimerOptions | undefined): TimerOptions {
   if (options === undefined) return {};
-  checkKeys('ctx.after', options, predatesRepeats(member.membership.view) ? ['name'] : ['name', 'every']);
+  checkKeys('ctx.after', options, predatesRepeats(member.replica.view) ? ['name'] : ['name', 'every']);
   const { name, every } = options;
   if (every !== undefined && !(Number.isSafeInteger(every) && every > 0 && name !== undefined))
     throw new InvalidOption(`ctx.after needs a name and whole milliseconds above 0 to repeat, not ${inspect(options)}`);
@@ -244,23 +241,23 @@ export function checkedName(call: string, name: unknown): string {
 
 /** Ends the open call of the user's function, which has returned. */
 export function endCall(member: LocalMember): void {
-  const { membership } = member;
-  const { staged } = membership;
+  const { replica } = member;
+  const { staged } = replica;
   if (staged !== undefined) commitAll(member, staged);
-  membership.call = membership.staged = undefined;
+  replica.call = replica.staged = undefined;
 }
 
 /** Ends the open call of the user's function, which has thrown. */
-export function abortCall({ membership }: LocalMember): void {
-  membership.call = membership.staged = undefined;
+export function abortCall({ replica }: LocalMember): void {
+  replica.call = replica.staged = undefined;
 }
 
 function commitAll(member: LocalMember, { effects, isOfView, tellings, sendsOfBackup = 0 }: Staged): void {
-  const { comparing, call } = member.membership;
+  const { comparing, call } = member.replica;
   // a view comes after its position
   const position = (call?.position ?? 0) + (isOfView ? 1 : 0);
   if (!isOfView && isRecorded(comparing)) noteEffects(comparing, position, effects);
-  const held = member.membership.systemState?.held;
+  const held = member.replica.systemState?.held;
   for (const effect of effects) {
     if (held && effect.kind === 'send' && sendsOfBackup-- > 0)
       holdSend(

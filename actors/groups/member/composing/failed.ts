@@ -17,14 +17,14 @@ import { decodePayload } from '../../messages/payload.js';
 
 /** Called when the function has thrown at a message. Keeps it if the call has met a limit, and then returns true. */
 export function keepIfStopped(member: LocalMember, item: Delivery): boolean {
-  const { membership, group } = member;
-  const why = membership.staged?.overflow;
+  const { replica, group } = member;
+  const why = replica.staged?.overflow;
   if (why === undefined) return false;
-  if (kindOf(item.payload) === kindFire && membership.fired?.every) {
-    if (!membership.isRecovering) noteOf(member, 'error', 'tick', `'${group}' leaves out a tick that met ${why}`);
+  if (kindOf(item.payload) === kindFire && replica.fired?.every) {
+    if (!replica.isRecovering) noteOf(member, 'error', 'tick', `'${group}' leaves out a tick that met ${why}`);
     return false;
   }
-  const failed = (membership.failed ??= new FailedMessages());
+  const failed = (replica.failed ??= new FailedMessages());
   const payload = new Uint8Array(payloadOf(member, item));
   if (failed.messages.size >= failedMax || failed.bytes + payload.length > failedBytesMax) {
     const what = `'${group}' drops a message that BacklogFull has stopped, ${++failed.dropped} so far`;
@@ -38,13 +38,13 @@ export function keepIfStopped(member: LocalMember, item: Delivery): boolean {
   }
   addFailed(failed, [`${item.time}-${item.position}`, item.time, why, item.request?.wantsReply === true, payload]);
   const what = `'${group}' keeps a message as failed, ${failed.messages.size} so far: see nact-groups failed list ${group}`;
-  if (!membership.isRecovering) noteOf(member, 'error', 'failed', what);
+  if (!replica.isRecovering) noteOf(member, 'error', 'failed', what);
   return true;
 }
 
 /** A payload that brings the same message in any later view. The function may have changed the one that it has got. */
 function payloadOf(member: LocalMember, item: Delivery): Uint8Array {
-  const { structures, fired } = member.membership;
+  const { structures, fired } = member.replica;
   const { payload } = item;
   if (kindOf(payload) === kindSent) return payload;
   if (kindOf(payload) === kindFire && fired)
@@ -54,8 +54,8 @@ function payloadOf(member: LocalMember, item: Delivery): Uint8Array {
 }
 
 /** Forgets the failed message that this multicast retries or removes, if it does. */
-export function noteRetried({ membership }: LocalMember, failed: FailedMessages, { from, message }: Delivery): void {
-  const cursor = membership.systemState?.cursors.get(from.id);
+export function noteRetried({ replica }: LocalMember, failed: FailedMessages, { from, message }: Delivery): void {
+  const cursor = replica.systemState?.cursors.get(from.id);
   if (cursor?.counter.source !== retrySource || message + cursor.offset !== 1) return;
   failed.bytes -= failed.messages.get(cursor.counter.epoch)?.[4].length ?? 0;
   failed.messages.delete(cursor.counter.epoch);

@@ -5,5 +5,5 @@ import type { LocalMember } from '../../host/host.js';
 /** The time that a multicast of this member would get now. */
 export function groupTimeOf(member: LocalMember): number {
   const clockOffset = clockOffsetIn(member.host, member.group);
-  return Math.max(member.membership.time, member.host.runtime.wall() + clockOffset);
+  return Math.max(member.replica.time, member.host.runtime.wall() + clockOffset);
 }

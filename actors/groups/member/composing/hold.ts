@@ -14,7 +14,7 @@ import { traceHold, traceTimer } from './tracing.js';
 
 /** True while this member's group is held. */
 export function isHeld(member: LocalMember | undefined): boolean {
-  return member?.membership.systemState?.held !== undefined;
+  return member?.replica.systemState?.held !== undefined;
 }
 
 /** The number of a group's outgoing sends that are held. */
@@ -24,7 +24,7 @@ export function heldSendsIn(systemState: SystemState | undefined): number {
 
 /** True if a user's `deadline` may be work from the backup. The message of a newer one could do that work too. */
 export function holdsDeadline(member: LocalMember): boolean {
-  const { systemState, version } = member.membership;
+  const { systemState, version } = member.replica;
   return isHeld(member) && !member.behavior.onHold && systemState?.idleVersion !== version;
 }
 
@@ -43,14 +43,14 @@ export function takeHold(member: LocalMember, item: Delivery): void {
   if (begins) holdSends(systemState);
   else releaseSends(systemState, item);
   for (const [to, logs] of moved) for (const log of logs) traceHold(member, begins, to, log, item);
-  systemState.idleVersion = begins && isIdle(member) ? member.membership.version : undefined;
-  member.behavior.onHold?.(member.membership.state, begins, `${item.time}/${item.position}`);
+  systemState.idleVersion = begins && isIdle(member) ? member.replica.version : undefined;
+  member.behavior.onHold?.(member.replica.state, begins, `${item.time}/${item.position}`);
 }
 
 /** True if the user's `deadline` finds nothing to do. */
-function isIdle({ behavior: { deadline, onHold }, membership }: LocalMember): boolean {
+function isIdle({ behavior: { deadline, onHold }, replica }: LocalMember): boolean {
   try {
-    return !onHold && deadline !== undefined && deadline(membership.state) === undefined;
+    return !onHold && deadline !== undefined && deadline(replica.state) === undefined;
   } catch {
     // the alarm reports it after the release
     return false;

@@ -1,6 +1,6 @@
 /** What keeps a group's sends from leaving for a target. */
 import type { Config } from '../../../../lib/membership/configuration.js';
-import type { Membership } from '../../host/replica/replica.js';
+import type { Replica } from '../../host/replica/replica.js';
 import { groupHolding, type Whereabouts } from '../../host/shard-route.js';
 
 /** What a host knows of its domain's groups. */
@@ -12,7 +12,7 @@ interface KnownGroups extends Whereabouts {
 /** A member, as the source of sends. */
 interface Source {
   readonly host: KnownGroups;
-  readonly membership: Pick<Membership, 'systemState' | 'relay'>;
+  readonly replica: Pick<Replica, 'systemState' | 'relay'>;
 }
 
 /** The group to which this node transmits the sends for an address now (rule M13). */
@@ -27,7 +27,7 @@ export function isAbsent(host: KnownGroups, address: string): boolean {
 }
 
 /** The ancestors whose earlier sends to a target may be unconfirmed (rule M14). */
-function ancestorsBefore({ membership: { systemState, relay } }: Source, target: string): string[] {
+function ancestorsBefore({ replica: { systemState, relay } }: Source, target: string): string[] {
   const precedents = systemState?.precedents.get(target) ?? [];
   return precedents.filter((each) => !relay?.cleared.has(each)).map(([, source]) => source);
 }

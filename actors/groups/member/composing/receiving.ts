@@ -50,7 +50,7 @@ export function isIndirect({ among: { bytes }, start, end }: Delivery): boolean 
 
 /** Takes such a multicast, and returns the message for the user's function. Throws {@link NotDecodable}. */
 export function takeIndirect(member: LocalMember, item: Delivery): unknown {
-  const { systemState } = member.membership;
+  const { systemState } = member.replica;
   if (!systemState) return noMessage;
   return item.among.bytes[item.start + 1] === kindSent
     ? takeSent(member, systemState, item)
@@ -93,7 +93,7 @@ function fire(member: LocalMember, timers: Timers, item: Delivery): unknown {
   if (!first || first.at > item.time) return noMessage;
   timers.remove(first);
   traceTimer(member, 'fire', first, item);
-  const { at, name, message, every } = (member.membership.fired = first);
+  const { at, name, message, every } = (member.replica.fired = first);
   if (every !== undefined) {
     // before the function runs, so that no throw undoes it. Ticks that are over are left out
     const next = new PendingTimer(item.time + every - ((item.time - at) % every), ++timers.made, name, message, every);
@@ -109,7 +109,7 @@ export function takeBookkeeping(member: LocalMember, kind: number, item: Deliver
   else if (kind === kindRelayed && !replaysWithoutEffects(member)) {
     const told = (target: string, log: SendLog): void => traceOutbox(member, 'confirmed', target, log);
     const position = applyMarker(systemStateOf(member), bodyOf(item.payload), item.time, told);
-    if (position !== undefined && member.isCompared && !member.membership.isRecovering)
+    if (position !== undefined && member.isCompared && !member.replica.isRecovering)
       noteDifference(member, item.from.id, `the sends ${placeOf(member, position)}`);
   }
 }
@@ -163,7 +163,7 @@ function counterFor(systemState: SystemState, header: BatchHeader, part: number)
 /** Tells the source's relay how far the group has its sends. The core holds the reply until that is on all disks. */
 export function answerBatch(member: LocalMember, item: Delivery): void {
   const { host, group } = member;
-  const { systemState, me, heldBy } = member.membership;
+  const { systemState, me, heldBy } = member.replica;
   const { request } = item;
   if (!request || me?.id !== host.incarnation.id) return;
   const [cursor, ...more] = chainOf(

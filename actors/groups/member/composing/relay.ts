@@ -38,25 +38,25 @@ const callTagBytes = 5;
 
 /** True if this member acts for its group now. */
 function isOldest(member: LocalMember): boolean {
-  return member.membership.view?.rank === 0 && isSettled(member) && isSending(member) && !isFenced(member);
+  return member.replica.view?.rank === 0 && isSettled(member) && isSending(member) && !isFenced(member);
 }
 
 /** Calls `run` after a while, if the member is in the same membership then. */
 export function later(member: LocalMember, millis: number, run: () => void): object {
-  const { membership } = member;
-  return member.host.runtime.after(millis, () => member.membership === membership && run(), 'background');
+  const { replica } = member;
+  return member.host.runtime.after(millis, () => member.replica === replica && run(), 'background');
 }
 
 /** Does what the relay has to do now. Called after each batch of the member. */
 export function relay(member: LocalMember, isDelayOver = false): void {
-  const { membership } = member;
-  const { systemState } = membership;
+  const { replica } = member;
+  const { systemState } = replica;
   if (!systemState || !isOldest(member)) return;
-  const state = (membership.relay ??= new Relay());
+  const state = (replica.relay ??= new Relay());
   release(state);
   agreedPosition(member, state);
   if (systemState.counters.size > 0 && !state.isSweeping) sweepLater(member, systemState, state);
-  let need: Need = state.vanished.length > 0 || state.heldBy !== membership.heldBy ? Need.now : Need.none;
+  let need: Need = state.vanished.length > 0 || state.heldBy !== replica.heldBy ? Need.now : Need.none;
   if (systemState.precedents.size > 0) need = Math.max(need, followAncestors(member, systemState, state));
   const open: OpenBatches = new Map();
   for (const [target, [log]] of systemState.outboxes)
@@ -91,7 +91,7 @@ function serve(member: LocalMember, state: Relay, stream: Stream, open: OpenBatc
 
 /** Goes on with the logs whose target has answered or whose pause is over. A group may have thousands of others. */
 function resume(member: LocalMember, streams: readonly Stream[]): void {
-  const state = member.membership.relay;
+  const state = member.replica.relay;
   if (!state || !isOldest(member)) return;
   const open: OpenBatches = new Map();
   let need: Need = Need.none;
@@ -101,7 +101,7 @@ function resume(member: LocalMember, streams: readonly Stream[]): void {
 }
 
 function askMarker(member: LocalMember, state: Relay, need: Need): void {
-  const { systemState } = member.membership;
+  const { systemState } = member.replica;
   if (!systemState || state.marker > 0) return;
   if (need === Need.now) sendMarker(member, systemState, state);
   else if (need === Need.soon) delay(member, state);
@@ -156,7 +156,7 @@ function sendMarker(member: LocalMember, systemState: SystemState, state: Relay)
   try {
     state.marker = sendInMembership(
       member,
-      internal(kindRelayed, encode([...body, member.membership.atMarker, state.heldBy, ...aligning], noRefs)),
+      internal(kindRelayed, encode([...body, member.replica.atMarker, state.heldBy, ...aligning], noRefs)),
     );
     state.vanished = [];
   } catch (error) {
@@ -194,8 +194,8 @@ export function markerApplied(member: LocalMember, { from, message, position, pa
   const said = decode(bodyOf(payload), noRefs);
   const [, , counts, heldBy] = Array.isArray(said) ? (said as unknown[]) : [];
   compareAtMarker(member, position, counts);
-  member.membership.heldBy = typeof heldBy === 'string' ? heldBy : undefined;
-  const { relay: state, systemState, me } = member.membership;
+  member.replica.heldBy = typeof heldBy === 'string' ? heldBy : undefined;
+  const { relay: state, systemState, me } = member.replica;
   if (!state || !systemState || from.id !== me?.id || message !== state.marker) return;
   state.marker = 0;
   for (const log of state.links.keys()) if (log.count === 0) state.links.delete(log);
@@ -206,7 +206,7 @@ export function markerApplied(member: LocalMember, { from, message, position, pa
 }
 
 /** Called when the group cannot lose anything up to this position any more. */
-export function noteSynced({ membership: { relay: state } }: LocalMember, position: number): void {
+export function noteSynced({ replica: { relay: state } }: LocalMember, position: number): void {
   if (state) state.synced = position;
 }
 
@@ -220,7 +220,7 @@ function release({ unsynced, synced }: Relay): void {
  * The last position whose sends a marker may list. If this replica has left a message out, the others may have made
  * sends for it, and so have other numbers for all later ones. Then it waits until they have said the same.
  */
-function agreedPosition({ membership: { comparing, position } }: LocalMember, state: Relay): number {
+function agreedPosition({ replica: { comparing, position } }: LocalMember, state: Relay): number {
   if (comparing.isDeciding) return state.agreed;
   const leftOut = comparing.omissions?.leftOut;
   if (!leftOut?.size) [state.agreed, state.doubted] = [position, undefined];

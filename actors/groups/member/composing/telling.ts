@@ -13,18 +13,18 @@ import { deadLetter, reach, RemoteRef } from '../../messages/remote.js';
  * A shard's members leave whenever it moves, so there the sender of the cause always dispatches.
  */
 export function tellingOf(
-  { host, group, membership, isDurable }: LocalMember,
+  { host, group, replica, isDurable }: LocalMember,
   to: NactRef,
   message: Uint8Array,
   cause?: Delivery,
 ): () => void {
-  const { view, me, isRecovering, call } = membership;
+  const { view, me, isRecovering, call } = replica;
   const [kind, first, second] = host.refs.pack(to) as unknown[];
   // an actor of a system outside the domain can only be one of this process
   const node = kind === 'member' ? second : (first ?? me?.id);
   const near = host.routes.has(group) ? undefined : view?.members.find(({ id }) => id === node);
   const teller = near ?? view?.members[cause?.fromRank ?? 0];
-  const tellings = (membership.tellings ??= []);
+  const tellings = (replica.tellings ??= []);
   if (isRecovering || me !== teller) return () => {};
   const tell = (): void => {
     try {
@@ -41,6 +41,6 @@ export function tellingOf(
 }
 
 /** Called when all members have everything up to this position on disk. */
-export function tellUpTo({ membership: { tellings } }: LocalMember, position: number): void {
+export function tellUpTo({ replica: { tellings } }: LocalMember, position: number): void {
   for (const [, tell] of tellings?.splice(0, tellings.findLastIndex(([cause]) => cause <= position) + 1) ?? []) tell();
 }

@@ -18,8 +18,8 @@ function copyOf({ host: { incarnation } }: LocalMember, systemState: SystemState
 }
 
 /** The fields that say where something happens. Each call counts as a record. */
-export function placeOf(member: LocalMember, reason: OpenCall | undefined = member.membership.call): CallPlace {
-  const { viewInfo, isRecovering, systemState, position, time } = member.membership;
+export function placeOf(member: LocalMember, reason: OpenCall | undefined = member.replica.call): CallPlace {
+  const { viewInfo, isRecovering, systemState, position, time } = member.replica;
   const copy = copyOf(member, must(systemState, 'the system state of a record'));
   return {
     g: member.group,
@@ -118,13 +118,13 @@ function* hashing(chunks: Iterable<Uint8Array>, done: (hash: string) => void): I
 }
 
 /** Takes a chunk of the pages that the member reads. */
-export function tracePage({ host, membership }: LocalMember, chunk: Uint8Array): void {
-  if (host.incarnation.trace) (membership.pagesHash ??= createHash('sha256')).update(chunk);
+export function tracePage({ host, replica }: LocalMember, chunk: Uint8Array): void {
+  if (host.incarnation.trace) (replica.pagesHash ??= createHash('sha256')).update(chunk);
 }
 
 /** Notes that the member's system state, if it has one, is the result of those pages. */
 export function traceLoaded(member: LocalMember): void {
-  const { systemState, pagesHash: hash } = member.membership;
+  const { systemState, pagesHash: hash } = member.replica;
   if (!systemState || !hash) return;
   member.host.incarnation.trace?.record({
     e: 'loaded',

@@ -42,10 +42,10 @@ const patienceMillis = 10_000;
 /** Fills the window. The last batch stays in `open` until {@link sendOpen}. Calls `wake` whenever the link has changed. */
 export function transmit(member: LocalMember, stream: Stream, link: RelayLink, open: OpenBatches, wake: Wake): void {
   const { target, log } = stream;
-  const channel = { member, membership: member.membership, target, log, link, wake };
+  const channel = { member, replica: member.replica, target, log, link, wake };
   while (!link.isPaused && link.sent < link.released && link.underway < windowOf(channel, open)) {
     const hold = member.host.sendHolds.on(member);
-    if (hold) return void hold.set(link, () => member.membership === channel.membership && wake(member, [stream]));
+    if (hold) return void hold.set(link, () => member.replica === channel.replica && wake(member, [stream]));
     const obstacle = obstacleBefore(member, target);
     if (obstacle !== undefined) return goBack(channel, obstacle);
     load(channel, open);
@@ -82,7 +82,7 @@ type Wake = (member: LocalMember, streams: readonly Stream[]) => void;
 /** A log on its way to its target. */
 interface Channel extends Stream {
   readonly member: LocalMember;
-  readonly membership: LocalMember['membership'];
+  readonly replica: LocalMember['replica'];
   readonly link: RelayLink;
   readonly wake: Wake;
 }
@@ -163,7 +163,7 @@ function sendBatch(batch: Batch): void {
   const hear = (ended: RequestEnd, reply: readonly unknown[]): void => {
     const hold = member.host.sendHolds.on(member);
     if (hold) hold.set(header, () => hear(ended, reply));
-    else if (member.membership === channel.membership && loads.some(isCurrent)) batchEnded(batch, reply, ended);
+    else if (member.replica === channel.replica && loads.some(isCurrent)) batchEnded(batch, reply, ended);
   };
   try {
     const payload = packBatch(header, ...loads.map(({ entries }) => entries));
@@ -185,11 +185,11 @@ function trialEnd(log: SendLog, { sent }: RelayLink): number {
 }
 
 /** See forks.ts. A view's last multicasts may be applied when others are already out of it, so the domain's word counts. */
-function originOf({ member, membership, target, log }: Channel): Required<Pick<BatchHeader, 'origin' | 'inherited'>> {
+function originOf({ member, replica, target, log }: Channel): Required<Pick<BatchHeader, 'origin' | 'inherited'>> {
   if (log.end) return { origin: log.end.successor, inherited: log.last };
-  const applied = membership.viewInfo?.id ?? 0;
+  const applied = replica.viewInfo?.id ?? 0;
   const origin = member.host.incarnation.core?.domain?.groups.get(member.group)?.view ?? applied;
-  return { origin, inherited: origin === applied ? (membership.inherited?.get(target) ?? 0) : log.last };
+  return { origin, inherited: origin === applied ? (replica.inherited?.get(target) ?? 0) : log.last };
 }
 
 /** Sends a request of the relay. `end` gets the cells of the first reply, or none. */
@@ -264,15 +264,15 @@ function loadEnded({ channel, first, count }: Load, taken: unknown, spans: unkno
  * A node's requests to one group may be only `requestsMax` numbers apart. If that stops a batch, the old requests may be
  * waiting for these very sends. So their callers get an error.
  */
-function clearWay({ host, group, membership }: LocalMember, target: string): void {
+function clearWay({ host, group, replica }: LocalMember, target: string): void {
   const { core, requests } = host.incarnation;
   const lowest = [...(core?.asks.queues.get(target) ?? [])].find(({ expected }) => !expected)?.number ?? Infinity;
-  if (isBacklogged(membership.systemState) && rangeOf(requests, target).next - lowest > requestsMax)
+  if (isBacklogged(replica.systemState) && rangeOf(requests, target).next - lowest > requestsMax)
     tell(host, { kind: 'abandon', group: target, why: `too many calls wait ahead of the sends of '${group}'` });
 }
 
 /** Gives up the batches under way. With a reason, the next attempt waits. */
-function goBack({ member, membership, target, log, link, wake }: Channel, why: string | undefined): void {
+function goBack({ member, replica, target, log, link, wake }: Channel, why: string | undefined): void {
   Object.assign(link, { round: link.round + 1, underway: 0, sent: link.confirmed, why });
   if (why === undefined) return;
   const { runtime } = member.host;
@@ -284,7 +284,7 @@ function goBack({ member, membership, target, log, link, wake }: Channel, why: s
   link.isPaused = true;
   const resume = (): void => {
     link.isPaused = false;
-    if (member.membership === membership) wake(member, [{ target, log }]);
+    if (member.replica === replica) wake(member, [{ target, log }]);
   };
   runtime.after(backoff(pauseMillisMin, pauseMillisMax, link.failures++), resume, 'background');
 }

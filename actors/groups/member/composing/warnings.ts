@@ -7,7 +7,7 @@ import { noteOf } from '../../host/registry.js';
 
 /** Called when the function has thrown at a timer's message. The call may have been about to set the next timer. */
 export function warnOfEndedTimer(member: LocalMember, message: unknown): void {
-  const { name, every } = member.membership.fired ?? {};
+  const { name, every } = member.replica.fired ?? {};
   if (every !== undefined) return;
   const route = member.host.routes.get(member.group);
   const [key, , own] = route ? (message as unknown[]) : [undefined, undefined, name];
@@ -22,15 +22,15 @@ export function warnOfEndedTimer(member: LocalMember, message: unknown): void {
  * own. That costs no message, and finds calls that only some replicas make.
  */
 export function compareAtMarker(member: LocalMember, position: number, relays: unknown): void {
-  const { membership, group } = member;
-  const { systemState, atMarker } = membership;
+  const { replica, group } = member;
+  const { systemState, atMarker } = replica;
   if (Array.isArray(relays) && atMarker !== undefined && relays[0] === atMarker[0] && relays[1] !== atMarker[1]) {
     const what =
       `this replica of '${group}' has other timers or sends than the oldest at position ${atMarker[0]}, so some get lost. ` +
       'All replicas must make the same calls of ctx.send, ctx.after and ctx.cancel, whatever ctx.mine, ctx.rank or view.previous say';
     noteOf(member, 'error', 'effects differ', what);
   }
-  membership.atMarker = [
+  replica.atMarker = [
     position,
     `${systemState?.timers.made ?? 0} ${systemState?.timers.size ?? 0} ${systemState?.unconfirmed ?? 0}`,
   ];

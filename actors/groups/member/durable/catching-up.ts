@@ -8,7 +8,7 @@ import type { GroupItem, TransferToken } from '../../../../lib/events.js';
 import type { StateCopy } from '../../../../lib/wire/durable-messages.js';
 import { sizeOf, SnapshotDecoder, stateEncoder } from '../../../storage/codec/snapshot.js';
 import { tell, type LocalMember } from '../../host/host.js';
-import { append, type Journal } from '../../host/wal/write-ahead-log.js';
+import { append, type WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { clearOmissions } from '../../host/replica/replica.js';
 import { isStored } from '../../../storage/store/keeping/stored-state.js';
 import { reportProgress } from '../transfer/joiner.js';
@@ -40,7 +40,7 @@ const missedBytesMax = 64 * 1024 * 1024;
 export function giveStates(member: LocalMember, item: ViewItem): Promise<void> | undefined {
   if (hasRowsToLend(member)) return lendStates(member, item.snapshots, item.view);
   // the snapshots of equal tablets need not have one checksum
-  const hasChecksum = !(member.host.routes.has(member.group) && isStored(member.membership.state));
+  const hasChecksum = !(member.host.routes.has(member.group) && isStored(member.replica.state));
   return item.durable?.older.length && hasChecksum ? giveEither(member, item) : startSnapshots(member, item.snapshots);
 }
 
@@ -69,11 +69,11 @@ async function missedBy(
   { joiner }: TransferToken,
 ): Promise<Missed | undefined> {
   const older = durable?.older.find(({ node }) => node === joiner);
-  const journal = member.host.disk?.journals.get(member.group);
-  const log = journal?.current ?? journal?.draft;
+  const wal = member.host.disk?.wals.get(member.group);
+  const log = wal?.current ?? wal?.draft;
   if (!older || !log) return undefined;
   const isStateAbove = (bytes: number) =>
-    (member.behavior.snapshot ? log.cursor.snapshotBytes : sizeOf(member.membership.state, bytes)) > bytes;
+    (member.behavior.snapshot ? log.cursor.snapshotBytes : sizeOf(member.replica.state, bytes)) > bytes;
   const suffix = new Suffix(older.end, { domain: view.domain, view: view.id });
   try {
     if (!isStateAbove(Math.max(stateBytesMin, bytesPerMessage * log.cursor.messages))) return undefined;
@@ -94,26 +94,30 @@ async function missedBy(
 }
 
 /** At the joiner: takes a chunk of the records that it lacks. False if the chunk is part of a state. */
-export function takeMissed(member: LocalMember, journal: Journal, { token, chunk, first, last }: SuffixItem): boolean {
+export function takeMissed(
+  member: LocalMember,
+  wal: WriteAheadLog,
+  { token, chunk, first, last }: SuffixItem,
+): boolean {
   const { host, group } = member;
   if (first)
-    journal.suffix = head.every((byte, i) => chunk[i] === byte)
+    wal.suffix = head.every((byte, i) => chunk[i] === byte)
       ? { decoder: new SnapshotDecoder(host.refs), values: [] }
       : undefined;
-  if (!journal.suffix) return false;
-  const { decoder, values } = journal.suffix;
+  if (!wal.suffix) return false;
+  const { decoder, values } = wal.suffix;
   values.push(...decoder.push(first ? chunk.subarray(head.length) : chunk));
   tell(host, { kind: 'state-taken', group, token });
   reportProgress(member, token, decoder.bytes, last);
   if (!last) return true;
   decoder.finish();
   const { records, checksum, ...older } = values[0] as Missed & { readonly checksum: string };
-  journal.suffix = undefined;
-  const log = journal.begin(oldLogOf(journal, older));
+  wal.suffix = undefined;
+  const log = wal.begin(oldLogOf(wal, older));
   for (const bytes of records) append(log, readRecord(bytes));
-  journal.atFirstView = 'publish';
-  const run = () => void clearOmissions(member.membership.comparing, token.view);
+  wal.atFirstView = 'publish';
+  const run = () => void clearOmissions(member.replica.comparing, token.view);
   member.mailbox.put({ kind: 'task', run });
-  recoverFrom(member, journal, log, checksum);
+  recoverFrom(member, wal, log, checksum);
   return true;
 }

@@ -14,7 +14,7 @@ import { encode } from '../../../storage/codec/encoder.js';
 import { refusalOf, type SnapshotEncoder, stateEncoder } from '../../../storage/codec/snapshot.js';
 import { noRefs } from '../../../storage/codec/wire-format.js';
 import { type LocalMember, tell } from '../../host/host.js';
-import type { Journal } from '../../host/wal/write-ahead-log.js';
+import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import type { Descent, RowLoan, RowTransfers } from '../../../storage/store/row-transfers.js';
 import { copyWith, tabletsIn, totalOf } from '../../../storage/store/keeping/stored-state.js';
 import { behind, withHeads } from '../transfer/head.js';
@@ -27,14 +27,14 @@ const mark = Uint8Array.of(0xff, 0xff, 0xff, 0xfc);
 const lentBytesMin = 64 * 1024;
 
 /** True if the member's state cannot be sent as it is, or should not. */
-export function hasRowsToLend({ host, group, membership }: LocalMember): boolean {
-  const tablets = host.routes.get(group)?.rows ? tabletsIn(membership.state) : [];
+export function hasRowsToLend({ host, group, replica }: LocalMember): boolean {
+  const tablets = host.routes.get(group)?.rows ? tabletsIn(replica.state) : [];
   if (tablets.some(({ base }) => base)) return true;
   return totalOf(host.tablets, tablets, 'bytes') >= lentBytesMin;
 }
 
 /** That of the member's state in its present view, or at the start of the next. Those who go on have delivered the same. */
-export function descentOf({ host, membership: { viewInfo } }: LocalMember, view: ViewInfo): Descent {
+export function descentOf({ host, replica: { viewInfo } }: LocalMember, view: ViewInfo): Descent {
   const sourceOf = ({ domain, id }: ViewInfo, node: string): string => `${domain} ${id} ${node}`;
   const source = sourceOf(view, host.incarnation.id);
   if (!viewInfo || view === viewInfo) return { source, pasts: [source] };
@@ -48,7 +48,7 @@ function transfersOf({ host, group }: LocalMember): RowTransfers {
 
 /** At the donor: begins a transfer for each joiner. The actor need not wait. */
 export function lendStates(member: LocalMember, tokens: readonly TransferToken[], view: ViewInfo): undefined {
-  const { state } = member.membership;
+  const { state } = member.replica;
   const resident = copyWith(state, () => ({}));
   const encoderFor = ({ joiner }: TransferToken): SnapshotEncoder => {
     try {
@@ -81,29 +81,29 @@ function endingWith(loan: RowLoan, encoder: SnapshotEncoder): SnapshotEncoder {
 }
 
 /** At the joiner: takes a chunk of such a transfer. False if it is of another kind. The joiner writes its own snapshot. */
-export function takeLent(member: LocalMember, journal: Journal, item: GroupItem & { kind: 'state' }): boolean {
+export function takeLent(member: LocalMember, wal: WriteAheadLog, item: GroupItem & { kind: 'state' }): boolean {
   const { host, group, mailbox } = member;
   const { token, chunk, first, last } = item;
-  const { draft } = journal;
-  if (first) journal.borrowed = undefined;
+  const { draft } = wal;
+  if (first) wal.borrowed = undefined;
   if (first && mark.every((byte, i) => chunk[i] === byte)) {
-    const isOver = (): boolean => journal.isOver || journal.draft !== draft || isGone(member);
+    const isOver = (): boolean => wal.isOver || wal.draft !== draft || isGone(member);
     const offer = decode(chunk.subarray(mark.length), noRefs);
-    const rows = transfersOf(member).borrow(token.donor, offer, isOver, (error) => journal.fail(error));
-    journal.borrowed = { rows, chunks: 0 };
+    const rows = transfersOf(member).borrow(token.donor, offer, isOver, (error) => wal.fail(error));
+    wal.borrowed = { rows, chunks: 0 };
     tell(host, { kind: 'state-taken', group, token });
     return true;
   }
-  const { borrowed } = journal;
+  const { borrowed } = wal;
   if (!borrowed) return false;
   const taken = last ? borrowed.rows.take() : undefined;
-  if (taken) mailbox.put({ kind: 'task', run: () => void (member.membership.fetched = taken.tablets) });
+  if (taken) mailbox.put({ kind: 'task', run: () => void (member.replica.fetched = taken.tablets) });
   mailbox.put({ ...item, first: borrowed.chunks++ === 0 });
   if (!taken) return true;
-  journal.borrowed = undefined;
+  wal.borrowed = undefined;
   const run = (): Promise<void> | undefined => {
     taken.release();
-    return draft && hasState(member) ? addState(member, journal, draft) : undefined;
+    return draft && hasState(member) ? addState(member, wal, draft) : undefined;
   };
   mailbox.put({ kind: 'task', run });
   return true;

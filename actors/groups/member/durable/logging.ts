@@ -1,5 +1,5 @@
 /**
- * Write-ahead logging: what the core delivers to a durable member goes into its journal on the way to the mailbox. So
+ * Write-ahead logging: what the core delivers to a durable member goes into its WAL on the way to the mailbox. So
  * the disk does not wait for the actor, and the actor does not wait for the disk.
  */
 import { loggedView, messagesOf } from '../../../../lib/durable/records.js';
@@ -7,7 +7,7 @@ import type { GroupItem } from '../../../../lib/events.js';
 import { must } from '../../../../lib/assert.js';
 import { hasState, isCurrent, isGone } from '../../../../lib/member-phase.js';
 import { type LocalMember, schedule, tell } from '../../host/host.js';
-import { append, Journal, type Disk, type JournalListener } from '../../host/wal/write-ahead-log.js';
+import { append, WriteAheadLog, type Disk, type WalListener } from '../../host/wal/write-ahead-log.js';
 import { takeMissed } from './catching-up.js';
 import { endCheckpoints, reviewCheckpoints } from '../compaction/checkpoints.js';
 import { giveUpLog, stopNode } from './failing.js';
@@ -30,29 +30,29 @@ const incomingBytesMax = 32 * 1024 * 1024;
 /** Logs an item and puts it into the mailbox. */
 export function logAndPut(member: LocalMember, item: GroupItem): void {
   const disk = must(member.host.disk, 'the disk of a durable member');
-  let journal = disk.journals.get(member.group);
+  let wal = disk.wals.get(member.group);
   if (isGone(member)) return;
-  if (item.kind === 'survey' && item.isFirst) journal = openJournal(member, disk);
-  if (!journal || journal.isOver || journal.incarnation !== member.host.incarnation) return member.mailbox.put(item);
+  if (item.kind === 'survey' && item.isFirst) wal = openWal(member, disk);
+  if (!wal || wal.isOver || wal.incarnation !== member.host.incarnation) return member.mailbox.put(item);
   try {
-    take(member, journal, item);
+    take(member, wal, item);
   } catch (error) {
-    journal.fail(error);
+    wal.fail(error);
     member.mailbox.put(item);
   }
 }
 
-function openJournal(member: LocalMember, { folder, journals }: Disk): Journal {
+function openWal(member: LocalMember, { folder, wals: wals }: Disk): WriteAheadLog {
   const { host, group, mailbox } = member;
   const { incarnation } = host;
-  const listener: JournalListener = {
+  const listener: WalListener = {
     now: () => host.runtime.now(),
     synced({ view, position, bytes }) {
       if (host.incarnation === incarnation) tell(host, { kind: 'synced', group, view, position, bytes });
     },
-    applied: () => (hasState(member) && isCurrent(member) ? member.membership.position : 0),
+    applied: () => (hasState(member) && isCurrent(member) ? member.replica.position : 0),
     published: () => reviewCheckpoints(member),
-    closed: () => endCheckpoints(member, journal),
+    closed: () => endCheckpoints(member, wal),
     failed(error) {
       if (host.incarnation !== incarnation) return;
       // in the mailbox, because the actor may still be busy with an earlier membership
@@ -60,39 +60,39 @@ function openJournal(member: LocalMember, { folder, journals }: Disk): Journal {
       schedule(member);
     },
   };
-  const journal = new Journal(folder, group, incarnation, listener, journals.get(group));
-  journals.set(group, journal);
-  return journal;
+  const wal = new WriteAheadLog(folder, group, incarnation, listener, wals.get(group));
+  wals.set(group, wal);
+  return wal;
 }
 
-function take(member: LocalMember, journal: Journal, item: GroupItem): void {
-  if (item.kind === 'view') return takeView(member, journal, item);
-  if (item.kind === 'state') return takeState(member, journal, item);
+function take(member: LocalMember, wal: WriteAheadLog, item: GroupItem): void {
+  if (item.kind === 'view') return takeView(member, wal, item);
+  if (item.kind === 'state') return takeState(member, wal, item);
   if (item.kind === 'deliveries') {
-    for (const each of item.request ? singlesOf(item) : [item]) journal.write(messagesOf(each), each.payloadBytes);
+    for (const each of item.request ? singlesOf(item) : [item]) wal.write(messagesOf(each), each.payloadBytes);
     member.mailbox.put(item);
-    return snapshotIfDue(member, journal);
+    return snapshotIfDue(member, wal);
   }
   if (item.kind === 'durable') {
-    journal.durable = item.position;
-    removeOldLogs(member, journal);
-  } else if (item.kind === 'survey') survey(member, journal, item.domain);
-  else if (item.kind === 'status') takeStatus(member, journal, item);
-  else takeBeginning(member, journal, item);
+    wal.durable = item.position;
+    removeOldLogs(member, wal);
+  } else if (item.kind === 'survey') survey(member, wal, item.domain);
+  else if (item.kind === 'status') takeStatus(member, wal, item);
+  else takeBeginning(member, wal, item);
   if (!isGone(member)) member.mailbox.put(item);
 }
 
 /** Takes the items that say where the state of this membership comes from. */
-function takeBeginning(member: LocalMember, journal: Journal, item: GroupItem): void {
-  if (item.kind === 'found') journal.atFirstView = 'snapshot';
+function takeBeginning(member: LocalMember, wal: WriteAheadLog, item: GroupItem): void {
+  if (item.kind === 'found') wal.atFirstView = 'snapshot';
   else if (item.kind === 'resume') {
-    const old = oldLogOf(journal, item.copy);
+    const old = oldLogOf(wal, item.copy);
     if (refuseOtherVersion(member, [old], 0)) return;
-    journal.atFirstView = 'publish';
-    recoverFrom(member, journal, journal.begin(old));
+    wal.atFirstView = 'publish';
+    recoverFrom(member, wal, wal.begin(old));
   } else if (item.kind === 'incoming') {
-    if (refuseOtherHistory(member, journal, item.history) || refuseOlderCopy(member, journal, item)) return;
-    append(journal.begin(), {
+    if (refuseOtherHistory(member, wal, item.history) || refuseOlderCopy(member, wal, item)) return;
+    append(wal.begin(), {
       kind: 'start',
       codec: member.codec.name,
       served: item.served,
@@ -100,41 +100,41 @@ function takeBeginning(member: LocalMember, journal: Journal, item: GroupItem): 
       rules: 'current',
     });
   } else if (item.kind === 'irreplaceable') {
-    const lost = [...journal.old.values()].find(
+    const lost = [...wal.old.values()].find(
       ({ file, damage }) => damage && item.incarnations.includes(file.incarnation),
     );
     if (lost?.damage) stopNode(member, lost.damage);
   }
 }
 
-function takeView(member: LocalMember, journal: Journal, item: GroupItem & { kind: 'view' }): void {
+function takeView(member: LocalMember, wal: WriteAheadLog, item: GroupItem & { kind: 'view' }): void {
   const view = loggedView(item.view, must(item.durable, 'the history of a durable group').history);
-  const { atFirstView } = journal;
-  journal.atFirstView = undefined;
-  if (atFirstView !== 'snapshot') journal.write({ kind: 'view', view, isOwn: true, rules: 'current' });
+  const { atFirstView } = wal;
+  wal.atFirstView = undefined;
+  if (atFirstView !== 'snapshot') wal.write({ kind: 'view', view, isOwn: true, rules: 'current' });
   member.mailbox.put(item);
-  if (atFirstView === 'publish') journal.publish(journal.draft);
+  if (atFirstView === 'publish') wal.publish(wal.draft);
   else if (atFirstView === 'snapshot') {
     const within = { view, position: view.position, time: view.time, order: 0 };
-    beginSnapshot(member, journal, { served: [], within, rules: 'current' });
+    beginSnapshot(member, wal, { served: [], within, rules: 'current' });
   }
 }
 
 /** Writes a state as it comes. It counts only when the actor has accepted it: the donor may have sent a refusal. */
-function takeState(member: LocalMember, journal: Journal, item: GroupItem & { kind: 'state' }): void {
-  if (takeMissed(member, journal, item) || takeLent(member, journal, item)) return;
-  const draft = must(journal.draft, 'the log of an incoming state');
+function takeState(member: LocalMember, wal: WriteAheadLog, item: GroupItem & { kind: 'state' }): void {
+  if (takeMissed(member, wal, item) || takeLent(member, wal, item)) return;
+  const draft = must(wal.draft, 'the log of an incoming state');
   append(draft, { kind: 'chunk', last: item.last, body: item.chunk });
   const run = () => {
-    if (item.last && hasState(member)) journal.publish(draft);
-    if (item.last || journal.draft !== draft || draft.writer.pendingBytes < incomingBytesMax) return undefined;
-    return draft.writer.sync().catch((error: unknown) => void (journal.draft === draft && journal.fail(error)));
+    if (item.last && hasState(member)) wal.publish(draft);
+    if (item.last || wal.draft !== draft || draft.writer.pendingBytes < incomingBytesMax) return undefined;
+    return draft.writer.sync().catch((error: unknown) => void (wal.draft === draft && wal.fail(error)));
   };
   member.mailbox.put(item);
   member.mailbox.put({ kind: 'task', run });
 }
 
-/** Closes the journal when the membership is over. After a last snapshot, the end of the member closes it. */
-function takeStatus(member: LocalMember, journal: Journal, { status }: GroupItem & { kind: 'status' }): void {
-  if (status === 'excluded' || (status === 'left' && !snapshotAtEnd(member, journal))) void journal.close();
+/** Closes the WAL when the membership is over. After a last snapshot, the end of the member closes it. */
+function takeStatus(member: LocalMember, wal: WriteAheadLog, { status }: GroupItem & { kind: 'status' }): void {
+  if (status === 'excluded' || (status === 'left' && !snapshotAtEnd(member, wal))) void wal.close();
 }

@@ -11,7 +11,7 @@ import type { StateCopy, HistoryId } from '../../../../lib/wire/durable-messages
 import { codeOf, lossRemedy } from '../../../storage/disk/failures.js';
 import type { LogFile } from '../../../storage/disk/log-file.js';
 import { tell, type LocalMember } from '../../host/host.js';
-import type { Journal, OldLog } from '../../host/wal/write-ahead-log.js';
+import type { WriteAheadLog, OldLog } from '../../host/wal/write-ahead-log.js';
 import { isDamage } from '../../../storage/store/volumes/directory.js';
 import { DiskFailed } from '../../../storage/disk/disk-failed.js';
 import { deletionOf, isDeadLog, sweepLogs } from './dead-logs.js';
@@ -34,21 +34,21 @@ const olderCopyRemedy =
   'directory, and keep this one';
 
 /** Takes over the logs of dead nodes, reads those that are new, and tells the core what the folder holds. */
-export function survey(member: LocalMember, journal: Journal, domain: DomainId): void {
+export function survey(member: LocalMember, wal: WriteAheadLog, domain: DomainId): void {
   // nobody has the state, so the rest of one that was coming in will never follow
-  journal.dropDraft();
-  if (journal.isSurveying) return;
-  journal.isSurveying = true;
-  journal.surveyedAt = Math.min(journal.surveyedAt, journal.folder.files.now());
-  journal.later(async () => {
-    const { group, incarnation, old } = journal;
+  wal.dropDraft();
+  if (wal.isSurveying) return;
+  wal.isSurveying = true;
+  wal.surveyedAt = Math.min(wal.surveyedAt, wal.folder.files.now());
+  wal.later(async () => {
+    const { group, incarnation, old } = wal;
     if (deletionOf(member.host, group)) await sweepLogs(member.host, [group]);
-    const files = await scanForLogs(must(member.host.disk, 'the disk of a durable member'), journal, domain);
-    journal.isSurveying = files !== undefined;
+    const files = await scanForLogs(must(member.host.disk, 'the disk of a durable member'), wal, domain);
+    wal.isSurveying = files !== undefined;
     if (!files) return;
     for (const file of files.filter(({ path }) => !old.has(path))) old.set(file.path, await readOld(member, file));
-    journal.isSurveying = false;
-    if (journal.isOver || member.host.incarnation !== incarnation || refuseOtherCodec(member, journal)) return;
+    wal.isSurveying = false;
+    if (wal.isOver || member.host.incarnation !== incarnation || refuseOtherCodec(member, wal)) return;
     // a log of an older version does no harm if another member has the state
     if (refuseOtherVersion(member, old.values(), Math.max(...runnable(member)))) return;
     tell(member.host, { kind: 'logs', group, logs: [...old.values()].map(({ found }) => found) });
@@ -94,7 +94,7 @@ async function readOld({ host, log, group }: LocalMember, file: LogFile): Promis
 }
 
 /** Stops the node if its codec could not read the logged messages. True if it has. */
-function refuseOtherCodec(member: LocalMember, { old }: Journal): boolean {
+function refuseOtherCodec(member: LocalMember, { old }: WriteAheadLog): boolean {
   const { name } = member.codec;
   const other = [...old.values()].find(({ found, cursor }) => found.copy !== null && cursor.codec !== name);
   if (!other) return false;
@@ -115,7 +115,7 @@ export function refuseOtherVersion(member: LocalMember, logs: Iterable<OldLog>, 
 }
 
 /** Stops the node if its group has begun from nothing, although this folder has an older state of it. True if it has. */
-export function refuseOtherHistory(member: LocalMember, { old }: Journal, history: HistoryId): boolean {
+export function refuseOtherHistory(member: LocalMember, { old }: WriteAheadLog, history: HistoryId): boolean {
   const older = [...old.values()].find(({ found }) => found.copy && compareOrigins(found.copy.history, history) < 0);
   if (!older || history.forced > 0) return false;
   const why =
@@ -132,7 +132,7 @@ export function refuseOtherHistory(member: LocalMember, { old }: Journal, histor
  */
 export function refuseOlderCopy(
   member: LocalMember,
-  { old }: Journal,
+  { old }: WriteAheadLog,
   { history, position }: GroupItem & { kind: 'incoming' },
 ): boolean {
   for (const { file, found, cursor } of old.values()) {
@@ -154,7 +154,7 @@ export function refuseOlderCopy(
 }
 
 /** The old log that the group or a donor has chosen. */
-export function oldLogOf({ old }: Journal, copy: Pick<StateCopy, 'incarnation' | 'end'>): OldLog {
+export function oldLogOf({ old }: WriteAheadLog, copy: Pick<StateCopy, 'incarnation' | 'end'>): OldLog {
   return must(
     [...old.values()].find(({ found }) => isSameLog(found.copy, copy)),
     'the log that the member has reported',
@@ -162,14 +162,14 @@ export function oldLogOf({ old }: Journal, copy: Pick<StateCopy, 'incarnation' |
 }
 
 /** Called when all members have the state on disk. Sets a log aside if it may hold what that state lacks. */
-export function removeOldLogs(member: LocalMember, journal: Journal): void {
+export function removeOldLogs(member: LocalMember, wal: WriteAheadLog): void {
   const { log, group } = member;
-  if (journal.spared.size > 0) collectSpared(member, journal);
-  const history = journal.current?.cursor.view?.history;
-  if (journal.old.size === 0 || !history) return;
-  const useless = [...journal.old.values()].filter(({ file }) => file.incarnation !== journal.incarnation.number);
-  journal.old.clear();
-  journal.later(async () => {
+  if (wal.spared.size > 0) collectSpared(member, wal);
+  const history = wal.current?.cursor.view?.history;
+  if (wal.old.size === 0 || !history) return;
+  const useless = [...wal.old.values()].filter(({ file }) => file.incarnation !== wal.incarnation.number);
+  wal.old.clear();
+  wal.later(async () => {
     for (const { file, found, cursor } of useless) {
       const generation = found.copy?.history.generation ?? Infinity;
       if (found.isDamaged || (found.copy && !leadsTo(found.copy, history))) {
@@ -189,16 +189,16 @@ export function removeOldLogs(member: LocalMember, journal: Journal): void {
 }
 
 /** Later takes and removes the logs that the survey has left to other processes, if none has come for them. */
-function collectSpared(member: LocalMember, journal: Journal): void {
-  const spared = new Set(journal.spared);
-  journal.spared.clear();
+function collectSpared(member: LocalMember, wal: WriteAheadLog): void {
+  const spared = new Set(wal.spared);
+  wal.spared.clear();
   const collect = async (): Promise<void> => {
-    if (journal.isOver) return;
-    const [files = []] = journal.folder.inheritLogs([member.group], [], (_, incarnation) => spared.has(incarnation));
-    for (const file of files) if (spared.has(file.incarnation)) journal.old.set(file.path, await readOld(member, file));
-    removeOldLogs(member, journal);
+    if (wal.isOver) return;
+    const [files = []] = wal.folder.inheritLogs([member.group], [], (_, incarnation) => spared.has(incarnation));
+    for (const file of files) if (spared.has(file.incarnation)) wal.old.set(file.path, await readOld(member, file));
+    removeOldLogs(member, wal);
   };
-  member.host.runtime.after(sparedMillis, () => journal.later(collect), 'background');
+  member.host.runtime.after(sparedMillis, () => wal.later(collect), 'background');
 }
 
 function leadsTo({ history: old, owner }: Pick<StateCopy, 'history' | 'owner'>, present: HistoryId): boolean {

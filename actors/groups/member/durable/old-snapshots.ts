@@ -21,7 +21,7 @@ export async function oldSnapshots(host: Host, group: string): Promise<OldSnapsh
   const holds: (() => void)[] = [];
   const found: OldSnapshots = { states: [], release: () => holds.forEach((release) => release()) };
   if (!disk) return found;
-  const earlier = disk.journals.get(group);
+  const earlier = disk.wals.get(group);
   if (earlier?.isOver) await earlier.close();
   const [files = []] = disk.folder.inheritLogs([group], [], () => false);
   // the survey reports it in full, but only after the fetch

@@ -10,7 +10,7 @@ import { takeOne } from '../../../../lib/multicasts/deliveries.js';
 import { Queue } from '../../../../lib/queue.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
 import type { LocalMember } from '../../host/host.js';
-import type { Journal, OpenLog } from '../../host/wal/write-ahead-log.js';
+import type { WriteAheadLog, OpenLog } from '../../host/wal/write-ahead-log.js';
 import { emitStatus } from '../../host/replica/observables.js';
 import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import { memberMaker } from '../../messages/references.js';
@@ -31,7 +31,7 @@ import { noteRules } from '../../../legacy/views.js';
 
 interface LogRecovery {
   readonly member: LocalMember;
-  readonly journal: Journal;
+  readonly wal: WriteAheadLog;
   readonly log: OpenLog;
   readonly check: ReplayCheck;
   /** Set if the function throws at something that it once applied. */
@@ -45,38 +45,38 @@ interface LogRecovery {
  * Puts a task into the mailbox that replays what this log holds now. A joiner passes the checksum of its donor's state,
  * and fetches that state whole if its own log leads to another.
  */
-export function recoverFrom(member: LocalMember, journal: Journal, log: OpenLog, checksum?: string): void {
+export function recoverFrom(member: LocalMember, wal: WriteAheadLog, log: OpenLog, checksum?: string): void {
   const { records, snapshotBytes, messages } = log.cursor;
   const what = `${snapshotBytes} bytes of state and ${messages} messages`;
   const run = async () => {
-    const { membership, stream, group } = member;
-    const token = { view: 0, donor: journal.incarnation.id, joiner: journal.incarnation.id };
+    const { replica, stream, group } = member;
+    const token = { view: 0, donor: wal.incarnation.id, joiner: wal.incarnation.id };
     const check = new ReplayCheck(member, log);
-    const recovery: LogRecovery = { member, journal, log, check, token, bytes: 0 };
+    const recovery: LogRecovery = { member, wal, log, check, token, bytes: 0 };
     emitStatus(stream, 'transferring', `reads ${what} from its disk`);
     noteReplica(member, { kind: 'state-dropped' });
-    membership.isRecovering = true;
+    replica.isRecovering = true;
     try {
       await readLog(recovery, log, records);
-      const objection = !isOver(recovery) && member.host.routes.get(group)?.objectionTo(membership.state);
+      const objection = !isOver(recovery) && member.host.routes.get(group)?.objectionTo(replica.state);
       if (objection) recovery.fault = objection;
       if (check.mismatch !== undefined && !isOver(recovery)) await noteOtherPast(recovery, checksum !== undefined);
       if (checksum !== undefined && !isOver(recovery) && checksum !== (await checksumOf(member)))
         recovery.fault =
           'its log leads to another state than the others have; if this recurs, check that the function is deterministic';
     } catch (error) {
-      if (error instanceof DiskFailed) journal.fail(error);
+      if (error instanceof DiskFailed) wal.fail(error);
       else if (checksum === undefined) throw error;
       else recovery.fault = `its snapshot cannot be restored: ${summaryOf(error)}`;
     } finally {
-      membership.isRecovering = false;
-      membership.stepsAhead = undefined;
-      membership.view = membership.viewInfo = membership.comparing.forLog = undefined;
+      replica.isRecovering = false;
+      replica.stepsAhead = undefined;
+      replica.view = replica.viewInfo = replica.comparing.forLog = undefined;
     }
-    if (recovery.fault !== undefined && !journal.isOver) reject(recovery, recovery.fault, checksum !== undefined);
+    if (recovery.fault !== undefined && !wal.isOver) reject(recovery, recovery.fault, checksum !== undefined);
     noteReplica(member, { kind: isOver(recovery) ? 'state-failed' : 'state-installed' });
     if (isDiscarding(member)) return abandonState(member, 'the member is out of its group');
-    if (log.version !== membership.version || check.mismatch !== undefined) snapshotSoon(member);
+    if (log.version !== replica.version || check.mismatch !== undefined) snapshotSoon(member);
     reportProgress(member, token, recovery.bytes, true);
     member.log.info(`'${group}' has read ${what} from its disk`);
   };
@@ -107,14 +107,14 @@ function reject({ member, log }: LogRecovery, fault: string, isJoiner: boolean):
 }
 
 /** Notes in the log of a durable member that its function threw at this message or view. */
-export function noteThrown({ host, group, isDurable, membership }: LocalMember, item: Delivery | ViewInfo): void {
+export function noteThrown({ host, group, isDurable, replica }: LocalMember, item: Delivery | ViewInfo): void {
   const position = 'among' in item && isSwitch(item) ? failedSwitchAt(item.position) : item.position;
-  if (isDurable) host.disk?.journals.get(group)?.thrown.push(position);
-  if ('among' in item && !isSwitch(item)) membership.comparing.forLog?.add(position, 'effects', thrownHash);
+  if (isDurable) host.disk?.wals.get(group)?.thrown.push(position);
+  if ('among' in item && !isSwitch(item)) replica.comparing.forLog?.add(position, 'effects', thrownHash);
 }
 
-function isOver({ member, journal, fault }: LogRecovery): boolean {
-  return fault !== undefined || journal.isOver || isDiscarding(member);
+function isOver({ member, wal, fault }: LogRecovery): boolean {
+  return fault !== undefined || wal.isOver || isDiscarding(member);
 }
 
 async function readLog(recovery: LogRecovery, { writer }: OpenLog, records: number): Promise<void> {
@@ -129,7 +129,7 @@ async function readLog(recovery: LogRecovery, { writer }: OpenLog, records: numb
       recovery.bytes += bytes.length;
       ahead.push(stepsOf(readRecord(bytes)));
     }
-    recovery.member.membership.stepsAhead = ahead;
+    recovery.member.replica.stepsAhead = ahead;
     for (let steps = ahead.shift(); steps; steps = ahead.shift()) {
       for (const step of steps) {
         const isMessages = step.kind === 'deliveries';
@@ -153,9 +153,9 @@ async function readLog(recovery: LogRecovery, { writer }: OpenLog, records: numb
 function takeStep(recovery: LogRecovery, step: Exclude<Step, Deliveries>): Promise<void> | undefined {
   const { member, token } = recovery;
   if (step.kind === 'chunk') return restoreChunk(member, { ...step, kind: 'state', token });
-  member.membership.viewInfo = step.info;
-  member.membership.view = viewOf(step.info, memberMaker(member.host, member.group));
-  noteRules(member.membership.view, step.rules);
+  member.replica.viewInfo = step.info;
+  member.replica.view = viewOf(step.info, memberMaker(member.host, member.group));
+  noteRules(member.replica.view, step.rules);
   return step.kind === 'view' ? skippingFaults(recovery, applyView, step.info) : undefined;
 }
 

@@ -22,26 +22,26 @@ const allowance = new Allowance();
 
 /** Called after each batch of a durable member. */
 export function logResults(member: LocalMember, results: Results, isLate = false): void {
-  const { membership, host, group } = member;
-  const { comparing, position } = membership;
-  const journal = host.disk?.journals.get(group);
-  if (!journal || !isSettled(member) || (position <= results.from && !isLate)) return;
+  const { replica, host, group } = member;
+  const { comparing, position } = replica;
+  const wal = host.disk?.wals.get(group);
+  if (!wal || !isSettled(member) || (position <= results.from && !isLate)) return;
   const { from, to, cells } = results.take(position);
-  const isCheap = basisOf(member) === 0 || membership.time >= comparing.sampledTime + digestMillis;
+  const isCheap = basisOf(member) === 0 || replica.time >= comparing.sampledTime + digestMillis;
   const prints = isLate || (isCheap && allowance.left(host) > 0) ? sampleOf(member) : [];
   const line: Line = [from, to, cells, prints.map(([path, hash]) => [path, hash]), basisOf(member)];
-  if (to > from || prints.length > 0) journal.results.push(JSON.stringify(line));
-  journal.writeResults(isLate);
+  if (to > from || prints.length > 0) wal.results.push(JSON.stringify(line));
+  wal.writeResults(isLate);
   if (!isLate && !comparing.isLogDue) logWhenQuiet(member, results);
 }
 
 function logWhenQuiet(member: LocalMember, results: Results): void {
-  const { membership, host } = member;
-  const { comparing, position } = membership;
+  const { replica, host } = member;
+  const { comparing, position } = replica;
   const poll = (): void => {
     comparing.isLogDue = false;
-    if (member.membership !== membership || !isSettled(member)) return;
-    if (member.batch !== 'none' || membership.position !== position) return logWhenQuiet(member, results);
+    if (member.replica !== replica || !isSettled(member)) return;
+    if (member.batch !== 'none' || replica.position !== position) return logWhenQuiet(member, results);
     takeBack(member);
     logResults(member, results, true);
     handOver(member);
@@ -51,7 +51,7 @@ function logWhenQuiet(member: LocalMember, results: Results): void {
 }
 
 function sampleOf(member: LocalMember): Print[] {
-  const { comparing, position, time, viewInfo } = member.membership;
+  const { comparing, position, time, viewInfo } = member.replica;
   const prints: Print[] = [];
   // `onView` may have changed the state since that position
   if (position === comparing.sampledAt || position === viewInfo?.position || isOpaque(member)) return prints;
@@ -82,7 +82,7 @@ export class ReplayCheck {
 
   /** Call it before each message. */
   before(position: number): void {
-    if (this.#next) this.member.membership.comparing.forLog ??= new Results(position - 1);
+    if (this.#next) this.member.replica.comparing.forLog ??= new Results(position - 1);
   }
 
   /** Call it after each message. */
@@ -90,7 +90,7 @@ export class ReplayCheck {
     const { member } = this;
     for (; this.#next && this.#next[1] <= position; this.#next = this.#lines.next().value) {
       const [from, to, cells, prints, basis = 0] = this.#next;
-      const own = to === position && this.mismatch === undefined && member.membership.comparing.forLog?.take(to);
+      const own = to === position && this.mismatch === undefined && member.replica.comparing.forLog?.take(to);
       if (!own) continue;
       const result = firstMismatch(own, { from, to, cells });
       const path = result || basis !== basisOf(member) ? undefined : this.#otherPart(prints);

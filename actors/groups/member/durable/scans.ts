@@ -9,7 +9,7 @@
 import { fieldsOf } from '../../../../lib/durable/records.js';
 import type { DomainId } from '../../../../lib/ids.js';
 import type { LogFile } from '../../../storage/disk/log-file.js';
-import type { Disk, Journal, Scan } from '../../host/wal/write-ahead-log.js';
+import type { Disk, WriteAheadLog, Scan } from '../../host/wal/write-ahead-log.js';
 
 /** More groups would hold up the event loop while they create their files. */
 const batchMax = 128;
@@ -18,11 +18,11 @@ const modestMillis = 3000;
 
 /**
  * Takes over the group's logs of dead nodes, and resolves with all its logs in the folder. One of them is of this
- * incarnation. Resolves with undefined if the journal has no use for them any more.
+ * incarnation. Resolves with undefined if the WAL has no use for them any more.
  */
-export function scanForLogs(disk: Disk, journal: Journal, domain: DomainId): Promise<readonly LogFile[] | undefined> {
+export function scanForLogs(disk: Disk, wal: WriteAheadLog, domain: DomainId): Promise<readonly LogFile[] | undefined> {
   return new Promise((resolve, reject) => {
-    if (disk.scans.push({ journal, domain, resolve, reject }) === 1) void serve(disk);
+    if (disk.scans.push({ wal, domain, resolve, reject }) === 1) void serve(disk);
   });
 }
 
@@ -40,27 +40,27 @@ async function serve(disk: Disk): Promise<void> {
   }
 }
 
-function isStillWanted({ journal, resolve }: Scan): boolean {
-  const isWanted = !journal.isOver && !journal.draft && !journal.current;
+function isStillWanted({ wal, resolve }: Scan): boolean {
+  const isWanted = !wal.isOver && !wal.draft && !wal.current;
   if (!isWanted) resolve(undefined);
   return isWanted;
 }
 
-async function scanTogether({ folder, journals }: Disk, batch: readonly Scan[]): Promise<void> {
+async function scanTogether({ folder, wals: wals }: Disk, batch: readonly Scan[]): Promise<void> {
   if (batch.length === 0) return;
-  const groups = batch.map(({ journal }) => journal.group);
-  const along = [...journals.values()]
+  const groups = batch.map(({ wal }) => wal.group);
+  const along = [...wals.values()]
     .filter(({ isSurveying, isOver }) => isSurveying && !isOver)
     .map(({ group }) => group);
   const wantsMore = (group: string, incarnation: number): boolean => {
-    const journal = journals.get(group);
-    if (!journal || folder.files.now() - journal.surveyedAt >= modestMillis) return true;
-    journal.spared.add(incarnation);
+    const wal = wals.get(group);
+    if (!wal || folder.files.now() - wal.surveyedAt >= modestMillis) return true;
+    wal.spared.add(incarnation);
     return false;
   };
   let found = folder.inheritLogs(groups, along, wantsMore);
   const blank = batch.filter(
-    ({ journal: { incarnation } }, at) => !found[at]?.some((file) => file.incarnation === incarnation.number),
+    ({ wal: { incarnation } }, at) => !found[at]?.some((file) => file.incarnation === incarnation.number),
   );
   if (blank.length > 0) {
     await Promise.all(blank.map((scan) => writeBlank(scan).catch(scan.reject)));
@@ -74,7 +74,7 @@ async function scanTogether({ folder, journals }: Disk, batch: readonly Scan[]):
  * Writes a blank log, which says that this incarnation has no state yet. Without that, nobody could tell it from an
  * incarnation whose log is lost.
  */
-async function writeBlank({ journal: { folder, group, incarnation }, domain }: Scan): Promise<void> {
+async function writeBlank({ wal: { folder, group, incarnation }, domain }: Scan): Promise<void> {
   const writer = folder.createLog(group, incarnation.number);
   writer.append(fieldsOf({ kind: 'blank', domain }));
   try {

@@ -11,7 +11,7 @@ import type { NodeId } from '../../../../lib/ids.js';
 import { hasState, isCurrent, isDiscarding, isGone, isJoined, isLeaving } from '../../../../lib/member-phase.js';
 import { DiskWatch, type OpenCall } from '../../host/wal/disk-watch.js';
 import { tell, type Host, type LocalMember } from '../../host/host.js';
-import type { Journal } from '../../host/wal/write-ahead-log.js';
+import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { giveUpLog, othersOf } from './failing.js';
 
 /** A disk stalls if something has waited for it this long, in milliseconds. Healthy disks need a hundredth of that. */
@@ -29,7 +29,7 @@ const slowRemedy = 'If this repeats, give that node a faster disk, or less load'
 export function watchDisk(host: Host): DiskWatch {
   return new DiskWatch(host.runtime, stallOf(host) / 4, {
     poll() {
-      for (const journal of host.disk?.journals.values() ?? []) poll(host, journal);
+      for (const wal of host.disk?.wals.values() ?? []) poll(host, wal);
     },
     blocked(millis) {
       const text = `the disk of ${host.incarnation.id} is slow: one call has held up the process for ${Math.round(millis)} ms. ${slowRemedy}`;
@@ -47,30 +47,30 @@ function stallOf(host: Host): number {
   return Math.min(stallMillis, limitOf(host) / 2);
 }
 
-/** The journal of a member that is in its group now. */
-function journalOf(member: LocalMember): Journal | undefined {
+/** The WAL of a member that is in its group now. */
+function walOf(member: LocalMember): WriteAheadLog | undefined {
   const { host, group } = member;
-  const journal = host.disk?.journals.get(group);
+  const wal = host.disk?.wals.get(group);
   const isIn = isCurrent(member) && (isJoined(member) || isLeaving(member));
-  return isIn && journal?.incarnation === host.incarnation && !journal.isOver ? journal : undefined;
+  return isIn && wal?.incarnation === host.incarnation && !wal.isOver ? wal : undefined;
 }
 
-function poll(host: Host, journal: Journal): void {
-  const member = host.members.get(journal.group);
+function poll(host: Host, wal: WriteAheadLog): void {
+  const member = host.members.get(wal.group);
   const call = host.disk?.watch.oldest;
-  if (!member || !call || journalOf(member) !== journal || !(journal.isBusy || member.outgoing.size > 0)) return;
+  if (!member || !call || walOf(member) !== wal || !(wal.isBusy || member.outgoing.size > 0)) return;
   const now = host.runtime.now();
-  const since = Math.min(call.since, journal.awaitedSince);
-  const { stall } = journal;
+  const since = Math.min(call.since, wal.awaitedSince);
+  const { stall } = wal;
   if (now - since < stallOf(host)) return;
   // an answer from before this member has asked may be older than the stall
   if (stall.answeredAt < since + stallOf(host)) stall.answeredAt = -Infinity;
   // whoever has answered may be gone, and only joiners left
-  if (stall.answeredIn !== journal.current?.cursor.view?.id) stall.answeredAt = -Infinity;
+  if (stall.answeredIn !== wal.current?.cursor.view?.id) stall.answeredAt = -Infinity;
   // if the disk is shared and has just come back, the answer may have been quicker than this member's own call
   const isAlone = stall.answeredAt > -Infinity && now - stall.answeredAt >= limitOf(host) / 4;
-  const why = isAlone ? faultOf(member, journal, call, now) : undefined;
-  if (why !== undefined) return stepOut(member, journal, why);
+  const why = isAlone ? faultOf(member, wal, call, now) : undefined;
+  if (why !== undefined) return stepOut(member, wal, why);
   if (now - stall.toldAt < stallOf(host)) return;
   stall.toldAt = now;
   tell(host, { kind: 'notice', group: member.group, notice: 'disk-stalls' });
@@ -78,35 +78,35 @@ function poll(host: Host, journal: Journal): void {
 }
 
 /** Why the member has to step out; undefined if it need not. */
-function faultOf({ host }: LocalMember, journal: Journal, call: OpenCall, now: number): string | undefined {
+function faultOf({ host }: LocalMember, wal: WriteAheadLog, call: OpenCall, now: number): string | undefined {
   const { timeout, behindMax = Infinity } = host.options;
   // a large state must get onto a slow disk in the end
-  const patience = journal.current ? 1 : 2 ** journal.stall.joinsInVain;
+  const patience = wal.current ? 1 : 2 ** wal.stall.joinsInVain;
   if (call.polls >= pollsMin && now - call.since >= timeout + (patience * call.bytes) / bytesPerMilli)
     return `the disk of ${host.incarnation.id} has not answered for ${Math.round(now - call.since)} ms`;
-  if (now - journal.awaitedSince < behindMax) return undefined;
+  if (now - wal.awaitedSince < behindMax) return undefined;
   return `the disk of ${host.incarnation.id} has been behind for ${behindMax} ms (limits.behindMax)`;
 }
 
-function stepOut(member: LocalMember, journal: Journal, why: string): void {
+function stepOut(member: LocalMember, wal: WriteAheadLog, why: string): void {
   const others = othersOf(member);
   if (others.length === 0) return;
-  journal.stall.joinsInVain = journal.current ? 0 : journal.stall.joinsInVain + 1;
+  wal.stall.joinsInVain = wal.current ? 0 : wal.stall.joinsInVain + 1;
   // the next membership begins after this one's work
-  journal.later(() => awaitQuickDisk(member, journal, others));
-  journal.abandon();
+  wal.later(() => awaitQuickDisk(member, wal, others));
+  wal.abandon();
   giveUpLog(member, new Error(`${why}; the member comes back when the disk is quick again`));
 }
 
 /**
  * Probes the disk until it is quick. Gives up when none is left of the members that went on: they may need this log.
  */
-async function awaitQuickDisk(member: LocalMember, journal: Journal, others: readonly NodeId[]): Promise<void> {
+async function awaitQuickDisk(member: LocalMember, wal: WriteAheadLog, others: readonly NodeId[]): Promise<void> {
   const { host, group } = member;
   const { runtime } = host;
-  await journal.syncing;
+  await wal.syncing;
   while (host.phase === 'running' && !isGone(member) && othersOf(member).some((id) => others.includes(id))) {
-    const writer = journal.folder.createLog(group, journal.incarnation.number);
+    const writer = wal.folder.createLog(group, wal.incarnation.number);
     const from = runtime.now();
     const millis = await writer
       .sync()
@@ -121,26 +121,26 @@ async function awaitQuickDisk(member: LocalMember, journal: Journal, others: rea
 /** Another member says that its disk stalls. Answers if the disk of this one is quick. */
 export function tryOwnDisk(member: LocalMember, stalled: NodeId): void {
   const { host, group } = member;
-  const journal = journalOf(member);
+  const wal = walOf(member);
   nameDisk(member, stalled);
-  if (!journal?.current || journal.stall.isTrying) return;
+  if (!wal?.current || wal.stall.isTrying) return;
   const from = host.runtime.now();
-  journal.stall.isTrying = true;
-  journal.afterNextSync(() => {
-    journal.stall.isTrying = false;
+  wal.stall.isTrying = true;
+  wal.afterNextSync(() => {
+    wal.stall.isTrying = false;
     const isQuick = host.runtime.now() - from < limitOf(host) / 2;
-    if (isQuick && journalOf(member) === journal && isJoined(member) && hasState(member) && !isDiscarding(member))
+    if (isQuick && walOf(member) === wal && isJoined(member) && hasState(member) && !isDiscarding(member))
       tell(host, { kind: 'notice', group, notice: 'disk-works' });
   });
 }
 
 /** Another member says that its disk is quick. */
 export function noteQuickDisk(member: LocalMember): void {
-  const journal = journalOf(member);
+  const wal = walOf(member);
   // answers to another member's question count too, but only the first of a stall
-  if (journal?.stall.answeredAt !== -Infinity) return;
-  journal.stall.answeredAt = member.host.runtime.now();
-  journal.stall.answeredIn = journal.current?.cursor.view?.id;
+  if (wal?.stall.answeredAt !== -Infinity) return;
+  wal.stall.answeredAt = member.host.runtime.now();
+  wal.stall.answeredIn = wal.current?.cursor.view?.id;
 }
 
 function nameDisk({ host, group, log }: LocalMember, node: NodeId): void {

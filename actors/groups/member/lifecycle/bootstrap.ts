@@ -9,7 +9,7 @@ import { summaryOf } from '../../../storage/codec/thrown.js';
 import { isPromise } from '../../host/callbacks/calls.js';
 import { hasPending, noteBreak } from '../../host/replica/system-state.js';
 import type { FormerState, LocalMember } from '../../host/host.js';
-import type { Membership } from '../../host/replica/replica.js';
+import type { Replica } from '../../host/replica/replica.js';
 import type { Undelivered } from '../../queues/mailbox.js';
 import { abortCall } from '../composing/effects.js';
 import { noteBegunAnew } from '../answering/flushes.js';
@@ -47,14 +47,14 @@ export function bootstrapState(
       member.log[isSoleSurvivor ? 'warn' : 'error'](
         `'${group}' goes on with the state of ${member.host.incarnation.id}: ${why}. Check whether it lacks writes`,
       );
-    const resume = (from: Pick<Membership, 'state' | 'systemState' | 'failed' | 'version'>): undefined => {
+    const resume = (from: Pick<Replica, 'state' | 'systemState' | 'failed' | 'version'>): undefined => {
       const { state, systemState, failed, version } = from;
       adoptVersion(member, version);
       if (systemState) noteBreak(systemState);
-      Object.assign(member.membership, { systemState, failed });
+      Object.assign(member.replica, { systemState, failed });
       installState(member, state);
     };
-    if (resumes && former.membership) return withRest(member, former.membership).then(resume);
+    if (resumes && former.replica) return withRest(member, former.replica).then(resume);
     return resume({ ...former, state: former.previous });
   }
   if (former?.hadState) {
@@ -88,10 +88,10 @@ function mayLackWrites({ behavior, sharded }: LocalMember, { wasAlone, previous 
 }
 
 /** The state of an earlier membership, with the multicasts that the membership has left undelivered. They have no other effect. */
-async function withRest(member: LocalMember, membership: Membership): Promise<Membership> {
-  const earlier = { ...member, membership: { ...membership, isRecovering: true } };
-  adoptVersion(earlier, membership.version);
-  for (const item of (membership.rest ?? []).flatMap(eachOf)) {
+async function withRest(member: LocalMember, replica: Replica): Promise<Replica> {
+  const earlier = { ...member, replica: { ...replica, isRecovering: true } };
+  adoptVersion(earlier, replica.version);
+  for (const item of (replica.rest ?? []).flatMap(eachOf)) {
     try {
       await applyMessage(earlier, item);
     } catch (error) {
@@ -101,28 +101,28 @@ async function withRest(member: LocalMember, membership: Membership): Promise<Me
       );
     }
   }
-  return earlier.membership;
+  return earlier.replica;
 }
 
 /** Keeps what the member had in the incarnation that is over, for `restore`. */
 export function rememberFormer(member: LocalMember, undelivered: Undelivered): void {
   const { forced, isDisplaced, unsent, uncertain, dispatched } = undelivered;
-  const { former, membership } = member;
-  const { state, view } = membership;
+  const { former, replica } = member;
+  const { state, view } = replica;
   const isUsable = hasState(member);
   member.former = {
     // if the last incarnation never got a state, the state from the incarnation before it still counts
     previous: isUsable ? state : former?.previous,
-    version: isUsable ? membership.version : (former?.version ?? 0),
-    systemState: isUsable ? membership.systemState : former?.systemState,
-    failed: isUsable ? membership.failed : former?.failed,
+    version: isUsable ? replica.version : (former?.version ?? 0),
+    systemState: isUsable ? replica.systemState : former?.systemState,
+    failed: isUsable ? replica.failed : former?.failed,
     hadState: isUsable || former?.hadState === true,
     unsent: [...(former?.unsent ?? []), ...unsent],
     uncertain: [...(former?.uncertain ?? []), ...uncertain],
     dispatched: [...(former?.dispatched ?? []), ...dispatched],
     forced: forced || (former?.forced === true && !isUsable),
     isDisplaced: isDisplaced || (former?.isDisplaced === true && !isUsable),
-    membership: isUsable ? membership.rest && { ...membership } : former?.membership,
+    replica: isUsable ? replica.rest && { ...replica } : former?.replica,
     wasAlone: isUsable ? view?.members.length === 1 : former?.wasAlone === true,
   };
 }

@@ -12,7 +12,7 @@ import { setRecent } from '../../../../lib/lists.js';
 import { faultOf, isCurrent, isSending, type MemberEffect, type MemberEvent } from '../../../../lib/member-phase.js';
 import { coreOf } from '../../../../lib/state/node.js';
 import { type LocalMember, tell } from '../../host/host.js';
-import { Membership } from '../../host/replica/replica.js';
+import { Replica } from '../../host/replica/replica.js';
 import type { NactParent } from '../../host/nact/nact-internals.js';
 import { emitStatus } from '../../host/replica/observables.js';
 import { endHolding, returnRequests } from '../../messages/backpressure.js';
@@ -49,10 +49,10 @@ export function beginRejoin(member: LocalMember): void {
  * is still delivered, no joiner waits for its state, and later uses of the member fail with this reason.
  */
 export function beginLeave(member: LocalMember, fault?: string, isWithNode = false): void {
-  const { outbox, membership } = member;
+  const { outbox, replica } = member;
   if (member.gate) endHolding(member, fault === undefined);
   // it needs its state to send what it has accepted
-  const dropsTransfer = membership.incoming !== undefined && outbox.last <= outbox.accepted;
+  const dropsTransfer = replica.incoming !== undefined && outbox.last <= outbox.accepted;
   advance(member, { kind: 'leave', fault, dropsTransfer, isWithNode });
 }
 
@@ -132,8 +132,8 @@ function joinGroup(member: LocalMember): void {
 
 /** Ends what waits for a membership that is over: a `restore`, and flushes, which covered what was delivered in it. */
 function endMembership(member: LocalMember, why: string): void {
-  const { membership, stream, group } = member;
-  membership.view = membership.viewInfo = stream.view = undefined;
+  const { replica, stream, group } = member;
+  replica.view = replica.viewInfo = stream.view = undefined;
   abandonState(member, why);
   failUnconfirmed(member.outbox, why);
   failHeldReads(member, new NotAMember(group, why));
@@ -143,8 +143,8 @@ function endMembership(member: LocalMember, why: string): void {
 
 /** Only the state stays. A plain member goes on with it, and a replicated one keeps it for `afterStop`. */
 function renewMembership(member: LocalMember): void {
-  const { structures, state } = member.membership;
-  member.membership = new Membership(structures === undefined, state);
+  const { structures, state } = member.replica;
+  member.replica = new Replica(structures === undefined, state);
 }
 
 /** A member that was in its group for at least this long joins again at once. In milliseconds. */
@@ -204,7 +204,7 @@ function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): 
   member.mailbox.clear();
   endTransfers(member, why.message);
   // for `afterStop`
-  actor.state = member.membership.state;
+  actor.state = member.replica.state;
   (Object.getPrototypeOf(actor) as NactParent).stop.call(actor);
   stream.subject.complete();
   member.left.resolve();
@@ -217,17 +217,17 @@ function vacate(member: LocalMember, why: string): void {
   const { host, group } = member;
   host.members.delete(group);
   failUnconfirmed(member.outbox, why);
-  closeJournal(member);
+  closeWal(member);
   const next = host.successors.get(group);
   host.successors.delete(group);
   if (next) join(next);
   else forgetOutbox(member, why);
 }
 
-/** The journal stays known until its files are closed, because the group's next member has to wait for that. */
-function closeJournal({ host: { disk }, group }: LocalMember): void {
-  const journal = disk?.journals.get(group);
-  void journal?.close().then(() => disk?.journals.get(group) === journal && disk.journals.delete(group));
+/** The WAL stays known until its files are closed, because the group's next member has to wait for that. */
+function closeWal({ host: { disk }, group }: LocalMember): void {
+  const wal = disk?.wals.get(group);
+  void wal?.close().then(() => disk?.wals.get(group) === wal && disk.wals.delete(group));
 }
 
 /** Ends the receipts of a group that has no member here any more, and keeps only their highest number. */

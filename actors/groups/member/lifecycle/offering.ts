@@ -21,7 +21,7 @@ const chunksPerTimeout = 64;
 
 /** Drops the states that the group's state contains. */
 export function dropContained(member: LocalMember, merging: Merging): void {
-  const { viewInfo: view, position: pos } = member.membership;
+  const { viewInfo: view, position: pos } = member.replica;
   const merged = merging.carried.filter(({ contents }) => contains(ancestryOf(member).contents, contents));
   if (view) for (const { id } of merged) traceAt(member, view, pos, { e: 'contained', c: id });
   merging.carried = merging.carried.filter((one) => !merged.includes(one));
@@ -29,8 +29,8 @@ export function dropContained(member: LocalMember, merging: Merging): void {
 
 /** Called after a view and after a merge. Sends the states that the group lacks, if it is this member's turn. */
 export function offerInTurn(member: LocalMember, merging: Merging): void {
-  const { host, membership, stream } = member;
-  const { view } = membership;
+  const { host, replica, stream } = member;
+  const { view } = replica;
   if (!view || !hasState(member)) return;
   dropContained(member, merging);
   const latest = merging.carried.at(-1);

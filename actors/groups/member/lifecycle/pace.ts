@@ -12,7 +12,7 @@ import { canRelieve, isBehind, isDispensable } from '../../../../lib/inspection/
 import { isGone, isSettled } from '../../../../lib/member-phase.js';
 import { coreOf } from '../../../../lib/state/node.js';
 import { tell, type LocalMember } from '../../host/host.js';
-import type { Membership } from '../../host/replica/replica.js';
+import type { Replica } from '../../host/replica/replica.js';
 import { noteQuickDisk, tryOwnDisk } from '../durable/stalls.js';
 import { beginRejoin } from './lifecycle.js';
 
@@ -27,7 +27,7 @@ export function watchPace(member: LocalMember): void {
   const { runtime } = host;
   const [own, oldest] = [lasting(behindMax), lasting(behindMax)];
   /** The membership in which this member has offered relief. */
-  let relieving: Membership | undefined;
+  let relieving: Replica | undefined;
   const poll = (): void => {
     if (isGone(member)) return;
     runtime.after(behindMax / polls, poll, 'background');
@@ -36,9 +36,9 @@ export function watchPace(member: LocalMember): void {
     const isSlow = own(core !== undefined && isBehind(core, group), now);
     const isOldestSlow = oldest(core !== undefined && canRelieve(core, group), now);
     if (isOldestSlow && member.mailbox.isEmpty) {
-      relieving = member.membership;
+      relieving = member.replica;
       tell(host, { kind: 'notice', group, notice: 'relief' });
-    } else if (isSlow && core && isDispensable(core, group) && relieving !== member.membership) stepOut(member);
+    } else if (isSlow && core && isDispensable(core, group) && relieving !== member.replica) stepOut(member);
   };
   runtime.after(behindMax / polls, poll, 'background');
 }

@@ -121,14 +121,14 @@ function children(actor: NactActor): NactActor[] {
  */
 export async function resetMember(member: LocalMember): Promise<void> {
   for (const child of children(member.actor)) child.stop();
-  const { view } = member.membership;
-  const alone = member.settings.kind === 'plain' || (view ? view.members.length === 1 : member.membership.bootstrapper);
+  const { view } = member.replica;
+  const alone = member.settings.kind === 'plain' || (view ? view.members.length === 1 : member.replica.bootstrapper);
   // a durable actor that is alone gets the state from its log
   if (!alone || member.isDurable) return beginRejoin(member);
   try {
     adoptVersion(member);
     const state = initialState(member);
-    if (member.membership.systemState?.timers.size)
+    if (member.replica.systemState?.timers.size)
       member.log.warn(`the timers of '${member.group}' end by its reset; set those again that it still needs`);
     // they belong to the state that is given up. What it has sent still arrives
     cancelAll(member);

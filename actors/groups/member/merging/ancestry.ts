@@ -11,14 +11,14 @@ import { traceAt } from './tracing.js';
 import { keyOf, raise, shorten, unite } from './contents.js';
 
 /** The ancestry of the member's present state. */
-export function ancestryOf({ membership }: LocalMember): Ancestry {
-  return (membership.ancestry ??= new Ancestry());
+export function ancestryOf({ replica }: LocalMember): Ancestry {
+  return (replica.ancestry ??= new Ancestry());
 }
 
 /** Notes a view, before a joiner gets the state for it: the joiner does not know who has left. */
 export function noteView(member: LocalMember, view: ViewInfo): void {
   const { domain, groupId, members, left } = view;
-  const { bootstrapper, viewInfo } = member.membership;
+  const { bootstrapper, viewInfo } = member.replica;
   const adopted = bootstrapper && !viewInfo ? member.merging?.carried.at(-1) : undefined;
   if (adopted) traceAt(member, view, view.position, { e: 'adopt', c: adopted.id });
   const ancestry = ancestryOf(member);
@@ -38,9 +38,9 @@ const ownMarksMax = 4;
 function markOrders(member: LocalMember): void {
   const ancestry = ancestryOf(member);
   ancestry.senders.forEach((key, rank) => {
-    const mark = `~${keyOf(`${key} ${member.membership.viewInfo?.id ?? 0} ${ancestry.orders[rank] ?? 0}`)}`;
+    const mark = `~${keyOf(`${key} ${member.replica.viewInfo?.id ?? 0} ${ancestry.orders[rank] ?? 0}`)}`;
     raise(ancestry.contents, mark, 0);
-    if (rank === member.membership.viewInfo?.rank) ancestry.own = [...ancestry.own, mark].slice(-ownMarksMax);
+    if (rank === member.replica.viewInfo?.rank) ancestry.own = [...ancestry.own, mark].slice(-ownMarksMax);
   });
   Object.assign(ancestry, { senders: [], order: 0, orders: [] });
 }

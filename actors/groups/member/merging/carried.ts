@@ -20,13 +20,13 @@ import { noteLoss } from '../answering/flushes.js';
 
 /** Keeps the state of a member whose membership has ended. Never rejects: the log says if the state cannot be kept. */
 export async function carryState(member: LocalMember, merging: Merging): Promise<void> {
-  const { membership } = member;
-  const { viewInfo: view, position: pos } = membership;
+  const { replica } = member;
+  const { viewInfo: view, position: pos } = replica;
   if (!hasState(member) || !view) return;
   const contents = finalContents(member);
   const earlier = merging.carried.filter((one) => !contains(contents, one.contents));
   const members = view.members.map(({ name }) => name);
-  const id = `${membership.me?.id ?? ''} ${view.domain} ${view.id}`;
+  const id = `${replica.me?.id ?? ''} ${view.domain} ${view.id}`;
   traceAt(member, view, pos, { e: 'carry', c: id });
   try {
     const used = earlier.flatMap(({ chunks }) => chunks).reduce((sum, { length }) => sum + length, 0);
@@ -38,7 +38,7 @@ export async function carryState(member: LocalMember, merging: Merging): Promise
 }
 
 async function chunksOf(
-  { behavior: { snapshot }, membership: { state }, host }: LocalMember,
+  { behavior: { snapshot }, replica: { state }, host }: LocalMember,
   room: number,
 ): Promise<Uint8Array[]> {
   const encoder = snapshot ? snapshotEncoder(snapshot(state), host.refs) : stateEncoder(state, host.refs);

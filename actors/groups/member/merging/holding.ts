@@ -24,7 +24,7 @@ export function stopWaiting({ host }: LocalMember, merging: Merging): void {
 
 /** Called when a member ends. Reports the states that end with it. */
 export function abandonComponent(member: LocalMember, merging: Merging): void {
-  const { view, me, viewInfo } = member.membership;
+  const { view, me, viewInfo } = member.replica;
   // a discarded state is lost too
   const hasState = member.phase.replica !== 'awaited';
   stopWaiting(member, merging);

@@ -61,8 +61,8 @@ export function enqueue(member: LocalMember, items: readonly GroupItem[]): void 
 }
 
 /** False if the actor would do nothing about a progress item. It then needs no batch. */
-function isNews({ outbox, membership }: LocalMember, stable: number): boolean {
-  return stable > outbox.stable || (membership.comparing.omissions?.toTell.size ?? 0) > 0;
+function isNews({ outbox, replica }: LocalMember, stable: number): boolean {
+  return stable > outbox.stable || (replica.comparing.omissions?.toTell.size ?? 0) > 0;
 }
 
 /**
@@ -101,7 +101,7 @@ function applyItems(member: LocalMember, budget: Budget): void {
   while (!mailbox.isEmpty) {
     const { first } = mailbox;
     if (member.mutationGuard?.kept && !isAboutReceipts(first)) takeBack(member);
-    const { stop } = member.membership.comparing;
+    const { stop } = member.replica.comparing;
     if (stop && first.kind === 'deliveries' && first.time >= stop.time) stop.run();
     if (first.kind === 'deliveries' && first.request?.wantsReply && isFull(member, first.request)) return pause(member);
     const run = first.kind === 'deliveries' && isRun(member, first) ? first : undefined;
@@ -144,7 +144,7 @@ async function continueAfter(member: LocalMember, pending: Promise<void>, budget
     if (member.awaited !== pending) return;
     member.awaited = undefined;
     // until the batch ends, what it has applied counts as backlog, and a full one holds up the node's requests
-    const isLarge = 4 * member.membership.consumed > member.host.options.backlogBytesMax;
+    const isLarge = 4 * member.replica.consumed > member.host.options.backlogBytesMax;
     // promises alone never give the event loop its round
     if (budget.isSpent || isLarge) endBatch(member);
     else applyItems(member, budget);
@@ -167,7 +167,7 @@ export function abandonBatch(member: LocalMember, pending: Promise<void>): void 
 function endBatch(member: LocalMember): void {
   member.batch = 'none';
   tellOfWrites(member);
-  const { forLog, forPeers } = member.membership.comparing;
+  const { forLog, forPeers } = member.replica.comparing;
   if (forLog) logResults(member, forLog);
   if (forPeers) requestRound(member);
   if (member.mutationGuard) handOver(member);
@@ -177,13 +177,13 @@ function endBatch(member: LocalMember): void {
   if (isGone(member)) return;
   watchState(member);
   if (member.isDurable) reviewCheckpoints(member);
-  if (member.membership.systemState) relay(member);
-  if (member.membership.systemState || member.behavior.deadline) keepTime(member);
+  if (member.replica.systemState) relay(member);
+  if (member.replica.systemState || member.behavior.deadline) keepTime(member);
   if (member.actor.shutdownPeriod !== undefined && isIdle(member)) member.actor.setTimeout();
   schedule(member);
 }
 
-function isIdle({ mailbox, gate, membership: { systemState, failed } }: LocalMember): boolean {
+function isIdle({ mailbox, gate, replica: { systemState, failed } }: LocalMember): boolean {
   return mailbox.isEmpty && !gate && !hasPending(systemState) && !failed?.messages.size;
 }
 
@@ -192,9 +192,9 @@ function isIdle({ mailbox, gate, membership: { systemState, failed } }: LocalMem
  * incarnation, so that is not reported.
  */
 function report(member: LocalMember): void {
-  if (member.membership.consumed === 0) return;
-  const bytes = member.membership.consumed;
-  member.membership.consumed = 0;
+  if (member.replica.consumed === 0) return;
+  const bytes = member.replica.consumed;
+  member.replica.consumed = 0;
   const isOfNow = !isGone(member) && isCurrent(member);
   const { core } = member.host.incarnation;
   if (!isOfNow || (core && consumeQuietly(core, member.group, bytes))) return;

@@ -25,10 +25,10 @@ import { hintBytesMax } from '../comparing/recording.js';
  * this node, the receipt.
  */
 export function account(member: LocalMember, item: Delivery): void {
-  member.membership.consumed += item.end - item.start;
-  if (item.time > member.membership.time) member.membership.time = item.time;
+  member.replica.consumed += item.end - item.start;
+  if (item.time > member.replica.time) member.replica.time = item.time;
   if (item.position > 0) {
-    member.membership.position = item.position;
+    member.replica.position = item.position;
     if (member.merging && !isInternal(item)) noteMulticast(member, item);
     if (member.digests && (!isInternal(item) || isIndirect(item))) noteApplied(member, member.digests, item);
   }
@@ -47,12 +47,12 @@ function ownOutbox({ outbox, merging }: LocalMember, { from }: Delivery): LocalM
 
 /** Calls the actor's function for a multicast. Returns a promise if the function does. */
 export function deliver(member: LocalMember, item: Delivery, message: unknown): Promise<void> | undefined {
-  const from = member.membership.view?.members[item.fromRank] ?? memberMaker(member.host, member.group)(item.from);
+  const from = member.replica.view?.members[item.fromRank] ?? memberMaker(member.host, member.group)(item.from);
   const sender = item.from.id === member.outbox.node ? member.outbox.senders.get(item.message) : undefined;
   const ctx = contextOf(member, item, from, item.mine, sender);
   const result = member.host.tracing
     ? callInSpan(member, item, message, ctx)
-    : call(member, member.behavior.f, member.membership.state, message, ctx);
+    : call(member, member.behavior.f, member.replica.state, message, ctx);
   if (isPromise(result)) return whenDelivered(member, item, message, from, result);
   delivered(member, item, message, from, result);
   return undefined;
@@ -60,7 +60,7 @@ export function deliver(member: LocalMember, item: Delivery, message: unknown): 
 
 /** A function of its own, because a closure in {@link deliver} would take memory at each call. */
 function callInSpan(member: LocalMember, item: Delivery, message: unknown, ctx: Context): unknown {
-  const run = (): unknown => call(member, member.behavior.f, member.membership.state, message, ctx);
+  const run = (): unknown => call(member, member.behavior.f, member.replica.state, message, ctx);
   const context = traceContextOf(item);
   return context ? member.host.tracing?.process(member, item, context, run) : run();
 }
@@ -84,8 +84,8 @@ export function delivered(
   from: ViewMember,
   state: unknown,
 ): void {
-  member.membership.state = state === undefined ? stateWithout(member, item, message) : state;
-  if (item.end - item.start <= hintBytesMax) member.membership.comparing.message = message;
+  member.replica.state = state === undefined ? stateWithout(member, item, message) : state;
+  if (item.end - item.start <= hintBytesMax) member.replica.comparing.message = message;
   endCall(member);
   account(member, item);
   if (item.request !== null && !member.behavior.mayReply) noteUnreplied(member, item);
@@ -109,9 +109,9 @@ export function direct(
     noteOf(member, 'warn', 'direct', what);
     return undefined;
   }
-  if (!member.membership.view) return undefined;
+  if (!member.replica.view) return undefined;
   const from =
-    member.membership.view.members.find(({ id }) => id === item.from.id) ??
+    member.replica.view.members.find(({ id }) => id === item.from.id) ??
     memberMaker(member.host, member.group)(item.from);
   const ctx = contextOf(member, directOf(member), from, true);
   const result = lendToDirect(member, (state) => call(member, onDirect, state, message, ctx));
@@ -121,7 +121,7 @@ export function direct(
 /** Stores the state that `onDirect` returned, if it returned one. `counts`: false if the result must be ignored. */
 function adopt(member: LocalMember, result: unknown, counts: boolean): Promise<void> | undefined {
   if (isPromise(result)) return result.then((state) => void adopt(member, state, counts));
-  if (counts && result !== undefined) member.membership.state = result;
+  if (counts && result !== undefined) member.replica.state = result;
   endCall(member);
   return undefined;
 }

@@ -132,8 +132,8 @@ function handleInternal(member: LocalMember, item: Delivery): void {
 
 /** A switch whose upgrade throws is left out like a message. No supervisor sees it, since one might stop all replicas. */
 async function takeSwitch(member: LocalMember, item: Delivery): Promise<void> {
-  const { membership, group, log } = member;
-  const before = membership.version;
+  const { replica, group, log } = member;
+  const before = replica.version;
   try {
     await applySwitch(member, item).finally(() => account(member, item));
   } catch (error) {
@@ -142,9 +142,9 @@ async function takeSwitch(member: LocalMember, item: Delivery): Promise<void> {
     noteThrown(member, item);
     return noteLeftOut(member, item, 'thrown');
   }
-  if (membership.version === before) return;
-  membership.rehearsal = undefined;
-  log.info(`'${group}' runs version ${membership.version} from position ${item.position} on`);
+  if (replica.version === before) return;
+  replica.rehearsal = undefined;
+  log.info(`'${group}' runs version ${replica.version} from position ${item.position} on`);
   snapshotSoon(member);
 }
 
@@ -168,14 +168,14 @@ export function crash(member: LocalMember, item: Taken, message: unknown, error:
     if (isIndirect(item) && kindOf(item.payload) === kindFire) warnOfEndedTimer(member, message);
     delayDeadline(member, item);
   }
-  const { comparing } = member.membership;
+  const { comparing } = member.replica;
   comparing.isDeciding = true;
   const decided = faulted(member, item, message, error).then(() => {
     comparing.isDeciding = false;
     refuse?.(threw);
     if (item.kind === 'delivery') noteLeftOut(member, item, 'thrown');
     // the view counts even though `onView` threw
-    else if (item.kind === 'view' && member.membership.viewInfo === item.view && !isDiscarding(member)) {
+    else if (item.kind === 'view' && member.replica.viewInfo === item.view && !isDiscarding(member)) {
       noteViewThrown(member, item.view);
       viewTaken(member);
     }
@@ -216,22 +216,22 @@ export function apply(
   member: LocalMember,
   item: Exclude<Taken, { kind: 'delivery' | 'direct' }>,
 ): Promise<void> | undefined {
-  const { comparing, structures } = member.membership;
+  const { comparing, structures } = member.replica;
   switch (item.kind) {
     case 'view':
       if (isDiscarding(member)) return undefined;
       if (member.settings.kind === 'plain' && !hasState(member)) {
         // a plain member waits for its initial state before its first view
-        const { state } = member.membership;
+        const { state } = member.replica;
         if (isPromise(state)) return state.then((own) => installState(member, own)).then(() => apply(member, item));
         installState(member, state);
       }
-      if (!member.membership.viewInfo) noteBack(member, item.view);
+      if (!member.replica.viewInfo) noteBack(member, item.view);
       if (structures) openTable(structures, item.view.id);
       if (member.merging) noteView(member, item.view);
       endDigestsOf(member, item.view);
       // a plain member gets all messages from its first view on
-      if (member.settings.kind === 'plain' && !member.membership.viewInfo) clearOmissions(comparing, item.view.id);
+      if (member.settings.kind === 'plain' && !member.replica.viewInfo) clearOmissions(comparing, item.view.id);
       if (!isDiscarding(member)) endVerdictsOf(member, item.view);
       if (isDiscarding(member)) return undefined;
       // nobody waits for a state from an incarnation that is over
@@ -244,11 +244,11 @@ export function apply(
       clearOmissions(comparing, 0);
       if (structures) bootstrapTable(structures);
       // a transfer that broke off may have brought that of another state
-      member.membership.systemState = member.membership.failed = undefined;
+      member.replica.systemState = member.replica.failed = undefined;
       if (member.settings.kind === 'plain') return undefined;
-      member.membership.bootstrapper = true;
+      member.replica.bootstrapper = true;
       // a transfer that broke off may have brought the ancestry of another state
-      member.membership.ancestry = undefined;
+      member.replica.ancestry = undefined;
       sendDispatched(member);
       if (member.merging?.carried.length) return bootstrapWith(member, member.merging);
       if (item.loud && !member.former?.hadState && !isKeptElsewhere(member)) {
@@ -258,7 +258,7 @@ export function apply(
       }
       return bootstrapState(member, item);
     case 'rest':
-      member.membership.rest = item.deliveries;
+      member.replica.rest = item.deliveries;
       return undefined;
     case 'state':
       if (isDiscarding(member)) return undefined;
@@ -334,7 +334,7 @@ function takeRestart(member: LocalMember, undelivered: Undelivered): void {
 /** A member that leaves concludes no poll, so one that stays after all does that now. */
 function takeStay(member: LocalMember): void {
   advance(member, { kind: 'stay' });
-  const { viewInfo } = member.membership;
+  const { viewInfo } = member.replica;
   if (!viewInfo) return;
   endDigestsOf(member, viewInfo);
   endVerdictsOf(member, viewInfo);

@@ -22,7 +22,7 @@ import { contains } from '../merging/contents.js';
  */
 export async function takeCarried(member: LocalMember, merging: Merging, item: Delivery): Promise<void> {
   const errors: unknown[] = [];
-  member.membership.position = item.position;
+  member.replica.position = item.position;
   for (const other of unpackCarried(item.payload)) {
     if (contains(ancestryOf(member).contents, other.contents)) continue;
     try {
@@ -41,16 +41,16 @@ export async function takeCarried(member: LocalMember, merging: Merging, item: D
 }
 
 async function mergeOne(member: LocalMember, { merge }: Merging, item: Delivery, other: CarriedState): Promise<void> {
-  const { membership, group, log } = member;
-  const from = membership.view?.members[item.fromRank];
+  const { replica, group, log } = member;
+  const from = replica.view?.members[item.fromRank];
   const state = await stateOf(member, other);
   if (!from || isGone(member)) return;
   const { id: c, members: m } = other;
   traceAt(member, item.view, item.position, { e: 'merge', c, m });
-  const merged = await call(member, merge, membership.state, state, contextOf(member, item, from, item.mine));
+  const merged = await call(member, merge, replica.state, state, contextOf(member, item, from, item.mine));
   endCall(member);
   if (merged === undefined) throw new TypeError('merge returned nothing: return the merged state');
-  membership.state = merged;
+  replica.state = merged;
   log.info(`'${group}' has merged the state of the side of ${m.join(', ')}`);
 }
 

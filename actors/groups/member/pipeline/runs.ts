@@ -20,7 +20,7 @@ import { crash, crashIfRejected, leaveOutUnreadable } from './items.js';
 /** True if the next of these multicasts, which are the first in the mailbox, may be a part of a run. */
 export function isRun(member: LocalMember, among: Deliveries): boolean {
   if (among.request !== null || member.merging || !isTrusted(member)) return false;
-  if (member.membership.view?.members[among.fromRank] === undefined) return false;
+  if (member.replica.view?.members[among.fromRank] === undefined) return false;
   return (member.outbox.senders.size === 0 || among.from.id !== member.outbox.node) && goesOn(member, among);
 }
 
@@ -30,10 +30,10 @@ function goesOn(member: LocalMember, { bytes, start, end }: Deliveries): boolean
 
 /** Applies at most `most` multicasts of a run. Returns a promise if the member has to wait for it, as `attempt` does. */
 export function applyRun(member: LocalMember, among: Deliveries, most: number): Promise<void> | undefined {
-  const { membership, mailbox } = member;
+  const { replica, mailbox } = member;
   const { f } = member.behavior;
   const { bytes, mine } = among;
-  const from = membership.view?.members[among.fromRank] as ViewMember;
+  const from = replica.view?.members[among.fromRank] as ViewMember;
   /** The frame's memory, once a byte array has been handed out as a part of it. */
   let shared: ArrayBufferLike | undefined;
   let offset = 0;
@@ -47,7 +47,7 @@ export function applyRun(member: LocalMember, among: Deliveries, most: number): 
           message = new Uint8Array(shared, offset + start + 1, end - start - 1);
         else {
           message = decodePayload(member, item);
-          if (membership.structures && bytes[start] === Marker.raw && isShared(bytes)) {
+          if (replica.structures && bytes[start] === Marker.raw && isShared(bytes)) {
             shared = bytes.buffer;
             offset = bytes.byteOffset;
           }
@@ -55,7 +55,7 @@ export function applyRun(member: LocalMember, among: Deliveries, most: number): 
       } catch (error) {
         return void leaveOutUnreadable(member, item, error);
       }
-      const state = callTrusted(member, f, membership.state, message, contextOf(member, item, from, mine, undefined));
+      const state = callTrusted(member, f, replica.state, message, contextOf(member, item, from, mine, undefined));
       if (isPromise(state))
         return crashIfRejected(member, item, message, whenDelivered(member, item, message, from, state));
       delivered(member, item, message, from, state);

@@ -24,22 +24,22 @@ import { holdText, isHeld } from '../composing/hold.js';
 /** Makes the view the current one and calls `onView`. Returns a promise if `onView` does. */
 export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
   const { host } = member;
-  const before = new Map(member.membership.view?.members.map((one) => [one.id, one]));
+  const before = new Map(member.replica.view?.members.map((one) => [one.id, one]));
   const make = memberMaker(host, member.group);
-  const view = viewOf(info, (one) => before.get(one.id) ?? make(one), member.membership.ancestry?.missing);
-  member.membership.view = view;
-  member.membership.viewInfo = info;
-  member.membership.me = view.members[view.rank];
-  member.membership.position = info.position;
-  member.membership.time = Math.max(member.membership.time, info.time);
+  const view = viewOf(info, (one) => before.get(one.id) ?? make(one), member.replica.ancestry?.missing);
+  member.replica.view = view;
+  member.replica.viewInfo = info;
+  member.replica.me = view.members[view.rank];
+  member.replica.position = info.position;
+  member.replica.time = Math.max(member.replica.time, info.time);
   enterView(member, info);
   beginRounds(member, info);
   const { onView } = member.behavior;
   const ctx = contextOf(member, info, view.coordinator, view.rank === 0);
-  const result = onView ? call(member, onView, member.membership.state, view, ctx) : undefined;
+  const result = onView ? call(member, onView, member.replica.state, view, ctx) : undefined;
   const adopt = (state: unknown): undefined => {
-    if (state !== undefined) member.membership.state = state;
-    if (state !== undefined || member.membership.staged) noteViewApplied(member, info);
+    if (state !== undefined) member.replica.state = state;
+    if (state !== undefined || member.replica.staged) noteViewApplied(member, info);
     endCall(member);
     viewTaken(member);
   };
@@ -48,7 +48,7 @@ export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | u
 
 /** Called when `onView` has ended, even if it threw: only then do subscribers see the view. */
 export function viewTaken(member: LocalMember): void {
-  const { view } = member.membership;
+  const { view } = member.replica;
   if (!view) return;
   traceState(member);
   if (view.previous === null && isHeld(member)) member.host.notes.note('warn', 'hold', holdText, {});
@@ -61,13 +61,13 @@ export function viewTaken(member: LocalMember): void {
 const digestBytesMax = 1024 * 1024;
 
 /** Of a tablet, replicas agree only on the version. */
-function commonStateOf({ host, group, membership: { state } }: LocalMember): unknown {
+function commonStateOf({ host, group, replica: { state } }: LocalMember): unknown {
   return host.routes.has(group) && isStored(state) ? copyWith(state, ({ version }) => ({ version })) : state;
 }
 
 function traceState(member: LocalMember): void {
   const { host, settings } = member;
-  const { viewInfo, position } = member.membership;
+  const { viewInfo, position } = member.replica;
   if (!host.incarnation.trace || !viewInfo || !hasState(member) || settings.kind !== 'replicated') return;
   const state = commonStateOf(member);
   if (sizeOf(state, digestBytesMax) > digestBytesMax) return;

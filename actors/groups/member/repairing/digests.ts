@@ -44,7 +44,7 @@ export const repairMillisMax = 600_000;
 
 /** Computes and sends a digest if it is time for one. Called when the actor has applied a user's message. */
 export function noteApplied(member: LocalMember, digests: Digests, { position, view }: Delivery): void {
-  const { viewInfo } = member.membership;
+  const { viewInfo } = member.replica;
   if (position % digests.every !== 0) return;
   // the message may belong to an earlier incarnation of the node
   if (!isSettled(member) || viewInfo?.id !== view.id) return;
@@ -56,7 +56,7 @@ export function noteApplied(member: LocalMember, digests: Digests, { position, v
 /** Compares the whole states at an operator's wish. The actor waits for that. */
 export async function takeRepair(member: LocalMember, item: Delivery): Promise<void> {
   const { position, view, payload, from, message, time } = item;
-  const { comparing } = member.membership;
+  const { comparing } = member.replica;
   const repairs = (comparing.repairs ??= []);
   for (const earlier of repairs) if (time >= earlier.time + repairMillisMax) comparing.digests.delete(earlier.position);
   const isSecond = repairs.some((earlier) => comparing.digests.has(earlier.position));
@@ -78,7 +78,7 @@ function doubtAbout(poll: MemberPoll<string>, agreed: string, keep: string): str
 }
 
 function submit(member: LocalMember, view: ViewInfo, position: number, digest: string): void {
-  const { comparing } = member.membership;
+  const { comparing } = member.replica;
   comparing.digests.set(position, openPoll(view));
   if (comparing.digests.size > digestChecksMax) giveUpOldest(member);
   try {
@@ -90,13 +90,13 @@ function submit(member: LocalMember, view: ViewInfo, position: number, digest: s
 }
 
 /** Lets a digest of the user's state cover the system state too. */
-export function withSystemState({ membership: { systemState } }: LocalMember, digest: string): string {
+export function withSystemState({ replica: { systemState } }: LocalMember, digest: string): string {
   return systemState ? digestWith(noRefs, [digest, outlineOf(systemState)]).slice(0, 16) : digest;
 }
 
 function digestOfState(member: LocalMember, digests: Digests): string {
-  const { membership, host, group, behavior } = member;
-  const { state } = membership;
+  const { replica, host, group, behavior } = member;
+  const { state } = replica;
   if (behavior.digest) {
     try {
       return behavior.digest(state).slice(0, digestLengthMax);
@@ -126,8 +126,8 @@ export function traceDigest(member: LocalMember, view: ViewInfo, position: numbe
  * Drops the oldest comparison, which has no result yet. The log reports only the first such case until a comparison has
  * a result again.
  */
-function giveUpOldest({ membership, group, log }: LocalMember): void {
-  const { comparing } = membership;
+function giveUpOldest({ replica, group, log }: LocalMember): void {
+  const { comparing } = replica;
   for (const [position, poll] of comparing.digests) {
     comparing.digests.delete(position);
     if (comparing.isBehind) return;
@@ -142,13 +142,13 @@ export function takeDigest(member: LocalMember, { from, payload }: Delivery): vo
   const said = decode(bodyOf(payload), noRefs);
   const [position, digest] = Array.isArray(said) ? (said as unknown[]) : [];
   if (typeof position !== 'number' || typeof digest !== 'string') throw new NotDecodable('malformed digest');
-  const poll = member.membership.comparing.digests.get(position);
+  const poll = member.replica.comparing.digests.get(position);
   if (poll && say(poll, from, digest)) conclude(member, position);
 }
 
 /** Called when a view begins: the comparisons go on without the members that are gone. */
 export function endDigestsOf(member: LocalMember, view: ViewInfo): void {
-  const { digests } = member.membership.comparing;
+  const { digests } = member.replica.comparing;
   if (digests.size === 0) return;
   dropGone(digests.values(), view);
   for (const position of digests.keys()) conclude(member, position);
@@ -157,7 +157,7 @@ export function endDigestsOf(member: LocalMember, view: ViewInfo): void {
 /** Compares the digests for a position, if all members have sent theirs. */
 function conclude(member: LocalMember, position: number): void {
   if (!isJoined(member) || !isCurrent(member)) return;
-  const { comparing, viewInfo } = member.membership;
+  const { comparing, viewInfo } = member.replica;
   const poll = comparing.digests.get(position);
   const repair = comparing.repairs?.find((each) => each.position === position);
   const result = poll && resultOf(poll, viewInfo, undefined, repair?.keep);

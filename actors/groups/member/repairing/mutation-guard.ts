@@ -65,11 +65,11 @@ const reserve = 50_000;
 /** Runs a read on the state. The read must not change the state. */
 export function lend<Result>(member: LocalMember, look: (state: unknown) => Result): Result {
   const mutationGuard = mutationGuardOf(member);
-  if (!mutationGuard) return look(member.membership.state);
+  if (!mutationGuard) return look(member.replica.state);
   const isWatched = hasCredit(member, mutationGuard, reserve);
   if (isWatched) check(member, mutationGuard, false);
-  if (mutationGuard.kept?.state !== member.membership.state) keep(member, mutationGuard);
-  const { state } = member.membership;
+  if (mutationGuard.kept?.state !== member.replica.state) keep(member, mutationGuard);
+  const { state } = member.replica;
   try {
     const result = look(state);
     noteLent(mutationGuard, state, result);
@@ -86,7 +86,7 @@ export function lend<Result>(member: LocalMember, look: (state: unknown) => Resu
  */
 export function lendToDirect(member: LocalMember, run: (state: unknown) => unknown): unknown {
   const mutationGuard = mutationGuardOf(member);
-  if (!mutationGuard) return run(member.membership.state);
+  if (!mutationGuard) return run(member.replica.state);
   keep(member, mutationGuard);
   const end = () => {
     check(member, mutationGuard, true);
@@ -94,7 +94,7 @@ export function lendToDirect(member: LocalMember, run: (state: unknown) => unkno
   };
   let result: unknown;
   try {
-    result = run(member.membership.state);
+    result = run(member.replica.state);
     return isPromise(result) ? Promise.resolve(result).finally(end) : result;
   } finally {
     if (!isPromise(result)) end();
@@ -104,7 +104,7 @@ export function lendToDirect(member: LocalMember, run: (state: unknown) => unkno
 /** Returns undefined if the state needs no protection. */
 function mutationGuardOf(member: LocalMember): MutationGuard | undefined {
   const { settings, behavior, host } = member;
-  const { state } = member.membership;
+  const { state } = member.replica;
   if (settings.kind === 'plain' || behavior.snapshot || !isContainer(state) || hasTablets(member)) return undefined;
   return (member.mutationGuard ??= { lent: [], credit: creditMax, at: host.runtime.now() });
 }
@@ -151,7 +151,7 @@ function keep(member: LocalMember, mutationGuard: MutationGuard): void {
   if (hasTablets(member)) return;
   if (!hasCredit(member, mutationGuard)) renewLater(member, mutationGuard);
   if (!hasCredit(member, mutationGuard, reserve)) return;
-  const { state } = member.membership;
+  const { state } = member.replica;
   const contents = new Map<object, Contents>();
   const { isWhole, cost } = writeDown([state], contents, mutationGuard.credit > 0 ? entriesMax : entriesMin);
   mutationGuard.credit -= cost;
@@ -230,7 +230,7 @@ function writeDown(
 /** Compares the state with the record. `isRead`: only a read can have changed the state since the record was made. */
 function check(member: LocalMember, mutationGuard: MutationGuard, isRead: boolean): void {
   const { kept } = mutationGuard;
-  if (kept === undefined || kept.state !== member.membership.state) return;
+  if (kept === undefined || kept.state !== member.replica.state) return;
   mutationGuard.credit -= kept.entries;
   const changed = new Set<object>();
   for (const contents of [kept.contents, kept.lent])
@@ -241,19 +241,19 @@ function check(member: LocalMember, mutationGuard: MutationGuard, isRead: boolea
   if (!isRead && !holdsAny(given, changed, entriesMax)) return;
   // the changed object may be a list that the read made itself, or an object that the state no longer holds
   const isOfState = [...changed].some((value) => kept.contents.has(value));
-  if (!isOfState && findIn(member.membership.state, changed, member, mutationGuard) !== true) return;
+  if (!isOfState && findIn(member.replica.state, changed, member, mutationGuard) !== true) return;
   const what = `what a read of '${member.group}' gave was changed, which would make this replica differ from the others`;
   const remedy = 'Change a copy, such as structuredClone(value), or [...list].sort()';
   const made = new Map<object, object>();
-  const again = asKept(member.membership.state, new Map([...kept.lent, ...kept.contents]), made);
+  const again = asKept(member.replica.state, new Map([...kept.lent, ...kept.contents]), made);
   // only if no changed object is left in it: otherwise the function would see two copies of one object
   if (kept.isWhole || findIn(again, new Set([...made.keys(), ...changed]), member, mutationGuard) === false) {
-    member.membership.state = again;
+    member.replica.state = again;
     noteOf(member, 'error', 'changed', `${what}: its state stays as it was. ${remedy}`);
     return;
   }
   // if this is the only member, the changed state is the state of the group
-  if ((member.membership.viewInfo?.members.length ?? 0) < 2) return;
+  if ((member.replica.viewInfo?.members.length ?? 0) < 2) return;
   noteOf(member, 'error', 'changed', `${what}: it fetches the state anew. ${remedy}`);
   beginRejoin(member);
 }

@@ -44,7 +44,7 @@ function idOf({ from, message }: Delivery): string {
 
 /** Called when this member has left out a multicast and goes on. */
 export function noteLeftOut(member: LocalMember, item: Delivery, why: 'unreadable' | 'thrown'): void {
-  const omissions = omissionsOf(member.membership);
+  const omissions = omissionsOf(member.replica);
   const isFifo = item.order === 'fifo';
   if (why === 'thrown' && member.settings.kind === 'plain') {
     // plain members need not agree on messages that they can read
@@ -63,7 +63,7 @@ export function noteLeftOut(member: LocalMember, item: Delivery, why: 'unreadabl
 
 /** Called when this member has applied a FIFO multicast. Answers a poll that has been waiting for it. */
 export function noteFifoApplied(member: LocalMember, item: Delivery): void {
-  const { fifoDone, awaited, toTell } = omissionsOf(member.membership);
+  const { fifoDone, awaited, toTell } = omissionsOf(member.replica);
   fifoDone[item.fromRank] = item.message;
   if (awaited.size === 0) return;
   const id = idOf(item);
@@ -79,8 +79,8 @@ function idOfView(view: number): string {
 
 /** Called when `onView` threw and the member goes on with the state that it had. */
 export function noteViewThrown(member: LocalMember, view: ViewInfo): void {
-  const { settings, behavior, membership } = member;
-  const omissions = omissionsOf(membership);
+  const { settings, behavior, replica } = member;
+  const omissions = omissionsOf(replica);
   // an `onCrash` of the user may decide differently at each member
   if (settings.kind === 'plain' || behavior.isSupervised || !isSettled(member) || view.members.length === 1) return;
   const id = idOfView(view.id);
@@ -94,8 +94,8 @@ export function noteViewThrown(member: LocalMember, view: ViewInfo): void {
  * Called when `onView` has returned a state. If it returns none, the state stays as it was, just as at a member where
  * it threw.
  */
-export function noteViewApplied({ membership }: LocalMember, view: ViewInfo): void {
-  const { viewsApplied } = omissionsOf(membership);
+export function noteViewApplied({ replica }: LocalMember, view: ViewInfo): void {
+  const { viewsApplied } = omissionsOf(replica);
   viewsApplied.push(idOfView(view.id));
   if (viewsApplied.length > viewsRememberedMax) viewsApplied.shift();
 }
@@ -116,8 +116,8 @@ function forgetOldest(member: LocalMember, map: Map<string, unknown>): void {
 
 /** Sends the waiting verdicts, if none are under way and the queue has room. */
 export function tellVerdicts(member: LocalMember): void {
-  const { group, membership } = member;
-  const { omissions } = membership.comparing;
+  const { group, replica } = member;
+  const { omissions } = replica.comparing;
   if (!omissions || omissions.isTelling || omissions.toTell.size === 0 || !isJoined(member)) return;
   const told = [...omissions.toTell].slice(0, verdictsPerMessageMax);
   const body = told.map(([id, { view, verdict, isFifo }]) => [id, view, verdict, isFifo]);
@@ -137,7 +137,7 @@ export function tellVerdicts(member: LocalMember): void {
  * Takes the verdicts of a member: what it did with multicasts that some member left out. Throws {@link NotDecodable}.
  */
 export function takeVerdicts(member: LocalMember, item: Delivery): void {
-  const omissions = omissionsOf(member.membership);
+  const omissions = omissionsOf(member.replica);
   const said = decode(bodyOf(item.payload), noRefs);
   if (!Array.isArray(said)) throw new NotDecodable('malformed verdicts');
   for (const each of said as unknown[]) {
@@ -152,7 +152,7 @@ export function takeVerdicts(member: LocalMember, item: Delivery): void {
 }
 
 function abstain(member: LocalMember, { from }: Delivery, since: number): void {
-  for (const [id, poll] of omissionsOf(member.membership).polls)
+  for (const [id, poll] of omissionsOf(member.replica).polls)
     if ((viewsOfPolls.get(poll) ?? since) < since && say(poll, from, 'not there')) conclude(member, id, poll);
 }
 
@@ -161,12 +161,12 @@ function isVerdict(said: unknown): said is OmissionVerdict {
 }
 
 function takeVerdict(member: LocalMember, { from, view: now }: Delivery, id: string, said: SaidVerdict): void {
-  const omissions = omissionsOf(member.membership);
+  const omissions = omissionsOf(member.replica);
   const { view, verdict, isFifo } = said;
   let poll = omissions.polls.get(id);
   if (!poll) {
     if (verdict !== 'left out') return;
-    if (view < member.membership.comparing.since) {
+    if (view < member.replica.comparing.since) {
       // the others may have begun this poll before this member joined, so it takes no part
       omissions.toTell.set(id, { ...said, verdict: 'not there' });
       return;
@@ -189,13 +189,13 @@ function takeVerdict(member: LocalMember, { from, view: now }: Delivery, id: str
 }
 
 /** True if this member has not received this FIFO multicast of this view yet. */
-function isYetToCome({ membership }: LocalMember, id: string, view: number): boolean {
-  const { viewInfo } = membership;
+function isYetToCome({ replica }: LocalMember, id: string, view: number): boolean {
+  const { viewInfo } = replica;
   // all multicasts of earlier views have arrived
   if (viewInfo === undefined || view < viewInfo.id) return false;
   const at = id.lastIndexOf(':');
   const rank = viewInfo.members.findIndex((one) => one.id === id.slice(0, at));
-  return Number(id.slice(at + 1)) > (omissionsOf(membership).fifoDone[rank] ?? 0);
+  return Number(id.slice(at + 1)) > (omissionsOf(replica).fifoDone[rank] ?? 0);
 }
 
 /**
@@ -203,11 +203,11 @@ function isYetToCome({ membership }: LocalMember, id: string, view: number): boo
  * that are gone.
  */
 export function endVerdictsOf(member: LocalMember, view: ViewInfo): void {
-  const { viewInfo, comparing } = member.membership;
+  const { viewInfo, comparing } = member.replica;
   const { since } = comparing;
   // a joiner whose transfer began anew has missed the polls that wait for it, and they would hold up the sends for ever
   if (!viewInfo && member.settings.kind === 'replicated' && (view.members[view.rank]?.joined ?? view.id) < since)
-    omissionsOf(member.membership).toTell.set(allEarlier, { view: since, verdict: 'not there', isFifo: false });
+    omissionsOf(member.replica).toTell.set(allEarlier, { view: since, verdict: 'not there', isFifo: false });
   const { omissions } = comparing;
   if (!omissions) return;
   const { polls, awaited, toTell } = omissions;
@@ -223,10 +223,10 @@ export function endVerdictsOf(member: LocalMember, view: ViewInfo): void {
 
 function conclude(member: LocalMember, id: string, poll: MemberPoll<OmissionVerdict>): void {
   if (!isSettled(member)) return;
-  const { group, membership } = member;
-  const result = resultOf(poll, membership.viewInfo, 'not there');
+  const { group, replica } = member;
+  const result = resultOf(poll, replica.viewInfo, 'not there');
   if (!result) return;
-  const omissions = omissionsOf(membership);
+  const omissions = omissionsOf(replica);
   const why = omissions.leftOut.get(id);
   omissions.polls.delete(id);
   omissions.leftOut.delete(id);

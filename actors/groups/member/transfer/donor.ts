@@ -58,7 +58,7 @@ export function startSnapshots(member: LocalMember, tokens: readonly TransferTok
 
 function encoderOf(member: LocalMember): SnapshotEncoder {
   const { settings, behavior, host } = member;
-  const { state } = member.membership;
+  const { state } = member.replica;
   // a plain member sends no state
   if (settings.kind === 'plain') return stateEncoder(undefined, host.refs);
   if (!behavior.snapshot) return stateEncoder(state, host.refs);
@@ -105,10 +105,10 @@ function refuse(member: LocalMember, error: unknown): SnapshotChunk {
 
 /** At the bootstrap of a group, logs an error if its initial state cannot be sent, before any node tries to join. */
 export function tryState(member: LocalMember): void {
-  const { behavior, membership, host, log, group } = member;
+  const { behavior, replica, host, log, group } = member;
   if (behavior.snapshot) return watchSnapshot(member);
   try {
-    stateEncoder(membership.state, host.refs).next();
+    stateEncoder(replica.state, host.refs).next();
   } catch (error) {
     log.error(
       `nobody will be able to join '${group}', as its initial state cannot be sent: ${summaryOf(error)}. Give the actor a 'snapshot' and a ` +
@@ -133,7 +133,7 @@ function isCopied({ behavior }: LocalMember): boolean {
 /** Encodes the whole state once, for all joiners. */
 function copy(member: LocalMember, tokens: readonly TransferToken[]): Promise<void> | undefined {
   const { host } = member;
-  const { state } = member.membership;
+  const { state } = member.replica;
   const { runtime } = host;
   const encoder = stateEncoder(state, host.refs);
   const chunks: SnapshotChunk[] = [];

@@ -24,7 +24,7 @@ const lengthBytes = 4;
 
 /** Puts the system state and the head before the chunks of an encoder. Both are those of this moment. */
 export function withHeads(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncoder {
-  const { systemState, failed, version } = member.membership;
+  const { systemState, failed, version } = member.replica;
   const pages = pagesOf(systemState, failed);
   const whole = behind(headOf(member), encoder, systemState ? traceSaved(member, systemState, pages) : pages);
   return version === 0 ? whole : behind(new Uint8Array(0), whole, [versionPage(version)]);
@@ -51,8 +51,8 @@ export function behind(head: Uint8Array, encoder: SnapshotEncoder, chunks: Itera
 }
 
 /** Returns the head with the current structures. */
-function headOf({ membership }: LocalMember): Uint8Array {
-  const { structures, ancestry } = membership;
+function headOf({ replica }: LocalMember): Uint8Array {
+  const { structures, ancestry } = replica;
   const table = withLength(structures ? packTable(structures) : new Uint8Array(0));
   return ancestry ? concat([table], withLength(encode([ancestry.contents, ancestry.missing], noRefs))) : table;
 }
@@ -64,14 +64,14 @@ function withLength(block: Uint8Array): Uint8Array {
 }
 
 /** Takes in the head of a first chunk and returns the rest. Throws {@link NotDecodable}. */
-export function takeHead({ membership, merging }: LocalMember, chunk: Uint8Array): Uint8Array {
+export function takeHead({ replica, merging }: LocalMember, chunk: Uint8Array): Uint8Array {
   const [table, rest] = firstBlock(chunk);
-  if (membership.structures) unpackTable(membership.structures, table);
+  if (replica.structures) unpackTable(replica.structures, table);
   if (!merging) return rest;
   const [block, state] = firstBlock(rest);
   const said = decode(block, noRefs);
   const [contents, missing] = Array.isArray(said) ? (said as unknown[]) : [];
-  membership.ancestry = Object.assign(new Ancestry(), { contents: asContents(contents), missing: asNames(missing) });
+  replica.ancestry = Object.assign(new Ancestry(), { contents: asContents(contents), missing: asNames(missing) });
   return state;
 }
 

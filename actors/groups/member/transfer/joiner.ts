@@ -46,44 +46,44 @@ export function takeState(member: LocalMember, item: StateItem): Promise<void> |
 
 /** As {@link takeState}, without an acknowledgement to the donor. */
 export function restoreChunk(member: LocalMember, item: StateItem): Promise<void> | undefined {
-  const { membership } = member;
+  const { replica } = member;
   const { first, last, token } = item;
   if (first) {
-    membership.pages = new PageReader();
-    membership.pagesHash = undefined;
+    replica.pages = new PageReader();
+    replica.pagesHash = undefined;
   }
   if (first && member.settings.kind === 'replicated') {
     noteReplica(member, { kind: 'state-dropped' });
     abandonState(member, 'the member that sent the state is gone, and another one sends it anew');
     adoptVersion(member, versionIn(item.chunk));
-    if (membership.version > 0) return undefined;
+    if (replica.version > 0) return undefined;
   }
-  const { pages } = membership;
+  const { pages } = replica;
   if (!pages) return takeChunk(member, item.chunk, last);
   if (isPage(item.chunk) && !last) {
     tracePage(member, item.chunk);
     return void pages.push(item.chunk);
   }
-  membership.pages = undefined;
-  membership.systemState = pages.systemState;
-  membership.failed = pages.failed;
+  replica.pages = undefined;
+  replica.systemState = pages.systemState;
+  replica.failed = pages.failed;
   traceLoaded(member);
   const chunk = takeHead(member, item.chunk);
   if (member.settings.kind === 'plain') return undefined;
-  member.membership.incoming = new IncomingTransfer(token, new SnapshotDecoder(member.host.refs));
+  member.replica.incoming = new IncomingTransfer(token, new SnapshotDecoder(member.host.refs));
   // waits for an earlier call of `restore`, even one from a former incarnation: both may write to the same place
   const begin = () => takeChunk(member, chunk, last);
   return member.restoring ? member.restoring.then(begin) : begin();
 }
 
 function takeChunk(member: LocalMember, chunk: Uint8Array, last: boolean): Promise<void> | undefined {
-  const { incoming } = member.membership;
+  const { incoming } = member.replica;
   if (!incoming) return undefined;
   const { decoder } = incoming;
   try {
     const values = decoder.push(chunk);
     if (last) decoder.finish();
-    if (!member.membership.isRecovering) reportProgress(member, incoming.token, decoder.bytes, last);
+    if (!member.replica.isRecovering) reportProgress(member, incoming.token, decoder.bytes, last);
     if (decoder.iterable || last) checkKind(member, incoming.values[0] ?? values[0]);
     if (decoder.iterable) return feed(member, incoming, values, last);
     incoming.values.push(...values);
@@ -97,16 +97,16 @@ function takeChunk(member: LocalMember, chunk: Uint8Array, last: boolean): Promi
 }
 
 /** A shard's settings are those of any group, so only the state shows that two processes mean different things. */
-function checkKind({ host, group, membership }: LocalMember, state: unknown): void {
-  if (membership.isRecovering || !looksLikeShard(group)) return;
+function checkKind({ host, group, replica }: LocalMember, state: unknown): void {
+  if (replica.isRecovering || !looksLikeShard(group)) return;
   const isShard = ['history', 'actors', 'timers', 'lastTimer'].every((key) => key in Object(state));
   if (isShard !== host.routes.has(group)) throw new GroupRefused(group, nameClash(group));
 }
 
 function restoreValue(member: LocalMember, value: unknown): Promise<void> | undefined {
-  const { fetched } = member.membership;
-  member.membership.incoming = undefined;
-  member.membership.fetched = undefined;
+  const { fetched } = member.replica;
+  member.replica.incoming = undefined;
+  member.replica.fetched = undefined;
   if (fetched) tabletsIn(value).forEach((blank, i) => Object.assign(blank, fetched[i]));
   const { restore } = member.behavior;
   const state = restore ? restore(value, earlierOf(member)) : value;
@@ -128,14 +128,14 @@ async function feed(
     await Promise.race([incoming.ended, incoming.feed.failed]);
   }
   // another transfer has taken its place, or the member is gone
-  if (member.membership.incoming !== incoming) return;
+  if (member.replica.incoming !== incoming) return;
   const { outcome } = incoming;
   if (outcome && 'error' in outcome) {
-    member.membership.incoming = undefined;
+    member.replica.incoming = undefined;
     throw outcome.error;
   }
   if (!last || !outcome) return;
-  member.membership.incoming = undefined;
+  member.replica.incoming = undefined;
   setState(member, outcome.state);
 }
 
@@ -161,8 +161,8 @@ function startRestore(member: LocalMember, incoming: IncomingTransfer): Feed {
 
 /** Gives up a transfer. If `restore` is running, its iterable throws. */
 export function abandonState(member: LocalMember, why: string): void {
-  const { incoming } = member.membership;
-  member.membership.incoming = undefined;
+  const { incoming } = member.replica;
+  member.replica.incoming = undefined;
   incoming?.feed?.fail(new TransferInterrupted(member.group, why));
 }
 
@@ -202,7 +202,7 @@ function setState(member: LocalMember, state: unknown): void {
   setAside(member);
   member.former = undefined;
   // reads must not see a state from a log before it has all messages
-  if (member.membership.isRecovering) member.membership.state = state;
+  if (member.replica.isRecovering) member.replica.state = state;
   else installState(member, state);
   watchSnapshot(member);
 }

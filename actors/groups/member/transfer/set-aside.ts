@@ -21,18 +21,18 @@ function isWatched({ host, settings, merging, behavior }: LocalMember): boolean 
 /** Notes whether the actor is about to get messages of users. */
 export function noteMessagesOfUsers(member: LocalMember, deliveries: Deliveries): void {
   if (isWatched(member))
-    member.membership.hasMessages ||= eachOf(deliveries).some((item) => !isInternal(item) || isIndirect(item));
+    member.replica.hasMessages ||= eachOf(deliveries).some((item) => !isInternal(item) || isIndirect(item));
 }
 
 /** After a batch: tells the node if the member has applied a write. */
 export function tellOfWrites(member: LocalMember): void {
-  const { membership, behavior, host } = member;
-  if (!membership.hasMessages || !hasState(member)) return;
+  const { replica, behavior, host } = member;
+  if (!replica.hasMessages || !hasState(member)) return;
   if (isWatched(member) && isCurrent(member)) {
-    if (!hasPending(membership.systemState) && isEmpty(behavior.isEmpty, membership.state)) return;
+    if (!hasPending(replica.systemState) && isEmpty(behavior.isEmpty, replica.state)) return;
     tell(host, { kind: 'written' });
   }
-  membership.hasMessages = false;
+  replica.hasMessages = false;
 }
 
 /** A state counts as written if the user's function cannot say. */
@@ -58,11 +58,11 @@ export function setAside(member: LocalMember): void {
  * the first is kept: a function that is not deterministic would fill the disk.
  */
 export function setLosingAside(member: LocalMember, isAsked: boolean): void {
-  const { host, group, log, membership, isDurable } = member;
-  const kept = isAsked || !host.setAside.has(group) ? worthKeeping(member, membership.state) : undefined;
+  const { host, group, log, replica, isDurable } = member;
+  const kept = isAsked || !host.setAside.has(group) ? worthKeeping(member, replica.state) : undefined;
   if (kept === undefined) return;
   host.setAside.set(group, kept);
-  const writer = isDurable ? host.disk?.journals.get(group)?.current?.writer : undefined;
+  const writer = isDurable ? host.disk?.wals.get(group)?.current?.writer : undefined;
   log.info(`the losing state of '${group}' is in domain(system).setAside until this process ends`);
   writer?.copyAside().then(
     (path) => log.warn(`the log of the losing state of '${group}' is kept as ${path}`),

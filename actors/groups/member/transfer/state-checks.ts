@@ -59,17 +59,17 @@ export class BackgroundCheck {
 
 const checks = new WeakMap<LocalMember, BackgroundCheck>();
 /** What the last check has found wrong with a member's state. */
-export const unsendableStates = new WeakMap<LocalMember['membership'], string>();
+export const unsendableStates = new WeakMap<LocalMember['replica'], string>();
 
 /** Members whose `snapshot` has had only plain data. It may be costly, so checks call it only when that changes. */
 const untried = new WeakSet<LocalMember>();
 
 /** Called with a member's first state. */
 export function watchSnapshot(member: LocalMember): void {
-  const { behavior, membership, host, group } = member;
+  const { behavior, replica, host, group } = member;
   if (!behavior.snapshot || host.routes.has(group)) return;
   try {
-    new SnapshotWriter(host.refs).stream(membership.state).next();
+    new SnapshotWriter(host.refs).stream(replica.state).next();
     untried.add(member);
   } catch {
     untried.delete(member);
@@ -78,27 +78,27 @@ export function watchSnapshot(member: LocalMember): void {
 
 /** Called after each batch. Shards check each key by itself. */
 export function watchState(member: LocalMember): void {
-  const { host, behavior, settings, membership } = member;
-  if (membership.view?.rank !== 0 || (behavior.snapshot && !untried.has(member)) || settings.kind === 'plain') return;
+  const { host, behavior, settings, replica } = member;
+  if (replica.view?.rank !== 0 || (behavior.snapshot && !untried.has(member)) || settings.kind === 'plain') return;
   if (member.handOver || host.routes.has(member.group)) return;
   checks.getOrInsertComputed(member, () => new BackgroundCheck(host, () => checkState(member))).request();
 }
 
 function* checkState(member: LocalMember): Generator<void, void> {
-  const { membership, group, host, log, behavior } = member;
+  const { replica, group, host, log, behavior } = member;
   if (!isSettled(member) || (behavior.snapshot && !untried.has(member))) return;
-  let fault = yield* faultIn(() => stateEncoder(membership.state, host.refs));
+  let fault = yield* faultIn(() => stateEncoder(replica.state, host.refs));
   if (fault !== undefined && behavior.snapshot) {
     // an asynchronous function may be halfway through a change; the end of its batch asks for the next check
-    if (member.batch === 'running' || member.membership !== membership || !isSettled(member)) return;
-    fault = yield* faultIn(() => snapshotEncoder(behavior.snapshot?.(membership.state), host.refs));
+    if (member.batch === 'running' || member.replica !== replica || !isSettled(member)) return;
+    fault = yield* faultIn(() => snapshotEncoder(behavior.snapshot?.(replica.state), host.refs));
     if (fault === undefined) untried.delete(member);
   }
-  if (fault === undefined) return void unsendableStates.delete(membership);
+  if (fault === undefined) return void unsendableStates.delete(replica);
   const why = `nobody can join '${group}' now, so a deploy would lose it: ${fault}`;
   const remedy = behavior.snapshot ? "Mend the actor's 'snapshot'" : "Give the actor a 'snapshot' and a 'restore'";
-  if (!unsendableStates.has(membership)) log.error(`${why}. ${remedy}, or keep plain values`);
-  unsendableStates.set(membership, why);
+  if (!unsendableStates.has(replica)) log.error(`${why}. ${remedy}, or keep plain values`);
+  unsendableStates.set(replica, why);
 }
 
 /** Takes a chunk at each step, and returns why the encoder fails, if it does. */

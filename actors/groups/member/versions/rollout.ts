@@ -30,7 +30,7 @@ const silence: Announcement = { runs: [0], uses: [], logs: [] };
 /** What a rollout is about. */
 export interface Subject extends Pick<Announcement, 'runs' | 'waitsForWord'> {
   /** This process's members whose versions it decides. */
-  replicas(): readonly LocalMember[];
+  members(): readonly LocalMember[];
   /** True for a process that may get such a member. Any other only calls. Unless it is a script, it holds up a switch until that has begun. */
   counts(node: string): boolean;
   /** True while some state has no replica that could tell its version. */
@@ -48,7 +48,7 @@ export const rollouts = new WeakMap<LocalMember, Rollout>();
 
 /** The rollout of a member. One without a version gets it when it hears of others. */
 export function rolloutOf(member: LocalMember, waitsForWord = false): Rollout {
-  const subject = { runs: runnable(member), waitsForWord, replicas: () => [member], counts: () => true };
+  const subject = { runs: runnable(member), waitsForWord, members: () => [member], counts: () => true };
   const rollout = rollouts.get(member) ?? new Rollout(member, subject);
   rollouts.set(member, rollout);
   return rollout;
@@ -56,10 +56,10 @@ export function rolloutOf(member: LocalMember, waitsForWord = false): Rollout {
 
 /** Call it after each view. A shard's group takes no part: its placement does. */
 export function followView(member: LocalMember): void {
-  const { host, group, membership, settings } = member;
+  const { host, group, replica, settings } = member;
   rollouts.get(member)?.poll();
-  if (membership.viewInfo && settings.kind === 'replicated' && !host.routes.has(group))
-    absencesOf(member).enter(membership.viewInfo, host.domain.value, host.runtime.now());
+  if (replica.viewInfo && settings.kind === 'replicated' && !host.routes.has(group))
+    absencesOf(member).enter(replica.viewInfo, host.domain.value, host.runtime.now());
 }
 
 /** One process's part in the changes of versions. */
@@ -109,7 +109,7 @@ export class Rollout {
   /** Does what is due. Call it after each view, and when the replicas have changed. */
   poll(): void {
     const { member, subject } = this;
-    const view = member.membership.viewInfo;
+    const view = member.replica.viewInfo;
     if (!view || isGone(member) || (subject.runs.join() === '0' && this.#heard.size === 0)) return;
     if (view !== this.#view) this.#enter(view);
     if (this.#act() || this.#isPolling) return;
@@ -132,23 +132,23 @@ export class Rollout {
   /** True if nothing is left to do. */
   #act(): boolean {
     const target = this.common();
-    const replicas = this.subject.replicas().filter(isSettled);
+    const settled = this.subject.members().filter(isSettled);
     const obstacle = this.#obstacleTo(target);
     const isAllowed = obstacle === undefined;
     if (this.subject.holdsEarlier) this.#noteStandstill(obstacle);
     // a trial says little about the state at a much later switch
-    if (!isAllowed) for (const { membership } of replicas) membership.rehearsal = undefined;
-    const isRehearsed = isAllowed && !replicas.map((replica) => rehearse(replica, target)).includes(false);
+    if (!isAllowed) for (const { replica } of settled) replica.rehearsal = undefined;
+    const isRehearsed = isAllowed && !settled.map((each) => rehearse(each, target)).includes(false);
     const own = { ...this.#own(), rehearsed: isRehearsed ? target : 0 };
     const text = JSON.stringify(own);
     if (text !== this.#said && !trySending(this.member, kindVersions, own)) return false;
     this.#said = text;
-    for (const replica of isRehearsed && this.#all().every(({ rehearsed }) => rehearsed === target) ? replicas : []) {
-      const { viewInfo, version, rehearsal } = replica.membership;
+    for (const each of isRehearsed && this.#all().every(({ rehearsed }) => rehearsed === target) ? settled : []) {
+      const { viewInfo, version, rehearsal } = each.replica;
       const attempt = `${target} ${String(rehearsal?.endedAt)}`;
       if (viewInfo?.rank !== 0 || version >= target || this.#sent.get(viewInfo) === attempt) continue;
       if (!viewInfo.members.every(({ id }) => this.#heard.get(id)?.rehearsed === target)) continue;
-      if (trySending(replica, kindSwitch, [target, viewInfo.id])) this.#sent.set(viewInfo, attempt);
+      if (trySending(each, kindSwitch, [target, viewInfo.id])) this.#sent.set(viewInfo, attempt);
     }
     const hasOnlyNewest = [...own.uses, ...own.logs].every((version) => version === own.runs.at(-1));
     return (isRehearsed || own.runs.length === 1) && hasOnlyNewest;
@@ -170,25 +170,24 @@ export class Rollout {
 
   #own(): Announcement {
     const { runs, waitsForWord = false } = this.subject;
-    const replicas = this.subject.replicas().filter(isSettled);
-    const durable = this.subject.replicas().filter(({ isDurable }) => isDurable);
+    const settled = this.subject.members().filter(isSettled);
+    const durable = this.subject.members().filter(({ isDurable }) => isDurable);
     // until its first log is whole, a restart would read an older one
-    const logOf = ({ host, group }: LocalMember) =>
-      host.disk?.journals.get(group)?.current?.version ?? runs.slice(0, 1);
+    const logOf = ({ host, group }: LocalMember) => host.disk?.wals.get(group)?.current?.version ?? runs.slice(0, 1);
     const newer = this.#all(true).find((each) => Math.max(...each.runs) > Math.max(...runs));
     const size = newer && absencesOf(this.member).sizeBefore(newer.id);
     return {
       ...{ runs, waitsForWord, told: this.#told },
-      uses: distinct(replicas.map(({ membership }) => membership.version)),
+      uses: distinct(settled.map(({ replica }) => replica.version)),
       logs: distinct(durable.flatMap(logOf)),
-      failure: replicas.flatMap(({ membership }) => membership.rehearsal?.failure ?? [])[0],
+      failure: settled.flatMap(({ replica }) => replica.rehearsal?.failure ?? [])[0],
       ...(this.#standstill && { standstill: this.#standstill }),
       ...(size !== undefined && { size }),
     };
   }
 
   #all(withCallers = false): (Announcement & Pick<MemberInfo, 'name' | 'id'>)[] {
-    const members = this.member.membership.viewInfo?.members ?? [];
+    const members = this.member.replica.viewInfo?.members ?? [];
     const scripts = scriptsIn(this.member.host.domain.value);
     return members.flatMap(({ id, name }) =>
       (withCallers && !scripts.has(id)) || this.subject.counts(id)

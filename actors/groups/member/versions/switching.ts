@@ -29,18 +29,18 @@ export function lackAt(member: LocalMember, version: number): string | undefined
 
 /** Throws {@link GroupRefused} if the member lacks this version. */
 function checkVersion(member: LocalMember, version: number): void {
-  const { host, group, membership } = member;
+  const { host, group, replica } = member;
   const lack = lackAt(member, version);
   if (lack === undefined) return;
   const error = new GroupRefused(group, lack);
-  if (!membership.isRecovering && !host.routes.has(group)) host.refusals.set(group, error.message);
+  if (!replica.isRecovering && !host.routes.has(group)) host.refusals.set(group, error.message);
   throw error;
 }
 
 /** Makes the member run a version; by default that of a new group. Throws {@link GroupRefused}. */
 export function adoptVersion(member: LocalMember, version = member.versions?.first() ?? 0): void {
   checkVersion(member, version);
-  member.membership.version = version;
+  member.replica.version = version;
   member.behavior = member.versions?.behaviors.get(version) ?? member.behavior;
 }
 
@@ -51,11 +51,11 @@ export function isSwitch(item: Delivery): boolean {
 
 /** Applies a switch. Rejects as `upgrade` throws, or with {@link GroupRefused}, and has then changed nothing. */
 export async function applySwitch(member: LocalMember, { payload, view }: Delivery): Promise<void> {
-  const { membership, versions } = member;
+  const { replica, versions } = member;
   const version = switchIn(payload, view.id);
-  if (version <= membership.version) return;
+  if (version <= replica.version) return;
   checkVersion(member, version);
-  membership.state = await versions?.upgrade(membership.state, membership.version, version);
+  replica.state = await versions?.upgrade(replica.state, replica.version, version);
   adoptVersion(member, version);
 }
 
@@ -64,15 +64,15 @@ export async function applySwitch(member: LocalMember, { payload, view }: Delive
  * switch before any shard or replica has taken it.
  */
 export function rehearse(member: LocalMember, version: number): boolean {
-  const { membership, versions, host, mailbox } = member;
-  const { rehearsal } = membership;
-  if (membership.version >= version || rehearsal?.version === version) return true;
+  const { replica, versions, host, mailbox } = member;
+  const { rehearsal } = replica;
+  if (replica.version >= version || rehearsal?.version === version) return true;
   if (rehearsal?.version === 0 && host.runtime.now() < rehearsal.endedAt + retryMillis) return false;
-  membership.rehearsal = { ...rehearsal, version: 0, endedAt: Infinity };
+  replica.rehearsal = { ...rehearsal, version: 0, endedAt: Infinity };
   const run = async (): Promise<void> => {
     try {
-      await versions?.upgrade(membership.state, membership.version, version);
-      membership.rehearsal = { version, endedAt: host.runtime.now() };
+      await versions?.upgrade(replica.state, replica.version, version);
+      replica.rehearsal = { version, endedAt: host.runtime.now() };
     } catch (error) {
       noteFailedUpgrade(member, error);
     }
@@ -83,15 +83,15 @@ export function rehearse(member: LocalMember, version: number): boolean {
 }
 
 /** Notes that `upgrade` has thrown, and logs a new reason. */
-export function noteFailedUpgrade({ membership, group, host, log }: LocalMember, error: unknown): void {
+export function noteFailedUpgrade({ replica, group, host, log }: LocalMember, error: unknown): void {
   // the round trip mends half a surrogate pair, which no announcement can hold
   const why = Buffer.from(summaryOf(error).slice(0, 300)).toString();
-  const failure = `'${group}' stays at version ${membership.version}, as its upgrade threw: ${why}`;
-  if (failure !== membership.rehearsal?.failure) log.error(failure);
-  membership.rehearsal = { version: 0, endedAt: host.runtime.now(), failure };
+  const failure = `'${group}' stays at version ${replica.version}, as its upgrade threw: ${why}`;
+  if (failure !== replica.rehearsal?.failure) log.error(failure);
+  replica.rehearsal = { version: 0, endedAt: host.runtime.now(), failure };
 }
 
 /** The state that a reader gets. The program knows only its newest version, also before the switch. */
-export function stateForReaders({ versions, membership, host, group }: LocalMember, state: unknown): unknown {
-  return versions && !host.routes.has(group) ? versions.upgrade(state, membership.version) : state;
+export function stateForReaders({ versions, replica, host, group }: LocalMember, state: unknown): unknown {
+  return versions && !host.routes.has(group) ? versions.upgrade(state, replica.version) : state;
 }

@@ -2,14 +2,14 @@
 import type { LocalMember } from '../../host/host.js';
 
 /** Notes the version that takes the message or the view at this position. */
-export function traceVersion({ host, group, membership }: LocalMember, pos: number): void {
+export function traceVersion({ host, group, replica }: LocalMember, pos: number): void {
   host.incarnation.trace?.record({
     e: 'version',
     g: group,
-    dom: membership.viewInfo?.domain ?? '',
-    v: String(membership.viewInfo?.id),
+    dom: replica.viewInfo?.domain ?? '',
+    v: String(replica.viewInfo?.id),
     pos,
-    n: membership.version,
-    ...(membership.isRecovering && { replayed: true as const }),
+    n: replica.version,
+    ...(replica.isRecovering && { replayed: true as const }),
   });
 }

@@ -109,7 +109,7 @@ test('a lost group is one range, and is given up as a whole', async (t) => {
 
 test('a repair compares all shards of a group', async (t) => {
   const { domain, system } = await started(t, { spawn: (each) => sums(each) });
-  const state = hostOf(system).members.get('x+0of64')?.membership.state as ShardState;
+  const state = hostOf(system).members.get('x+0of64')?.replica.state as ShardState;
   state.others?.[9]?.actors.set('stray', 1);
   t.deepEqual(await askingAt(domain, 'b')('x+0of64', 'group.repair', { keep: undefined }), ['a']);
 });
@@ -119,8 +119,8 @@ test('a state from the middle of a split shows all its objects, on disk and when
   const { domain, actors, system } = await started(t, { spawn: (each) => spawnObjects(each, till, 'x') });
   const keys = keysUpTo(20).sort();
   await domain.until(Promise.all(keys.map((key) => actors.of(key).add())));
-  const { membership, behavior } = hostOf(system).members.get('x+0of64')!;
-  const state = membership.state as ShardState;
+  const { replica, behavior } = hostOf(system).members.get('x+0of64')!;
+  const state = replica.state as ShardState;
   const splitting = actors.split(0);
   await domain.until(() => state.parting !== undefined);
   const shown = async (width: number) => {

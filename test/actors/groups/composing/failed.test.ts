@@ -31,7 +31,7 @@ async function overflowing(t: ExecutionContext, props: ReplicatedProps<Got[], un
         props,
       ),
   });
-  const mend = (node: string) => (bug.until = memberOf(domain.node(node).actors).membership.position);
+  const mend = (node: string) => (bug.until = memberOf(domain.node(node).actors).replica.position);
   return { domain, mend, it: (node: string) => domain.node(node).actors };
 }
 

@@ -29,9 +29,9 @@ test('every and a send to an actor end in a replay as they did at first', async 
     },
   });
   const ends = (): Promise<string[]> => domain.until(read(domain.node('a').actors, (all) => all));
-  const journal = hostOf(domain.node('a').system).disk!.journals.get('actor')!;
-  const write = journal.write.bind(journal);
-  journal.write = (record) => write(record.kind === 'view' ? { ...record, rules: '0.3.0' } : record);
+  const wal = hostOf(domain.node('a').system).disk!.wals.get('actor')!;
+  const write = wal.write.bind(wal);
+  wal.write = (record) => write(record.kind === 'view' ? { ...record, rules: '0.3.0' } : record);
   multicast(domain.node('a').actors, 'view', { order: 'barrier' });
   await domain.advance(1000);
   const expected: string[] = [];

@@ -113,7 +113,7 @@ test('replicas whose timers differ only in their period are told apart', async (
   });
   dispatch(domain.node('a').actors, 'start');
   await domain.advance(10_000);
-  const outlineAt = (node: string) => outlineOf(memberOf(domain.node(node).actors).membership.systemState!);
+  const outlineAt = (node: string) => outlineOf(memberOf(domain.node(node).actors).replica.systemState!);
   t.deepEqual(outlineAt('a'), outlineAt('b'));
   t.notDeepEqual(outlineAt('a'), outlineAt('c'));
   t.regex(domain.log.join('\n'), /differ/);

@@ -256,7 +256,7 @@ for (const when of ['without members', 'during a join']) {
     if (when === 'without members') await domain.until(leave(source('b')));
     domain.heal();
     if (when === 'during a join') {
-      await domain.until(() => memberOf(source('b')).membership.view?.members.length === 2);
+      await domain.until(() => memberOf(source('b')).replica.view?.members.length === 2);
       domain.partition(['b']);
       domain.crash('b');
       domain.heal();

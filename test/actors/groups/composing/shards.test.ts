@@ -79,7 +79,7 @@ test.serial('M13: a split cuts a batch, and the new group counts on from there',
     sendInMembership(member(first), internal(kindSent, encodeValue([key(3), 2])));
     sendInMembership(member(first), internal(kindClose, new Uint8Array(0)));
   };
-  const kept = () => [member(0).membership.systemState?.cursors.size, member(0).membership.systemState?.counters.size];
+  const kept = () => [member(0).replica.systemState?.cursors.size, member(0).replica.systemState?.counters.size];
   pass(0, () => send(member(0), [null, 'split', 2], 'total', true));
   await domain.advance(1000);
   t.deepEqual([await got(3), kept()], [[1], [0, 0]]);
@@ -119,7 +119,7 @@ test.serial('M13: the shards of a group share a batch, and a full one holds up n
     await domain.advance(1000);
   };
   await toAll(1);
-  t.is([...member(0).membership.systemState!.cursors.values()].flatMap(chainOf).length, 4);
+  t.is([...member(0).replica.systemState!.cursors.values()].flatMap(chainOf).length, 4);
   let full = '';
   const accept = ({ message: [to, given] }: { message: unknown[] }): true => {
     if (to === full && typeof given === 'number') throw new GroupFull('it', 0, 0);
@@ -152,7 +152,7 @@ secondTier.serial('M13: a failed message follows its key', async (t) => {
   for (const shard of [1, 2, 3]) await tell(shard, 'flood');
   await split(0);
   t.deepEqual(
-    [0, 2].map((first) => member(first).membership.failed?.messages.size),
+    [0, 2].map((first) => member(first).replica.failed?.messages.size),
     [1, 2],
   );
 });
@@ -186,16 +186,16 @@ for (const snapshotEvery of [1, 1e6])
       await tell(3, [[key(1), 4]]);
       await domain.expectConverged();
       t.deepEqual([await messagesOf(domain, late), await got(1)], [upTo(3), upTo(4)]);
-      t.is(member(3).membership.systemState?.precedents.size, 0);
+      t.is(member(3).replica.systemState?.precedents.size, 0);
     },
   );
 
 test.serial('M14: only a replica that has applied the split answers', async (t) => {
   const { member, split } = await opened(t);
   const inquiry = packInquiry({ part: 2, precedents: [['late', 'it+0of4', 'e', 1]] });
-  t.regex(answerInquiry(member(0).membership.systemState, inquiry), /has not applied the split/);
+  t.regex(answerInquiry(member(0).replica.systemState, inquiry), /has not applied the split/);
   await split(0);
-  t.is(answerInquiry(member(0).membership.systemState, inquiry), '1');
+  t.is(answerInquiry(member(0).replica.systemState, inquiry), '1');
 });
 
 test.serial('M14: a lost ancestor holds sends up until it is given up', async (t) => {

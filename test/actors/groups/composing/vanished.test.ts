@@ -22,7 +22,7 @@ async function afterOneSend(t: ExecutionContext, nodes: number, durable = false)
   dispatch(source, 1);
   await drained(domain, source);
   const target = memberOf(domain.node('a').actors!);
-  const systemState = target.membership.systemState!;
+  const systemState = target.replica.systemState!;
   const vanishedAfter = async (millis: number): Promise<string[]> => {
     haveLagged(domain, 'a', -millis);
     await domain.advance(10);
@@ -50,10 +50,10 @@ test('M9: a target remembers a source that comes back while the word of its end 
   dispatch(again, 2);
   await drained(domain, again);
   // as if the relay's queue had been full until now
-  target.membership.relay!.vanished = vanished;
+  target.replica.relay!.vanished = vanished;
   dispatch(domain.node('a').actors!, 3);
   await domain.advance(100);
-  t.deepEqual([vanished, target.membership.relay!.vanished], [['source'], []]);
+  t.deepEqual([vanished, target.replica.relay!.vanished], [['source'], []]);
   t.is(systemState.counters.get('source')?.at(-1)?.last, 1);
 });
 

@@ -119,7 +119,7 @@ const setting =
 function differencesIn({ domain }: Fleet): string {
   const members = domain.nodes.map(({ actors }) => memberOf(actors.all));
   return members
-    .flatMap(({ membership }) => [...(membership.comparing.differences?.values() ?? [])].map(({ why }) => why))
+    .flatMap(({ replica }) => [...(replica.comparing.differences?.values() ?? [])].map(({ why }) => why))
     .join();
 }
 
@@ -402,7 +402,7 @@ test('a replay whose system state begins in an earlier view does not repeat an u
   await fleet.domain.join('b');
   await fleet.domain.advance(2000);
   await fleet.domain.leave('b');
-  const books = () => memberOf(fleet.domain.node('a').actors.all).membership.state as string[];
+  const books = () => memberOf(fleet.domain.node('a').actors.all).replica.state as string[];
   await fleet.ask(0, 'a');
   while (books().length === 0) await fleet.domain.advance(1);
   await fleet.domain.advance(5);

@@ -75,7 +75,7 @@ export async function started(
   const coordinator = () => run((_, { node }) => node, 'other') as Promise<string>;
   const shared = () => {
     const holder = domain.nodes.find(({ name }) => name !== 'z')!;
-    return thawed((hostOf(holder.system).members.get('shelves+0of1')!.membership.state as ShardState).shared)!;
+    return thawed((hostOf(holder.system).members.get('shelves+0of1')!.replica.state as ShardState).shared)!;
   };
   const itemKeys = (): string[] => shared().items?.flatMap(({ keys }) => keys) ?? [];
   return { domain, shelves, act, run, keyed, coordinator, shared, itemKeys };

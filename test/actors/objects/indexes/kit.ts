@@ -115,9 +115,7 @@ export async function started(
     /** The keys of the indexes' rows at a holder. */
     rows: (node = 'a'): string[] =>
       [...hostOf(domain.node(node).system).members]
-        .flatMap(([group, { membership }]) =>
-          group.startsWith('cards+') ? partsOf(membership.state as ShardState) : [],
-        )
+        .flatMap(([group, { replica }]) => (group.startsWith('cards+') ? partsOf(replica.state as ShardState) : []))
         .flatMap(({ shared }) => thawed(shared)?.items?.flatMap(({ keys }) => keys) ?? [])
         .filter((key) => /^[cxy]/.test(key)),
   };

@@ -133,7 +133,7 @@ secondTier('keys() gives each key of several pages once, from the volume and fro
   const keys = Object.entries(counts).flatMap(([start, count]) => upTo(count).map((n) => start + n));
   await domain.until(Promise.all(keys.map((key) => lists.of(key).add('x'.repeat(500)))));
   await domain.advance(5000);
-  const [tablet] = tabletsIn(hostOf(domain.node('a').system).members.get('lists+0of1')?.membership.state);
+  const [tablet] = tabletsIn(hostOf(domain.node('a').system).members.get('lists+0of1')?.replica.state);
   t.truthy(tablet?.base);
   await domain.until(Promise.all([act('b1', (ctx) => ctx.remove()), lists.of('b99x').add(1)]));
   const all = keys.with(keys.indexOf('b1'), 'b99x').sort();

@@ -12,7 +12,7 @@ import { domainOf, type Lists, nodes, script, spawnLists, started, upTo } from '
 /** The forms that any replica of any shard has. */
 function formsIn(domain: TestDomain<Lists>): string[] {
   const members = domain.nodes.flatMap(({ system }) => [...hostOf(system).members.values()]);
-  const states = members.filter(({ group }) => group.startsWith('lists+')).map(({ membership }) => membership.state);
+  const states = members.filter(({ group }) => group.startsWith('lists+')).map(({ replica }) => replica.state);
   const parts = (states as ShardState[]).flatMap(partsOf);
   return [
     ...new Set(parts.map(({ shared, actors }) => (isStored(shared!) && actors.size === 0 ? 'stored' : 'memory'))),

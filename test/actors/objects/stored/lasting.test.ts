@@ -58,7 +58,7 @@ async function shop(t: ExecutionContext, props: ObjectProps = {}) {
 /** The number of messages that the durable groups of a node have had. */
 function writesAt(system: Ref<never>): number {
   const members = [...hostOf(system).members.values()].filter(({ isDurable }) => isDurable);
-  return members.reduce((sum, { membership }) => sum + membership.position, 0);
+  return members.reduce((sum, { replica }) => sum + replica.position, 0);
 }
 
 test("own keys hold for a day and then go, and the client's hold for five minutes", async (t) => {

@@ -45,5 +45,5 @@ export function pagesAt(system: Ref<never>): number {
     return parts.reduce((sum: number, each) => sum + count(each), 0);
   };
   const members = [...hostOf(system).members.values()].filter(({ isDurable }) => isDurable);
-  return count(members.map(({ membership }) => membership.state));
+  return count(members.map(({ replica }) => replica.state));
 }

@@ -25,7 +25,7 @@ test('timers, sends, inner calls and receipts take effect once, through a loss o
   domain.losePower('a', 'b');
   for (const node of 'ab') domain.start(node);
   t.deepEqual(new Set(await domain.until(setAll())), new Set([1]));
-  const [tablet] = tabletsIn(hostOf(domain.node('a').system).members.get('lists+0of1')?.membership.state);
+  const [tablet] = tabletsIn(hostOf(domain.node('a').system).members.get('lists+0of1')?.replica.state);
   t.truthy(tablet?.base);
   await domain.advance(25_000);
   t.deepEqual((await list('all')).map(String).sort(), keys.map(String).sort());

@@ -84,8 +84,7 @@ test('a held relay transmits nothing', async (t) => {
   await sell();
   const release = hostOf(system).sendHolds.begin();
   multicast(till, 1);
-  const link = () =>
-    [...(memberOf(till).membership.relay?.links.values() ?? [])].find(({ released }) => released === 2);
+  const link = () => [...(memberOf(till).replica.relay?.links.values() ?? [])].find(({ released }) => released === 2);
   await eventually(() => link() !== undefined, 'a send that may leave');
   t.like(link(), { sent: 1 });
   release();
@@ -102,7 +101,7 @@ test('a held relay hears no confirmation, and such a send is not applied again',
   const release = await held;
   await flush(book);
   await backup(system, at('copy'));
-  t.like([...(memberOf(till).membership.relay?.links.values() ?? [])], [{ sent: 1, confirmed: 0 }]);
+  t.like([...(memberOf(till).replica.relay?.links.values() ?? [])], [{ sent: 1, confirmed: 0 }]);
   release();
   t.deepEqual(await sums(), [1, 1]);
   await restore(at('copy'), at('new'));
@@ -121,7 +120,7 @@ test('sends go on if the operator vanishes, and its cut does not count', async (
 test('a pinned log outlasts the snapshots that replace its file', async (t) => {
   const { system, sell } = open(t, pathsOf(t)('data'), {}, 2);
   await sell();
-  const current = () => hostOf(system).disk?.journals.get('till')?.current;
+  const current = () => hostOf(system).disk?.wals.get('till')?.current;
   const [log, pin] = [current(), current()?.writer.pin()];
   const bytes = await pin?.read(4096);
   while (current() === log) await sell();
@@ -269,7 +268,7 @@ secondTier('a backup goes on with another member if a log cannot be read', async
   const nodes = ['a', 'b'].map((name) => open(t, at('data'), { name, transport: memory(hub) }));
   for (const node of nodes) await node.sums();
   for (const node of nodes) await node.sell();
-  const logs = nodes.map(({ system }) => hostOf(system).disk?.journals.get('till')?.current?.writer.path ?? '');
+  const logs = nodes.map(({ system }) => hostOf(system).disk?.wals.get('till')?.current?.writer.path ?? '');
   for (const [i, { system }] of nodes.entries()) {
     const [path, bytes] = [String(logs[i]), readFileSync(String(logs[i])).subarray(0, 4100)];
     writeFileSync(path, Buffer.from(bytes).fill(0, 4096), { flag: 'r+' });

@@ -70,7 +70,7 @@ export async function expectPackedMap(t: ExecutionContext, library: typeof thisL
   const domain = await startRestored(t, [made.directory], mapIn(thisLibrary), 0);
   const prices = domain.node('a').actors;
   await domain.until(prices.ready());
-  const { state, systemState, time } = hostOf(domain.node('a').system).members.get('tools.map.prices+0of4')!.membership;
+  const { state, systemState, time } = hostOf(domain.node('a').system).members.get('tools.map.prices+0of4')!.replica;
   const entries = () => partsOf(state as ShardState).flatMap(({ actors }) => [...actors] as [string, number[]][]);
   const lastStamp = Math.max(...entries().map(([, entry]) => entry[1]!));
   t.like(state, { lastStamp });

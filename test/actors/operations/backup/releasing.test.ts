@@ -47,16 +47,16 @@ async function copyInFlight(t: ExecutionContext) {
   const live = await testDomain({ nodes: 1, groups: { directory: 'data' }, spawn: (system) => spawnPair(system) });
   await live.expectConverged();
   const source = live.node('a').actors;
-  const { membership } = memberOf(source);
+  const { replica } = memberOf(source);
   // the pause before the marker with the confirmation lasts until the backup
   dispatch(source, 'first');
-  while (!membership.relay) await live.advance(1);
-  membership.relay.isDelaying = true;
+  while (!replica.relay) await live.advance(1);
+  replica.relay.isDelaying = true;
   await live.advance(500);
-  membership.relay.marker = Infinity;
+  replica.relay.marker = Infinity;
   dispatch(source, 'second');
   await live.advance(100);
-  t.is(membership.systemState?.unconfirmed, 2);
+  t.is(replica.systemState?.unconfirmed, 2);
   const done: string[] = [];
   const directory = await stagedFrom(t, await lastBackup(t, live));
   const copy = await startRestored(t, [directory], (system) => spawnPair(system, done));
@@ -79,8 +79,8 @@ test.serial('released sends wait for the release of their target, and keep their
 
 test.serial('sends keep their order if all is released at once', async (t) => {
   const { copy, done } = await copyInFlight(t);
-  const { membership, codec } = memberOf(copy.node('a').actors);
-  t.is([...pendingLines(membership, codec)].length, 2);
+  const { replica, codec } = memberOf(copy.node('a').actors);
+  t.is([...pendingLines(replica, codec)].length, 2);
   await release(copy);
   await copy.advance(3000);
   t.deepEqual(done, ['first', 'second']);

@@ -36,7 +36,7 @@ async function stepIn(folder: string, name: string): Promise<string> {
 }
 
 function stateOf(domain: Office, group: string): ShardState | undefined {
-  return hostOf(domain.node('a').system).members.get(group)?.membership.state as ShardState | undefined;
+  return hostOf(domain.node('a').system).members.get(group)?.replica.state as ShardState | undefined;
 }
 
 async function expectRestored(t: ExecutionContext, folder: string, name: string, confirmed: readonly number[]) {
@@ -94,7 +94,7 @@ test.serial('a node pins no blank log of a child', async (t) => {
   domain.node('a').actors.tills.split(0).catch(String);
   const child = 'tills+2of4';
   const founder = () =>
-    domain.nodes.map(({ system }) => hostOf(system)).find((host) => host.members.get(child)?.membership.state);
+    domain.nodes.map(({ system }) => hostOf(system)).find((host) => host.members.get(child)?.replica.state);
   await domain.until(() => founder() !== undefined);
   const files = domain.disk(founder()!.options.name).files();
   t.regex(files.join(), /tills%2b2of4\.\d+\.log/);

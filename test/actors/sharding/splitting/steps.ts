@@ -16,9 +16,9 @@ export interface Sight {
 /** What a node has of the split at the shard `at`, of the group that begins at `first`. */
 export function sightOf(system: Ref<never>, name: string, first: number, at: number): Sight {
   const { members, incarnation } = hostOf(system);
-  const slots = (members.get(name)?.membership.state as PlacementState | undefined)?.slots ?? [];
+  const slots = (members.get(name)?.replica.state as PlacementState | undefined)?.slots ?? [];
   const groupAt = (shard: number): string => shardGroup(name, shard, slots.length);
-  const stateAt = (shard: number) => members.get(groupAt(shard))?.membership.state as ShardState | undefined;
+  const stateAt = (shard: number) => members.get(groupAt(shard))?.replica.state as ShardState | undefined;
   const hasMembers = incarnation.domain?.groups.has(groupAt(at)) === true;
   return { parent: stateAt(first), child: stateAt(at), slot: slots[at], hasMembers };
 }

@@ -45,7 +45,7 @@ export function createIncarnation(name: string, number: number, node: TestNode<L
 /** True if this message is in its state. */
 export function hasInState({ node }: Incarnation, id: string): boolean {
   const member = hostOf(node.system).members.get('log');
-  return member?.phase.replica === 'usable' && (member.membership.state as readonly string[]).includes(id);
+  return member?.phase.replica === 'usable' && (member.replica.state as readonly string[]).includes(id);
 }
 
 /** True if all multicasts of its node are stable. */

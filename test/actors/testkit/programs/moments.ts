@@ -23,7 +23,7 @@ export function hasReached(moment: Moment, joiner: Incarnation, others: readonly
     case 'in view':
       return memberOf(host)?.stream.view !== undefined || elsewhere.some((other) => isInView(other, id));
     case 'receiving':
-      return memberOf(host)?.membership.incoming !== undefined || memberOf(host)?.phase.replica === 'usable';
+      return memberOf(host)?.replica.incoming !== undefined || memberOf(host)?.phase.replica === 'usable';
     case 'in':
       return memberOf(host)?.phase.replica === 'usable';
   }

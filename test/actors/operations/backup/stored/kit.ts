@@ -46,7 +46,7 @@ export const limits = { cacheBytesMax: 400_000 };
 
 /** The tablets of a node. */
 export function tabletsAt(system: Ref<never>) {
-  return [...hostOf(system).members.values()].flatMap(({ membership }) => servedTablets(membership.state));
+  return [...hostOf(system).members.values()].flatMap(({ replica }) => servedTablets(replica.state));
 }
 
 /** Fills the rooms, and waits until their rows are in volumes. */

@@ -232,7 +232,7 @@ secondTier.serial('a backup in a split lacks what the child has removed, and has
   // nobody takes the split's last step
   const steps = Object.getOwnPropertyDescriptors(Splits.prototype);
   Splits.prototype.advance = () => undefined;
-  const partingAt = (at: Ref<never>) => partingShard(hostOf(at).members.get('rooms+0of2')?.membership.state);
+  const partingAt = (at: Ref<never>) => partingShard(hostOf(at).members.get('rooms+0of2')?.replica.state);
   actors.split(0).catch(String);
   await domain.advance(1000);
   await domain.until(room.erase());

@@ -43,7 +43,7 @@ async function open(t: ExecutionContext, place: (typeof places)[number]): Promis
     domain,
     files,
     statesOf: (...keys) => domain.until(Promise.all(keys.map(stateOf))),
-    shared: () => thawed((member.membership.state as ShardState).shared) as Shared,
+    shared: () => thawed((member.replica.state as ShardState).shared) as Shared,
   };
 }
 

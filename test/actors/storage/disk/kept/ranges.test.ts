@@ -39,7 +39,7 @@ test('the splits end, and states, receipts, sends and timers go on', async (t) =
   const filed = await domain.until(read(archive, (lines) => lines));
   const all = [...rounds, 'new'];
   const statesOf = (name: string) =>
-    [0, 4, 6].map((first) => hostOf(system).members.get(`${name}+${first}of8`)?.membership.state as ShardState);
+    [0, 4, 6].map((first) => hostOf(system).members.get(`${name}+${first}of8`)?.replica.state as ShardState);
   for (const place of places) {
     const listOf = (key: string) => domain.until(read(actors[place].lists.of(key), (list) => list));
     for (const key of keys) {

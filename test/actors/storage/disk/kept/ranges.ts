@@ -68,7 +68,7 @@ export async function writeRanges(folder: string): Promise<void> {
   await split(4, 6);
   for (const node of domain.nodes)
     for (const [group, member] of hostOf(node.system).members)
-      if (group.includes('snapshot-') && member.membership.view) snapshotSoon(member);
+      if (group.includes('snapshot-') && member.replica.view) snapshotSoon(member);
   await domain.advance(500);
   copyDisks(domain, folder);
 }

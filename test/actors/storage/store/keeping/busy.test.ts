@@ -66,7 +66,7 @@ secondTier.serial('the last holder does not step out for a joiner on the word of
   await kit.domain.join('c');
   await kit.domain.until(isJoining);
   const release = kit.disk().hold(({ kind, path }) => kind === 'sync' && /\.log|\.wal/.test(path));
-  const journal = kit.host().disk!.journals.get(group)!;
+  const journal = kit.host().disk!.wals.get(group)!;
   journal.afterNextSync(() => undefined);
   await kit.domain.until(() => journal.stall.answeredAt > -Infinity);
   kit.domain.crash('b');

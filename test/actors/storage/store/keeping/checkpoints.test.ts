@@ -12,7 +12,7 @@ import { noteKeys } from './notes.js';
 const withRelease = needing(test.serial, '0.5.0');
 
 const group = 'notes+0of2';
-const journalOf = (kit: Kit) => kit.host().disk!.journals.get(group)!;
+const journalOf = (kit: Kit) => kit.host().disk!.wals.get(group)!;
 const volumesOf = (kit: Kit) => kit.tablets().map(({ base }) => base?.volume);
 const isInLogs = (kit: Kit, text: string): boolean =>
   kit.filesLike(/\.(log|wal)$/).some((file) => Buffer.from(kit.disk().read(file)).includes(text));

@@ -63,8 +63,7 @@ function kitOf(t: ExecutionContext, domain: TestDomain<Notes>) {
     edit: (some = keys, length = 2000) => domain.until(Promise.all(some.map((key) => notes().of(key).edit(length)))),
     edits: (some = keys) => domain.until(Promise.all(some.map((key) => notes().of(key).edits()))),
     stores: (node?: string) => [...new Set(filesLike(/\.rows\//, node).map(dirname))],
-    tablets: (node?: string) =>
-      [...host(node).members.values()].flatMap(({ membership }) => tabletsIn(membership.state)),
+    tablets: (node?: string) => [...host(node).members.values()].flatMap(({ replica }) => tabletsIn(replica.state)),
     said: (pattern: RegExp) => domain.log.filter((line) => pattern.test(line)),
   };
 }

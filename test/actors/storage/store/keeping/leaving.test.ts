@@ -8,14 +8,12 @@ test.serial('the last snapshot of a member that has left keeps its volumes', asy
   await kit.domain.until(() => kit.tablets().every(({ base }) => base));
   await kit.edit(keys.slice(0, 1), 10);
   const { members, disk } = kit.host();
-  const journal = disk!.journals.get('notes+0of2')!;
-  t.deepEqual(journal.current?.cursor.volumes, []);
-  const release = kit
-    .disk()
-    .hold(({ kind, path }) => kind === 'sync' && path.endsWith('.draft') && journal.isPublishing);
+  const wal = disk!.wals.get('notes+0of2')!;
+  t.deepEqual(wal.current?.cursor.volumes, []);
+  const release = kit.disk().hold(({ kind, path }) => kind === 'sync' && path.endsWith('.draft') && wal.isPublishing);
   const sweep = async (): Promise<void> => {
-    while (members.has(journal.group)) await kit.mount().sleep(1);
-    t.true(journal.isPublishing);
+    while (members.has(wal.group)) await kit.mount().sleep(1);
+    t.true(wal.isPublishing);
     disk!.stores.sweepSoon('notes');
     await disk!.stores.swept;
   };

@@ -36,8 +36,8 @@ const accounts = spawnObjects(system, account, 'accounts', { durable: true, shar
 const all = Array.from({ length: 900 }, (_, n) => accounts.of(`${n}`));
 const tell = (event: string, value?: unknown): void => console.log(JSON.stringify({ event, value }));
 
-const tablets = () => [...hostOf(system).members.values()].flatMap(({ membership }) => servedTablets(membership.state));
-const logs = () => [...(hostOf(system).disk?.journals.values() ?? [])];
+const tablets = () => [...hostOf(system).members.values()].flatMap(({ replica }) => servedTablets(replica.state));
+const logs = () => [...(hostOf(system).disk?.wals.values() ?? [])];
 const moments: Record<string, () => boolean> = {
   converted: () => tablets().length > 0,
   creating: () => readdirSync(join(directory, name)).some((file) => file.includes('.rows')),

@@ -36,7 +36,7 @@ needing(test.serial, '0.5.0')(
     const release = (domain.disk('a') as SimulatedDisk).hold(
       ({ kind, path }) => kind === 'sync' && path.includes('.rows'),
     );
-    const converted = (): number => tabletsIn(host.members.get('notes+0of4')?.membership.state).length;
+    const converted = (): number => tabletsIn(host.members.get('notes+0of4')?.replica.state).length;
     await domain.until(() => converted() > 0);
     t.true(converted() < shards, 'some shards have yet to follow');
     // as the writes of any other type do

@@ -23,7 +23,7 @@ function slowLink(rowMillis: number): (arrival: Arrival) => number {
 
 /** The result gives 0 while the first group keeps its view. */
 function watchViews({ host }: Kit): () => number {
-  const view = (): number => must(host('a').members.get(group)?.membership.viewInfo, 'a view').id;
+  const view = (): number => must(host('a').members.get(group)?.replica.viewInfo, 'a view').id;
   const first = view();
   return () => view() - first;
 }
@@ -54,8 +54,7 @@ for (const how of sweep(['frozen', 'cut off'])) {
 secondTier.serial('an excluded host fills its vacancy, although a spare host is there', async (t) => {
   const kit = await filled(t);
   const { domain, host, write } = kit;
-  for (const name of 'abcz')
-    Object.assign(host(name).members.get('docs')?.membership.state as object, { isBulky: true });
+  for (const name of 'abcz') Object.assign(host(name).members.get('docs')?.replica.state as object, { isBulky: true });
   domain.pause('c');
   await domain.until(write(5));
   domain.start('d');

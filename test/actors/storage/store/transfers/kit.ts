@@ -74,9 +74,7 @@ export async function filled(t: ExecutionContext, { seed, groups, withoutEngine 
   const docs = () => domain.node('z').actors;
   const host = (name: string): Host => hostOf(domain.node(name).system);
   const tablets = (name: string): TabletData[] =>
-    [...host(name).members.keys()]
-      .sort()
-      .flatMap((each) => servedTablets(host(name).members.get(each)?.membership.state));
+    [...host(name).members.keys()].sort().flatMap((each) => servedTablets(host(name).members.get(each)?.replica.state));
   let writes = 0;
   /** Replaces the first objects, or removes them. */
   const write = async (count: number, how: 'put' | 'drop' = 'put'): Promise<void> => {

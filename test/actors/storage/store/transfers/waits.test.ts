@@ -42,8 +42,7 @@ secondTier.serial('a joiner without the state changes no coordinator', async (t)
   await domain.leave('c');
   await expectWhole();
   const groups = [0, 1, 2, 3].map((shard) => `docs+${shard}of4`);
-  const termOf = (name: string) =>
-    (must(host('a').members.get(name), 'a member').membership.state as ShardState).term?.id;
+  const termOf = (name: string) => (must(host('a').members.get(name), 'a member').replica.state as ShardState).term?.id;
   const before = groups.map(termOf);
   const whileJoining = new Map<string, number | undefined>();
   tap.delay = () => 100;
@@ -61,7 +60,7 @@ secondTier.serial('a joiner without the state changes no coordinator', async (t)
 
 test.serial('a host that starts anew after a bug closes its log, and fetches little', async (t) => {
   const { domain, host, tap, write, expectWhole } = await filled(t);
-  const journal = must(host('c').disk?.journals.get(group), 'a journal');
+  const journal = must(host('c').disk?.wals.get(group), 'a journal');
   restartAfterBug(host('c'), new Error('on purpose'));
   t.true(journal.isOver);
   await domain.until(write(2));
