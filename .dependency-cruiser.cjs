@@ -40,6 +40,8 @@ const aboveTheApi = [
   plainHelpers,
 ];
 
+const hostAndMember = '^actors/groups/host/(host|local-member)\\.ts$';
+
 /** The readers and rules of old formats, each with the only files outside their folders that may import it. */
 const legacyDoors = {
   'actors/legacy/files': 'actors/storage/disk/(format|redo)',
@@ -62,7 +64,7 @@ module.exports = {
     ...upwards('actors/operations', ['.', 'checker', 'backup', 'telemetry', 'inspector', 'cli']),
     ...upwards('actors/groups/host', [
       ...['nact', 'runtime', 'logging', 'options', 'incarnation', 'wal', 'replica'],
-      ...['.', 'shards', 'callbacks', 'reports'],
+      ...['member-parts', 'node-parts', '.', 'shards', 'callbacks', 'reports'],
     ]),
     ...upwards('actors/objects', [
       ...['model', 'replica', 'client', 'run', 'coordinator'],
@@ -187,7 +189,7 @@ module.exports = {
         { path: '^actors/objects/' },
         [
           '^actors/(objects/|legacy/(memos|receipt-pages)|sharding/(index|spawn|layer|layer-browser|label))',
-          '^actors/(groups/(api/tablets|admin/(census|object-records)|host/shard-route)|storage/store/tablet-types)',
+          '^actors/(groups/(api/tablets|admin/(census|object-records)|host/node-parts/shard-route)|storage/store/tablet-types)',
           ...aboveTheApi,
           packages('nact', 'rxjs', '@standard-schema/spec'),
         ],
@@ -336,7 +338,19 @@ module.exports = {
       from: { path: '^actors/', pathNot: '^actors/operations/packing/' },
       to: { path: '^actors/operations/packing/', dependencyTypesNot: ['dynamic-import'] },
     },
-    { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
+    {
+      name: 'no-cycles',
+      comment: 'one cycle of types is allowed: a host has its members, and each member knows its host',
+      severity: 'error',
+      from: { pathNot: hostAndMember },
+      to: { circular: true },
+    },
+    {
+      name: 'host-and-member-share-only-types',
+      severity: 'error',
+      from: { path: hostAndMember },
+      to: { path: hostAndMember, dependencyTypesNot: ['type-only'] },
+    },
     { name: 'resolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },
     {
       name: 'no-undeclared-packages',

@@ -1,6 +1,6 @@
 /** What operators and the test kit see of objects. */
 import type { Codec } from '../groups/api/index.js';
-import type { ShownRetry } from '../groups/host/shard-route.js';
+import type { ShownRetry } from '../groups/host/node-parts/shard-route.js';
 import { type Packed, sizeOf, unpack } from '../storage/codec/packed.js';
 import type { KeptMessage, LayerMonitor } from '../sharding/layer.js';
 import type { ShardClient } from './client/shard-client.js';

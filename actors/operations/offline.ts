@@ -5,7 +5,7 @@ import type { Rules } from '../../lib/legacy/rules.js';
 import { codecOf } from '../storage/codec/codec.js';
 import { codecName } from '../storage/codec/values.js';
 import type { RefCodec } from '../storage/codec/wire-format.js';
-import type { LocalMember } from '../groups/host/host.js';
+import type { LocalMember } from '../groups/host/local-member.js';
 import { Replica } from '../groups/host/replica/replica.js';
 import { noteRules } from '../legacy/views.js';
 import { viewOf } from '../groups/member/calling/views.js';
@@ -13,6 +13,11 @@ import { anyRefs } from '../groups/messages/references.js';
 import { sendTo, type ReplicatedContext, type SendTarget } from '../groups/types/composing.js';
 import type { Codec } from '../storage/codec/own-codec.js';
 import { ShownRef } from '../groups/admin/values.js';
+import { CallHistory } from '../groups/host/member-parts/call-history.js';
+import { Transfers } from '../groups/host/member-parts/transfers.js';
+import { NodeLife } from '../groups/host/node-parts/life.js';
+import { Network } from '../groups/host/node-parts/network.js';
+import { Extensions } from '../groups/host/runtime/extensions.js';
 
 /** Takes the refs of a log, and those of a node that the user's module may have started. */
 export const shownRefs: RefCodec = {
@@ -68,8 +73,12 @@ export function memberWithoutNode(group: string, loggedCodec: string, { restore,
   return {
     group,
     phase: { kind: 'transferring', replica: 'awaited', behind: 0 } satisfies LocalMember['phase'],
-    settings: { kind: 'replicated' },
-    order: 'total',
+    settings: { kind: 'replicated', order: 'total' },
+    props: {},
+    calls: new CallHistory(false),
+    life: {},
+    transfers: new Transfers(),
+    extensions: new Extensions(),
     behavior: { restore },
     mailbox: { entries: [] },
     codec: loggedCodec === codecName ? codecOf(undefined, shownRefs) : codec ? codecOf(codec, shownRefs) : asBytes,
@@ -77,8 +86,11 @@ export function memberWithoutNode(group: string, loggedCodec: string, { restore,
     host: {
       runtime: { scheduler: { defer: setImmediate } },
       refs: shownRefs,
-      beingSent: new Set(),
-      routes: new Map(),
+      life: new NodeLife(),
+      network: new Network(),
+      shards: { routes: new Map() },
+      observers: {},
+      extensions: new Extensions(),
       incarnation: {},
       system: { reference: nobody },
     },

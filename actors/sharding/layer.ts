@@ -1,6 +1,6 @@
 /** The hooks for a layer in which one holder does the work of a shard, as that of objects: see docs/internals/layers.md. */
 import type { Observable } from 'rxjs';
-import type { ShownRetry } from '../groups/host/shard-route.js';
+import type { ShownRetry } from '../groups/host/node-parts/shard-route.js';
 import type { LayerBrowser } from './layer-browser.js';
 
 /** A message of a {@link Connection}. */

@@ -1,11 +1,11 @@
 /** `spawnSharded`: puts the placement, the shards and this node's part together, and makes the object that users hold. */
 import type { Ref } from 'nact';
 import { distinctUntilChanged, filter, map, startWith, Subject } from 'rxjs';
-import type { LocalMember } from '../groups/host/host.js';
+import type { LocalMember } from '../groups/host/local-member.js';
 import { outside } from '../groups/host/nact/nact-internals.js';
 import { hostOf, memberOf } from '../groups/host/registry.js';
 import { addressesOf } from '../../lib/shard-names.js';
-import { asShard, nameClash } from '../groups/host/shard-route.js';
+import { asShard, nameClash } from '../groups/host/node-parts/shard-route.js';
 import { beginRejoin } from '../groups/member/lifecycle/lifecycle.js';
 import { Reloads } from '../groups/member/reloading.js';
 import { reloadMember, spawnReplicated } from '../groups/member/spawn.js';
@@ -43,7 +43,7 @@ import { shardFunction, type Watch } from './shard/shard.js';
 import type { ShardCommand } from './shard/state.js';
 import { traced } from './tracing.js';
 import type { KeyedFunc, SpawnedSharded, ShardedProps } from './types.js';
-import { Rollout, rollouts } from '../groups/member/versions/rollout.js';
+import { Rollout } from '../groups/member/versions/rollout.js';
 import { type ShardVersion, shardVersions, upgradeShard } from './shard/versions.js';
 import { noteKey } from '../groups/member/comparing/recording.js';
 import { memberOfCall } from '../groups/member/calling/context.js';
@@ -95,7 +95,7 @@ export function spawnLayered<State, Msg, Answer = unknown>(
   const reloaded = reloads.reload(host, parent, name, given, settings);
   if (reloaded) return outside(reloaded.ref) as SpawnedSharded<Msg, State, Answer>;
   for (const group of addressesOf(name, settings.shards)) {
-    if (host.members.has(group) && !host.routes.has(group)) throw new InvalidOption(nameClash(group));
+    if (host.members.has(group) && !host.shards.routes.has(group)) throw new InvalidOption(nameClash(group));
   }
   // the logs tell of durable shards, so their placement need not wait for a node that is cut off
   const waitForHolders = settings.waitsForHolders && !settings.isDurable;
@@ -114,7 +114,7 @@ export function spawnLayered<State, Msg, Answer = unknown>(
     return next;
   };
   const ref = spawnReplicated(parent, apply, name, { ...placementProps, onView, summary: tablesOf, waitForHolders });
-  host.role.noteSpawn(settings.isHost);
+  host.members.role.noteSpawn(settings.isHost);
   const placement = memberOf(ref);
   const sharding = createSharding(placement, settings, given);
   const properties = Object.entries(handleOf(sharding)).map(([key, value]) => [key, { value }] as const);
@@ -191,14 +191,14 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   const meter = new KeyMeter(sharding);
   const noteChanged = watchKeys(sharding);
   const reconciler = new Reconciler(sharding);
-  for (const shard of shards) host.routes.set(shard.group, new Route(sharding, shard, ensureServices));
+  for (const shard of shards) host.shards.routes.set(shard.group, new Route(sharding, shard, ensureServices));
   sharding.rounds.subscribe({ complete: onLeave(host, () => handOver(sharding)) });
   sharding.rounds.subscribe({ complete: offerShards(sharding) });
   sharding.rounds.subscribe({ complete: offerActors(sharding) });
   sharding.rounds.subscribe({ next: () => reviewLanes(host), complete: () => reviewLanes(host) });
   sharding.rounds.subscribe(() => rollout.poll());
   const receive = (from: NodeId, frame: never): void => ensureServices().connections.receive(from, frame);
-  sharding.rounds.subscribe({ complete: host.layers.listen(name, receive) });
+  sharding.rounds.subscribe({ complete: host.shards.layers.listen(name, receive) });
   transferRows(sharding);
   const port = settings.layer && ensureServices();
   if (port) settings.layer?.attach?.(port);
@@ -210,9 +210,9 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     for (const { member } of shards) if (member) reloadMember(member, f as never, props as never);
     sharding.wake();
   });
-  rollouts.set(placement, rollout);
+  placement.extensions.set(Rollout, rollout);
   placement.sharded = shardedStatus(sharding);
-  placement.handOver = async () => handOver(sharding);
+  placement.life.handOver = async () => handOver(sharding);
   actor.dispatch = (message: unknown) => {
     throw misdirected(settings.name, message);
   };

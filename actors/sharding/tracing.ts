@@ -1,7 +1,8 @@
 /** Writes what keyed actors do to the protocol trace, for the checker's properties KEY-HISTORY and KEY-KEPT. */
 import { createHash } from 'node:crypto';
 import { must } from '../../lib/assert.js';
-import type { Host, LocalMember } from '../groups/host/host.js';
+import type { Host } from '../groups/host/host.js';
+import type { LocalMember } from '../groups/host/local-member.js';
 import { placeOf } from '../groups/member/composing/tracing.js';
 import { memberOfCall } from '../groups/member/calling/context.js';
 import { servedTablets } from '../storage/store/keeping/stored-state.js';
@@ -30,7 +31,7 @@ export function traced({ incarnation }: Host, f: ShardFunc): ShardFunc {
     const key = first === null && command === 'read' ? read : first;
     if (typeof key === 'string') {
       const member = memberOfCall(ctx);
-      const { shard, shards } = must(member.host.routes.get(member.group), 'the route of a shard').address;
+      const { shard, shards } = must(member.host.shards.routes.get(member.group), 'the route of a shard').address;
       const offset = term === undefined ? shardOf(key, shards) - shard : Number(committedAt);
       const other = offset > 0 && { s: shard + offset };
       if (partAt(state, offset))

@@ -38,9 +38,9 @@ export class Blame {
     const { p, g, v, h } = record;
     const member = host?.members.get(g);
     const { snapshot, restore, onView } = member?.behavior ?? {};
-    if (restore || (!host?.routes.has(g) && (snapshot || onView))) this.#converting.add(keyOf(p, g, v));
+    if (restore || (!host?.shards.routes.has(g) && (snapshot || onView))) this.#converting.add(keyOf(p, g, v));
     const view = member?.replica.viewInfo;
-    if (!member?.isCompared || view?.position !== record.pos) return;
+    if (!member?.props.isCompared || view?.position !== record.pos) return;
     this.#hashes.set(keyOf(p, g, v), h);
     const first = this.#firsts.getOrInsertComputed(keyOf(g, view.domain, v), () => record);
     const sentence = `${first.p} and ${p} enter view ${v} with different states`;

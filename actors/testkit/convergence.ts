@@ -6,7 +6,8 @@ import { asksToFound, foundersLacking, foundersOf, foundingWait } from '../../li
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../storage/codec/digest.js';
 import { isBacklogged, outlineOf } from '../groups/host/replica/system-state.js';
-import type { Host, LocalMember } from '../groups/host/host.js';
+import type { Host } from '../groups/host/host.js';
+import type { LocalMember } from '../groups/host/local-member.js';
 import { sendsOf } from '../groups/member/composing/describing.js';
 import { absenceOf } from '../groups/member/composing/obstacles.js';
 import { renewRecord } from '../groups/member/repairing/mutation-guard.js';
@@ -27,7 +28,7 @@ export function missing(hosts: readonly Host[]): string | undefined {
     }
     const held = Object.entries(gauge(incarnation.core as Node)).find(([, count]) => count > 0);
     if (held) return `${incarnation.id} holds ${held[1]} (${held[0]})`;
-    if (inbox.length > 0) return `${incarnation.id} has unprocessed events`;
+    if (inbox.events.length > 0) return `${incarnation.id} has unprocessed events`;
     const asked = incarnation.requests.open.size;
     if (asked > 0) return `${incarnation.id} waits for answers to ${asked} asks or requests`;
   }
@@ -36,7 +37,11 @@ export function missing(hosts: readonly Host[]): string | undefined {
 
 /** A shard that is not at rest, in words. Much quicker than {@link missing}, which looks at every member. */
 export function movingShards(hosts: readonly Host[]): string | undefined {
-  for (const { members, routes, incarnation } of hosts) {
+  for (const {
+    members,
+    incarnation,
+    shards: { routes },
+  } of hosts) {
     for (const member of routes.size > 0 ? members.values() : []) {
       const what = member.sharded?.unrest();
       if (what !== undefined) return `${incarnation.id} in '${member.group}': ${what}`;
@@ -46,18 +51,18 @@ export function movingShards(hosts: readonly Host[]): string | undefined {
 }
 
 /** The error of a call to this group, if it is a lost or closed shard. */
-function lossOf({ routes }: Host, group: string): Error | undefined {
+function lossOf({ shards: { routes } }: Host, group: string): Error | undefined {
   const refusal = routes.get(group)?.refusal();
   return refusal instanceof ShardLost || isOfClosedShard(refusal) ? refusal : undefined;
 }
 
 /** The error of a call to the first lost shard, if there is one. */
 export function lostShard(hosts: readonly Host[]): Error | undefined {
-  return hosts.flatMap((host) => [...host.routes.keys()].flatMap((group) => lossOf(host, group) ?? []))[0];
+  return hosts.flatMap((host) => [...host.shards.routes.keys()].flatMap((group) => lossOf(host, group) ?? []))[0];
 }
 
 /** Why a node is not in one domain with exactly these nodes; undefined if it is. */
-export function missingNode({ incarnation, phase }: Host, hosts: readonly Host[]): string | undefined {
+export function missingNode({ incarnation, life: { phase } }: Host, hosts: readonly Host[]): string | undefined {
   if (phase !== 'running' || !incarnation.core || !incarnation.domain) return `${incarnation.id} is not in the domain`;
   if (incarnation.core.partition.component) return `${incarnation.id} is still at its side of a cut`;
   const { number, nodes } = incarnation.domain;
@@ -75,7 +80,7 @@ export function missingNode({ incarnation, phase }: Host, hosts: readonly Host[]
 export function unrestOf(member: LocalMember, hosts: readonly Host[]): string | undefined {
   const core = member.host.incarnation.core as Node;
   // calls that wait for an absent target never end, but those in a slow start do
-  if (member.gate && !isHeldForGood(member, hosts)) return `'${member.group}' still holds calls back`;
+  if (member.sending.gate && !isHeldForGood(member, hosts)) return `'${member.group}' still holds calls back`;
   const what =
     missingMember(member, hosts) ??
     uninstalled(core, member.group) ??
@@ -85,7 +90,15 @@ export function unrestOf(member: LocalMember, hosts: readonly Host[]): string | 
   return what !== undefined && lossOf(member.host, member.group) ? undefined : what;
 }
 
-function isHeldForGood({ group, replica: { heldBy = group } }: LocalMember, hosts: readonly Host[]): boolean {
+function isHeldForGood(
+  {
+    group,
+    replica: {
+      composing: { heldBy = group },
+    },
+  }: LocalMember,
+  hosts: readonly Host[],
+): boolean {
   return hosts.some(({ members }) => isBacklogged(members.get(heldBy)?.replica.systemState));
 }
 
@@ -131,7 +144,7 @@ function missingMember(member: LocalMember, hosts: readonly Host[]) {
   const members = stream.view?.members.map(({ id }) => id) ?? [];
   const wanted = hosts.filter((host) => host.members.has(group)).map(({ incarnation }) => incarnation.id);
   if (!isSame(members, wanted)) return `its view is ${members.join(', ')}`;
-  if (!mailbox.isEmpty || batch === 'running') return `its function has ${mailbox.length} items before it`;
+  if (!mailbox.isEmpty || batch.state === 'running') return `its function has ${mailbox.length} items before it`;
   if (outbox.stable < outbox.last) return `${outbox.last - outbox.stable} of its multicasts are not stable`;
   return undefined;
 }
@@ -169,8 +182,13 @@ function isSame(some: readonly string[], others: readonly string[]): boolean {
  * reason, by group and node.
  */
 export function stopped(hosts: readonly Host[]): { group: string; node: string; why: string }[] {
-  return hosts.flatMap(({ options, faults, skipped }) =>
-    [...new Map([...skipped, ...faults])].map(([group, why]) => ({ group, node: options.name, why })),
+  return hosts.flatMap(
+    ({
+      options,
+      members: {
+        incidents: { faults, skipped },
+      },
+    }) => [...new Map([...skipped, ...faults])].map(([group, why]) => ({ group, node: options.name, why })),
   );
 }
 
@@ -198,7 +216,7 @@ export function differenceOf(members: readonly LocalMember[]): Record<string, un
 }
 
 function tabletsOf({ host, group, replica }: LocalMember): TabletData[] {
-  return host.routes.has(group) ? tabletsIn(replica.state) : [];
+  return host.shards.routes.has(group) ? tabletsIn(replica.state) : [];
 }
 
 /** Each replica flushes when it likes. Until one has, the rows can be compared without a read. */

@@ -4,7 +4,8 @@
  * It counts *rounds*. A round ends when the targets have confirmed all sends that were unconfirmed at its beginning. A
  * backlog of any size is one round, and so is a target that confirms nothing.
  */
-import type { Host, LocalMember } from '../groups/host/host.js';
+import type { Host } from '../groups/host/host.js';
+import type { LocalMember } from '../groups/host/local-member.js';
 import { absenceOf } from '../groups/member/composing/obstacles.js';
 import { membersByGroup, missingNode, unrestOf } from './convergence.js';
 
@@ -52,7 +53,7 @@ function outboxesOf(member: LocalMember): (() => boolean)[] {
     logs
       .map((log) => {
         const { last } = log;
-        const isStaying = (): boolean => member.replica === replica && host.phase === 'running';
+        const isStaying = (): boolean => member.replica === replica && host.life.phase === 'running';
         return () => log.confirmed < last && isStaying() && absenceOf(member, target) === undefined;
       })
       .filter((isOpen) => isOpen()),

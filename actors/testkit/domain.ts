@@ -12,7 +12,8 @@ import type { Traced } from '../../lib/trace/format.js';
 import { optionsFault } from '../../transport/options.js';
 import { leaveDomain, ready } from '../groups/api/domain.js';
 import { hostOf } from '../groups/host/registry.js';
-import type { Host, LocalMember } from '../groups/host/host.js';
+import type { Host } from '../groups/host/host.js';
+import type { LocalMember } from '../groups/host/local-member.js';
 import { endHost } from '../groups/node/leave-domain.js';
 import type { NactActor, NactParent } from '../groups/host/nact/nact-internals.js';
 import { groupsIn } from '../groups/node/plugin.js';
@@ -282,7 +283,7 @@ export class TestDomain<Actors> {
     const node = new LivingNode(name, system, actors, hostOf(system), process);
     this.#living.set(name, node);
     // the node's own program may call leaveDomain
-    void node.host.left.promise.then(() => {
+    void node.host.life.left.promise.then(() => {
       if (this.#living.get(name) === node) this.#living.delete(name);
     });
     return node;
@@ -316,7 +317,7 @@ export class TestDomain<Actors> {
     const { name, process, host, system } = this.#find(node);
     this.#living.delete(name);
     // a call of its disk that is paused or held never returns now, so the leave cannot wait for its files to close
-    host.left.resolve();
+    host.life.left.resolve();
     process.end();
     this.#machines.kill(name);
     for (const actor of actorsUnder(host.system)) (actor as { afterStop?: unknown }).afterStop = () => undefined;
@@ -558,8 +559,11 @@ function activityOf(nodes: Iterable<LivingNode<unknown>>): ActorActivity {
 
 /** True if an actor of the node works or has messages to process. */
 function isBusy(host: Host): boolean {
-  if (host.phase === 'opening' || !host.loop.isIdle) return true;
-  for (const { batch } of host.members.values()) if (batch === 'running') return true;
+  if (host.life.phase === 'opening' || !host.loop.isIdle) return true;
+  for (const {
+    batch: { state: batch },
+  } of host.members.values())
+    if (batch === 'running') return true;
   return hasBusyActor(host.system);
 }
 

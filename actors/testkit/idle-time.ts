@@ -135,7 +135,7 @@ function hasEnded({ isOver }: Wait): boolean {
 function untilAlarm({ members }: Host): number {
   let first = Infinity;
   for (const member of members.values()) {
-    const at = member.replica.alarm?.at ?? Infinity;
+    const at = member.replica.composing.alarm?.at ?? Infinity;
     if (at < Infinity) first = Math.min(first, at - groupTimeOf(member));
   }
   return first;
@@ -145,12 +145,12 @@ function untilAlarm({ members }: Host): number {
 function followSkip(host: Host, millis: number): void {
   const { core } = host.incarnation;
   if (!core) return;
-  host.wall += millis;
+  host.clock.shift(millis);
   core.wall += millis;
   for (const group of core.groups.values()) if (group.timeAt !== null) group.timeAt -= millis;
   const now = host.runtime.now();
   const { lease } = core.membership;
   if (lease.wantedUntil > now && (lease.wantedUntil -= millis) <= now) voidLease(core.membership, now);
   for (const { replica } of host.members.values())
-    for (const link of replica.relay?.links.values() ?? []) link.since -= millis;
+    for (const link of replica.composing.relay?.links.values() ?? []) link.since -= millis;
 }

@@ -14,7 +14,7 @@ export async function forceFromOutside<Actors>(domain: TestDomain<Actors>): Prom
   const hosts = domain.nodes.map(({ system }) => hostOf(system));
   const options = { domain: hosts[0]?.options.domain ?? '', name: 'op', metadata: '', isOperator: true };
   const operator = new Observer({ ...options, incarnation: 7e6 + operators++ }, 0);
-  for (const transport of hosts.flatMap((host) => host.transport ?? [])) {
+  for (const transport of hosts.flatMap((host) => host.network.transport ?? [])) {
     const unicast = transport.unicast.bind(transport);
     transport.unicast = (to, bytes) =>
       to === address ? void overhearPacket(operator, bytes, transport.address, domain.now) : unicast(to, bytes);

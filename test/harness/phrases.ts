@@ -21,7 +21,7 @@ export const writers = {
   'cannot be used': ['actors/groups/member/durable/old-logs.ts'],
   'cannot compare': ['actors/groups/member/comparing/rounds.ts'],
   'cannot give it': ['actors/groups/member/transfer/joiner.ts'],
-  'clock has jumped': ['actors/groups/host/clock.ts'],
+  'clock has jumped': ['actors/groups/host/node-parts/clock.ts'],
   'copied for': ['actors/groups/member/transfer/donor.ts'],
   damaged: ['actors/storage/disk/failures.ts', 'actors/groups/member/durable/old-logs.ts'],
   'dead letter': ['actors/groups/messages/remote.ts'],

@@ -5,7 +5,8 @@ import type { Effect } from '../../../lib/events.js';
 import { type AdminRpc, adminRpcPacket, isOfOperator } from '../../../lib/inspection/admin-rpc.js';
 import type { NodeInfo } from '../../../lib/membership/configuration.js';
 import { objectionToOperator } from '../host/callbacks/authorizing.js';
-import type { Host, LocalMember } from '../host/host.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import type { IncarnationState } from '../host/incarnation/incarnation-state.js';
 import { confirmDeletion, deleteGroup, shardMarks, storedGroups } from './deleting.js';
 import { AdminServer } from './admin-server.js';
@@ -21,21 +22,17 @@ import { releaseHold, showHold } from './holds.js';
 /** A request may hold a value as large as a message, and this much around it. */
 const envelopeBytes = 2 * 1024 * 1024;
 
-const adminServers = new WeakMap<Host, AdminServer>();
-/** Other nodes know a session by the incarnation that has opened it. */
-const operators = new WeakMap<IncarnationState, Operator>();
-
 /** Takes in a message of an admin RPC. */
 export function takeAdminRpc(
   host: Host,
   { source, from, adminRpc }: Omit<Effect & { kind: 'admin-rpc' }, 'kind'>,
 ): void {
   const { session, said } = adminRpc;
-  if (!isOfOperator(said)) return operators.get(host.incarnation)?.take(source, adminRpc);
+  if (!isOfOperator(said)) return host.incarnation.extensions.find(Operator)?.take(source, adminRpc);
   const { incarnation } = host;
   const peer = { incarnation: source, address: from };
   const reply = (answer: AdminRpc['said']): void => send(host, incarnation, peer, { session, said: answer });
-  const server = adminServers.getOrInsertComputed(host, () => createServer(host));
+  const server = host.extensions.get(AdminServer, () => createServer(host));
   server.take({ source, address: from, session, send: reply }, said);
 }
 
@@ -50,7 +47,8 @@ export function operatorWithin(host: Host): Operator {
     distance: ({ id }) => (id === incarnation.id ? 0 : incarnation.core?.membership.suspects.has(id) ? 2 : 1),
     send: (to, message) => send(host, incarnation, to, message),
   };
-  return operators.getOrInsertComputed(incarnation, () => new Operator(channel));
+  // other nodes know a session by the incarnation that has opened it
+  return incarnation.extensions.get(Operator, () => new Operator(channel));
 }
 
 type Peer = Pick<NodeInfo, 'incarnation' | 'address'>;
@@ -62,7 +60,7 @@ function send(host: Host, { core }: IncarnationState, to: Peer, message: Omit<Ad
   const header = { domain, source, destination: to.incarnation, lineage, number };
   const adminRpc = { ...message, proof: 0 };
   if (to.incarnation === source) queueMicrotask(() => takeAdminRpc(host, { source, from: to.address, adminRpc }));
-  else host.transport?.stream(to.address, adminRpcPacket(header, adminRpc));
+  else host.network.transport?.stream(to.address, adminRpcPacket(header, adminRpc));
 }
 
 function createServer(host: Host): AdminServer {
@@ -76,7 +74,7 @@ function createServer(host: Host): AdminServer {
     ...backups(group),
     'groups.stored': { run: (args) => [...storedGroups(host), ...(args?.withMarks ? shardMarks(host) : [])] },
     'shards.names': { run: () => [...host.members.keys()].filter((name) => host.members.get(name)?.sharded) },
-    'shards.refusal': { run: () => host.refusals.get(group) ?? null },
+    'shards.refusal': { run: () => host.members.incidents.refusals.get(group) ?? null },
     'group.delete': { changes: () => `deletes the group '${group}'`, run: () => deleteGroup(host, group) },
     'group.confirm': { run: () => confirmDeletion(host, group) },
     'group.repair': {

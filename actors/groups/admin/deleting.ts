@@ -21,6 +21,7 @@ import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
 import { beginLeave } from '../member/lifecycle/lifecycle.js';
 import { RequestFailed } from './requests.js';
 import { isShardMark } from '../../../lib/membership/shards.js';
+import { Deletions } from './deletions.js';
 
 const markerSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
 /** What `NotAMember` says. The toolkit recognizes it by its prefix. */
@@ -52,7 +53,7 @@ export function isDeleted(host: Host, group: string): boolean {
 export async function deleteGroup(host: Host, group: string): Promise<string[]> {
   const { incarnation } = host;
   const marker = deletionMarkerOf(group);
-  const { markers } = host.deletions;
+  const { markers } = host.extensions.get(Deletions);
   const members = checkedConfig(host, group, markers.has(marker)).groups.get(group)?.members ?? [];
   markers.add(marker);
   tell(host, { kind: 'join-group', group: marker, settings: markerSettings });
@@ -117,7 +118,7 @@ async function until(host: Host, holds: () => boolean): Promise<boolean> {
 export async function confirmDeletion(host: Host, group: string): Promise<null> {
   const isKnown = await until(host, () => !storedGroups(host).includes(group) || isDeletedLately(host, group));
   if (!isKnown) throw new RequestFailed('failed', `${host.incarnation.id} has not heard that '${group}' is deleted`);
-  await host.deletions.untilTidied(group);
+  await host.extensions.get(Deletions).untilTidied(group);
   await sweepLogs(host, [group]);
   return null;
 }
@@ -152,12 +153,12 @@ export function followDeletions(host: Host, config: Config, before: Config | und
 
 function endMembers(host: Host, group: string): void {
   const wal = host.disk?.wals.get(group);
-  for (const member of [host.successors.get(group), host.members.get(group)]) {
+  for (const member of [host.members.successors.get(group), host.members.get(group)]) {
     if (!member) continue;
     if (!isLeaving(member)) member.log.warn(`this member of '${group}' ends: an operator has deleted the group`);
-    host.lastMembers?.delete(group);
+    host.members.forget(group);
     beginLeave(member, deletedText);
-    const ended = member.left.promise.then(() => host.faults.get(group) === deletedText && host.faults.delete(group));
+    const ended = member.life.left.promise.then(() => host.members.incidents.withdrawFault(group, deletedText));
     if (wal) tidy(host, [group], () => ended.then(() => wal.close()));
   }
 }
@@ -173,7 +174,7 @@ function sweep(host: Host, groups: readonly string[], isWitness: boolean): void 
 
 function tidy(host: Host, groups: readonly string[], step: () => Promise<void>): void {
   const failed = (error: unknown) =>
-    host.phase === 'running' &&
+    host.life.phase === 'running' &&
     host.log.error(`the files of a deleted group stay: ${String(error)}; mend that, and delete it again`);
-  host.deletions.tidy(groups, step, failed);
+  host.extensions.get(Deletions).tidy(groups, step, failed);
 }

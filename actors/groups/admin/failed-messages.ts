@@ -6,8 +6,9 @@ import { packHeader, prefixBytes } from '../../storage/codec/send-batch.js';
 import { messageAt } from '../../storage/codec/trace-context.js';
 import { encodeValue } from '../../storage/codec/values.js';
 import type { FailedMessage } from '../host/replica/system-state.js';
-import type { Host, LocalMember } from '../host/host.js';
-import { type Failure, isFenced, type LayerBacklog } from '../host/shard-route.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
+import { type Failure, isFenced, type LayerBacklog } from '../host/node-parts/shard-route.js';
 import { whyHeld } from '../messages/backpressure.js';
 import { checkLength, checkReady, sendInMembership } from '../messages/sending.js';
 import { OwnReceipt } from '../queues/own-receipt.js';
@@ -15,9 +16,6 @@ import { type AdminActions, type FailedRow, RequestFailed } from './requests.js'
 
 /** A page of the list is full at about this size. */
 const pageBytes = 256 * 1024;
-
-/** The membership that has sent each retry. */
-const underway = new WeakMap<FailedMessage, object>();
 
 /** Only the oldest member serves, so that two operators cannot retry one message twice. */
 function oldestOf(host: Host, group: string): LocalMember {
@@ -34,7 +32,7 @@ export async function listFailed(
 ): Promise<AdminActions['failed.list']['answer']> {
   const { messages, dropped = 0 } = oldestOf(host, group).replica.failed ?? {};
   const own = [...(messages?.values() ?? [])].map(failureOf);
-  const layer = host.routes.get(group)?.backlog();
+  const layer = host.shards.routes.get(group)?.backlog();
   const rows: FailedRow[] = [];
   let bytes = 0;
   for await (const failure of failuresFrom(offset, own, layer)) {
@@ -64,19 +62,19 @@ export async function settleFailed(
   id: string,
   step: 'retry' | 'afresh' | 'remove',
 ): Promise<AdminActions['failed.retry']['answer']> {
-  const inLayer = await host.routes.get(group)?.backlog()?.failure(id);
+  const inLayer = await host.shards.routes.get(group)?.backlog()?.failure(id);
   const member = oldestOf(host, group);
   if (inLayer?.settle) return inLayer.settle(step);
   const { replica, outbox } = member;
   const failed = replica.failed?.messages.get(id);
-  if (!failed || underway.get(failed) === replica) return 'unknown';
+  if (!failed || replica.composing.retried?.has(failed)) return 'unknown';
   const payload = step !== 'remove' ? failed[4] : internal(kindSent, new Uint8Array(0));
   checkReady(member, 'total');
   checkLength(member, payload);
   // the header must not go without its message
   if (outbox.last - outbox.accepted + 2 > host.options.queueLengthMax) return 'busy';
   if (step !== 'remove' && whyHeld(member) !== undefined) return 'busy';
-  underway.set(failed, replica);
+  (replica.composing.retried ??= new WeakSet()).add(failed);
   const header = { source: retrySource, epoch: id, isDurable: false, floor: 0, first: 1, count: 1 };
   sendInMembership(member, internal(kindOpen, packHeader(header)));
   const receipt = new OwnReceipt(outbox, sendInMembership(member, payload));

@@ -1,8 +1,8 @@
 /** Lets an operator see and end the hold of a restored copy: see member/composing/hold.ts. */
 import { isSettled } from '../../../lib/member-phase.js';
 import { internal, kindHold } from '../../storage/codec/internal.js';
-import type { LocalMember } from '../host/host.js';
-import { isFenced } from '../host/shard-route.js';
+import type { LocalMember } from '../host/local-member.js';
+import { isFenced } from '../host/node-parts/shard-route.js';
 import { isHeld } from '../member/composing/hold.js';
 import { checkReady, sendInMembership } from '../messages/sending.js';
 import { OwnReceipt } from '../queues/own-receipt.js';

@@ -2,7 +2,7 @@
 import { isSettled } from '../../../lib/member-phase.js';
 import { kindRepair } from '../../storage/codec/internal.js';
 import { sleep } from '../host/runtime/sleep.js';
-import type { LocalMember } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import { checkReady, sendInternal } from '../messages/sending.js';
 import { RequestFailed } from './requests.js';
 import { repairMillisMax } from '../member/repairing/digests.js';
@@ -11,7 +11,8 @@ const pollMillis = 20;
 
 /** Resolves with the nodes whose replicas give way: to that of the node `keep`, or else to most. */
 export async function repairGroup(member: LocalMember, keep = ''): Promise<readonly string[]> {
-  const { replica, host, group, settings, order, merging, outbox } = member;
+  const { replica, host, group, settings, merging, outbox } = member;
+  const { order } = member.settings;
   if (settings.kind === 'plain' || order !== 'total' || merging)
     throw new RequestFailed('failed', `the members of '${group}' need not be equal, so there is nothing to repair`);
   if (!isSettled(member)) throw new RequestFailed('failed', `a member of '${group}' is not ready; try again later`);

@@ -9,7 +9,7 @@ import type { NodeId } from '../../../lib/ids.js';
 import type { ImportBatch, ImportCheck, ObjectPage, PageQuery, PartOutcome, PlainRow } from './object-records.js';
 import type { GroupOfShards } from '../types/domain.js';
 import type { Versions } from '../types/versions.js';
-import type { ShardCounts, ShardStatus } from '../host/sharded-status.js';
+import type { ShardCounts, ShardStatus } from '../host/member-parts/sharded-status.js';
 import type { Summary } from '../../storage/store/volume.js';
 import type { BrowsingActions } from './browsing.js';
 import type { Troubles } from './troubles.js';

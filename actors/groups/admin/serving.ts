@@ -28,8 +28,11 @@ type Actions = Readonly<Record<string, OperatorAction>>;
 /** Actions that every node has, for the group of a request. That group need not exist. */
 export type NodeActions = (group: string) => { readonly [A in Action]?: OperatorAction<AdminActions[A]['args']> };
 
-/** What is on offer at each node, by group. The oldest offer of an action serves. */
-const offers = new WeakMap<Host, Map<string, Set<{ readonly actions: Actions }>>>();
+/** The actions that a node's program offers to operators. */
+class Offers {
+  /** The oldest offer of an action serves. */
+  readonly byGroup = new Map<string, Set<{ readonly actions: Actions }>>();
+}
 
 /** Offers actions until the result is called. Throws {@link InvalidOption}. */
 export function offer(host: Host, group: string, actions: Actions): () => void {
@@ -38,7 +41,7 @@ export function offer(host: Host, group: string, actions: Actions): () => void {
     if (typeof action?.run !== 'function' || !['function', 'undefined'].includes(typeof action.changes))
       throw new InvalidOption(`the action '${name}' needs a function run, and may have a function changes`);
   }
-  const groups = offers.getOrInsertComputed(host, () => new Map());
+  const groups = host.extensions.get(Offers).byGroup;
   const own = { actions };
   const all = groups.getOrInsertComputed(group, () => new Set()).add(own);
   return () => void (all.delete(own) && all.size === 0 && groups.delete(group));
@@ -71,7 +74,7 @@ function requestIn(value: unknown): AdminRequest {
 }
 
 function actionFor(host: Host, own: NodeActions, { group, action }: AdminRequest): OperatorAction {
-  const all = group !== null && host.members.has(group) ? offers.get(host)?.get(group) : undefined;
+  const all = group !== null && host.members.has(group) ? host.extensions.get(Offers).byGroup.get(group) : undefined;
   for (const { actions } of [{ actions: own(group ?? '') as Actions }, ...(all ?? [])])
     if (Object.hasOwn(actions, action)) return actions[action] as OperatorAction;
   throw new RequestFailed('missing', `${host.incarnation.id} offers no action '${action}' in '${String(group)}'`);
@@ -83,7 +86,7 @@ function actionFor(host: Host, own: NodeActions, { group, action }: AdminRequest
  */
 function troublesAt(host: Host, operator: ObserverIdentity): Map<string, unknown> {
   const all = new Map<string, unknown>();
-  for (const [group, offered] of offers.get(host) ?? []) {
+  for (const [group, offered] of host.extensions.get(Offers).byGroup) {
     const [action] = [...offered].flatMap(({ actions }) => actions['shards.troubles'] ?? []);
     if (action && mayEnter(host, operator, group)) all.set(group, action.run(null as never));
   }

@@ -1,5 +1,5 @@
 /** What is wrong with sharded actors, as one node knows it. It has no user's data, since pages show it without the token. */
-import type { ShardCounts } from '../host/sharded-status.js';
+import type { ShardCounts } from '../host/member-parts/sharded-status.js';
 import type { PendingSends } from '../types/domain.js';
 
 /** The numbers of messages that keep failing, that have failed for good, and that wait for `hold release`. */

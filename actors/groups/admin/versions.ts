@@ -1,8 +1,8 @@
 /** Shows and switches versions, for a program or an operator. */
 import { isGone, isSettled } from '../../../lib/member-phase.js';
 import { sleep } from '../host/runtime/sleep.js';
-import type { LocalMember } from '../host/host.js';
-import { rollouts } from '../member/versions/rollout.js';
+import type { LocalMember } from '../host/local-member.js';
+import { Rollout } from '../member/versions/rollout.js';
 import { InvalidOption, NotAMember } from '../errors/errors.js';
 import type { Versions } from '../types/versions.js';
 
@@ -14,12 +14,12 @@ const pollsOfGrace = 20;
 export function describeVersions(member: LocalMember): Versions {
   const { version, view } = member.replica;
   const nodes = Object.fromEntries(view?.members.map(({ name }) => [name, [version]]) ?? []);
-  return rollouts.get(member)?.describe() ?? { current: version, nodes, unneeded: [] };
+  return member.extensions.find(Rollout)?.describe() ?? { current: version, nodes, unneeded: [] };
 }
 
 /** See `switchVersion`. */
 export async function switchNow(member: LocalMember): Promise<number> {
-  const rollout = rollouts.get(member);
+  const rollout = member.extensions.find(Rollout);
   if (!rollout) throw new InvalidOption(`'${member.group}' has no other version: give it version and previous`);
   for (let polls = 0; !isGone(member);) {
     const version = Math.max(rollout.newest(), rollout.ownNewest());

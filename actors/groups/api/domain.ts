@@ -10,8 +10,9 @@ import { checkedFlag, checkKeys, optional } from '../host/options/options.js';
 import { hostOf } from '../host/registry.js';
 import { domainKeys, type DomainKeys } from '../node/domain-keys.js';
 import { forceOn } from '../node/forcing.js';
-import { finishAndLeave, graceMillis, reportOfLeave } from '../node/finishing.js';
+import { finishAndLeave, graceMillis } from '../node/finishing.js';
 import type { DomainGroup, DomainView, Leftover } from '../types/domain.js';
+import { RemoteCalls } from '../messages/remote-calls.js';
 
 /**
  * Resolves when the system is in its domain. Rejects if the system cannot join: with {@link DomainRefused}, or with the
@@ -24,9 +25,7 @@ import type { DomainGroup, DomainView, Leftover } from '../types/domain.js';
  * ```
  */
 export function ready(system: Ref<never>): Promise<void> {
-  const host = hostOf(system);
-  host.isReadyAwaited = true;
-  return host.ready.promise;
+  return hostOf(system).life.awaitReady();
 }
 
 /**
@@ -86,7 +85,7 @@ export function leaveDomain(system: Ref<never>, options?: LeaveDomainOptions): P
     optional(option, value, isMillis, 'a number of milliseconds, 0 or more');
   checkedFlag('report', report);
   void finishAndLeave(host, Math.min(grace, timeout), timeout);
-  return report ? host.left.promise.then(() => reportOfLeave(host)) : host.left.promise;
+  return report ? host.life.left.promise.then(() => host.life.departure.leftovers) : host.life.left.promise;
 }
 
 /**
@@ -180,7 +179,7 @@ export function domain(system: Ref<never>): Domain {
       return groupsOf(host);
     },
     forceOn: (nodes) => forceOn(host, nodes),
-    setAside: host.setAside,
+    setAside: host.members.incidents.setAside,
     keys: domainKeys(host),
     statistics: () => statisticsOf(host),
   };
@@ -209,8 +208,9 @@ function groupsOf(host: Host): DomainGroup[] {
 /** Counters of a node, see {@link Domain.statistics}. */
 export function statisticsOf(host: Host): Record<string, number> {
   const { core } = host.incarnation;
-  const { deadLetters } = host;
-  const queries = host.queries.size;
+  const remote = host.extensions.get(RemoteCalls);
+  const { deadLetters } = remote;
+  const queries = remote.queries.size;
   let mailbox = 0;
   let dropped = 0;
   for (const member of host.members.values()) {
@@ -219,7 +219,7 @@ export function statisticsOf(host: Host): Record<string, number> {
   }
   return {
     ...(core ? statistics(core) : {}),
-    ...host.transport?.statistics(),
+    ...host.network.transport?.statistics(),
     ...host.incarnation.rekeying?.statistics(),
     packetsToThreads: 0,
     packetsOffNetwork: 0,
@@ -227,7 +227,7 @@ export function statisticsOf(host: Host): Record<string, number> {
     dropped,
     queries,
     deadLetters,
-    lagMs: host.ticker.lag,
+    lagMs: host.clock.ticker.lag,
     rss: process.memoryUsage.rss(),
   };
 }

@@ -10,7 +10,7 @@ import type { Host } from '../host/host.js';
 import { hasLease, readIndexFor } from './lease.js';
 import { inside, type NactParent, outside } from '../host/nact/nact-internals.js';
 import { hostOf } from '../host/registry.js';
-import { stopListenersOf } from '../host/nact/stop-listeners.js';
+import { StopListeners } from '../host/nact/stop-listeners.js';
 import { onLeave } from '../node/finishing.js';
 import { extendEarlyRefs } from '../messages/references.js';
 import type { Codec } from '../../storage/codec/own-codec.js';
@@ -171,16 +171,15 @@ function create(host: Host, ref: Ref<never>): FullEnvironment {
     standstill: () => stallOf(host),
     hasLease: (group) => (group === undefined ? hasLease(host) : readIndexFor(host, group) !== null),
     onEarlyRef: (answer) => extendEarlyRefs(host, answer),
-    isStopped: () =>
-      !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
+    isStopped: () => !isRooted || !host.life.isActive || line.some((actor) => actor.stopped),
     onStop: (run) => onStop(host, line, run),
     onLeave: (finish) => onLeave(host, finish),
     onReadiness(why) {
-      host.readiness.probes.add(why);
-      return () => void host.readiness.probes.delete(why);
+      host.life.readiness.probes.add(why);
+      return () => void host.life.readiness.probes.delete(why);
     },
     isApplying: () => applyingMember()?.settings.kind === 'replicated',
-    isLeaving: () => host.isFinishing === true,
+    isLeaving: () => host.life.isFinishing,
   };
 }
 
@@ -193,7 +192,7 @@ async function inRealTime<T>({ runtime }: Host, promise: Promise<T>): Promise<T>
 
 function stallOf(host: Host): number {
   followClock(host);
-  return host.stall.wall;
+  return host.clock.stall.wall;
 }
 
 function after({ runtime }: Host, millis: number, run: () => void): () => void {
@@ -204,12 +203,12 @@ function after({ runtime }: Host, millis: number, run: () => void): () => void {
 }
 
 function onStop(host: Host, line: readonly NactParent[], run: () => void): () => void {
-  const cancel = () => line.forEach((actor) => stopListenersOf(actor).delete(listener));
+  const cancel = () => line.forEach((actor) => host.extensions.get(StopListeners).of(actor).delete(listener));
   const listener = () => {
     cancel();
     callLogged(host, 'onStop', run);
   };
-  for (const actor of line) stopListenersOf(actor).add(listener);
+  for (const actor of line) host.extensions.get(StopListeners).of(actor).add(listener);
   return cancel;
 }
 

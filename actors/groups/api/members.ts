@@ -8,7 +8,9 @@ import { lack } from '../../../lib/inspection/inspect.js';
 import { nameOf } from '../../../lib/ids.js';
 import { endOf, hasState, isGone, isLeaving, isSending } from '../../../lib/member-phase.js';
 import { guard, isRepeating, spies, warnIfRepeated } from '../host/callbacks/calls.js';
-import { type LocalMember, tell, type Waiter } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
+import { tell } from '../host/host.js';
+import type { Waiter } from '../host/member-parts/reads.js';
 import { readIndexFor, traceTime } from './lease.js';
 import { checkedFlag, checkKeys } from '../host/options/options.js';
 import { memberOf } from '../host/registry.js';
@@ -32,9 +34,9 @@ import type { GroupRef } from '../types/group-ref.js';
 import type { MulticastOptions, Receipt } from '../types/multicasts.js';
 import type { ReadContext, ReadOptions } from '../types/reading.js';
 import { coreOf } from '../../../lib/state/node.js';
-import { rollouts } from '../member/versions/rollout.js';
+import { Rollout } from '../member/versions/rollout.js';
 import { stateForReaders } from '../member/versions/switching.js';
-import { groupHolding } from '../host/shard-route.js';
+import { groupHolding } from '../host/node-parts/shard-route.js';
 import { holdText, isHeld } from '../member/composing/hold.js';
 
 /**
@@ -58,7 +60,7 @@ export function multicast<Msg>(ref: GroupRef<Msg>, message: NoInfer<Msg>, option
   const member = memberOf(ref);
   if (isRepeating(member)) return repeatedReceipt;
   warnIfRepeated(member.group);
-  const order = options?.order ?? member.order;
+  const order = options?.order ?? member.settings.order;
   const uniform = options?.uniform ?? false;
   if (mustWait(member)) return holdMulticast(member, message, order, uniform);
   const number = send(member, message, order, uniform);
@@ -199,14 +201,13 @@ export function readMember<State, Result>(
         waiter.mark = markSent(waiter.outbox);
       };
       const fail = (error: Error): void => {
-        // all held reads fail together
-        member.waiters = member.waiters.filter(({ isHeld }) => !isHeld);
+        member.reads.dropHeld();
         reject(error);
       };
       hold(member, ownCaller, { bytes: 0, run: release, fail, expire: fail });
     }
-    member.waiters.push(waiter);
-    if (member.batch !== 'running') answerReads(member);
+    member.reads.add(waiter);
+    if (member.batch.state !== 'running') answerReads(member);
   });
 }
 
@@ -267,7 +268,7 @@ export function flush(ref: GroupRef<never>): Promise<void> {
     const event = { kind: 'flush', group, token } as const;
     // a member that is not in its group yet holds events back: the flush keeps its place behind them
     if (isSending(member) || isLeaving(member)) tell(host, event);
-    else member.held.push(event);
+    else member.sending.hold(event);
   };
   if (isBehindHeld(member)) hold(member, ownCaller, { bytes: 0, run, fail, expire: fail });
   else run();
@@ -286,7 +287,7 @@ export function flush(ref: GroupRef<never>): Promise<void> {
 export function leave(ref: GroupRef<never>): Promise<void> {
   const member = memberOf(ref);
   requestLeave(member);
-  return member.left.promise;
+  return member.life.left.promise;
 }
 
 /**
@@ -334,7 +335,7 @@ function explainMember(member: LocalMember): Explanation {
   const received = Math.max((core?.groups.get(member.group)?.stableMessage ?? 0) - outbox.stable, 0);
   const mailbox = member.mailbox.length;
   const waiting: string[] = [];
-  if (host.phase === 'opening') waiting.push('the transport is not open yet');
+  if (host.life.phase === 'opening') waiting.push('the transport is not open yet');
   const obstacle = host.incarnation.rekeying?.obstacle ?? null;
   if (obstacle !== null) waiting.push(obstacle);
   for (const { what, who, millis } of core ? explainCore(core, member.group) : []) {
@@ -348,16 +349,16 @@ function explainMember(member: LocalMember): Explanation {
   if (unstable > received) waiting.push(`${unstable - received} multicasts wait for all members to receive them`);
   if (received > 0)
     waiting.push(`${received} multicasts, which all members have received, wait for this member's own function`);
-  const pauses = host.checkpointPauses.explain(ownerOfGroup(member.group));
+  const pauses = host.shards.checkpointPauses.explain(ownerOfGroup(member.group));
   if (pauses !== undefined) waiting.push(pauses);
   waiting.push(...(member.sharded?.waiting() ?? []));
   for (const { why } of member.replica.comparing.differences?.values() ?? []) waiting.push(why);
-  const rollout = rollouts.get(member);
+  const rollout = member.extensions.find(Rollout);
   const versions = rollout?.newest() ? rollout.describe() : undefined;
   if (versions?.waiting) waiting.push(versions.waiting);
   if (isHeld(member)) waiting.push(holdText);
   const pending = pendingOf(member);
-  const held = [...(member.gate?.lanes.values() ?? [])].reduce((sum, { length }) => sum + length, 0);
+  const held = [...(member.sending.gate?.lanes.values() ?? [])].reduce((sum, { length }) => sum + length, 0);
   if (held > 0) waiting.push(`${held} calls are held back: ${whyHeld(member) ?? 'earlier ones come first'}`);
   if (pending.failed?.count)
     waiting.push(

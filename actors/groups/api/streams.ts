@@ -1,7 +1,7 @@
 /** What happens in a group, as observables. */
 import { type Observable, defer, distinctUntilChanged, filter, map, startWith } from 'rxjs';
 import type { GroupStatus } from '../../../lib/events.js';
-import { changesOf, eventsOf } from '../host/replica/observables.js';
+import { changesOf, eventsOf } from '../host/member-parts/observables.js';
 import { checkedFlag, checkKeys } from '../host/options/options.js';
 import { memberOf } from '../host/registry.js';
 import type { DeliveryEvent, GroupEvent } from '../types/group-events.js';

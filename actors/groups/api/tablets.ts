@@ -5,12 +5,12 @@ import type { TabletData, TabletRows } from '../../storage/store/tablet-types.js
 
 /** Opens tablets within the node's bound on memory. */
 export function tabletsOf(ref: Ref<never>): { open(data: TabletData): TabletRows } {
-  return hostOf(ref).tablets;
+  return hostOf(ref).shards.tablets;
 }
 
 /** Tells whether the node's objects have paused because that cache was full, within the last so many milliseconds. */
 export function checkpointPausesOf(ref: Ref<never>): { within(millis: number): string | undefined } {
-  return hostOf(ref).checkpointPauses;
+  return hostOf(ref).shards.checkpointPauses;
 }
 
 /** True if the node's current incarnation has joined its domain. */

@@ -6,9 +6,9 @@ import { foundingWait } from '../../../lib/membership/founding.js';
 import { haveWeight } from '../../../lib/membership/quorum.js';
 import { coreOf } from '../../../lib/state/node.js';
 import { followClock } from '../host/clock.js';
-import type { Host, LocalMember } from '../host/host.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import { hostOf, memberBehind } from '../host/registry.js';
-import { unsendableStates } from '../member/transfer/state-checks.js';
 import { stopObstaclesOf } from '../node/stop-obstacles.js';
 import { InvalidOption } from '../errors/errors.js';
 
@@ -89,27 +89,31 @@ export interface Readiness {
 export function readiness(system: Ref<never>): Readiness {
   const host = hostOf(checkedRef('readiness', system));
   // calls to a shard need no replica here
-  const members = membersOf(host).filter(({ group }) => !host.routes.has(group));
-  const obstacles = host.isFinishing ? ['this node leaves'] : obstaclesOf(host, members);
+  const members = membersOf(host).filter(({ group }) => !host.shards.routes.has(group));
+  const obstacles = host.life.isFinishing ? ['this node leaves'] : obstaclesOf(host, members);
   const risks: string[] = [];
-  const faults = [...host.faults, ...[...host.members].map(([group, member]) => [group, faultOf(member)] as const)];
+  const faults = [
+    ...host.members.incidents.faults,
+    ...[...host.members].map(([group, member]) => [group, faultOf(member)] as const),
+  ];
   for (const [group, fault] of faults) {
-    if (fault === undefined || host.routes.has(group) || host.refusals.has(group)) continue;
-    (host.readiness.wasReady ? risks : obstacles).push(`the member of '${group}' has stopped: ${fault}`);
+    if (fault === undefined || host.shards.routes.has(group) || host.members.incidents.refusals.has(group)) continue;
+    (host.life.readiness.wasReady ? risks : obstacles).push(`the member of '${group}' has stopped: ${fault}`);
   }
-  const said = [...host.readiness.probes].flatMap((probe) => probe() ?? []);
-  (host.readiness.wasReady ? risks : obstacles).push(...said);
+  const said = [...host.life.readiness.probes].flatMap((probe) => probe() ?? []);
+  (host.life.readiness.wasReady ? risks : obstacles).push(...said);
   for (const member of members) {
     const { awaited = [], others = [] } = member.sharded?.shortages() ?? {};
-    (member.wasReady ? risks : obstacles).push(...awaited);
+    (member.life.wasReady ? risks : obstacles).push(...awaited);
     risks.push(...others);
-    const unsendable = unsendableStates.get(member.replica);
+    const { unsendable } = member.replica;
     if (unsendable !== undefined) risks.push(unsendable);
   }
   for (const { replica } of host.members.values())
     for (const { why, isNewer } of replica.comparing.differences?.values() ?? [])
       (isNewer ? obstacles : risks).push(why);
-  if (obstacles.length === 0) for (const each of [host.readiness, ...members]) each.wasReady = true;
+  if (obstacles.length === 0)
+    for (const each of [host.life.readiness, ...members.map(({ life }) => life)]) each.wasReady = true;
   const reasons = [...obstacles, ...risks];
   const stopReasons = [...reasons, ...stopObstaclesOf(host, members)];
   const canStop = stopReasons.length === 0;
@@ -121,8 +125,8 @@ function checkedRef(call: string, ref: Ref<never>): Ref<never> {
   throw new InvalidOption(`${call} takes a system or the ref of a member, not ${inspect(ref, { depth: 0 })}`);
 }
 
-function membersOf({ members, successors }: Host): LocalMember[] {
-  return [...members.values(), ...successors.values()].filter(
+function membersOf({ members }: Host): LocalMember[] {
+  return [...members.values(), ...members.successors.values()].filter(
     (each) => each.settings.kind === 'replicated' && !isLeaving(each),
   );
 }
@@ -130,7 +134,7 @@ function membersOf({ members, successors }: Host): LocalMember[] {
 /** Why the node, or one of these members, takes no writes. */
 function obstaclesOf(host: Host, members: readonly LocalMember[]): string[] {
   const { core } = host.incarnation;
-  if (host.phase === 'refused') return ['this node has stopped for good: read its log, and restart the process'];
+  if (host.life.phase === 'refused') return ['this node has stopped for good: read its log, and restart the process'];
   if (!isRunning(host) || !core?.domain || core.membership.phase.kind !== 'member')
     return ['this node is not in its domain'];
   const founding = core.quorate ? foundingWait(core.membership) : null;
@@ -139,14 +143,15 @@ function obstaclesOf(host: Host, members: readonly LocalMember[]): string[] {
     return ['this node waits for a quorum'];
   const unable = members.filter((each) => !canWrite(each));
   return [
-    ...host.refusals.values(),
+    ...host.members.incidents.refusals.values(),
     ...unable.map((each) => `'${each.group}' ${isSettled(each) ? 'cannot write' : 'waits for its state'}`),
   ];
 }
 
 /** False also if the process has just resumed from so long a stall that the others may have gone on without it. */
 function isRunning(host: Host): boolean {
-  const { phase, runtime, options } = host;
+  const { runtime, options } = host;
+  const { phase } = host.life;
   const { core } = host.incarnation;
   if (phase !== 'running' || core?.leavingDomain !== 'no') return false;
   followClock(host);
@@ -154,7 +159,8 @@ function isRunning(host: Host): boolean {
 }
 
 function canWrite(member: LocalMember): boolean {
-  const { host, group, outbox, queueLengthMax } = member;
+  const { host, group, outbox } = member;
+  const { queueLengthMax } = member.props;
   const { core } = host.incarnation;
   const status = core && coreOf(core, group).groups.get(group)?.status;
   if (!isSending(member) || !isSettled(member) || (status !== 'active' && status !== 'changing')) return false;

@@ -1,6 +1,6 @@
 /** The only place that assigns a member's phase. lib/member-phase.ts decides; lifecycle.ts carries out the effects. */
 import { type MemberEffect, type MemberEvent, type ReplicaEvent, stepMember } from '../../../lib/member-phase.js';
-import type { LocalMember } from './host.js';
+import type { LocalMember } from './local-member.js';
 
 /** Steps the member, and returns the effects that the caller has to carry out. */
 export function step(member: LocalMember, event: MemberEvent): readonly MemberEffect[] {

@@ -2,7 +2,8 @@
 import { lacksReplica } from '../errors/lacks-replica.js';
 import { NotAMember, NotInDomain, NotLocal } from '../errors/errors.js';
 import { claimSystem, otherCopy } from './nact/copies.js';
-import type { Host, LocalMember } from './host.js';
+import type { Host } from './host.js';
+import type { LocalMember } from './local-member.js';
 import { inside, type NactRef } from './nact/nact-internals.js';
 
 /** The running systems that are in a domain, by the name of the nact system. */

@@ -4,7 +4,7 @@
  */
 import { Nobody } from 'nact';
 import { isRepeating, warnIfRepeated } from '../host/callbacks/calls.js';
-import type { LocalMember } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import type { NactActor, NactParent } from '../host/nact/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import { holdMessage, mustWait } from '../messages/backpressure.js';
@@ -21,20 +21,22 @@ export function patchActor(actor: NactActor): void {
   actor.reset = reset;
 }
 
-const wrapped = new WeakSet<NactParent>();
+/** The actors of a node whose `stop` makes the members below them leave. It is an extension of the node. */
+class WrappedAncestors extends WeakSet<NactParent> {}
 
 /**
  * Makes the member leave its group when an actor above it stops. nact never stops descendants: its `stop` looks for
  * children in a way that finds none. Without this a dead member would stay in its group and acknowledge for ever.
  */
-export function wrapAncestors({ ancestors, host }: LocalMember): void {
+export function wrapAncestors({ host, life: { ancestors } }: LocalMember): void {
+  const wrapped = host.extensions.get(WrappedAncestors);
   for (const ancestor of ancestors) {
     if (wrapped.has(ancestor)) continue;
     wrapped.add(ancestor);
     const stop = ancestor.stop.bind(ancestor);
     ancestor.stop = () => {
-      for (const below of [...host.members.values(), ...host.successors.values()]) {
-        if (below.ancestors.includes(ancestor)) beginLeave(below);
+      for (const below of [...host.members.values(), ...host.members.successors.values()]) {
+        if (below.life.ancestors.includes(ancestor)) beginLeave(below);
       }
       stop();
     };
@@ -43,8 +45,8 @@ export function wrapAncestors({ ancestors, host }: LocalMember): void {
 
 function stop(this: NactActor): void {
   const member = memberOf(this.reference);
-  if (member.blame === undefined) requestLeave(member);
-  else beginLeave(member, member.blame);
+  if (member.life.blame === undefined) requestLeave(member);
+  else beginLeave(member, member.life.blame);
 }
 
 function reset(this: NactActor): void {
@@ -69,13 +71,15 @@ function dispatch(this: NactActor, message: unknown, sender: unknown): void {
 }
 
 function sendDispatch(member: LocalMember, message: unknown, sender: unknown): void {
-  const number = send(member, message, member.order, false, true);
+  const number = send(member, message, member.settings.order, false, true);
   if (sender !== undefined && !(sender instanceof Nobody)) member.outbox.senders.set(number, sender);
 }
 
 function holdDispatch(member: LocalMember, message: unknown, sender: unknown): void {
   const go = (copy: unknown) => sendDispatch(member, copy, sender);
-  holdMessage(member, message, { order: member.order, isDispatch: true }, go, (error) => noteDropped(member, error));
+  holdMessage(member, message, { order: member.settings.order, isDispatch: true }, go, (error) =>
+    noteDropped(member, error),
+  );
 }
 
 function noteDropped(member: LocalMember, { message }: Error): void {

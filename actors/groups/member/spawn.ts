@@ -4,15 +4,16 @@ import { type Ref, spawn } from 'nact';
 import { firstPhase } from '../../../lib/member-phase.js';
 import { type GroupOrder, type GroupSettings, sameSettings } from '../../../lib/membership/configuration.js';
 import { codecOf } from '../../storage/codec/codec.js';
-import type { Behavior, Versioning } from '../host/replica/behavior.js';
+import type { Behavior, Versioning } from '../host/member-parts/behavior.js';
 import { isPromise } from '../host/callbacks/calls.js';
-import { type Host, LocalMember } from '../host/host.js';
+import type { Host } from '../host/host.js';
+import { createMember, type LocalMember } from '../host/local-member.js';
 import { actorLogger } from '../host/logging/logging.js';
 import { Replica } from '../host/replica/replica.js';
 import { inside, type NactActor, outside } from '../host/nact/nact-internals.js';
 import { checkKeys, checkedFlag, optional, isFunction } from '../host/options/options.js';
 import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
-import { asPlacement, asShard, nameClash } from '../host/shard-route.js';
+import { asPlacement, asShard, nameClash } from '../host/node-parts/shard-route.js';
 import { refToGroup } from '../messages/references.js';
 import { outboxOf } from '../messages/sending.js';
 import { mayReply } from '../messages/unanswered.js';
@@ -34,6 +35,9 @@ import { keepsOnDisk } from '../host/options/durability.js';
 import { onHold } from './composing/held.js';
 import { transient } from './transient.js';
 import { synchronous } from '../host/runtime/unawaited.js';
+import { CallHistory } from '../host/member-parts/call-history.js';
+import { MemberLife } from '../host/member-parts/life.js';
+import { localPropsOf } from '../host/member-parts/props.js';
 
 const groupOrders: readonly GroupOrder[] = ['fifo', 'causal', 'total'];
 
@@ -155,14 +159,14 @@ function spawnGroup(
     return outside(refToGroup(host, group, given.codec));
   const props = { ...given, durable: isDurable(host, kind, given) };
   const order = props.order ?? 'total';
-  const reserved = host.routes.get(group)?.f;
-  if (!reserved) host.routes.delete(group);
+  const reserved = host.shards.routes.get(group)?.f;
+  if (!reserved) host.shards.routes.delete(group);
   else if (reserved !== f) throw new InvalidOption(nameClash(group));
   const claimed = host.options.groups;
-  if (claimed?.includes(group) === false && !host.routes.has(group))
+  if (claimed?.includes(group) === false && !host.shards.routes.has(group))
     throw new InvalidOption(`groups({ groups }) says that this node enters only ${claimed.join(', ')}: add '${group}'`);
-  if (host.phase === 'leaving' || host.phase === 'left' || host.phase === 'refused') {
-    throw host.diskFailure ?? new NotAMember(group, 'the system has left its domain');
+  if (!host.life.isActive) {
+    throw host.life.diskFailure ?? new NotAMember(group, 'the system has left its domain');
   }
   const merging = mergingFor(host, kind, group, props);
   checkDurable(host, kind, group, given);
@@ -197,33 +201,35 @@ function spawnGroup(
   const state = kind === 'plain' ? initialState({ behavior, settings, actor }) : undefined;
   // the member reports the error when it takes its first view; this only avoids an unhandled rejection
   if (isPromise(state)) void state.then(undefined, () => undefined);
-  const member = new LocalMember(
+  const member = createMember({
     host,
     group,
     actor,
+    ref: actor.reference,
+    log: actor.log ?? actorLogger(host.log, logFieldsOf, ref),
     settings,
+    props: localPropsOf(props, settings, queueLengthMax),
     codec,
+    isDurable: props.durable,
+    merging,
     behavior,
     versions,
-    merging,
-    queueLengthMax,
-    outboxOf(host, group, props.durable),
-    actor.log ?? actorLogger(host.log, logFieldsOf, ref),
-    new Replica(props.codec !== undefined, state),
-    firstPhase(kind === 'plain' && !isPromise(state)),
-    props,
-  );
-  member.asynchronous = isAsync(behavior);
-  member.awaitsOnlyRows = props[asShard]?.hasStore === true;
-  if (isOfUser) host.role.noteMember(group, kind);
+    calls: new CallHistory(props[asShard]?.hasStore === true),
+    phase: firstPhase(kind === 'plain' && !isPromise(state)),
+    life: new MemberLife(actor, props.waitForHolders ?? true),
+    replica: new Replica(props.codec !== undefined, state),
+    outbox: outboxOf(host, group, props.durable),
+  });
+  member.calls.noteCode(behavior);
+  if (isOfUser) host.members.role.noteMember(group, kind);
   registerMember(member);
   patchActor(actor);
   wrapAncestors(member);
   watchPace(member);
   if (versions && !props[asShard]) rolloutOf(member, props.switchWhen === 'told');
   if (isOfUser) reloads[kind].add(member, props, (code) => reloadMember(member, ...code));
-  host.skipped.delete(group);
-  if (earlier) host.successors.set(group, member);
+  host.members.incidents.clearSkipped(group);
+  if (earlier) host.members.addSuccessor(member);
   else join(member);
   return outside(ref);
 }
@@ -233,11 +239,11 @@ export function reloadMember(member: LocalMember, f: Behavior['f'], props: AnyPr
   const { settings, group, actor, merging } = member;
   const { kind } = settings;
   // the node's own actor has the default of plain actors
-  const onCrash = props.onCrash ?? (kind === 'replicated' ? keepState : member.host.actor?.onCrash);
+  const onCrash = props.onCrash ?? (kind === 'replicated' ? keepState : member.host.actor.onCrash);
   Object.assign(actor, { onCrash, afterStop: props.afterStop || doNothing });
   if (merging) Object.assign(merging, { merge: props.merge });
   const behavior = behaviorOf(kind, f, props);
-  member.asynchronous ||= isAsync(behavior);
+  member.calls.noteCode(behavior);
   replaceCode(member, { behavior, versions: versioningOf(kind, f, group, props) });
 }
 
@@ -363,7 +369,3 @@ function shared(settings: GroupSettings): GroupSettings {
 
 /** nact itself gets no message for a member: the run loop feeds it. One such function serves all actors. */
 function doNothing(): void {}
-
-function isAsync({ f, onView, onDirect }: Behavior): boolean {
-  return [f, onView, onDirect].some((each) => Object.prototype.toString.call(each) === '[object AsyncFunction]');
-}

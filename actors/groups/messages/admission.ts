@@ -17,8 +17,10 @@ import { objectionTo } from '../host/callbacks/authorizing.js';
 import { apart, isPromise } from '../host/callbacks/calls.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember } from '../errors/errors.js';
 import { noteOf } from '../host/registry.js';
-import { tell, type RequestAdmission, type LocalMember, type RequestItem } from '../host/host.js';
-import { isFenced } from '../host/shard-route.js';
+import { tell } from '../host/host.js';
+import type { RequestAdmission, RequestItem } from '../host/member-parts/sending.js';
+import type { LocalMember } from '../host/local-member.js';
+import { isFenced } from '../host/node-parts/shard-route.js';
 import { bodyOf, kindBatch, kindOf, kindProbe } from '../../storage/codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../../storage/codec/send-batch.js';
 import { admitUrgent, hold, isCongested, mustWait, returnRequests } from './backpressure.js';
@@ -29,7 +31,7 @@ import { setRecent } from '../../../lib/lists.js';
 import { queuedBytes } from '../queues/receipts.js';
 
 function admissionOf(member: LocalMember): RequestAdmission {
-  return (member.admission ??= { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new Map() });
+  return (member.sending.admission ??= { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new Map() });
 }
 
 /** Lets a member that is about to leave turn other nodes away. Under load its outbox would never be empty. */
@@ -40,7 +42,8 @@ export function closeAdmission(member: LocalMember): void {
 
 /** Queues a request that has arrived, or refuses it for now if too many wait. */
 export function takeRequest(member: LocalMember, item: Extract<GroupItem, { kind: 'request' }>): void {
-  const { host, queueLengthMax } = member;
+  const { host } = member;
+  const { queueLengthMax } = member.props;
   const admission = admissionOf(member);
   const { kind, previous, payload } = item;
   const request: RequestItem = { kind, request: item.request, previous, payload, incarnation: host.incarnation };
@@ -125,7 +128,7 @@ function answerProbe(member: LocalMember, client: RequestItem['request']['client
   const { systemState } = member.replica;
   if (body.length === 0) return probeAnswers[isCongested(member) ? 'backlogged' : 'free'];
   if (body[0] === ProbeQuestion.stays) {
-    if (isSettled(member) && !host.isFinishing) return probeAnswers.stays;
+    if (isSettled(member) && !host.life.isFinishing) return probeAnswers.stays;
     // the asker tries its next contact, but not for ever: the probe holds up its later requests
     const asked = (admissionOf(member).askedToStay ??= new Map<string, number>());
     const count = (asked.get(client) ?? 0) + 1;
@@ -174,14 +177,14 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
 }
 
 /** The shards of a group share one queue. Requests leave half of it, since a commit without room would end all terms. */
-function crowdsOutCommits({ replica, outbox, queueLengthMax, host }: LocalMember): boolean {
+function crowdsOutCommits({ replica, outbox, host, props: { queueLengthMax } }: LocalMember): boolean {
   if ((replica.systemState?.width ?? 1) === 1) return false;
   return 2 * (outbox.last - outbox.accepted) > queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax;
 }
 
 /** A command to a shard, such as a read, sends nothing. So it waits only behind its client's other calls. */
 function mayPass(member: LocalMember, { request, payload }: RequestItem): boolean {
-  if (!member.host.routes.has(member.group) || member.gate?.lanes.has(request.client)) return false;
+  if (!member.host.shards.routes.has(member.group) || member.sending.gate?.lanes.has(request.client)) return false;
   return ifPossible(() => (decodeRequest(member, payload) as readonly unknown[])[0]) === null;
 }
 
@@ -190,7 +193,7 @@ function holdRequest(member: LocalMember, item: RequestItem): void {
   const { request, payload, incarnation } = item;
   const { client, number, lowest } = request;
   checkLength(member, payload);
-  const lane = member.gate?.lanes.get(client);
+  const lane = member.sending.gate?.lanes.get(client);
   while ((lane?.first?.number ?? lowest) < lowest) lane?.shift()?.fail(new Error('its time is up'));
   const run = () => void (incarnation === member.host.incarnation && passOn(member, request, payload));
   const fail = (error: Error): void => {

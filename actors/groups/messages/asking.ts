@@ -11,7 +11,9 @@ import { guard } from '../host/callbacks/calls.js';
 import { seemsMute } from '../../../lib/requests/answers.js';
 import { AskFailed, AskTimedOut, cannotReply, InvalidOption, notYet, RequestRefused } from '../errors/errors.js';
 import { memberOf } from '../host/registry.js';
-import type { Host, LocalMember, SendSpan } from '../host/host.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
+import type { SendSpan } from '../host/node-parts/observers.js';
 import { checkKeys } from '../host/options/options.js';
 import { holdMessage, mustWait, whyHeld } from './backpressure.js';
 import { memberMaker, outsideOf } from './references.js';
@@ -32,6 +34,7 @@ import { commit } from './sending.js';
 import type { AskOptions, Asked, Replies, Reply, Unanswered } from '../types/questions.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { Member as ViewMember } from '../types/views.js';
+import type { Config } from '../../../lib/membership/configuration.js';
 
 /** How long an `ask` waits if its caller does not say, in milliseconds. */
 const timeoutDefault = 5000;
@@ -91,15 +94,18 @@ function begin<Msg>(ref: GroupRef<Msg>, message: Msg, options: AskOptions, isRea
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 type AnyMessage = any;
 
-/** The members that replies have named, by group and node. They last for one configuration of the domain. */
-const repliers = new WeakMap<object, Map<string, Map<NodeId, ViewMember>>>();
+/** The members that replies have named, for one configuration of the domain. It is an extension of the node. */
+class Repliers {
+  config: Config | undefined;
+  /** By group, and then by node. */
+  readonly members = new Map<string, Map<NodeId, ViewMember>>();
+}
 
 function memberAt(host: Host, group: string, id: NodeId): ViewMember {
-  const groups = repliers.getOrInsertComputed(
-    host.domain.value ?? host,
-    () => new Map<string, Map<NodeId, ViewMember>>(),
-  );
-  const members = groups.getOrInsertComputed(group, () => new Map<NodeId, ViewMember>());
+  const repliers = host.extensions.get(Repliers);
+  if (repliers.config !== host.domain.value) repliers.members.clear();
+  repliers.config = host.domain.value;
+  const members = repliers.members.getOrInsertComputed(group, () => new Map<NodeId, ViewMember>());
   return members.getOrInsertComputed(id, () => memberMaker(host, group)({ id, name: nameOf(id), joined: 0 }));
 }
 
@@ -129,7 +135,7 @@ class RunningAsk implements PendingRequest {
     private readonly timeout: number,
     private readonly isRead: boolean,
   ) {
-    this.span = target.host.tracing?.begin(target.group, 'ask');
+    this.span = target.host.observers.tracing?.begin(target.group, 'ask');
     const asked = this.done.promise as Promise<Replies> & { replies: Observable<Reply> };
     asked.replies = new Observable((subscriber) => this.follow(subscriber));
     this.asked = asked;
@@ -158,7 +164,7 @@ class RunningAsk implements PendingRequest {
       this.bytes = payload.length;
       return this.noteSent(sendRequest(target, this, payload, replies, { timeout, renewal }));
     }
-    const { order = target.order, uniform = false } = options;
+    const { order = target.settings.order, uniform = false } = options;
     const extras = { ask: { replies, until: host.runtime.now() + timeout, renewal }, context: this.span?.context };
     const go = (question: unknown): void => {
       if (this.result) return;

@@ -10,10 +10,10 @@ import { isSending, isSettled } from '../../../lib/member-phase.js';
 import { Queue } from '../../../lib/queue.js';
 import { copyOf } from '../../storage/codec/pool.js';
 import { applyingMember, isInTarget } from '../host/callbacks/calls.js';
-import type { Gate, HeldCall } from '../host/replica/effect-state.js';
+import type { Gate, HeldCall } from '../host/member-parts/sending.js';
 import { outboxSharesOf, isBacklogged, isSource } from '../host/replica/system-state.js';
-import type { LocalMember } from '../host/host.js';
-import { groupHolding, isFenced } from '../host/shard-route.js';
+import type { LocalMember } from '../host/local-member.js';
+import { groupHolding, isFenced } from '../host/node-parts/shard-route.js';
 import { OwnReceipt, Failure } from '../queues/own-receipt.js';
 import { markSent, queuedBytes, sentBefore } from '../queues/receipts.js';
 import { GroupFull, NotAMember } from '../errors/errors.js';
@@ -33,7 +33,7 @@ const stallMillis = 60_000;
 
 /** Why the group's callers have to wait; undefined if they need not. */
 export function whyHeld(member: LocalMember): string | undefined {
-  const { heldBy } = member.replica;
+  const { heldBy } = member.replica.composing;
   if (heldBy !== undefined) return `the sends of '${heldBy}', further down the chain, pile up`;
   return isCongested(member) ? 'its targets have not confirmed its sends' : undefined;
 }
@@ -59,7 +59,8 @@ export function isCongested({ replica: { systemState, failed }, host }: LocalMem
 
 /** True if a new call has to wait. So has the rest of a large burst: the queue of multicasts could not stop it. */
 export function mustWait(member: LocalMember): boolean {
-  const { gate, replica, outbox } = member;
+  const { replica, outbox } = member;
+  const { gate } = member.sending;
   if (!gate && !isSource(replica.systemState)) return false;
   const isBusy = gate !== undefined || queuedBytes(outbox) >= backlogBytesHigh || whyHeld(member) !== undefined;
   return isBusy && applyingMember() !== member && !isInTarget();
@@ -73,7 +74,7 @@ export function isBehindHeld(member: LocalMember): boolean {
 /** Puts a call behind those of its caller. */
 export function hold(member: LocalMember, caller: string, call: HeldCall): void {
   const { outbox } = member;
-  const gate: Gate = (member.gate ??= {
+  const gate: Gate = (member.sending.gate ??= {
     lanes: new Map(),
     ownBytes: 0,
     admitted: 0,
@@ -81,7 +82,7 @@ export function hold(member: LocalMember, caller: string, call: HeldCall): void 
     outbox,
     mark: markSent(outbox),
   });
-  if (member.replica.heldBy !== undefined) gate.pace ??= 'ready';
+  if (member.replica.composing.heldBy !== undefined) gate.pace ??= 'ready';
   const lane = gate.lanes.get(caller) ?? new Queue();
   lane.push(call);
   gate.lanes.set(caller, lane);
@@ -96,7 +97,7 @@ function watchStall(member: LocalMember, gate: Gate): void {
   if (!lane) return;
   const { admitted } = gate;
   const poll = (): void => {
-    if (member.gate !== gate) return;
+    if (member.sending.gate !== gate) return;
     if (gate.admitted === admitted) {
       const error = new GroupFull(member.group, lane.length, gate.ownBytes);
       error.message = `'${member.group}' has held its callers back for ${stallMillis} ms: ${whyHeld(member) ?? 'it cannot send'}; see explain(ref)`;
@@ -109,7 +110,7 @@ function watchStall(member: LocalMember, gate: Gate): void {
 
 /** Lets a client's requests go up to this number, because the function of a target waits for that one. */
 export function admitUrgent(member: LocalMember, client: string, number: number): void {
-  const { gate } = member;
+  const { gate } = member.sending;
   const lane = gate?.lanes.get(client);
   if (!gate || !lane || !canAdmit(member)) return;
   while (lane.length > 0 && (lane.first?.number ?? 0) <= number) if (!runFirst(gate, client, lane)) break;
@@ -124,19 +125,20 @@ export function holdMessage(
   go: (copy: unknown) => void,
   fail: HeldCall['fail'],
 ): void {
-  const { codec, outbox, gate, host } = member;
+  const { codec, outbox, host } = member;
+  const { gate } = member.sending;
   checkReady(member, order, isDispatch);
   const bytes = copyOf(codec.encode(message));
   checkLength(member, bytes);
   const count = outbox.last - outbox.accepted + ownHeld(member);
   const queued = queuedBytes(outbox) + (gate?.ownBytes ?? 0);
-  if (count >= member.queueLengthMax || (queued > 0 && queued + bytes.length > host.options.queueBytesMax))
+  if (count >= member.props.queueLengthMax || (queued > 0 && queued + bytes.length > host.options.queueBytesMax))
     throw new GroupFull(member.group, count, queued);
   const node = host.incarnation.id;
   const renewed = () => (member.replica.structures ? renewedRequest(host, bytes, node) : bytes);
   const run = () => go(codec.decode(renewed()));
   // the message stays in its caller's trace
-  const inTrace = host.tracing ? AsyncResource.bind(run) : run;
+  const inTrace = host.observers.tracing ? AsyncResource.bind(run) : run;
   hold(member, ownCaller, { bytes: bytes.length, run: inTrace, fail, isDispatch, expire });
 }
 
@@ -155,7 +157,7 @@ export function holdMulticast(member: LocalMember, message: unknown, order: Orde
 let provisionalNumber = Number.MAX_SAFE_INTEGER;
 
 /** The number of held calls through the member's own ref. */
-export function ownHeld({ gate }: LocalMember): number {
+export function ownHeld({ sending: { gate } }: LocalMember): number {
   return gate?.lanes.get(ownCaller)?.length ?? 0;
 }
 
@@ -166,7 +168,7 @@ export function ownHeld({ gate }: LocalMember): number {
 export function admitHeld(member: LocalMember, gate: Gate): void {
   if (!canAdmit(member)) return;
   if (isFenced(member)) return returnRequests(member);
-  if (member.replica.heldBy !== undefined) gate.pace ??= 'ready';
+  if (member.replica.composing.heldBy !== undefined) gate.pace ??= 'ready';
   if (whyHeld(member) !== undefined) return void (gate.window = 1);
   const { outbox } = member;
   if (gate.pace === 'pausing' || (gate.outbox === outbox && !sentBefore(outbox, gate.mark))) return;
@@ -177,9 +179,9 @@ export function admitHeld(member: LocalMember, gate: Gate): void {
     gate.lanes.delete(caller);
     if (lane.length > 0) gate.lanes.set(caller, lane);
   }
-  const window = Math.min((gate.pace ? pacedGrowth : 2) * gate.window, member.queueLengthMax);
+  const window = Math.min((gate.pace ? pacedGrowth : 2) * gate.window, member.props.queueLengthMax);
   Object.assign(gate, { outbox, mark: markSent(outbox), window });
-  if (gate.lanes.size === 0) member.gate = undefined;
+  if (gate.lanes.size === 0) member.sending.gate = undefined;
   else if (gate.pace) pause(member, gate);
 }
 
@@ -193,9 +195,7 @@ function pause(member: LocalMember, gate: Gate): void {
   member.host.runtime.after(paceMillis, () => {
     gate.pace = 'ready';
     // the end of a batch goes on, and also answers the reads that were held
-    if (member.batch !== 'none') return;
-    member.batch = 'runnable';
-    member.host.loop.enqueue(member);
+    if (member.batch.becomeRunnable()) member.host.loop.enqueue(member);
   });
 }
 
@@ -218,12 +218,12 @@ function runFirst(gate: Gate, caller: string, lane: Queue<HeldCall>): boolean {
 /** Gives the held requests back to their clients, which ask another member. */
 export function returnRequests(member: LocalMember): void {
   const error = new NotAMember(member.group, 'it cannot pass requests on now');
-  for (const [caller, lane] of member.gate?.lanes ?? []) {
+  for (const [caller, lane] of member.sending.gate?.lanes ?? []) {
     if (caller === ownCaller) continue;
     for (const call of lane) call.fail(error);
-    member.gate?.lanes.delete(caller);
+    member.sending.gate?.lanes.delete(caller);
   }
-  if (member.gate?.lanes.size === 0) member.gate = undefined;
+  if (member.sending.gate?.lanes.size === 0) member.sending.gate = undefined;
 }
 
 /**
@@ -232,10 +232,11 @@ export function returnRequests(member: LocalMember): void {
  */
 export function endHolding(member: LocalMember, maySend: boolean): void {
   returnRequests(member);
-  const { gate, isDurable, replica, group } = member;
+  const { isDurable, replica, group } = member;
+  const { gate } = member.sending;
   const lane = gate?.lanes.get(ownCaller);
   if (!gate || !lane) return;
-  member.gate = undefined;
+  member.sending.gate = undefined;
   const losesSends = !isDurable && replica.view?.members.length === 1 && whyHeld(member) !== undefined;
   const error = new NotAMember(group, 'it has left while a slow target held the call back');
   while (maySend && lane.length > 0) {

@@ -11,7 +11,7 @@ import { shardAt } from '../../../lib/shard-names.js';
 import { codecOf } from '../../storage/codec/codec.js';
 import { type Host, tell } from '../host/host.js';
 import { delayMax, type Timer } from '../host/runtime/runtime.js';
-import { groupHolding, type ShardLane } from '../host/shard-route.js';
+import { groupHolding, type ShardLane } from '../host/node-parts/shard-route.js';
 import {
   endRequest,
   moveRequest,
@@ -34,17 +34,17 @@ const sweepMillis = 10;
 function presentHolder(host: Host, address: string): string | undefined {
   const group = groupHolding(host, address);
   if (group === undefined || host.incarnation.domain?.groups.has(group)) return group;
-  return host.routes.get(address)?.group === undefined ? group : undefined;
+  return host.shards.routes.get(address)?.group === undefined ? group : undefined;
 }
 
 /** The lane for the next request to this name. Undefined if that can go straight to the group of the name. */
 export function laneFor(host: Host, address: string): Lane | undefined {
-  const known = host.lanes.get(address) as Lane | undefined;
+  const known = host.shards.lanes.get(address) as Lane | undefined;
   if (known && !known.isEmpty) return known;
   if (presentHolder(host, address) === address) return undefined;
   if (known) return known;
   const lane = new Lane(host, address);
-  host.lanes.set(address, lane);
+  host.shards.lanes.set(address, lane);
   return lane;
 }
 
@@ -53,11 +53,11 @@ export function sendAnew(host: Host, pending: PendingRequest, event: RequestEven
   if (pending.passage?.renew(event)) return;
   const lane = laneFor(host, event.group);
   if (lane) lane.add(pending, event, true);
-  else host.inbox.push(event);
+  else host.inbox.put(event);
 }
 
 /** Call it when {@link groupHolding} may have other results, or a shard may be lost. */
-export function reviewLanes({ lanes }: Host): void {
+export function reviewLanes({ shards: { lanes } }: Host): void {
   for (const lane of lanes.values()) lane.review();
 }
 
@@ -121,7 +121,7 @@ class Lane implements ShardLane {
     if (this.#hasWaiting) return this.review();
     this.#stopAlarm();
     // a lane of known actors is soon needed again
-    if (this.isEmpty && !this.host.routes.has(this.address)) this.host.lanes.delete(this.address);
+    if (this.isEmpty && !this.host.shards.routes.has(this.address)) this.host.shards.lanes.delete(this.address);
   }
 
   review(): void {
@@ -172,7 +172,7 @@ class Lane implements ShardLane {
   #proceed(): void {
     const { host, address } = this;
     this.#isDue = false;
-    const refusal = host.routes.get(address)?.refusal();
+    const refusal = host.shards.routes.get(address)?.refusal();
     if (refusal) return this.those('waiting').forEach((request) => request.fail('refused', refusal.message));
     const group = this.#holder();
     if (group === undefined || this.#underway > 0) return;

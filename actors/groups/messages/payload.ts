@@ -11,7 +11,8 @@ import { largeMulticastBytes } from '../../../lib/limits.js';
 import { isSending, isSettled } from '../../../lib/member-phase.js';
 import type { Order } from '../../../lib/membership/configuration.js';
 import { MessageTooLarge, NotEncodable } from '../errors/errors.js';
-import type { Host, LocalMember } from '../host/host.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import { copyOf, isShared, sharedOf } from '../../storage/codec/pool.js';
 import { bodyOf, guarded, kindOf, kindSent, kindStructure, unguarded } from '../../storage/codec/internal.js';
 import { copyTable, define, StructureTable } from '../../storage/codec/structures.js';
@@ -115,7 +116,7 @@ export function decodeRequest({ replica, codec }: LocalMember, payload: Uint8Arr
  * for other nodes. If the transport still has to send the frame, the receiver gets a copy.
  */
 function bytesOf({ host }: LocalMember, { among, end, fromRank, view }: Delivery, start: number): Uint8Array {
-  const isBusy = fromRank === view.rank && !isShared(among.bytes) && host.beingSent.has(among.bytes.buffer);
+  const isBusy = fromRank === view.rank && !isShared(among.bytes) && host.network.beingSent.has(among.bytes.buffer);
   return isBusy ? copyOf(among.bytes, start, end) : sharedOf(among.bytes, start, end);
 }
 

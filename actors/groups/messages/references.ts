@@ -75,13 +75,15 @@ export class KeyedRef extends OutsideRef implements SendTarget<unknown> {
 
 /** A ref to a keyed actor, with the methods of its layer. */
 export function keyedRef(host: Host, group: string, key: string): KeyedRef {
-  const route = host.routes.get(group);
-  const refClass = route ? route.refClass : earlyClasses.get(host);
+  const route = host.shards.routes.get(group);
+  const refClass = route ? route.refClass : host.extensions.find(EarlyRefs)?.refClass;
   return new ((refClass ?? KeyedRef) as typeof KeyedRef)(host, group, key);
 }
 
-/** For each host, the class of the keyed refs whose actors it has not spawned. */
-const earlyClasses = new WeakMap<Host, typeof KeyedRef>();
+/** The class of the keyed refs whose actors a node has not spawned. It is an extension of the node. */
+class EarlyRefs {
+  constructor(readonly refClass: typeof KeyedRef) {}
+}
 
 /** See `FullEnvironment.onEarlyRef`. */
 export function extendEarlyRefs(
@@ -90,14 +92,14 @@ export function extendEarlyRefs(
 ): void {
   const get = (base: object, property: string | symbol, ref: KeyedRef): unknown => {
     if (property in base || !Object.hasOwn(ref, 'group')) return Reflect.get(base, property, ref);
-    const route = host.routes.get(ref.group);
-    if (!route) return answer(property, ownerOfGroup(ref.group), () => host.routes.has(ref.group));
+    const route = host.shards.routes.get(ref.group);
+    if (!route) return answer(property, ownerOfGroup(ref.group), () => host.shards.routes.has(ref.group));
     return Reflect.get(((route.refClass ?? KeyedRef) as typeof KeyedRef).prototype, property, ref);
   };
   class EarlyRef extends KeyedRef {}
   // only what a ref lacks reaches the proxy
   Object.setPrototypeOf(EarlyRef.prototype, new Proxy(Object.create(KeyedRef.prototype) as object, { get }));
-  earlyClasses.set(host, EarlyRef);
+  host.extensions.set(EarlyRefs, new EarlyRefs(EarlyRef));
 }
 
 /** The method by which a ref without a system answers `read`. */
@@ -156,7 +158,7 @@ export function outsideOf(ref: object): OutsideGroup | undefined {
     timeout: timeout ?? timeoutDefault,
     renewal: timeout === undefined ? timeoutDefault : undefined,
     key: keyedBehind(ref)?.key,
-    route: host.routes.get(group),
+    route: host.shards.routes.get(group),
   };
 }
 

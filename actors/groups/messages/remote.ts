@@ -14,13 +14,7 @@ import { Nobody, type ActorPath } from 'nact';
 import type { NodeId } from '../../../lib/ids.js';
 import { linkHasRoom } from '../../../lib/p2p/sending.js';
 import { heldBytes } from '../../../lib/inspection/inspect.js';
-import {
-  deadLetterTargetsMax,
-  departedMax,
-  p2pHeldBytesMax,
-  strangerCallsMax,
-  strangerMillis,
-} from '../../../lib/limits.js';
+import { departedMax, p2pHeldBytesMax, strangerCallsMax, strangerMillis } from '../../../lib/limits.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { NotDecodable, NotEncodable, NotLocal, Unreachable } from '../errors/errors.js';
 import { remoteType } from '../host/registry.js';
@@ -30,6 +24,7 @@ import { pathOf, refWith, type NactActor, type NactRef } from '../host/nact/nact
 import { delayMax } from '../host/runtime/runtime.js';
 import { decodeValue, encodeValue } from '../../storage/codec/values.js';
 import { finished } from './payload.js';
+import { RemoteCalls } from './remote-calls.js';
 
 /** The place on its node that a remote ref leads to: an actor, the asker of a query, or the whole system. */
 export type RemoteTarget =
@@ -142,12 +137,12 @@ function query(host: Host, ref: RemoteRef, message: unknown, timeout: number): P
   return new Promise((resolve, reject) => {
     const end = <T>(settle: (value: T) => void, value: T): void => {
       host.runtime.cancel(timer);
-      host.queries.delete(id);
+      host.extensions.get(RemoteCalls).queries.delete(id);
       host.system.removeTempReference({ id });
       settle(value);
     };
     const timer = host.runtime.after(Math.min(timeout, delayMax), () => end(reject, new Error('Query Timeout')));
-    host.queries.set(id, { node: ref.node, target, reject: (error) => end(reject, error) });
+    host.extensions.get(RemoteCalls).queries.set(id, { node: ref.node, target, reject: (error) => end(reject, error) });
     host.system.addTempReference(temporary as { id: number }, { resolve: (answer) => end(resolve, answer) });
   });
 }
@@ -222,11 +217,12 @@ export function followDomain(host: Host, config: Config): void {
 export function endRemote(host: Host, why: string): void {
   for (const { timer } of host.incarnation.strangers.values()) host.runtime.cancel(timer);
   host.incarnation.strangers.clear();
-  for (const { target, reject } of [...host.queries.values()]) reject(new Unreachable(target, why, true));
+  for (const { target, reject } of [...host.extensions.get(RemoteCalls).queries.values()])
+    reject(new Unreachable(target, why, true));
 }
 
 function rejectQueries(host: Host, node: NodeId, why: string, maybeDone: boolean): void {
-  for (const query of [...host.queries.values()]) {
+  for (const query of [...host.extensions.get(RemoteCalls).queries.values()]) {
     if (query.node === node) query.reject(new Unreachable(query.target, why, maybeDone));
   }
 }
@@ -256,9 +252,9 @@ export function receiveRemote(host: Host, from: NodeId, payload: Uint8Array): vo
     deadLetter(host, 'call', from, `it came from there, and this node cannot read it: ${String(error)}`);
     return;
   }
-  if (call[0] === 'layer') return host.layers.receive(call[1], from, call[2]);
+  if (call[0] === 'layer') return host.shards.layers.receive(call[1], from, call[2]);
   if (call[0] === 'dead') {
-    const query = host.queries.get(call[1]);
+    const query = host.extensions.get(RemoteCalls).queries.get(call[1]);
     if (query?.node === from) query.reject(new Unreachable(query.target, call[2], false));
     return;
   }
@@ -302,11 +298,7 @@ export function deadLetter(
   why: string,
   level: 'warn' | 'debug' = 'warn',
 ): void {
-  const { deadLettersTo } = host;
-  host.deadLetters += 1;
-  const count = (deadLettersTo.get(target) ?? 0) + 1;
-  if (count === 1 && deadLettersTo.size >= deadLetterTargetsMax) deadLettersTo.clear();
-  deadLettersTo.set(target, count);
+  const count = host.extensions.get(RemoteCalls).countDeadLetter(target);
   if ((count & (count - 1)) !== 0) return;
   const times = count === 1 ? '' : ` (${count} so far)`;
   host.log.log(level, `dead letter: ${what} to ${target}${times}: ${why}`);

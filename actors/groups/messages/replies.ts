@@ -9,7 +9,8 @@ import { replyBytesMax, replyReasonLengthMax } from '../../../lib/limits.js';
 import { isGone } from '../../../lib/member-phase.js';
 import { messageOfThrown } from '../../storage/codec/thrown.js';
 import { MessageTooLarge, NotEncodable } from '../errors/errors.js';
-import { tell, type LocalMember } from '../host/host.js';
+import { tell } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import { withFirst } from '../../storage/codec/pool.js';
 import type { Codec } from '../../storage/codec/own-codec.js';
 
@@ -91,7 +92,7 @@ function send(
     log.debug(`a reply to ${client}:${number} comes too late: this member of '${group}' has left since`);
     return;
   }
-  const last = host.inbox.at(-1);
+  const last = host.inbox.events.at(-1);
   const isAlike = last?.kind === 'reply' && last.group === group && last.isSpare === isSpare;
   if (isAlike && last.request.client === client && last.request.number + last.payloads.length === number)
     last.payloads.push(payload);

@@ -12,7 +12,7 @@ import { noHolderOf } from '../../../lib/shard-names.js';
 import { guardOf, isInTarget, warnIfRepeated } from '../host/callbacks/calls.js';
 import { GroupFull, InvalidOption, MulticastFailed, NotInDomain, RequestRefused, ShardLost } from '../errors/errors.js';
 import { tell, type Host } from '../host/host.js';
-import type { ShardRoute } from '../host/shard-route.js';
+import type { ShardRoute } from '../host/node-parts/shard-route.js';
 import { guarded, internal, kindOf, kindProbe } from '../../storage/codec/internal.js';
 import { ProbeQuestion } from '../../storage/codec/send-batch.js';
 import { laneFor, sendAnew } from './lanes.js';
@@ -100,7 +100,7 @@ export function sendRequest(
   { timeout, renewal }: Pick<OutsideGroup, 'timeout' | 'renewal'> = outside,
 ): number {
   const { host, group, route } = outside;
-  if (host.phase !== 'opening' && host.phase !== 'running') {
+  if (!host.life.isActive) {
     throw new NotInDomain(`system '${host.system.name}' has left its domain: '${group}' cannot be reached`);
   }
   const refusal = route?.refusal();
@@ -130,7 +130,7 @@ export function sendRequest(
 function urge(outside: OutsideGroup, pending: PendingRequest, pause: number): void {
   const { host, route } = outside;
   const poll = (): void => {
-    if (pending.phase === 'over' || !pending.event || host.phase !== 'running' || route?.refusal()) return;
+    if (pending.phase === 'over' || !pending.event || host.life.phase !== 'running' || route?.refusal()) return;
     const { passage } = pending;
     const event = passage ? passage.blocker() : pending.event;
     const { core, requests } = host.incarnation;
@@ -157,7 +157,7 @@ export function noteAnswer({ incarnation }: Host, { number, from, payload }: Eff
  * it, the request stays open instead. {@link askAnew} then sends it in the next incarnation.
  */
 export function noteEnded(
-  { incarnation, phase, options }: Host,
+  { incarnation, options, life: { phase } }: Host,
   ended: RequestEnd & { readonly number: number },
 ): void {
   const pending = incarnation.requests.open.get(ended.number);

@@ -9,7 +9,9 @@ import { wedgedFor } from '../../../lib/inspection/inspect.js';
 import { isOnlyDelayed } from '../../../lib/membership/sole-survivor.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, OrderTooWeak } from '../errors/errors.js';
 import { guardOf } from '../host/callbacks/calls.js';
-import { type Host, type LocalMember, type SendSpan, tell } from '../host/host.js';
+import { type Host, tell } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
+import type { SendSpan } from '../host/node-parts/observers.js';
 import { internal, kindStructure } from '../../storage/codec/internal.js';
 import { encodePayload, finished } from './payload.js';
 import { BatchHead, appendEntry, appendBytes, headIn, mayFollow } from './batching.js';
@@ -35,7 +37,7 @@ export function send(
   uniform: boolean,
   isDispatch = false,
 ): number {
-  return (member.host.tracing ? sendTraced : commit)(member, message, order, uniform, isDispatch);
+  return (member.host.observers.tracing ? sendTraced : commit)(member, message, order, uniform, isDispatch);
 }
 
 /** A function of its own, because its closure would take memory at each multicast. */
@@ -49,7 +51,7 @@ function sendTraced(...[member, message, order, uniform, isDispatch]: Parameters
 
 /** Calls `f`, in a trace span of its own if the caller is in a trace. */
 export function inSpan<T>({ host, group }: Pick<LocalMember, 'host' | 'group'>, f: (span?: SendSpan) => T): T {
-  const span = host.tracing?.begin(group, 'send');
+  const span = host.observers.tracing?.begin(group, 'send');
   try {
     const result = f(span);
     span?.end();
@@ -98,7 +100,8 @@ export function commit(
 
 /** Sends the other members definitions for the structures that occur often in messages. If the queue is too full now, tries again later. */
 function propose(member: LocalMember, structures: StructureTable): void {
-  const { host, outbox, queueLengthMax } = member;
+  const { host, outbox } = member;
+  const { queueLengthMax } = member.props;
   for (const keys of takeWanted(structures)) {
     const isBusy =
       2 * (outbox.last - outbox.accepted) > queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax;
@@ -128,7 +131,7 @@ export function sendInternal(member: LocalMember, kind: number, body: Uint8Array
 /** The number of multicasts that the member's queue can still take. Throws as {@link send} does if it can take none. */
 export function roomOf(member: LocalMember): number {
   checkReady(member, 'total');
-  return member.queueLengthMax - (member.outbox.last - member.outbox.accepted);
+  return member.props.queueLengthMax - (member.outbox.last - member.outbox.accepted);
 }
 
 /**
@@ -141,7 +144,7 @@ export function sendInMembership(member: LocalMember, payload: Uint8Array, reque
   if (outbox.last - outbox.accepted >= host.options.queueLengthMax) throw full(member);
   checkLength(member, payload);
   const message = nextNumber(outbox, payload.length, classOf('total', true));
-  host.meter?.sent(member, message);
+  host.observers.meter?.sent(member, message);
   if (request) post(member, { kind: 'multicast', group, message, payload, order: 'total', uniform: true, request });
   else postInBatch(member, message, payload, 'total', true);
   return message;
@@ -167,15 +170,15 @@ export function checkReady(member: LocalMember, order: Order, isDispatch = false
   const { outbox, group, phase, host } = member;
   if (phase.kind === 'gone') throw phase.error;
   if (phase.kind === 'leaving')
-    throw new NotAMember(group, phase.fault ?? host.diskFailure?.message ?? 'it is leaving');
+    throw new NotAMember(group, phase.fault ?? host.life.diskFailure?.message ?? 'it is leaving');
   refuseWedged(member, isDispatch);
-  const isWeaker = order !== member.order && orders.indexOf(order) < orders.indexOf(member.order);
-  if (isWeaker && member.settings.kind === 'replicated') throw new OrderTooWeak(group, order, member.order);
-  if (outbox.last - outbox.accepted >= member.queueLengthMax) throw full(member);
+  const isWeaker = order !== member.settings.order && orders.indexOf(order) < orders.indexOf(member.settings.order);
+  if (isWeaker && member.settings.kind === 'replicated') throw new OrderTooWeak(group, order, member.settings.order);
+  if (outbox.last - outbox.accepted >= member.props.queueLengthMax) throw full(member);
 }
 
 /** Throws {@link GroupWedged} if the group is wedged and could not deliver the message, unless the message may wait. */
-function refuseWedged({ host, group, whileWedged }: LocalMember, isDispatch: boolean): void {
+function refuseWedged({ host, group, props: { whileWedged } }: LocalMember, isDispatch: boolean): void {
   const { core } = host.incarnation;
   // ask the core: the member's own status lags behind until its actor has handled the change
   if (core?.quorate !== false || whileWedged === 'queue') return;
@@ -207,7 +210,7 @@ function handPlain(member: LocalMember, payload: Uint8Array, order: Order, unifo
 
 /** Adds a multicast to the last batch in the inbox, or makes it the head of a new one. Returns what holds its bytes. */
 function postInBatch(member: LocalMember, number: number, payload: Uint8Array, order: Order, uniform: boolean): Source {
-  const head = isSending(member) ? headIn(member.host.inbox, member.group, order, uniform) : undefined;
+  const head = isSending(member) ? headIn(member.host.inbox.events, member.group, order, uniform) : undefined;
   if (head && mayFollow(head, number, payload.length)) return appendEntry(head, payload);
   post(member, new BatchHead(member.group, number, payload, order, uniform, member.isDurable));
   return payload;
@@ -221,7 +224,7 @@ function handBytes(member: LocalMember, message: Uint8Array, order: Order, unifo
   // an empty array may be detached, and would throw when it has its number
   if (length === 1 || length > host.options.messageBytesMax) return undefined;
   if (!replica.structures || !isSending(member)) return undefined;
-  const head = headIn(host.inbox, group, order, uniform);
+  const head = headIn(host.inbox.events, group, order, uniform);
   if (!head || !mayFollow(head, outbox.last + 1, length)) return undefined;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, length, kind);
@@ -235,14 +238,14 @@ function takeNumber(member: LocalMember, length: number, kind: number): number {
   const queued = queuedBytes(outbox);
   if (queued > 0 && queued + length > host.options.queueBytesMax) throw full(member);
   const number = nextNumber(outbox, length, kind);
-  host.meter?.sent(member, number);
+  host.observers.meter?.sent(member, number);
   return number;
 }
 
 /** Puts a multicast into the core's inbox. While the member is not in its group, the multicast waits. */
 function post(member: LocalMember, event: NodeEvent): void {
   if (isSending(member)) tell(member.host, event);
-  else member.held.push(event);
+  else member.sending.hold(event);
 }
 
 function full({ outbox, group }: LocalMember): GroupFull {

@@ -8,7 +8,8 @@ import type { Delivery } from '../../../lib/events.js';
 import { isAwaited } from '../../../lib/multicasts/request-head.js';
 import { seemsMute } from '../../../lib/requests/answers.js';
 import { AskFailed } from '../errors/errors.js';
-import { tell, type LocalMember } from '../host/host.js';
+import { tell } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import type { NactRef } from '../host/nact/nact-internals.js';
 import { sendFailure } from './replies.js';
 

@@ -36,7 +36,7 @@ export interface DomainKeys {
 /** Gives users access to the keys of a host. */
 export function domainKeys(host: Host): DomainKeys {
   const change = (next: (keys: readonly DomainKey[]) => readonly DomainKey[]): void => {
-    const { ring } = changeable(host.keys);
+    const { ring } = changeable(host.network.keys);
     const keys = next(ring.keys);
     try {
       ring.replace(keys);
@@ -46,7 +46,7 @@ export function domainKeys(host: Host): DomainKeys {
   };
   return {
     get ids() {
-      return host.keys?.ring.keys.map(({ name }) => name) ?? [];
+      return host.network.keys?.ring.keys.map(({ name }) => name) ?? [];
     },
     install(given) {
       const key = keyFrom('install', given);

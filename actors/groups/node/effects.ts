@@ -2,14 +2,12 @@
  * Carries out the effects that the core returns, in their order: it writes votes, sends packets, and fills mailboxes.
  */
 import { assertNever } from '../../../lib/assert.js';
-import { groupsLeftMax } from '../../../lib/limits.js';
-import { setRecent } from '../../../lib/lists.js';
 import type { Effect } from '../../../lib/events.js';
 import { type Config, directoriesIn } from '../../../lib/membership/configuration.js';
 import { placedShard } from '../../../lib/membership/shards.js';
 import type { Transport } from '../../../transport/transport.js';
 import { type Host, tell } from '../host/host.js';
-import { nameClash } from '../host/shard-route.js';
+import { nameClash } from '../host/node-parts/shard-route.js';
 import { enqueue } from '../member/pipeline/batch.js';
 import { finish } from '../member/lifecycle/lifecycle.js';
 import { followDomain, receiveRemote } from '../messages/remote.js';
@@ -43,7 +41,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
     for (const effect of effects) if (effect.kind === 'trace') trace.record(effect.record);
     trace.flush();
   }
-  const { transport } = host;
+  const { transport } = host.network;
   if (!transport) return;
   const { rekeying } = host.incarnation;
   const carrier = rekeying ?? transport;
@@ -53,18 +51,18 @@ export function perform(host: Host, effects: readonly Effect[]): void {
   for (const effect of effects) {
     switch (effect.kind) {
       case 'multicast':
-        host.watcher?.packet(effect.bytes);
-        if (!carrier.multicast(effect.bytes)) host.beingSent.add(effect.bytes.buffer);
+        host.observers.watcher?.packet(effect.bytes);
+        if (!carrier.multicast(effect.bytes)) host.network.beingSent.add(effect.bytes.buffer);
         break;
       case 'publish':
         if ((rekeying ?? transport.channels)?.publish(effect.channel, effect.bytes) === false)
-          host.beingSent.add(effect.bytes.buffer);
+          host.network.beingSent.add(effect.bytes.buffer);
         break;
       case 'subscribe':
         transport.channels?.subscribe(effect.channels);
         break;
       case 'tapped':
-        host.watcher?.packet(effect.bytes);
+        host.observers.watcher?.packet(effect.bytes);
         break;
       case 'unicast':
         carrier.unicast(effect.to, effect.bytes);
@@ -84,8 +82,8 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'deliver': {
         const member = host.members.get(effect.group);
         if (!member) break;
-        host.watcher?.items(effect.group, effect.items);
-        host.meter?.items(member, effect.items);
+        host.observers.watcher?.items(effect.group, effect.items);
+        host.observers.meter?.items(member, effect.items);
         enqueue(member, effect.items);
         break;
       }
@@ -116,7 +114,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'joined':
         host.log.info(`${host.incarnation.id} is in domain '${host.options.domain}'`);
         if (transport.channels) tell(host, { kind: 'has-channels' });
-        host.ready.resolve();
+        host.life.ready.resolve();
         // code that subscribes after `await ready(system)` misses no view and no delivery
         host.loop.yield();
         endForcing(host, undefined);
@@ -181,12 +179,12 @@ function refuse(host: Host, group: string, why: string): void {
   const isClash = why.startsWith('the group is ') && placedShard(host.incarnation.core?.domain?.groups, group);
   const error = new GroupRefused(group, isClash ? nameClash(group) : why);
   host.log.error(error.message, { group });
-  setRecent(host.refusals, group, error.message, groupsLeftMax);
+  host.members.incidents.noteRefusal(group, error.message);
   finish(member, error);
 }
 
 /** The core would advise to force such a shard on without its log. Its placement logs the true cause (rule U8). */
-function isClosed({ routes }: Host, group: unknown): boolean {
+function isClosed({ shards: { routes } }: Host, group: unknown): boolean {
   return typeof group === 'string' && isOfClosedShard(routes.get(group)?.failure(false));
 }
 

@@ -1,7 +1,8 @@
 /** How members end when their node leaves. */
 import { isGone } from '../../../lib/member-phase.js';
 import { enqueueOver, takeLastWords } from '../member/pipeline/batch.js';
-import { type Host, type LocalMember, noteFailure } from '../host/host.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import { finish } from '../member/lifecycle/lifecycle.js';
 import { endHost, leaveMillisMax } from './leave-domain.js';
 import { isInternal } from '../messages/payload.js';
@@ -15,7 +16,11 @@ import { NotAMember } from '../errors/errors.js';
 const applyMillis = 1000;
 
 /** The time at which a leaving node stops waiting for the others to agree on its removal. */
-export function consentDeadline({ leaveBy }: Host): number {
+export function consentDeadline({
+  life: {
+    departure: { deadline: leaveBy },
+  },
+}: Host): number {
   return leaveBy - applyMillis;
 }
 
@@ -25,19 +30,22 @@ export function consentDeadline({ leaveBy }: Host): number {
  */
 export async function conclude(host: Host, status: 'left' | 'excluded', error?: Error): Promise<void> {
   const why = error ?? new NotAMember(host.options.domain, 'the node left its domain');
-  if (error) noteFailure(host, error);
-  host.phase = 'leaving';
+  if (error) host.life.noteFailure(error);
+  host.life.becomeLeaving();
   host.incarnation.core = undefined;
   host.incarnation.rekeying?.close();
   endRemote(host, 'this node is not in its domain any more');
   endRequests(host.incarnation.requests, 'this node is not in its domain any more');
-  host.ticker.cancel();
+  host.clock.ticker.cancel();
   const members = [...host.members.values()];
   for (const member of members) enqueueOver(member, status, why);
   const { runtime } = host;
   const late = deferred();
-  const timer = runtime.after(Math.max(0, Math.min(host.leaveBy - runtime.now(), leaveMillisMax)), late.resolve);
-  await Promise.race([Promise.all(members.map(({ left }) => left.promise)), late.promise]);
+  const timer = runtime.after(
+    Math.max(0, Math.min(host.life.departure.deadline - runtime.now(), leaveMillisMax)),
+    late.resolve,
+  );
+  await Promise.race([Promise.all(members.map(({ life: { left } }) => left.promise)), late.promise]);
   runtime.cancel(timer);
   for (const member of members) if (!isGone(member)) cutOff(member, status, why);
   endHost(host, error);
@@ -51,7 +59,7 @@ function cutOff(member: LocalMember, status: 'left' | 'excluded', why: Error): v
     ...member.mailbox.deliveries().filter((item) => !isInternal(item)),
   ];
   const leaves = `this member leaves '${member.group}'`;
-  const isBusy = member.batch === 'running';
+  const isBusy = member.batch.state === 'running';
   const remedy = 'make its function quicker, or give leaveDomain a longer grace';
   if (waiting.length > 0) {
     const also = isBusy ? ', and may still be working on one more' : '';

@@ -13,10 +13,11 @@ const closingMillisMax = 2000;
  * unless the node has been in its domain.
  */
 export async function reportEnd(host: Host, error: Error): Promise<void> {
-  const { failure, options, ready, runtime } = host;
+  const { options, runtime } = host;
+  const { failure, ready } = host.life;
   // the report may end the process, and a refused node has to remove its empty folder first
   if (failure && !runtime.isVirtual) await untilClosed(host);
-  const isReadyPending = host.isReadyAwaited === true && host.domain.value === undefined;
+  const isReadyPending = host.life.isReadyAwaited === true && host.domain.value === undefined;
   const { onFailure } = options;
   // in all other cases a rejection that the caller of `ready` ignores ends the process
   if (!failure || onFailure || !isReadyPending) ready.promise.catch(() => undefined);
@@ -29,7 +30,7 @@ export async function reportEnd(host: Host, error: Error): Promise<void> {
   });
 }
 
-async function untilClosed({ left, runtime }: Host): Promise<void> {
+async function untilClosed({ runtime, life: { left } }: Host): Promise<void> {
   let timer: Timer | undefined;
   const late = new Promise<void>((resolve) => (timer = runtime.after(closingMillisMax, resolve)));
   await Promise.race([left.promise, late]);

@@ -5,16 +5,13 @@
 import { sleep } from '../host/runtime/sleep.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
 import { isSource } from '../host/replica/system-state.js';
-import type { Host, LocalMember } from '../host/host.js';
+import type { Host } from '../host/host.js';
 import { delayMax, type Timer } from '../host/runtime/runtime.js';
 import { untilConfirmed } from '../member/composing/draining.js';
 import { closeAdmission } from '../messages/admission.js';
-import type { Leftover } from '../types/domain.js';
 import { HandOvers, leftoversOf, logLeftovers } from './last-copies.js';
 import { beginLeaveDomain, leaveMillisMax } from './leave-domain.js';
-
-/** Tells work to end. Returns a promise while some is left. */
-type Finish = () => Promise<unknown> | undefined;
+import type { Finish } from '../host/node-parts/life.js';
 
 /** The time that work gets by default, in milliseconds. It is part of the time to leave. */
 export const graceMillis = 5000;
@@ -27,19 +24,11 @@ const roundsMax = 3;
 /** A send may cause another in a group of the same node. A leave follows such a chain for so many steps. */
 const sendRoundsMax = 8;
 
-const listeners = new WeakMap<Host, Set<Finish>>();
-const reports = new WeakMap<Host, Leftover[]>();
-
 /** Registers `finish` for a graceful leave. The returned function removes it. */
 export function onLeave(host: Host, finish: Finish): () => void {
-  const all = listeners.getOrInsertComputed(host, () => new Set());
-  all.add(finish);
-  return () => void all.delete(finish);
-}
-
-/** What a node has taken along, once it has left. */
-export function reportOfLeave(host: Host): Leftover[] {
-  return reports.get(host) ?? [];
+  const { finishers } = host.life.departure;
+  finishers.add(finish);
+  return () => void finishers.delete(finish);
 }
 
 /**
@@ -47,19 +36,19 @@ export function reportOfLeave(host: Host): Leftover[] {
  * Last copies may hold it up until `timeout`.
  */
 export async function finishAndLeave(host: Host, grace: number, timeout: number): Promise<void> {
-  if (host.isFinishing) return;
-  host.isFinishing = true;
+  if (host.life.isFinishing) return;
+  host.life.beginFinishing();
   const { runtime } = host;
   const since = runtime.now();
   const handOvers = new HandOvers(host, since + grace, since + timeout);
-  const members = (host.lastMembers = new Map(host.members));
+  host.members.beginRemembering();
   let timer: Timer | undefined;
   let late: Promise<'late'> | undefined;
   for (let round = 0; round < sendRoundsMax; round++) {
     const work = [...(round < roundsMax ? askAll(host) : []), ...unconfirmedOf(host, handOvers)];
     if (work.length === 0) break;
     late ??= new Promise((resolve) => (timer = runtime.after(Math.min(grace, delayMax), () => resolve('late'))));
-    if ((await Promise.race([Promise.allSettled(work), host.left.promise, late])) !== 'late') continue;
+    if ((await Promise.race([Promise.allSettled(work), host.life.left.promise, late])) !== 'late') continue;
     host.log.warn(
       `the grace of leaveDomain is over: a leader, the holder of a lock or a job has not ended within ${grace} ms, ` +
         'or calls are still open, or a target has not confirmed its sends, or shards are still moving; ' +
@@ -80,20 +69,21 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
       await sleep(runtime, pollMillis);
     }
   }
-  watchLeave(host, handOvers, members);
+  watchLeave(host, handOvers);
   beginLeaveDomain(host, Math.min(runtime.now() - since, graceMillis));
 }
 
-/** Gives joiners that come during the leave their time too, and makes the report at its end. `members` may have ended. */
-function watchLeave(host: Host, handOvers: HandOvers, members: ReadonlyMap<string, LocalMember>): void {
+/** Gives joiners that come during the leave their time too, and makes the report at its end. */
+function watchLeave(host: Host, handOvers: HandOvers): void {
   const { runtime } = host;
   const { core } = host.incarnation;
+  const { departure } = host.life;
   if (!core) return;
   const sending = new Set(handOvers.sending.keys());
   const poll = (): void => {
     const awaited = handOvers.awaited();
     if (awaited) {
-      host.leaveBy = Math.max(host.leaveBy, runtime.now() + leaveMillisMax - graceMillis);
+      departure.setDeadline(Math.max(departure.deadline, runtime.now() + leaveMillisMax - graceMillis));
       handOvers.tell(awaited);
     }
     timer = runtime.after(pollMillis, poll, 'background');
@@ -102,9 +92,8 @@ function watchLeave(host: Host, handOvers: HandOvers, members: ReadonlyMap<strin
   host.domain.subscribe({
     complete() {
       runtime.cancel(timer);
-      reports.set(host, leftoversOf(core, [...members.values()], sending));
-      delete host.lastMembers;
-      logLeftovers(host, reportOfLeave(host));
+      departure.report(leftoversOf(core, host.members.takeRemembered(), sending));
+      logLeftovers(host, departure.leftovers);
     },
   });
 }
@@ -112,7 +101,7 @@ function watchLeave(host: Host, handOvers: HandOvers, members: ReadonlyMap<strin
 function unconfirmedOf(host: Host, { sending }: HandOvers): Promise<unknown>[] {
   return [...host.members.values()].flatMap((member) => {
     const confirmed = untilConfirmed(member, () => {
-      host.transferSteps += 1;
+      host.life.departure.noteProgress();
       if (sending.has(member)) sending.set(member, host.runtime.now());
     });
     if (confirmed && !sending.has(member)) sending.set(member, host.runtime.now());
@@ -121,8 +110,8 @@ function unconfirmedOf(host: Host, { sending }: HandOvers): Promise<unknown>[] {
 }
 
 function askAll(host: Host): Promise<unknown>[] {
-  if (host.phase !== 'running') return [];
-  return [...(listeners.get(host) ?? [])].flatMap((finish) => {
+  if (host.life.phase !== 'running') return [];
+  return [...host.life.departure.finishers].flatMap((finish) => {
     try {
       return finish() ?? [];
     } catch (error) {

@@ -35,8 +35,17 @@ export async function openDisk(host: Host, directory: string): Promise<void> {
   await refuseWithoutEngine(host, directory);
   const folder = await openFolder(watch.files, { directory, domain, name, node });
   const stores = storesFor(host, folder, watch);
-  host.disk = { folder, stores, watch, stalls: new Map(), votes: undefined, wals: new Map(), scans: [] };
-  if (host.phase !== 'opening') await folder.close();
+  host.disk = {
+    folder,
+    stores,
+    watch,
+    stalls: new Map(),
+    votes: undefined,
+    wals: new Map(),
+    scans: [],
+    lastSweep: Promise.resolve(),
+  };
+  if (host.life.phase !== 'opening') await folder.close();
 }
 
 /**
@@ -84,8 +93,9 @@ export function dataDirectoryOf({ options, runtime }: Host): DataDirectory | nul
  * lock until it has written its votes. So of two nodes that cannot hear each other, only one bootstraps (P6).
  */
 export function claimDirectory(host: Host): boolean {
-  if (!host.disk) return true;
-  const { files, path: home } = host.disk.folder;
+  const { disk } = host;
+  if (!disk) return true;
+  const { files, path: home } = disk.folder;
   const knowsDomain = (path: string): boolean => {
     // the regular scan reports damaged votes, and goes on without them too
     const votes = ifPossible(() => readVotes(files, path));
@@ -93,19 +103,19 @@ export function claimDirectory(host: Host): boolean {
   };
   const isClear = (): boolean => !votesIn(nodeFolders(files, dirname(home), (path) => path !== home)).some(knowsDomain);
   try {
-    host.directoryClaim ??= files.lock(join(dirname(home), directoryLock));
-    if (host.directoryClaim && isClear()) return true;
+    disk.directoryClaim ??= files.lock(join(dirname(home), directoryLock));
+    if (disk.directoryClaim && isClear()) return true;
   } catch (error) {
     // the core is in the middle of a step
     queueMicrotask(() => stopForDisk(host, failure(dirname(home), error)));
   }
-  releaseDirectory(host);
+  releaseDirectory(disk);
   return false;
 }
 
-function releaseDirectory(host: Host): void {
-  host.directoryClaim?.release('remove');
-  host.directoryClaim = undefined;
+function releaseDirectory(disk: Disk): void {
+  disk.directoryClaim?.release('remove');
+  disk.directoryClaim = undefined;
 }
 
 /**
@@ -135,13 +145,13 @@ export function keepVotes(host: Host, disk: Disk, bytes: Uint8Array): boolean {
     stopForDisk(host, error as Error);
     return false;
   } finally {
-    releaseDirectory(host);
+    releaseDirectory(disk);
   }
 }
 
 /** Ends a node that cannot write or read its votes. To the others it looks like a crash. */
 function stopForDisk(host: Host, error: Error): void {
   host.log.error(`${host.incarnation.id} stops, because it cannot keep its votes: ${error.message}. ${staysDown}`);
-  host.diskFailure ??= error;
+  host.life.noteDiskFailure(error);
   endHost(host, error);
 }

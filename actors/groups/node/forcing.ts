@@ -1,11 +1,17 @@
 /** Lets an operator continue the domain without a quorum: from the call of `forceOn` to its outcome. */
 import { inspect } from 'node:util';
 import { CannotForce } from '../errors/errors.js';
-import { unwatched } from '../queues/deferred.js';
+import { unwatched, type Deferred } from '../queues/deferred.js';
 import { tell, type Host } from '../host/host.js';
+import type { Timer } from '../host/runtime/runtime.js';
 
 /** `forceOn` gives up after this many timeouts of the failure detector. */
 const timeoutsMax = 20;
+
+/** The call of `forceOn` that is under way at a node, if there is one. It is an extension of the node. */
+class Forcing {
+  call: (Deferred & { readonly timer: Timer }) | undefined;
+}
 
 /** Asks the core to continue the domain with these nodes. Resolves when this node is in its domain again. */
 export function forceOn(host: Host, nodes: readonly string[]): Promise<void> {
@@ -16,23 +22,24 @@ export function forceOn(host: Host, nodes: readonly string[]): Promise<void> {
       ),
     );
   }
-  if (host.phase !== 'running' || host.incarnation.core === undefined) {
+  if (host.life.phase !== 'running' || host.incarnation.core === undefined) {
     return Promise.reject(new CannotForce('this node is in no domain'));
   }
-  if (host.forcing) return Promise.reject(new CannotForce('another call of forceOn is under way already'));
+  const forcing = host.extensions.get(Forcing);
+  if (forcing.call) return Promise.reject(new CannotForce('another call of forceOn is under way already'));
   const names = [...nodes];
   const millis = timeoutsMax * host.options.timeout;
   const timer = host.runtime.after(millis, () => {
     const why = `nothing came of it within ${millis / 1000} s: the log says what this node waits for; you can try again`;
     endForcing(host, new CannotForce(why));
   });
-  const forcing = { ...unwatched(), timer };
-  host.forcing = forcing;
+  const call = { ...unwatched(), timer };
+  forcing.call = call;
   host.log.warn(
     `an operator asks to continue domain '${host.options.domain}' without a quorum, with ${names.join(', ')}`,
   );
   tell(host, { kind: 'force', nodes: names });
-  return forcing.promise;
+  return call.promise;
 }
 
 /** Callers in JavaScript can pass anything. */
@@ -42,10 +49,11 @@ function areNames(nodes: unknown): boolean {
 
 /** Ends the call of `forceOn` that is under way, if there is one: with success if `error` is undefined. */
 export function endForcing(host: Host, error: Error | undefined): void {
-  const { forcing } = host;
-  if (!forcing) return;
-  host.forcing = undefined;
-  host.runtime.cancel(forcing.timer);
-  if (error) forcing.reject(error);
-  else forcing.resolve();
+  const forcing = host.extensions.get(Forcing);
+  const { call } = forcing;
+  if (!call) return;
+  forcing.call = undefined;
+  host.runtime.cancel(call.timer);
+  if (error) call.reject(error);
+  else call.resolve();
 }

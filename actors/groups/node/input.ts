@@ -3,8 +3,8 @@ import { type Host, tell } from '../host/host.js';
 
 /** Queues received bytes for the next turn of the run loop. */
 export function take(host: Host, kind: 'datagram' | 'stream', bytes: Uint8Array, from: string): void {
-  if (kind === 'datagram') host.watcher?.packet(bytes);
-  host.inbox.push({ kind, bytes, from });
+  if (kind === 'datagram') host.observers.watcher?.packet(bytes);
+  host.inbox.put({ kind, bytes, from });
   host.loop.wakeAtPoll();
 }
 

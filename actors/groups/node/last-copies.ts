@@ -5,7 +5,8 @@ import { isVolatile } from '../../../lib/membership/roster.js';
 import type { DonorTransfer, Group } from '../../../lib/state/group.js';
 import { coreOf, type Node } from '../../../lib/state/node.js';
 import { hasPending, isSource } from '../host/replica/system-state.js';
-import type { Host, LocalMember } from '../host/host.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import { hasStayer } from '../member/composing/draining.js';
 import { isEmpty } from '../member/transfer/set-aside.js';
 import type { Leftover } from '../types/domain.js';
@@ -54,7 +55,7 @@ export class HandOvers {
     const members = [...host.members.values()];
     if (this.#hasStepped(core, members)) this.#steppedAt = now;
     if (now >= Math.max(this.#steppedAt + patienceMillis, this.graceEnd)) return undefined;
-    const isRunning = host.phase === 'running';
+    const isRunning = host.life.phase === 'running';
     this.#giving = members.filter((member) => {
       // its node was excluded meanwhile, and comes back with its copy
       if (isRunning && !isSettled(member)) return this.#giving.includes(member);
@@ -100,7 +101,7 @@ export class HandOvers {
   }
 
   #hasStepped(core: Node, members: readonly LocalMember[]): boolean {
-    let steps = this.host.transferSteps;
+    let steps = this.host.life.departure.progress;
     for (const member of members) {
       steps += member.sharded?.reports() ?? 0;
       for (const { taken } of groupOf(core, member)?.giving.values() ?? []) steps += taken;
@@ -129,7 +130,8 @@ function sendsOf({ replica }: LocalMember): number {
 
 /** True if the member has a state that is worth keeping, if only from before an exclusion. */
 export function holdsData(member: LocalMember): boolean {
-  const { settings, behavior, replica, former } = member;
+  const { settings, behavior, replica } = member;
+  const { former } = member.life;
   if (settings.kind !== 'replicated' || !(hasState(member) || former?.hadState)) return false;
   return (
     hasPending(replica.systemState) ||

@@ -5,8 +5,8 @@ import { failRest } from '../queues/receipts.js';
 import { endRequests } from '../queues/requests.js';
 import { CannotForce, NotAMember } from '../errors/errors.js';
 import { hosts } from '../host/registry.js';
-import { announceStop } from '../host/nact/stop-listeners.js';
-import { type Host, noteFailure, tell } from '../host/host.js';
+import { StopListeners } from '../host/nact/stop-listeners.js';
+import { type Host, tell } from '../host/host.js';
 import { reportEnd } from './failure.js';
 import { endForcing } from './forcing.js';
 
@@ -37,53 +37,50 @@ export function wrapSystem(host: Host): void {
 
 /** Leaves every group and then the domain. `used` is the part of the time to leave that is over already. */
 export function beginLeaveDomain(host: Host, used = 0): void {
-  if (host.phase === 'leaving' || host.phase === 'left' || host.phase === 'refused') return;
-  announceStop(host.system);
-  const opening = host.phase === 'opening';
-  host.phase = 'leaving';
-  for (const member of [...host.successors.values()]) beginLeave(member);
+  if (!host.life.isActive) return;
+  host.extensions.get(StopListeners).announce(host.system);
+  const opening = host.life.phase === 'opening';
+  host.life.becomeLeaving();
+  for (const member of [...host.members.successors.values()]) beginLeave(member);
   for (const member of [...host.members.values()]) {
     if (opening) finish(member, new NotAMember(member.group, 'the system left before it was in its domain'));
     else beginLeave(member, undefined, true);
   }
   if (opening) endHost(host, undefined);
   else {
-    host.leaveBy = host.runtime.now() + leaveMillisMax - used;
+    host.life.departure.setDeadline(host.runtime.now() + leaveMillisMax - used);
     tell(host, { kind: 'leave-domain' });
   }
 }
 
 /** Ends the host once it is out of its domain. `error` is the reason if it did not leave gracefully. */
 export function endHost(host: Host, error: Error | undefined): void {
-  if (host.phase === 'left' || host.phase === 'refused') return;
-  if (error) noteFailure(host, error);
-  announceStop(host.system);
-  host.phase = error ? 'refused' : 'left';
-  host.ticker.cancel();
-  const why = (error ?? host.diskFailure)?.message ?? 'the node left its domain';
-  for (const member of [...host.successors.values(), ...host.members.values()]) {
+  if (host.life.hasEnded) return;
+  if (error) host.life.noteFailure(error);
+  host.extensions.get(StopListeners).announce(host.system);
+  host.life.becomeEnded(error);
+  host.clock.ticker.cancel();
+  const why = (error ?? host.life.diskFailure)?.message ?? 'the node left its domain';
+  for (const member of [...host.members.successors.values(), ...host.members.values()]) {
     finish(member, error ?? new NotAMember(member.group, why));
   }
   for (const outbox of host.incarnation.outboxes.values()) failRest(outbox, why);
   endRemote(host, why);
-  endRequests(host.incarnation.requests, why, host.transport !== undefined);
+  endRequests(host.incarnation.requests, why, host.network.transport !== undefined);
   host.incarnation.core = undefined;
   host.incarnation.rekeying?.close();
-  host.inbox = [];
+  host.inbox.takeAll();
   host.incarnation.trace?.close();
   endForcing(host, new CannotForce(why));
   void reportEnd(host, error ?? new NotAMember(host.options.domain, why));
   host.domain.complete();
   host.notes.close();
-  const { transport, next, disk } = host;
+  const { disk } = host;
   // the folder stays locked until all logs are synced and closed
   const wals = Promise.all([...(disk?.wals.values() ?? [])].map((wal) => wal.close()));
   const stores = wals.then(() => disk?.stores.close());
-  const millisMax = Math.max(0, host.leaveBy - host.runtime.now()) + lastBytesMillis;
-  void Promise.all([transport?.close(millisMax), next?.close(millisMax), stores.then(() => disk?.folder.close())])
+  const millisMax = Math.max(0, host.life.departure.deadline - host.runtime.now()) + lastBytesMillis;
+  void Promise.all([host.network.close(millisMax), stores.then(() => disk?.folder.close())])
     .catch((failure: unknown) => host.log.info('the transport did not close', { why: String(failure) }))
-    .then(() => host.left.resolve());
-  host.transport = undefined;
-  host.keys?.close();
-  host.letterbox?.close();
+    .then(() => host.life.left.resolve());
 }

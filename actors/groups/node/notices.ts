@@ -6,12 +6,13 @@ import { type Host, tell } from '../host/host.js';
 
 /** Opens the node's letterbox, which serves all its incarnations. */
 export async function openLetterbox(host: Host): Promise<void> {
-  host.letterbox = await host.runtime.openLetterbox((bytes) => {
+  const letterbox = await host.runtime.openLetterbox((bytes) => {
     const { core } = host.incarnation;
     // at once, because the events in the inbox are dropped when an incarnation ends
     if (core) step(core, { kind: 'letter', bytes }, host.runtime.now());
     host.loop.wake();
   });
+  host.network.useLetterbox(letterbox);
 }
 
 /** Leaves a notice in another node's letterbox, and tells the core whether that has worked. */

@@ -23,21 +23,23 @@ export async function openHost(host: Host): Promise<void> {
     const { keys, directory } = host.options;
     if (directory !== undefined) await openDisk(host, directory);
     if (keys !== undefined) {
-      const { ring } = (host.keys = await holdKeys(keys, (why) => host.log.warn(why)));
+      const held = await holdKeys(keys, (why) => host.log.warn(why));
+      host.network.useKeys(held);
+      const { ring } = held;
       const told = (): void =>
         void host.log.info(`keys, the one in use first: ${ring.keys.map(({ name }) => name).join(', ')}`);
       ring.watch(told);
       told();
     }
-    const transport = await openTransport(host.options, host.keys?.ring, handlers(host));
+    const transport = await openTransport(host.options, host.network.keys?.ring, handlers(host));
     if (quorumOf(host, transport) === 'verified-deaths')
       await openLetterbox(host).catch(async (error: unknown) => {
         await transport.close();
         throw error;
       });
-    if (host.phase !== 'opening') {
-      host.keys?.close();
-      host.letterbox?.close();
+    if (host.life.phase !== 'opening') {
+      host.network.keys?.close();
+      host.network.letterbox?.close();
       await transport.close();
       return;
     }
@@ -59,8 +61,8 @@ export async function openHost(host: Host): Promise<void> {
       await transport.close();
       throw lack;
     }
-    host.transport = transport;
-    host.phase = 'running';
+    host.network.useTransport(transport);
+    host.life.becomeRunning();
     host.log.info(`${host.incarnation.id} opens domain '${host.options.domain}': ${transport.description}`);
     keepPidFile(host);
     if (host.options.isScript) watchScript(host);
@@ -100,16 +102,14 @@ function handlers(host: Host): TransportHandlers {
  * that the domain has gone on without it, it begins a new incarnation there.
  */
 async function move(host: Host, why: string): Promise<void> {
-  if (host.phase !== 'running' || host.isMoving) return;
-  host.isMoving = true;
+  if (host.life.phase !== 'running' || host.network.isMoving) return;
+  host.network.beginMove();
   const own = handlers(host);
   let next: Transport | undefined;
-  const isPending = (): boolean => next !== undefined && next === host.next;
+  const isPending = (): boolean => next !== undefined && next === host.network.next;
   const takeIf = (isAhead: boolean): void => {
-    if (!isAhead || !isPending() || host.phase !== 'running') return;
-    // `endMove` closes what is in `next`, which is now the old transport
-    [host.transport, host.next] = [next, host.transport];
-    endMove(host);
+    if (!isAhead || !isPending() || host.life.phase !== 'running') return;
+    host.network.completeMove();
     restart(host, why);
   };
   try {
@@ -124,32 +124,20 @@ async function move(host: Host, why: string): Promise<void> {
       },
       moved(again) {
         // while this transport is pending, the old one reports the next change of address as well
-        if (isPending()) endMove(host);
+        if (isPending()) host.network.endMove();
         else own.moved(again);
       },
     };
-    next = await openTransport(host.options, host.keys?.ring, heard);
-    host.next = next;
+    next = await openTransport(host.options, host.network.keys?.ring, heard);
+    host.network.prepareMove(next);
     host.log.warn(
       `${why}: ${host.incarnation.id} waits to hear from the others at ${next.address}; if this lasts, let them reach that address`,
     );
-    if (hasEnded(host)) endMove(host);
+    if (host.life.hasEnded) host.network.endMove();
     else takeIf(host.incarnation.domain === undefined);
   } catch (error) {
     const failure = messageOf(error);
     host.log.warn(`${why}; the transport cannot be opened at the new address: ${failure}; this node tries again`);
-    host.isMoving = false;
+    host.network.endMove();
   }
-}
-
-/** Closes the one of the two transports that the node does not use. */
-function endMove(host: Host): void {
-  const { next } = host;
-  host.next = undefined;
-  host.isMoving = false;
-  void next?.close();
-}
-
-function hasEnded({ phase }: Host): boolean {
-  return phase === 'left' || phase === 'refused';
 }

@@ -29,7 +29,7 @@ let hasSwept = false;
 export function keepPidFile(host: Host): void {
   const { runtime } = host;
   // no command reaches these nodes
-  if (runtime.isVirtual || host.transport?.description.startsWith('memory ')) return;
+  if (runtime.isVirtual || host.network.transport?.description.startsWith('memory ')) return;
   const uid = process.getuid?.();
   const folder = path.join(tmpdir(), `${folderStart}${uid ?? 'user'}`);
   const file = path.join(folder, `${randomUUID()}.json`);
@@ -56,7 +56,7 @@ export function keepPidFile(host: Host): void {
   });
 }
 
-function pidFileOf({ options, transport, runtime, keys, disk }: Host) {
+function pidFileOf({ options, runtime, disk, network: { transport, keys } }: Host) {
   return {
     domain: options.domain,
     name: options.name,

@@ -5,7 +5,6 @@ import { spawn, type Plugin } from 'nact';
 import { BehaviorSubject } from 'rxjs';
 import { refuseForeignNact } from '../host/nact/copies.js';
 import { SystemNameTaken } from '../errors/errors.js';
-import { deferred, unwatched } from '../queues/deferred.js';
 import { hosts, logFieldsOf, registerHost } from '../host/registry.js';
 import type { Host } from '../host/host.js';
 import { beginLeaveDomain, wrapSystem } from './leave-domain.js';
@@ -22,11 +21,15 @@ import { openHost } from './opening.js';
 import { newIncarnation } from './starting.js';
 import { createLoop } from './transport-actor.js';
 import type { GroupsOptions } from '../types/options.js';
-import { Deletions } from '../host/deletions.js';
 import { Tablets } from '../../storage/store/tablets/tablets.js';
-import { LayerExchange } from '../host/layer-exchange.js';
-import { Role } from '../host/role.js';
-import { SendHolds } from '../host/send-holds.js';
+import { NodeClock } from '../host/node-parts/clock.js';
+import { Inbox } from '../host/node-parts/inbox.js';
+import { NodeLife } from '../host/node-parts/life.js';
+import { MemberTable } from '../host/node-parts/member-table.js';
+import { Network } from '../host/node-parts/network.js';
+import { Observers } from '../host/node-parts/observers.js';
+import { ShardTable } from '../host/node-parts/shard-table.js';
+import { Extensions } from '../host/runtime/extensions.js';
 
 /** The name of the actor that runs the protocol. Its parent is the system. */
 const actorName = 'nact-groups';
@@ -63,85 +66,58 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
         return host.incarnation.id;
       },
     });
+    logActors(nactSystem, log);
+    const notes = limitedLog(log, (millis, run) => {
+      const timer = runtime.after(millis, run, 'background');
+      return () => runtime.cancel(timer);
+    });
     const host: Host = {
       system: nactSystem,
+      actor: spawnTransportActor(nactSystem, () => host),
       options,
       runtime,
       log,
-      notes: limitedLog(log, (millis, run) => {
-        const timer = runtime.after(millis, run, 'background');
-        return () => runtime.cancel(timer);
-      }),
-      actor: undefined,
-      incarnation: newIncarnation({ options, runtime }),
-      keys: undefined,
-      disk: undefined,
-      role: new Role(),
-      transport: undefined,
-      next: undefined,
-      isMoving: false,
-      phase: 'opening',
-      inbox: [],
-      loop: createLoop(runtime, () => host),
-      ticker: new Ticker(runtime, () => host.loop.wake()),
-      wall: 0,
-      slept: 0,
-      stall: { at: -Infinity, wall: 0 },
-      beingSent: new WeakSet(),
-      leaveBy: Infinity,
-      gaugedAt: 0,
-      bugs: [],
-      ready: deferred(),
-      forcing: undefined,
-      left: unwatched(),
-      domain: new BehaviorSubject<Host['domain']['value']>(undefined),
-      members: new Map(),
-      successors: new Map(),
-      faults: new Map(),
-      refusals: new Map(),
-      transferSteps: 0,
-      skipped: new Map(),
-      setAside: new Map(),
+      notes,
       refs: { isRef: () => false, pack: () => undefined, unpack: () => undefined },
-      lanes: new Map(),
-      layers: new LayerExchange(),
-      sendHolds: new SendHolds(),
-      deletions: new Deletions(),
-      readiness: { probes: new Set(), wasReady: false },
-      watcher: undefined,
-      meter: undefined,
-      tracing: undefined,
-      queries: new Map(),
-      deadLetters: 0,
-      deadLettersTo: new Map(),
-      routes: new Map(),
-      tablets: new Tablets({ bytesMax: options.cacheBytesMax }),
-      checkpointPauses: new CheckpointPauses(
-        options.cacheBytesMax,
-        () => runtime.now(),
-        (text) => log.warn(text),
+      life: new NodeLife(),
+      incarnation: newIncarnation({ options, runtime }),
+      domain: new BehaviorSubject<Host['domain']['value']>(undefined),
+      inbox: new Inbox(),
+      loop: createLoop(runtime, () => host),
+      clock: new NodeClock(runtime, notes, new Ticker(runtime, () => host.loop.wake())),
+      network: new Network(),
+      disk: undefined,
+      members: new MemberTable(),
+      shards: new ShardTable(
+        new Tablets({ bytesMax: options.cacheBytesMax }),
+        new CheckpointPauses(
+          options.cacheBytesMax,
+          () => runtime.now(),
+          (text) => log.warn(text),
+        ),
       ),
+      observers: new Observers(),
+      extensions: new Extensions(),
     };
     Object.assign(host, { refs: refCodec(host) });
     registerHost(host);
-    logActors(host);
     patchFind(host);
     wrapSystem(host);
-    spawnTransportActor(host);
+    logFaults(host, host.actor);
     void openHost(host);
   };
 }
 
-function spawnTransportActor(host: Host): void {
-  const onMessage = (): void => host.loop.poll();
-  const actor = host.system.find(spawn(outside<never>(host.system.reference), onMessage, actorName)) as NactActor;
-  host.actor = actor;
-  logFaults(host, actor);
-  actor.stop = () => beginLeaveDomain(host);
+/** Spawns the actor that runs the core. Each of its messages is a poll of the run loop. */
+function spawnTransportActor(system: NactSystem, hostOf: () => Host): NactActor {
+  const onMessage = (): void => hostOf().loop.poll();
+  const actor = system.find(spawn(outside<never>(system.reference), onMessage, actorName)) as NactActor;
+  actor.stop = () => beginLeaveDomain(hostOf());
+  return actor;
 }
 
 /** Gives the actors' `ctx.log` the library's logger, unless the system has a logger of its own. */
-function logActors({ system, log }: Host): void {
+function logActors(system: NactSystem, log: Host['log']): void {
   if (system.createLogger(system.reference) !== undefined) return;
   system.createLogger = (ref) => actorLogger(log, logFieldsOf, ref);
 }

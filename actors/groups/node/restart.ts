@@ -3,7 +3,8 @@ import type { NodeId } from '../../../lib/ids.js';
 import { isLeaving } from '../../../lib/member-phase.js';
 import type { Forced } from '../../../lib/membership/outputs.js';
 import { formerNodeOf } from '../../../lib/node/node.js';
-import type { Host, LocalMember } from '../host/host.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import { textOf } from '../host/logging/logging.js';
 import { carryOver } from '../member/lifecycle/carrying.js';
 import { enqueueRestarted, takeLastWords } from '../member/pipeline/batch.js';
@@ -24,15 +25,18 @@ import { inheritVotes } from './folder.js';
 
 /** A node gives up after this many bugs within a minute, because another new incarnation would not help. */
 const bugsMax = 5;
-const bugsMillis = 60_000;
 
 /**
  * Begins a new incarnation under the same name, with a new core. The members join their groups again and send what was
  * not sent in the old incarnation.
  */
 export function restart(host: Host, why: string, forced?: Forced, isDisplaced = false): void {
-  if (host.phase !== 'running' || (!host.options.rejoin && !forced)) {
-    void conclude(host, 'excluded', host.phase === 'running' ? new DomainRefused(host.options.domain, why) : undefined);
+  if (host.life.phase !== 'running' || (!host.options.rejoin && !forced)) {
+    void conclude(
+      host,
+      'excluded',
+      host.life.phase === 'running' ? new DomainRefused(host.options.domain, why) : undefined,
+    );
     return;
   }
   const old = host.incarnation;
@@ -55,7 +59,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   endRemote(host, `this node starts anew: ${why}`);
   // the new incarnation counts its messages anew, so events of the old incarnation must not reach the new core
   host.incarnation = newIncarnation(host, forced);
-  host.inbox = [];
+  host.inbox.takeAll();
   const line = `${old.id} starts anew as ${host.incarnation.id}: ${why}`;
   // nodes that start together may need several attempts to form one domain
   if (core?.membership.complete === false) host.log.info(line);
@@ -67,7 +71,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   startCore(host, core && formerNodeOf(core, isDisplaced));
   host.incarnation.core?.effects.push({ kind: 'trace', record: { e: 'reborn', was: old.id } });
   const leaving = [...host.members.values()].filter(isLeaving);
-  for (const member of [...host.members.values(), ...host.successors.values()]) {
+  for (const member of [...host.members.values(), ...host.members.successors.values()]) {
     endTransfers(member, why);
     if (!member.merging) endFlushes(member, new NotAMember(member.group, why));
     if (!isLeaving(member)) beginAgain(member, old.id, unsent.get(member));
@@ -92,11 +96,11 @@ const nothingUnsent: Undelivered = { forced: false, isDisplaced: false, unsent: 
 function beginAgain(member: LocalMember, node: NodeId, unsent = nothingUnsent): void {
   const { host, group, merging, outbox: former } = member;
   member.outbox = outboxOf(host, group, member.isDurable);
-  member.held = carryOver(member, former, node);
+  member.sending.replaceHeld(carryOver(member, former, node));
   if (host.members.get(group) !== member) return;
   merging?.outboxes.push(former);
   enqueueRestarted(member, unsent);
-  const hasRows = host.routes.get(group)?.rows !== undefined;
+  const hasRows = host.shards.routes.get(group)?.rows !== undefined;
   // in another lineage the join has to decide first what becomes of the log
   const waits = hasRows && !unsent.forced && !unsent.isDisplaced;
   advance(member, { kind: 'reincarnate', hasToMerge: merging !== undefined, waits });
@@ -133,9 +137,7 @@ function noteUndelivered({ group, behavior, log, merging }: LocalMember, unsent:
 export function restartAfterBug(host: Host, error: unknown): void {
   const text = textOf(error);
   host.log.error(`${host.incarnation.id} stops for a bug in the protocol: ${text}`);
-  const now = host.runtime.now();
-  host.bugs = [...host.bugs.filter((at) => now - at < bugsMillis), now];
-  if (host.bugs.length >= bugsMax) {
+  if (host.life.countBug(host.runtime.now()) >= bugsMax) {
     const why = `gave up after ${bugsMax} bugs within a minute`;
     host.log.error(`${host.incarnation.id} does not start anew: it ${why}`);
     endHost(host, new DomainRefused(host.options.domain, `${why}: ${text}`));

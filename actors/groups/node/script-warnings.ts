@@ -12,7 +12,7 @@ export function watchScript(host: Host): void {
   let before: string | undefined;
   let told: string | undefined;
   const look = (): void => {
-    if (host.phase !== 'running') return;
+    if (host.life.phase !== 'running') return;
     const trouble = troubleOf(host);
     if (trouble === before && trouble !== told) {
       if (trouble !== undefined) host.log.warn(trouble);

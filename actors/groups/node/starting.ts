@@ -17,6 +17,7 @@ import { openTrace } from '../host/incarnation/trace-writer.js';
 import { createRequests } from '../queues/requests.js';
 import { claimDirectory, dataDirectoryOf } from './folder.js';
 import { streamDown, take } from './input.js';
+import { Extensions } from '../host/runtime/extensions.js';
 
 /** The share of a socket's receive buffer that multicasts may fill. The rest is for other packets. */
 const windowShare = 0.8;
@@ -48,28 +49,29 @@ export function newIncarnation(
     departed: new Set(),
     strangers: new Map(),
     posted: 0,
+    extensions: new Extensions(),
   };
 }
 
 /** Creates the core of the current incarnation, with what the last one has passed on. The transport must be open. */
 export function startCore(host: Host, former?: FormerNode): void {
-  const { options, incarnation, transport, runtime } = host;
+  const { options, incarnation, runtime } = host;
+  const { transport } = host.network;
   if (!transport) return;
   const rekeying = (incarnation.rekeying = options.rekey ? rekeyOver(host, transport) : undefined);
-  host.wall = runtime.wall() - runtime.now();
-  host.slept = runtime.slept();
+  host.clock.start();
   const share = Math.floor(transport.receiveBufferBytes * windowShare);
   incarnation.core = createNode(
     {
       ...options,
       incarnation: incarnation.number,
       address: transport.address,
-      wall: host.wall,
+      wall: host.clock.wall,
       seed: runtime.random(2 ** 31),
       trace: incarnation.trace !== undefined,
       bootstraps: incarnation.forced === 'found',
       process: runtime.process,
-      letterbox: host.letterbox?.address ?? '',
+      letterbox: host.network.letterbox?.address ?? '',
       dataDirectory: transport.isLocal ? dataDirectoryOf(host) : null,
       claimsDirectory: () => claimDirectory(host),
       showsOnlyOtherDirectories: (id) => transport.directories?.showOnlyOthers(id) === true,
@@ -81,7 +83,7 @@ export function startCore(host: Host, former?: FormerNode): void {
       publicKey: rekeying?.keyPair.publicKey ?? '',
       authorize: authorizeFor(host),
       summaries: (observerIdentity) => writeSummaries(host, observerIdentity, reportOf),
-      isTapped: () => host.watcher?.isListening() === true,
+      isTapped: () => host.observers.watcher?.isListening() === true,
       // no challenge where nobody can forge an address, or where no outsider can send
       challenge: transport.isLocal || transport.isProtected ? null : () => 1 + runtime.random(challengeLimit),
       quorum: quorumOf(host, transport),

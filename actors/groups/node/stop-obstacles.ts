@@ -10,7 +10,8 @@ import { seatsOf } from '../../../lib/membership/roster.js';
 import { isSurelyGone } from '../../../lib/membership/suspicion.js';
 import type { Group } from '../../../lib/state/group.js';
 import { coreOf, type Node } from '../../../lib/state/node.js';
-import type { Host, LocalMember } from '../host/host.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import { holdsData } from './last-copies.js';
 
 /** The other nodes of a configuration. */

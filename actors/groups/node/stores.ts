@@ -5,7 +5,8 @@ import { nodeFolders } from '../../storage/disk/directory.js';
 import { ifPossible } from '../../storage/disk/failures.js';
 import type { Folder } from '../../storage/disk/folder.js';
 import { familyOf, parcelName, parseStoreName } from '../../storage/disk/names.js';
-import type { Host, LocalMember } from '../host/host.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import type { DiskWatch } from '../host/wal/disk-watch.js';
 import { hasTablets } from '../member/compaction/capturing.js';
 import { weighChanges } from '../member/compaction/checkpoints.js';
@@ -35,7 +36,8 @@ export async function refuseWithoutEngine({ runtime: { files } }: Host, director
 
 /** The stores of a folder that the node has just opened. */
 export function storesFor(host: Host, folder: Folder, watch: DiskWatch): Stores {
-  const { runtime, tablets, log } = host;
+  const { runtime, log } = host;
+  const { tablets } = host.shards;
   const { files } = folder;
   const engine = watch.engine(engineOf(files));
   const warn = (text: string): void => host.notes.note('warn', 'stores', text);
@@ -87,7 +89,8 @@ function giveUpState(member: LocalMember, error: Error): void {
 
 /** A load whose read has failed never settles. The actor must still reach the end of its membership. */
 function freeActor(member: LocalMember): void {
-  const { awaited, host } = member;
+  const { host } = member;
+  const { awaited } = member.batch;
   if (awaited && isDiscarding(member))
     host.runtime.after(strandedMillis, () => abandonBatch(member, awaited), 'background');
 }

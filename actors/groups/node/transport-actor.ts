@@ -9,7 +9,8 @@ import type { Node } from '../../../lib/state/node.js';
 import { Scope } from '../host/runtime/async-context.js';
 import { apart } from '../host/callbacks/calls.js';
 import { followClock } from '../host/clock.js';
-import { type Host, type LocalMember, noteFailure } from '../host/host.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 import { RunLoop } from '../host/runtime/run-loop.js';
 import type { Runtime } from '../host/runtime/runtime.js';
 import { runBatch } from '../member/pipeline/batch.js';
@@ -32,7 +33,7 @@ export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<LocalM
   // no AsyncLocalStorage of whoever wakes the loop may reach the functions and subscribers of others
   const scope = new Scope('nact-groups');
   return new RunLoop(runtime.scheduler, {
-    requestPoll: () => hostOf().actor?.dispatch(pollMessage),
+    requestPoll: () => hostOf().actor.dispatch(pollMessage),
     guard: (turn) => scope.runInAsyncScope(guard, undefined, hostOf(), turn),
     mustPoll() {
       const { core } = hostOf().incarnation;
@@ -46,13 +47,14 @@ export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<LocalM
 
 /** Runs a turn outside of the call and the span of whoever has woken the loop. */
 function guard(host: Host, turn: () => void): void {
-  const { tracing, actor } = host;
+  const { actor } = host;
+  const { tracing } = host.observers;
   try {
     apart(tracing ? () => tracing.apart(turn) : turn);
   } catch (error) {
     // a fault stops the actor, and with it the node
-    noteFailure(host, Error.isError(error) ? error : new Error(String(error)));
-    actor?.handleFault(undefined, undefined, error);
+    host.life.noteFailure(Error.isError(error) ? error : new Error(String(error)));
+    actor.handleFault(undefined, undefined, error);
   }
 }
 
@@ -61,8 +63,7 @@ function stepCore(host: Host, now: number): void {
   const { core } = host.incarnation;
   if (!core) return;
   try {
-    const events = host.inbox;
-    host.inbox = [];
+    const events = host.inbox.takeAll();
     host.incarnation.posted = 0;
     followClock(host);
     let packets = 0;
@@ -77,10 +78,10 @@ function stepCore(host: Host, now: number): void {
     // in V8's old generation the array would keep the payloads alive until a major collection
     events.length = 0;
     const due = nextTick(core);
-    const behind = host.ticker.isBehind(due, now, packets > 0);
+    const behind = host.clock.ticker.isBehind(due, now, packets > 0);
     if (now >= due) step(core, { kind: 'tick', behind }, now);
     const effects = ready(core, now);
-    if (host.incarnation.trace && now - host.gaugedAt >= gaugeMillis) traceGauge(host, core, now);
+    if (host.incarnation.trace) traceGauge(host, core, now);
     perform(host, effects);
     if (now >= consentDeadline(host) && host.incarnation.core) {
       host.log.warn(
@@ -91,12 +92,25 @@ function stepCore(host: Host, now: number): void {
   } catch (error) {
     restartAfterBug(host, error);
   }
-  if (host.incarnation.core) host.ticker.arm(Math.min(nextTick(host.incarnation.core), consentDeadline(host)), now);
+  if (host.incarnation.core)
+    host.clock.ticker.arm(Math.min(nextTick(host.incarnation.core), consentDeadline(host)), now);
 }
 
-/** Records the size of the buffers in the trace. The record is written with the next batch. */
+/** When a node's trace last got the size of its buffers. It is an extension of the node. */
+class LastGauge {
+  at = 0;
+}
+
+/** Records the size of the buffers in the trace, if that is due. The record is written with the next batch. */
 function traceGauge(host: Host, core: Node, now: number): void {
-  host.gaugedAt = now;
+  const last = host.extensions.get(LastGauge);
+  if (now - last.at < gaugeMillis) return;
+  last.at = now;
   const rss = process.memoryUsage.rss();
-  host.incarnation.trace?.record({ e: 'gauge', ...gauge(core), rss, lagMs: Math.round(host.ticker.lag * 1000) / 1000 });
+  host.incarnation.trace?.record({
+    e: 'gauge',
+    ...gauge(core),
+    rss,
+    lagMs: Math.round(host.clock.ticker.lag * 1000) / 1000,
+  });
 }

@@ -9,7 +9,8 @@ import type { Host } from '../host/host.js';
 
 /** Logs once if this node only calls, and votes although no option says so. Call it with the first configuration. */
 export function watchForVotingCaller(host: Host, config: Config): void {
-  const { role, options, log, loop } = host;
+  const { options, log, loop } = host;
+  const { role } = host.members;
   const advice = adviceFor(options, config);
   if (advice === undefined) return;
   // a node with a name is probably meant to stay

@@ -10,7 +10,7 @@ import { codecName } from '../../storage/codec/values.js';
 import { readLog } from '../../storage/disk/log-reader.js';
 import { systemFiles } from '../../storage/disk/system-files.js';
 import { followView } from '../../groups/host/replica/system-state.js';
-import type { LocalMember } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 import { registerMember } from '../../groups/host/registry.js';
 import { abortCall, endCall } from '../../groups/member/composing/effects.js';
 import { isIndirect, noMessage } from '../../groups/member/composing/receiving.js';

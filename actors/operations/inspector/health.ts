@@ -1,5 +1,5 @@
 /** Judges a type of objects or a tool: whether it is well, and if not, why. */
-import { type ShardCounts, shardStatuses } from '../../groups/host/sharded-status.js';
+import { type ShardCounts, shardStatuses } from '../../groups/host/member-parts/sharded-status.js';
 import { type StuckMessages, stuckIn, type Troubles } from '../../groups/admin/troubles.js';
 import type { GroupSeen, Health } from './format.js';
 

@@ -17,7 +17,8 @@ import {
 import type { Config, LeaveCause } from '../../../lib/membership/configuration.js';
 import { coreOf } from '../../../lib/state/node.js';
 import { InvalidOption } from '../../groups/errors/errors.js';
-import type { Host, Watcher } from '../../groups/host/host.js';
+import type { Host } from '../../groups/host/host.js';
+import type { Watcher } from '../../groups/host/node-parts/observers.js';
 import { sumOfReports } from '../../groups/host/reports/shard-reports.js';
 import { foldedAt } from '../../groups/host/shards/shard-owners.js';
 import { overviewOf, type StateReport, summaryOf } from '../../groups/host/reports/summaries.js';
@@ -81,8 +82,8 @@ export function vantageOf(host: Host): Vantage {
     id: () => host.incarnation.id,
     node: () => host.incarnation.id,
     domain: host.options.domain,
-    phase: () => host.phase,
-    load: () => ({ unstableBytes: inCore(unstableBytes, 0), lag: host.ticker.lag }),
+    phase: () => host.life.phase,
+    load: () => ({ unstableBytes: inCore(unstableBytes, 0), lag: host.clock.ticker.lag }),
     lack: () => inCore(lack, null),
     component: () => host.incarnation.core?.partition.component?.core.domain ?? undefined,
     installed: () => [...host.members.values()].flatMap(({ replica }) => replica.viewInfo ?? []),
@@ -127,13 +128,13 @@ function ownMember({ members }: Host, group: string): OwnMember | null {
 }
 
 function lookFrom(host: Host, told: Told): () => void {
-  if (host.watcher !== undefined) {
+  if (host.observers.watcher !== undefined) {
     throw new InvalidOption(`system '${host.system.name}' has an inspector already: give it one, not two`);
   }
-  host.watcher = told;
+  host.observers.watcher = told;
   const subscription = host.domain.subscribe({ next: (config) => config && told.state(config), complete: told.ended });
   return () => {
     subscription.unsubscribe();
-    if (host.watcher === told) host.watcher = undefined;
+    if (host.observers.watcher === told) host.observers.watcher = undefined;
   };
 }

@@ -2,7 +2,7 @@
 import { must } from '../../../lib/assert.js';
 import { orderAfter } from '../../../lib/durable/cursor.js';
 import { type SnapshotChunk, stateEncoder } from '../../storage/codec/snapshot.js';
-import type { LocalMember } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 import { withHeads } from '../../groups/member/transfer/head.js';
 import { recordBytes } from '../backup/rebasing.js';
 import { isStored, tabletsIn } from '../../storage/store/keeping/stored-state.js';

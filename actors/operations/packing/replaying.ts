@@ -6,7 +6,7 @@ import type { Delivery, TransferToken } from '../../../lib/events.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
 import { codecName } from '../../storage/codec/values.js';
 import { failedSwitchAt, switchIn, versionIn } from '../../storage/codec/version-marks.js';
-import type { LocalMember } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 import type { SystemState } from '../../groups/host/replica/system-state.js';
 import { abortCall, systemStateOf } from '../../groups/member/composing/effects.js';
 import { applyMessage, applyView } from '../../groups/member/calling/replaying.js';
@@ -62,7 +62,7 @@ class Playback {
       return apply.call(ctx, state, message, ctx);
     };
     const behavior = { f, onView: shardProps(settings).onView, onHold: holdShards };
-    this.#member = Object.assign(memberWithoutNode(group, codecName), { behavior, returned: Infinity });
+    this.#member = Object.assign(memberWithoutNode(group, codecName), { behavior });
     this.#stepsOf = replayOf(group);
   }
 

@@ -5,8 +5,15 @@
  *
  * @module nact-groups/telemetry
  */
-import { metrics as api, trace } from '@opentelemetry/api';
-import type { Histogram, Meter, MeterProvider, Observable, TracerProvider } from '@opentelemetry/api';
+import {
+  metrics as api,
+  trace,
+  type Histogram,
+  type Meter,
+  type MeterProvider,
+  type Observable,
+  type TracerProvider,
+} from '@opentelemetry/api';
 import type { Ref } from 'nact';
 import { checkKeys } from '../../groups/host/options/options.js';
 import { hostOf } from '../../groups/host/registry.js';
@@ -74,7 +81,7 @@ export function instrument(system: Ref<never>, options: TelemetryOptions = {}): 
   const end = (): void => {
     for (const each of ends.splice(0)) each();
   };
-  host.left.promise.then(end, end);
+  host.life.left.promise.then(end, end);
   return end;
 }
 

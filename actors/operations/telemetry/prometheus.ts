@@ -41,7 +41,7 @@ export function registerMetrics(
     );
   }
   const end = registered.add(host, labels);
-  host.left.promise.then(end, end);
+  host.life.left.promise.then(end, end);
   return end;
 }
 

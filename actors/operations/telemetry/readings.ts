@@ -4,7 +4,8 @@
  */
 import { holding, lack } from '../../../lib/inspection/inspect.js';
 import { statisticsOf } from '../../groups/api/domain.js';
-import type { Host, LocalMember } from '../../groups/host/host.js';
+import type { Host } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 import { foldedAt } from '../../groups/host/shards/shard-owners.js';
 import { pendingOf } from '../../groups/member/composing/describing.js';
 import { queuedBytes } from '../../groups/queues/receipts.js';
@@ -49,19 +50,21 @@ export class Readings {
     private readonly host: Host,
     private readonly take: Observe,
   ) {
-    this.#tally = host.meter = host.meter instanceof Tally ? host.meter : new Tally(host);
+    this.#tally = host.observers.meter = host.observers.meter instanceof Tally ? host.observers.meter : new Tally(host);
     this.#tally.observers.add(take);
   }
 
   /** Ends the counting for this reader. */
   stop(): void {
     this.#tally.observers.delete(this.take);
-    if (this.#tally.observers.size === 0 && this.host.meter === this.#tally) this.host.meter = undefined;
+    if (this.#tally.observers.size === 0 && this.host.observers.meter === this.#tally)
+      this.host.observers.meter = undefined;
   }
 
   /** The present values of all counters and gauges. */
   now(): Reading[] {
-    const { members, faults } = this.host;
+    const { members } = this.host;
+    const { faults } = this.host.members.incidents;
     const byName = Map.groupBy([...members.values()], ({ group }) => foldedAt(this.host, group));
     this.#series.clear();
     this.#readNode();
@@ -84,7 +87,8 @@ export class Readings {
   }
 
   #readNode(): void {
-    const { incarnation, options, ticker } = this.host;
+    const { incarnation, options } = this.host;
+    const { ticker } = this.host.clock;
     const domain = { 'nact_groups.domain': options.domain };
     const all = statisticsOf(this.host);
     const risen = (key: string): number => this.#risen(key, all[key]);

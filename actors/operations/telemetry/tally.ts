@@ -7,7 +7,9 @@
  */
 import type { GroupItem } from '../../../lib/events.js';
 import { groupsLeftMax } from '../../../lib/limits.js';
-import type { Host, LocalMember, Meter } from '../../groups/host/host.js';
+import type { Host } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
+import type { Meter } from '../../groups/host/node-parts/observers.js';
 import { foldedAt } from '../../groups/host/shards/shard-owners.js';
 import type { Outbox } from '../../groups/queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
@@ -37,7 +39,7 @@ export interface Counted {
 }
 
 /** Counts for all readers of the node's metrics. */
-export class Tally implements Meter {
+export class Tally implements Meter<LocalMember> {
   /** Keys are folded names of groups. */
   readonly groups = new Map<string, Counted>();
   readonly observers = new Set<Observe>();

@@ -24,13 +24,15 @@ import {
 import { inspect } from 'node:util';
 import type { Delivery } from '../../../lib/events.js';
 import { isPromise } from '../../groups/host/callbacks/calls.js';
-import type { Host, LocalMember, SendSpan, Tracing } from '../../groups/host/host.js';
+import type { Host } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
+import type { SendSpan, Tracing } from '../../groups/host/node-parts/observers.js';
 import { foldedAt } from '../../groups/host/shards/shard-owners.js';
 import { contextBytes } from '../../storage/codec/trace-context.js';
 
 /** Starts to make spans at a node. Call the result to end it. */
 export function traceMessages(host: Host, tracer: Tracer): () => void {
-  const tracing: Tracing = {
+  const tracing: Tracing<LocalMember> = {
     begin(group, operation): SendSpan | undefined {
       const active = trace.getActiveSpan();
       if (!active?.isRecording()) return undefined;
@@ -64,9 +66,9 @@ export function traceMessages(host: Host, tracer: Tracer): () => void {
     },
     apart: (run) => contexts.with(ROOT_CONTEXT, run),
   };
-  host.tracing = tracing;
+  host.observers.tracing = tracing;
   return () => {
-    if (host.tracing === tracing) host.tracing = undefined;
+    if (host.observers.tracing === tracing) host.observers.tracing = undefined;
   };
 }
 

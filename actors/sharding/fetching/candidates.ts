@@ -29,7 +29,7 @@ export async function findCandidates(sharding: Sharding, shard: LocalShard, take
 async function takeLogged({ host }: Sharding, { group, number }: LocalShard, take: Take): Promise<boolean> {
   const { states, release } = await oldSnapshots(host, group);
   for (const [i, data] of states.flatMap((state) => [...tabletsIn(state).entries()])) {
-    const volume = data.base && host.tablets.volumeOf(data.base);
+    const volume = data.base && host.shards.tablets.volumeOf(data.base);
     if (!volume || volume.version < data.version) take(number + i, data);
     // a snapshot may have writes that the group has lost, and a volume cannot
     const base = volume && { ...volume.name, version: volume.version };

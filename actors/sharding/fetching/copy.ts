@@ -57,7 +57,7 @@ export class Copy {
   /** False if its volume is gone, or if it has writes that the donor lacks. */
   canReach({ version }: Head): boolean {
     const { base } = this.data;
-    const flushed = base ? this.host.tablets.volumeOf(base)?.versionMax : 0;
+    const flushed = base ? this.host.shards.tablets.volumeOf(base)?.versionMax : 0;
     return flushed !== undefined && Math.max(flushed, this.data.version, this.#newest) <= version;
   }
 
@@ -69,7 +69,7 @@ export class Copy {
       for await (const { changes, summary } of pull(data.version)) {
         for (const [key, change] of changes) this.#set(key, change);
         if (changes.length > 0) this.#newest = version;
-        const isFull = this.#bytes >= smallBytes && this.host.tablets.fetchRoom.isFull(this.owner.isUrgent);
+        const isFull = this.#bytes >= smallBytes && this.host.shards.tablets.fetchRoom.isFull(this.owner.isUrgent);
         if (isFull && !this.#own && !this.host.disk?.stores.lacksEngine) await this.owner.inTurn(() => this.#clone());
         if (summary) data.version = version;
         // a volume that has some of these changes must get the rest, and their version
@@ -125,7 +125,7 @@ export class Copy {
     const made = await host.disk?.stores.create(owner.group, data.version);
     if (!made) return;
     try {
-      const pages = data.base ? copyRows(host.tablets.volume(data.base), made.volume) : [];
+      const pages = data.base ? copyRows(host.shards.tablets.volume(data.base), made.volume) : [];
       for await (const rows of pages) owner.advance(rows.reduce((sum, [key, value]) => sum + rowSize(key, value), 0));
     } catch (error) {
       made.release();
@@ -146,14 +146,14 @@ export class Copy {
 
   #take(bytes: number): void {
     this.#bytes += bytes;
-    this.host.tablets.fetchRoom.bytes += bytes;
-    if (bytes > 0) this.host.tablets.grew(bytes);
+    this.host.shards.tablets.fetchRoom.bytes += bytes;
+    if (bytes > 0) this.host.shards.tablets.grew(bytes);
   }
 
   async #has(summary: Summary | 'needless'): Promise<boolean> {
     if (summary === 'needless') return true;
     const { base } = this.data;
-    const frozen = new Frozen(this.data, base && this.host.tablets.volume(base).freeze());
+    const frozen = new Frozen(this.data, base && this.host.shards.tablets.volume(base).freeze());
     return isSameSummary(await frozen.summary().finally(() => frozen.close()), summary);
   }
 }

@@ -58,13 +58,13 @@ export class Fetch implements CopyOwner {
 
   advance(bytes: number): void {
     const { asker, onStep } = must(this.#running, 'a catch-up');
-    this.sharding.host.transferSteps += 1;
+    this.sharding.host.life.departure.noteProgress();
     if (!asker.failure) onStep(bytes);
     if (asker.failure) throw asker.failure;
   }
 
   inTurn<Result>(job: () => Promise<Result>): Promise<Result> {
-    const permits = this.sharding.host.tablets.fetchRoom.permits[this.isUrgent ? 'urgent' : 'prefetch'];
+    const permits = this.sharding.host.shards.tablets.fetchRoom.permits[this.isUrgent ? 'urgent' : 'prefetch'];
     const run = (): Promise<Result> => {
       this.advance(0);
       return job();

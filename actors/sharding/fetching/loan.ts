@@ -57,8 +57,8 @@ export class Loan implements RowLoan {
     { source, pasts }: Descent,
   ) {
     const first = shard.number;
-    const ticket = host.layers.nextNumber();
-    const tablets = tabletsIn(state).map((data) => host.tablets.open(data));
+    const ticket = host.shards.layers.nextNumber();
+    const tablets = tabletsIn(state).map((data) => host.shards.tablets.open(data));
     const heads = tablets.map(({ data, bytes }, i) => ({ shard: first + i, version: data.version, bytes }));
     this.offer = { ticket, heads, source, pasts: [...pasts, splitName(state.parentEpoch, state.parentPosition)] };
     this.#stop = answerAt<LoanQuestion>(host, ticket, (question, from) => this.#answer(question, from));
@@ -96,7 +96,7 @@ export class Loan implements RowLoan {
     const { host } = this;
     if (from !== this.borrower) throw new Error('the rows are lent to another node');
     this.#renew();
-    host.transferSteps += 1;
+    host.life.departure.noteProgress();
     if (question.kind === 'close') {
       if (question.failure === undefined) this.#end.resolve();
       else this.#end.reject(new Error(`its rows have not arrived: ${question.failure}`));

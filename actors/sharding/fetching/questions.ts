@@ -69,7 +69,7 @@ export function isPresent({ incarnation }: Host, node: NodeId): boolean {
 function post(host: Host, to: NodeId, address: Address, frame: readonly unknown[]): void {
   const { incarnation } = host;
   const attempt = (): void => {
-    if (host.incarnation !== incarnation || host.phase === 'left' || !isPresent(host, to)) return;
+    if (host.incarnation !== incarnation || host.life.phase === 'left' || !isPresent(host, to)) return;
     if (!postUnordered(host, to, spelled(address), frame)) host.runtime.after(retryMillis, attempt, 'background');
   };
   attempt();
@@ -93,11 +93,11 @@ export function answerAt<Question>(
       post(host, from, Number(asker), [null, String(error)]);
     }
   };
-  return host.layers.listen(spelled(address), (from, frame) => void reply(from, frame));
+  return host.shards.layers.listen(spelled(address), (from, frame) => void reply(from, frame));
 }
 
 /** Calls `onSilence` if an answer is overdue, until the result is called. */
-function watchSilence({ runtime, tablets }: Host, donor: NodeId, onSilence: () => void): () => void {
+function watchSilence({ runtime, shards: { tablets } }: Host, donor: NodeId, onSilence: () => void): () => void {
   const { waits } = tablets.fetchRoom;
   const askedAt = runtime.now();
   let timer = runtime.after(answerMillisMax, onSilence, 'background');
@@ -135,12 +135,12 @@ export class Asker {
     if (this.failure) throw this.failure;
     const { host, donor } = this;
     const { promise, resolve, reject } = deferred<Answer>();
-    const number = host.layers.nextNumber();
+    const number = host.shards.layers.nextNumber();
     const askedAt = host.runtime.now();
-    const stop = host.layers.listen(spelled(number), (from, [answer, error]: readonly [Answer, string?]) => {
+    const stop = host.shards.layers.listen(spelled(number), (from, [answer, error]: readonly [Answer, string?]) => {
       if (from !== donor) return;
       if (error !== undefined) return reject(new Error(`${donor} says: ${error}`));
-      for (const hear of host.tablets.fetchRoom.waits) hear(donor, askedAt);
+      for (const hear of host.shards.tablets.fetchRoom.waits) hear(donor, askedAt);
       resolve(answer);
     });
     const unwatch = watchSilence(host, donor, () => reject(new Error(`${donor} is silent`)));

@@ -3,7 +3,7 @@ import { digestOf } from '../../groups/api/digest-of.js';
 import { decodeValue, encodeValue } from '../../storage/codec/values.js';
 import { isHeldTime, timeUnder } from '../../groups/member/composing/held.js';
 import { sleep } from '../../groups/host/runtime/sleep.js';
-import type { LocalMember } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 import { reportOf } from '../../groups/member/composing/describing.js';
 import { isHeld } from '../../groups/member/composing/hold.js';
 import {

@@ -72,7 +72,8 @@ function sourceOf(sharding: Sharding, { slots, name }: PlacementState, first: nu
   const parting = isCurrent ? (state as ShardState).parting : undefined;
   const isGivenUp = phase === 'given-up';
   // a backup must not get the child without the parent's split
-  if (parting?.first === first) return host.sendHolds.on(settings) ? undefined : { parting, version, isGivenUp };
+  if (parting?.first === first)
+    return host.members.sendHolds.on(settings) ? undefined : { parting, version, isGivenUp };
   if (isGivenUp && !parent?.holders.includes(host.incarnation.id)) return empty;
   if (parent) return before.member ? undefined : 'none';
   return slots[before.number]?.recorded && !slots[before.number]?.overreaches ? empty : undefined;

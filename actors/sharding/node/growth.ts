@@ -142,7 +142,7 @@ export function hasBulk({ heads }: Sharding): boolean {
 }
 
 function storedBytesOf(member: LocalShard['member']): number {
-  return member ? totalOf(member.host.tablets, servedTablets(member.replica.state), 'bytes') : 0;
+  return member ? totalOf(member.host.shards.tablets, servedTablets(member.replica.state), 'bytes') : 0;
 }
 
 function residentOf(shared: unknown): unknown {

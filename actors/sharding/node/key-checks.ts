@@ -1,8 +1,8 @@
 /** The oldest holder of a shard checks in the background that the states of changed keys can be sent (rule Z8). */
 import { setRecent } from '../../../lib/lists.js';
-import { BackgroundCheck } from '../../groups/member/transfer/state-checks.js';
 import { described, unsendableOf } from '../shard/unsendable-keys.js';
 import { partOf, shardFor, type Sharding } from './sharding.js';
+import { BackgroundCheck } from '../../groups/host/background-check.js';
 
 /** The log names a key again when it has named so many others. */
 const reportedMax = 10_000;

@@ -1,7 +1,7 @@
 /** Shows `explain`, the metrics and operators the messages that a layer keeps in a group of shards. */
 import { encodeValue } from '../../storage/codec/values.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
-import type { Failure, LayerBacklog } from '../../groups/host/shard-route.js';
+import type { Failure, LayerBacklog } from '../../groups/host/node-parts/shard-route.js';
 import { flush } from '../../groups/api/members.js';
 import { ask } from '../../groups/messages/asking.js';
 import { keyedRef } from '../../groups/messages/references.js';
@@ -9,7 +9,7 @@ import type { KeptMessage, LayerMonitor } from '../layer.js';
 import { partsOf, type ShardState } from '../shard/state.js';
 import { failedIn } from '../shard/store.js';
 import type { LocalShard, Sharding } from './sharding.js';
-import type { LocalMember } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 
 /** Adding up takes time. So totals may be a second old for each so many messages in all shards. */
 const messagesPerSecond = 100_000;

@@ -87,7 +87,7 @@ export class ShardLogs {
       for (const shard of found) this.#unjudged.add(shard);
     } catch (error) {
       const what = `the logs of '${settings.name}' cannot be listed or removed: ${String(error)}`;
-      if (host.phase === 'running') host.notes.note('error', `shard logs ${settings.name}`, what, {});
+      if (host.life.phase === 'running') host.notes.note('error', `shard logs ${settings.name}`, what, {});
     }
     for (const shard of obsolete) {
       shard.pausedUntil = 0;

@@ -1,10 +1,10 @@
 /** Spawns and ends this node's members of the shards, as the placement says (rule Z3). */
 import { hasState, isJoined, isLeaving } from '../../../lib/member-phase.js';
-import type { LocalMember } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
-import { changesOf } from '../../groups/host/replica/observables.js';
+import { changesOf } from '../../groups/host/member-parts/observables.js';
 import { memberOf } from '../../groups/host/registry.js';
-import { isFenced, nameClash } from '../../groups/host/shard-route.js';
+import { isFenced, nameClash } from '../../groups/host/node-parts/shard-route.js';
 import { keepTime } from '../../groups/member/composing/alarm.js';
 import { relay } from '../../groups/member/composing/relay.js';
 import { beginLeave, giveWay } from '../../groups/member/lifecycle/lifecycle.js';
@@ -29,7 +29,7 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
   if (!member) {
     if (isWanted && !sharding.isLeaving && !awaitsGiveUp(sharding, shard, slot)) spawnWhenDue(sharding, shard, slot);
   } else if (isJoined(member)) {
-    if (historyOf(shard)) member.waitsForHolders = settings.waitsForHolders && !isRepeatable(sharding, slot);
+    if (historyOf(shard)) member.life.waitsForHolders = settings.waitsForHolders && !isRepeatable(sharding, slot);
     resumeEffects(shard, member);
     if (isInTheWay(member, slot) || (!isWanted && (slot.phase === 'inside' || slot.isGathering))) beginLeave(member);
     else if (!isWanted && isSpare(member, slot)) giveWay(member);
@@ -57,14 +57,14 @@ function resumeEffects(shard: LocalShard, member: LocalMember): void {
   const { wasFenced } = shard;
   shard.wasFenced = isFenced(member);
   // the end of a batch does the same
-  if (!wasFenced || shard.wasFenced || member.batch === 'running') return;
+  if (!wasFenced || shard.wasFenced || member.batch.state === 'running') return;
   keepTime(member);
   relay(member);
 }
 
 /** A member that waits for the holders of a shard that is given up would keep it from beginning. */
 function isInTheWay(member: LocalMember, { phase }: Slot): boolean {
-  return phase === 'given-up' && member.waitsForHolders && !hasState(member);
+  return phase === 'given-up' && member.life.waitsForHolders && !hasState(member);
 }
 
 /**
@@ -96,7 +96,7 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   const pause = shard.pausedUntil - host.runtime.now();
   if (pause > 0) return sharding.wake(pause);
   // a member of earlier actors of this name may still be there
-  const earlier = host.successors.get(shard.group) ?? host.members.get(shard.group);
+  const earlier = host.members.successors.get(shard.group) ?? host.members.get(shard.group);
   if (earlier && !isLeaving(earlier)) return sharding.wake(retryMillis);
   if (isPrefetching(sharding, shard)) return;
   const waitForHolders = settings.waitsForHolders && slot.phase !== 'given-up' && !isRepeatable(sharding, slot);
@@ -111,7 +111,7 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
       shard.rows?.review();
       const hasFailed = member.phase.kind === 'gone' && (member.phase.fault ?? '') !== '';
       const why = nameClash(shard.group);
-      const cause = host.refusals.get(shard.group) ?? host.faults.get(shard.group);
+      const cause = host.members.incidents.refusals.get(shard.group) ?? host.members.incidents.faults.get(shard.group);
       shard.clash = cause?.includes(why) ? new GroupRefused(settings.name, why) : undefined;
       // the holders may have dropped a key that kept the shard from being sent
       const triesAgain = hasFailed && !shard.hasFailed && member.replica.view === undefined;

@@ -1,9 +1,9 @@
 /** What `nact-groups shards` and `nact-groups actor` can ask of a node. */
 import { inspect } from 'node:util';
 import { decodeValue, encodeValue } from '../../storage/codec/values.js';
-import type { LocalMember } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
-import { isFenced } from '../../groups/host/shard-route.js';
+import { isFenced } from '../../groups/host/node-parts/shard-route.js';
 import { groupTimeOf } from '../../groups/member/composing/group-time.js';
 import { multicast, readMember } from '../../groups/api/members.js';
 import { ask } from '../../groups/messages/asking.js';

@@ -8,7 +8,7 @@ import { incomingOf, type PlacementState, type Slot } from '../placement/state.j
 import { groupsIn, nextOf } from '../placement/table.js';
 import { serverOf } from '../serving/servers.js';
 import type { LocalShard, Sharding } from './sharding.js';
-import { shardStatuses } from '../../groups/host/sharded-status.js';
+import { shardStatuses } from '../../groups/host/member-parts/sharded-status.js';
 
 /** Such as `64 shards in 2 groups: ok` or `64 shards in 3 groups: 16 lost, 48 ok; 1 splitting`. */
 export function lineOf(state: PlacementState): string {

@@ -7,11 +7,11 @@
  */
 import { type Host, tell } from '../../groups/host/host.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
-import { eventsOf } from '../../groups/host/replica/observables.js';
+import { eventsOf } from '../../groups/host/member-parts/observables.js';
 import type { Timer } from '../../groups/host/runtime/runtime.js';
 import { storedShard } from '../../../lib/membership/shards.js';
 import { rangesOf } from '../../../lib/shard-names.js';
-import { nameClash } from '../../groups/host/shard-route.js';
+import { nameClash } from '../../groups/host/node-parts/shard-route.js';
 import { beginLeave } from '../../groups/member/lifecycle/lifecycle.js';
 import { multicast } from '../../groups/api/members.js';
 import { followHosts, keptOnDisk } from './keeping.js';
@@ -85,7 +85,7 @@ export class Reconciler {
     this.#isDue = false;
     const state = currentPlacement(sharding);
     if (sharding.end) return;
-    if (state && sharding.host.phase === 'running') {
+    if (state && sharding.host.life.phase === 'running') {
       followHosts(sharding, state);
       const why = disagreement(sharding, state);
       if (why !== undefined) return this.#refuse(why);
@@ -141,7 +141,7 @@ export class Reconciler {
     const { host, placement, settings, shards } = this.sharding;
     const error = new GroupRefused(placement.group, why);
     placement.log.error(error.message);
-    host.refusals.set(placement.group, error.message);
+    host.members.incidents.noteRefusal(placement.group, error.message);
     if (settings.isHost) tellRefusal(host, settings.name, why);
     this.#end(error);
     for (const shard of shards) {
@@ -230,7 +230,7 @@ function watchLoss(sharding: Sharding, shard: LocalShard, state: PlacementState)
   const absence = sightings.length > 0 ? 'closed' : 'lost';
   if (shard.isRefusing && shard.absence === absence) return;
   Object.assign(shard, { isRefusing: true, absence });
-  const why = host.routes.get(shard.group)?.failure(false)?.message ?? '';
+  const why = host.shards.routes.get(shard.group)?.failure(false)?.message ?? '';
   host.notes.note('error', `${absence} shard ${sharding.settings.name}`, why, { group: shard.group });
   tell(host, { kind: 'abandon', group: shard.group, why });
 }

@@ -72,8 +72,8 @@ function isPulseDue(sharding: Sharding, { hosts }: PlacementState): boolean {
   const at = host.runtime.now();
   sharding.wake(pulseMillis);
   if (pulse && at < pulse.at + pulseMillis) return false;
-  sharding.pulse = { at, steps: host.transferSteps };
-  return pulse !== undefined && pulse.steps !== host.transferSteps;
+  sharding.pulse = { at, steps: host.life.departure.progress };
+  return pulse !== undefined && pulse.steps !== host.life.departure.progress;
 }
 
 function helloOf({ host, settings, shards: all }: Sharding): NonNullable<Report['hello']> {

@@ -1,8 +1,8 @@
 /** What calls need to know of a shard: whether it is lost, and where to read (see host/shard-route.ts). */
 import { outside } from '../../groups/host/nact/nact-internals.js';
 import { onAllDisks } from '../../../lib/durable/confirming.js';
-import type { LocalMember } from '../../groups/host/host.js';
-import type { LayerBacklog, ShardRoute } from '../../groups/host/shard-route.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
+import type { LayerBacklog, ShardRoute } from '../../groups/host/node-parts/shard-route.js';
 import { flush, readMember } from '../../groups/api/members.js';
 import { ask, askToRead } from '../../groups/messages/asking.js';
 import { outsideOf, refToGroup } from '../../groups/messages/references.js';

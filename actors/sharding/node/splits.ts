@@ -89,7 +89,7 @@ export async function splitGroup(sharding: Sharding, number: number): Promise<vo
     let refusal = undefined as Error | undefined;
     await until(sharding, () => {
       slots = currentPlacement(sharding)?.slots ?? [];
-      refusal = concerned.map(({ group }) => host.routes.get(group)?.refusal()).find(Boolean);
+      refusal = concerned.map(({ group }) => host.shards.routes.get(group)?.refusal()).find(Boolean);
       return refusal !== undefined || (slots.length > 0 && holds());
     });
     if (refusal) throw refusal;

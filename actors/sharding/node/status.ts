@@ -4,14 +4,22 @@ import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus } from '../p
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
 import { serverOf } from '../serving/servers.js';
 import { backlogOf } from './layer-backlog.js';
-import { currentPlacement, historyOf, knownPlacement, labelOf, lacksCode, partOf } from './sharding.js';
-import type { LocalShard, Sharding } from './sharding.js';
+import {
+  currentPlacement,
+  historyOf,
+  knownPlacement,
+  labelOf,
+  lacksCode,
+  partOf,
+  type LocalShard,
+  type Sharding,
+} from './sharding.js';
 import { slowCallOf, spelled } from './slow-keys.js';
 import { lastCopiesOf } from './waiting.js';
 import { firstOf, groupsIn, nextOf, parentOf, slotsByShard } from '../placement/table.js';
 import { listed, namedMax, shardsFrom, shardsThat } from '../placement/ranges.js';
 import { groupsOf, lineOf, splitOf } from './overview.js';
-import type { ShardedStatus } from '../../groups/host/sharded-status.js';
+import type { ShardedStatus } from '../../groups/host/member-parts/sharded-status.js';
 import { holdText, isHeld } from '../../groups/member/composing/hold.js';
 import { unspawnedAt } from '../../groups/host/shards/unspawned.js';
 import { whyClosed } from '../placement/closing.js';

@@ -39,11 +39,11 @@ function hasBegun(state: PlacementState | undefined): boolean {
  */
 export function handOver(sharding: Sharding): Promise<void> | undefined {
   const { host, shards } = sharding;
-  const routes = shards.flatMap(({ group }) => host.routes.get(group) ?? []);
+  const routes = shards.flatMap(({ group }) => host.shards.routes.get(group) ?? []);
   const calls = routes.map((route) => [route, route.begun] as const);
   const since = (sharding.leavingSince ??= host.runtime.now());
   const isDone = (): boolean => {
-    if (sharding.end || host.phase === 'leaving' || host.incarnation.core?.quorate === false) return true;
+    if (sharding.end || host.life.phase === 'leaving' || host.incarnation.core?.quorate === false) return true;
     sharding.wake(pollMillis);
     const state = currentPlacement(sharding);
     const hasCalls = calls.some(([route, begun]) => route.ended < begun);
@@ -71,7 +71,7 @@ export function lastCopiesOf(sharding: Sharding): string[] {
   const mayComeSoon = awaitsSuccessor(sharding, state, sharding.leavingSince ?? 0);
   return sharding.shards.flatMap(({ number, group, member }) => {
     const slot = state.slots[number];
-    if (!slot || !member || !(hasState(member) || member.former?.hadState) || slot.stuck.includes(id)) return [];
+    if (!slot || !member || !(hasState(member) || member.life.former?.hadState) || slot.stuck.includes(id)) return [];
     const isHeld = isAnnounced && others.some((node) => slot.holders.includes(node));
     return !isHeld && (mayComeSoon || others.some((node) => !slot.stuck.includes(node))) ? [group] : [];
   });
@@ -90,7 +90,7 @@ function awaitsSuccessor({ host, settings, placement }: Sharding, state: Placeme
   return (
     mayHaveSuccessor(core.membership, placement.group, now) ||
     core.domain?.groups.get(placement.group)?.members.some(({ node }) => isNew(node)) === true ||
-    host.transport?.look?.() === 'somebody'
+    host.network.transport?.look?.() === 'somebody'
   );
 }
 

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { asContents } from '../../../lib/contents.js';
 import { assertNever } from '../../../lib/assert.js';
-import { asPlacement } from '../../groups/host/shard-route.js';
+import { asPlacement } from '../../groups/host/node-parts/shard-route.js';
 import type { Context } from '../../groups/types/context.js';
 import { InvalidOption } from '../../groups/errors/errors.js';
 import type { ReplicatedProps } from '../../groups/types/props.js';

@@ -5,7 +5,7 @@
  * Invariant: no plan depends on sightings.
  */
 import { nameOf } from '../../../lib/ids.js';
-import type { IdleLogs } from '../../groups/host/shard-route.js';
+import type { IdleLogs } from '../../groups/host/node-parts/shard-route.js';
 import { isLost, type PlacementState, type Sighting, type Slot } from './state.js';
 
 /** While hosts run, a sighting counts for so many milliseconds. That outlasts a supervisor's pause between restarts. */

@@ -7,7 +7,7 @@ import { sightingsOf } from './closing.js';
 import { activeHosts, incomingOf, isLost, type PlacementState, type Slot } from './state.js';
 import { firstOf, groupsIn, nextOf, slotsByShard } from './table.js';
 import { spellRange } from './ranges.js';
-import { type ShardCounts, type ShardStatus, shardStatuses } from '../../groups/host/sharded-status.js';
+import { type ShardCounts, type ShardStatus, shardStatuses } from '../../groups/host/member-parts/sharded-status.js';
 
 /** The names of nodes. */
 export function namesOf(nodes: Iterable<string>): string[] {

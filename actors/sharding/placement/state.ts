@@ -2,7 +2,7 @@
  * The placement: a replicated actor in memory, of which every process with these sharded actors is a member. Its state
  * says which node shall hold which shard, and which does. Nodes are given by their ids.
  */
-import type { IdleLogs } from '../../groups/host/shard-route.js';
+import type { IdleLogs } from '../../groups/host/node-parts/shard-route.js';
 import type { History, Recorded } from '../history.js';
 import type { BusyKey, BusyReport } from './busy-keys.js';
 

@@ -220,7 +220,7 @@ export class Connections {
     if (!known.has(shard.head)) known.set(shard.head, serverOf(sharding, shard, service));
     const standstill = service === 'term' && sharding.standstillAt(known.get(shard.head)?.node ?? '');
     if (standstill) refusal ??= ofClosedShard(new GroupRefused(sharding.settings.name, standstill));
-    const error = refusal ?? sharding.end ?? host.routes.get(shard.group)?.refusal();
+    const error = refusal ?? sharding.end ?? host.shards.routes.get(shard.group)?.refusal();
     const server = error ? undefined : known.get(shard.head);
     const isWanted = attempt && !error && (attempt.end.isOpen || attempt.server.node === server?.node);
     if (isWanted && attempt.head === shard.head && isAmong(sharding, shard.head, attempt.server)) return;
@@ -228,7 +228,7 @@ export class Connections {
     if (error && this.#dialers.delete(dialer)) dialer.onError(error);
     if (!server) return;
     const peer = this.#peerOf(server.node);
-    const number = host.layers.nextNumber();
+    const number = host.shards.layers.nextNumber();
     dialer.attempt = { server, head: shard.head, end: new End(peer, number, host.incarnation.id, dialer) };
     peer.put(-number, Step.hello, [shard.number, service, shard.head.number]);
   }
@@ -259,7 +259,7 @@ export class Connections {
     const peer = this.#peers.get(node);
     if (!peer || this.#self !== host.incarnation.id) return;
     // a backup must not get a commit without the commit of another shard that it has awaited
-    const hold = host.sendHolds.on(settings);
+    const hold = host.members.sendHolds.on(settings);
     if (hold) return void hold.set(peer, () => host.loop.beforeSend(() => this.#flush(node)));
     const { frames } = peer;
     if (node === this.#self) return frames.splice(0).forEach((frame) => this.receive(node, frame));

@@ -31,7 +31,7 @@ function membersOf({ domain }: Host, name: string): NodeId[] {
 /** Gives other processes' errands to the layer, until the result is called. */
 export function serveErrands({ host, settings }: Sharding): () => void {
   const reply = (to: NodeId, number: number, outcome: Outcome): void => {
-    if (host.phase === 'left' || !host.incarnation.domain?.nodes.some(({ id }) => id === to)) return;
+    if (host.life.phase === 'left' || !host.incarnation.domain?.nodes.some(({ id }) => id === to)) return;
     if (!postToLayer(host, to, spelled(number), [outcome]))
       host.runtime.after(retryMillis, () => reply(to, number, outcome), 'background');
   };
@@ -41,7 +41,7 @@ export function serveErrands({ host, settings }: Sharding): () => void {
       ? settings.layer?.runErrand?.(cells)
       : `'${settings.name}' refuses this process: ${objection}`;
   };
-  return host.layers.listen(spelled(settings.name), (from, [number, cells]: readonly [number, Cells]) => {
+  return host.shards.layers.listen(spelled(settings.name), (from, [number, cells]: readonly [number, Cells]) => {
     void serve(from, cells)
       .catch(String)
       .then((outcome) => reply(from, number, outcome));
@@ -82,7 +82,8 @@ export function isLeftBehind({ incarnation: { core } }: Host, name: string, epoc
 
 /** Asks one member of a placement, once. */
 export function askMember(host: Host, member: NodeId, name: string, cells: Cells, until: number): Promise<Outcome> {
-  const { runtime, layers } = host;
+  const { runtime } = host;
+  const { layers } = host.shards;
   const number = layers.nextNumber();
   const { promise, resolve } = deferred<Outcome>();
   const stop = layers.listen(spelled(number), (from, [outcome]: [Outcome]) => from === member && resolve(outcome));

@@ -2,9 +2,9 @@
 import { isJoined, isSettled } from '../../../lib/member-phase.js';
 import type { GroupState } from '../../../lib/membership/configuration.js';
 import { coordinatorOf } from '../../../lib/membership/sequencers.js';
-import type { LocalMember } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
-import { isFenced } from '../../groups/host/shard-route.js';
+import { isFenced } from '../../groups/host/node-parts/shard-route.js';
 import { flush, readMember } from '../../groups/api/members.js';
 import { knownPlacement, type LocalShard, type Sharding } from '../node/sharding.js';
 import { partAt, type ShardState } from '../shard/state.js';

@@ -83,7 +83,7 @@ export class Services implements LayerPort {
 
   has(key: string): Promise<boolean> {
     const { host, settings } = this.sharding;
-    const route = host.routes.get(shardFor(this.sharding, key).group);
+    const route = host.shards.routes.get(shardFor(this.sharding, key).group);
     return route?.has(key) ?? Promise.reject(new NotAMember(settings.name, 'spawn these actors in this process again'));
   }
 
@@ -99,7 +99,7 @@ export class Services implements LayerPort {
   }
 
   whenNotHeld(then: () => void): void {
-    const waiting = this.sharding.host.sendHolds.on(this.sharding.settings);
+    const waiting = this.sharding.host.members.sendHolds.on(this.sharding.settings);
     if (waiting) waiting.set(then, () => this.whenNotHeld(then));
     else then();
   }
@@ -122,7 +122,7 @@ export class Services implements LayerPort {
   }
 
   span(method: string, context?: Uint8Array): ReturnType<LayerPort['span']> {
-    return this.sharding.host.tracing?.call(this.sharding.settings.name, method, context);
+    return this.sharding.host.observers.tracing?.call(this.sharding.settings.name, method, context);
   }
 
   spend(shard: number, millis: number): void {

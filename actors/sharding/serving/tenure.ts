@@ -134,7 +134,8 @@ export class Tenure extends Service {
 
   /** Requests may take half of the member's queue. A quarter stays free. */
   get #hasRoom(): boolean {
-    const { outbox, queueLengthMax, host } = this.member;
+    const { outbox, host } = this.member;
+    const { queueLengthMax } = this.member.props;
     return (
       4 * (outbox.last - outbox.accepted) < 3 * queueLengthMax &&
       4 * queuedBytes(outbox) < 3 * host.options.queueBytesMax

@@ -3,7 +3,7 @@
  * claim moves its states there, so that has one position in the log and no term spans it. A parting stays as it is: its
  * child's first claim converts it.
  */
-import type { LocalMember } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 import { nextRound } from '../../groups/host/runtime/run-loop.js';
 import type { Settings } from '../settings.js';
 import { partsOf, type ShardState } from './state.js';

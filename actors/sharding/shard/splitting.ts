@@ -3,7 +3,7 @@
  * begins from a copy of that, and then the parent drops it.
  */
 import { type ShardName, siblingOf } from '../../../lib/shard-names.js';
-import type { LocalMember } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 import { bequeath, inherit } from '../../groups/member/composing/bequest.js';
 import { systemStateOf } from '../../groups/member/composing/effects.js';
 import { copyWith, isStored } from '../../storage/store/keeping/stored-state.js';

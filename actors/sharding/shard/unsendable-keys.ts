@@ -7,7 +7,7 @@ import { SnapshotWriter } from '../../storage/codec/snapshot-writer.js';
 import { unsendable } from '../../storage/codec/unsendable.js';
 import type { RefCodec } from '../../storage/codec/wire-format.js';
 import { messageOfThrown } from '../../storage/codec/thrown.js';
-import type { LocalMember } from '../../groups/host/host.js';
+import type { LocalMember } from '../../groups/host/local-member.js';
 import type { Settings } from '../settings.js';
 
 /** The depth of an actor's state in the snapshot of its shard. */
@@ -50,9 +50,10 @@ export function setKeysAside(
   found: ReadonlyMap<string, unknown>,
   settings: Settings,
 ): void {
-  const kept = (host.setAside.get(group) as Map<string, unknown> | undefined) ?? new Map<string, unknown>();
+  const kept =
+    (host.members.incidents.setAside.get(group) as Map<string, unknown> | undefined) ?? new Map<string, unknown>();
   for (const [key, state] of found) kept.set(key, state);
-  host.setAside.set(group, kept);
+  host.members.incidents.setAside.set(group, kept);
   log.error(
     `'${group}' drops actors, so that it can go to another process; their states are in domain(system).setAside ` +
       `until this process ends: ${described(found, settings, host.refs)}`,

@@ -178,7 +178,7 @@ secondTier.serial('bursts of values use the same memory again and again', async 
   for (let burst = 0; burst < 30; burst++) {
     for (let i = 0; i < 200; i++) {
       multicast(ref, 'x'.repeat(1000));
-      const leader = headIn(memberOf(ref).host.inbox, 'g', 'total', false);
+      const leader = headIn(memberOf(ref).host.inbox.events, 'g', 'total', false);
       ofBatches.add(leader?.batch?.bytes);
     }
     await all.until(flush(ref));

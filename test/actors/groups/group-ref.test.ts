@@ -328,8 +328,11 @@ test.serial('the bytes of requests that wait for accept are limited, and the res
   const sizes = numbers(12).map((i) => 3000 + i);
   const all = sizes.map((size) => multicast(client, new Uint8Array(size)).stable);
   const member = memberOf(a);
-  await eventually(() => member.admission?.busy === true && member.admission.waiting.length === 3, 'three wait');
-  const admission = member.admission ?? t.fail('no request has come');
+  await eventually(
+    () => member.sending.admission?.busy === true && member.sending.admission.waiting.length === 3,
+    'three wait',
+  );
+  const admission = member.sending.admission ?? t.fail('no request has come');
   await new Promise((resolve) => setTimeout(resolve, 200));
   t.true(admission.waitingBytes <= queueBytesMax, `${admission.waitingBytes} bytes`);
   t.is(admission.waiting.length, 3);

@@ -5,7 +5,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { flush, NotAMember, read, spawnReplicated, status, type GroupRef } from '../../../actors/index.js';
-import type { LocalMember } from '../../../actors/groups/host/host.js';
+import type { LocalMember } from '../../../actors/groups/host/local-member.js';
 import { memberOf } from '../../../actors/groups/host/registry.js';
 import { testDomain, type TestDomain } from '../../../actors/testkit/index.js';
 import { secondTier } from '../../harness/tiers.js';
@@ -161,7 +161,7 @@ secondTier('a donor that fetches the state anew closes the snapshots that it was
   const before = closed;
   domain.start('c');
   await domain.advance(1000);
-  const isDonor = ({ outgoing }: LocalMember) => outgoing.size > 0;
+  const isDonor = ({ transfers: { outgoing } }: LocalMember) => outgoing.size > 0;
   const donor = ['a', 'b'].map((name) => memberOf(domain.node(name).actors)).find(isDonor);
   t.truthy(donor);
   t.is(closed, before);
@@ -173,7 +173,7 @@ secondTier('a donor that fetches the state anew closes the snapshots that it was
   // the donors hear that the state has arrived
   await domain.advance(2000);
   t.deepEqual(
-    ['a', 'b', 'c'].map((name) => memberOf(domain.node(name).actors).outgoing.size),
+    ['a', 'b', 'c'].map((name) => memberOf(domain.node(name).actors).transfers.outgoing.size),
     [0, 0, 0],
   );
   domain.stop();

@@ -72,9 +72,9 @@ test('a moved node takes its new address if it has learned of its exclusion at t
   const host = hostOf(nodes[2]!);
   const { incarnation } = host;
   opened[0]?.moved('its address is gone');
-  await eventually(() => host.next !== undefined, 'another transport');
-  deaf.add(host.next!.address);
-  mute.add(host.transport!.address);
+  await eventually(() => host.network.next !== undefined, 'another transport');
+  deaf.add(host.network.next!.address);
+  mute.add(host.network.transport!.address);
   await eventually(() => host.incarnation !== incarnation, 'a new life');
   deaf.clear();
   await eventually(() => closed() === 1, 'the end of the old transport');

@@ -19,7 +19,7 @@ import {
 } from '../../../actors/index.js';
 import { encode } from '../../../actors/storage/codec/encoder.js';
 import { memberOf } from '../../../actors/groups/host/registry.js';
-import type { LocalMember } from '../../../actors/groups/host/host.js';
+import type { LocalMember } from '../../../actors/groups/host/local-member.js';
 import { internal, kindVerdict } from '../../../actors/storage/codec/internal.js';
 import { clearOmissions, Replica as ReplicaState, omissionsOf } from '../../../actors/groups/host/replica/replica.js';
 import { takeVerdicts } from '../../../actors/groups/member/repairing/omissions.js';

@@ -251,7 +251,7 @@ test.serial('an excluded node reads nothing until it is let in again, and a leav
   await viewOf(a, 3);
   await multicast(a, 'one').stable;
   wire.mute.clear();
-  await eventually(() => excluded.phase === 'refused', 'x wants in again, and is refused');
+  await eventually(() => excluded.life.phase === 'refused', 'x wants in again, and is refused');
   await leaveDomain(nodes[3] as Ref<never>);
   await viewOf(b, 2);
   await multicast(b, 'two').stable;

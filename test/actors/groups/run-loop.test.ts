@@ -117,7 +117,7 @@ test.serial('after a stall a node lets the event loop read its sockets before it
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150);
   await new Promise((resolve) => process.nextTick(resolve));
   await nextTurn();
-  t.not(host.ticker.behindSince, undefined, 'it is still behind at the end of this round of the loop');
+  t.not(host.clock.ticker.behindSince, undefined, 'it is still behind at the end of this round of the loop');
 });
 
 test.serial('what an asynchronous function sends is not delivered as a part of its call', async (t) => {

@@ -146,7 +146,7 @@ test('a function that stops its system is not called again', async (t) => {
     return append(log, n);
   });
   for (const n of burst) dispatch(members.refs[0], n);
-  await memberOf(members.refs[1]).left.promise;
+  await memberOf(members.refs[1]).life.left.promise;
   t.true(calls.before >= middle);
   t.is(calls.after, 0);
 });

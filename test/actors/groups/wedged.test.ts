@@ -30,6 +30,8 @@ import { systemRuntime } from '../../../actors/groups/host/runtime/runtime.js';
 import { append, cuttingHub, first, rememberingLogger, system, viewOf } from '../../harness/systems.js';
 import { secondTier } from '../../harness/tiers.js';
 import { eventually } from '../../harness/waiting.js';
+import { Inbox } from '../../../actors/groups/host/node-parts/inbox.js';
+import { Extensions } from '../../../actors/groups/host/runtime/extensions.js';
 
 type Log = readonly number[];
 type Props = ReplicatedProps<Log, number>;
@@ -236,9 +238,10 @@ test.serial('forceOn refuses anything but a list of names, and gives up after a 
   await t.throwsAsync(force(['e']), { instanceOf: CannotForce, message: /goes on by itself/ });
 
   const core = {
-    phase: 'running',
+    life: { phase: 'running' },
     incarnation: { core: {} },
-    inbox: [],
+    inbox: new Inbox(),
+    extensions: new Extensions(),
     loop: { wake: () => undefined },
     log: { warn: () => undefined },
   };

@@ -5,7 +5,7 @@ import { captureMap } from '../../../actors/storage/codec/captured-map.js';
 import { stateEncoder } from '../../../actors/storage/codec/snapshot.js';
 import { noRefs } from '../../../actors/storage/codec/wire-format.js';
 import { SnapshotWriter } from '../../../actors/storage/codec/snapshot-writer.js';
-import type { LocalMember } from '../../../actors/groups/host/host.js';
+import type { LocalMember } from '../../../actors/groups/host/local-member.js';
 import { hostOf } from '../../../actors/groups/host/registry.js';
 import { read } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
@@ -33,7 +33,7 @@ const counter = defineObject({
 });
 
 /** Lets a donor take its snapshots, but send nothing until `released`. */
-function holdTransfers({ outgoing }: LocalMember, released: Promise<void>): void {
+function holdTransfers({ transfers: { outgoing } }: LocalMember, released: Promise<void>): void {
   const set = outgoing.set.bind(outgoing);
   outgoing.set = (key, transfer) => {
     if (!transfer) return set(key, transfer);

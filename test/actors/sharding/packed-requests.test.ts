@@ -4,7 +4,7 @@ import { dispatch, type Ref } from 'nact';
 import { firstValueFrom, map } from 'rxjs';
 import { outside } from '../../../actors/groups/host/nact/nact-internals.js';
 import { hostOf } from '../../../actors/groups/host/registry.js';
-import { groupHolding } from '../../../actors/groups/host/shard-route.js';
+import { groupHolding } from '../../../actors/groups/host/node-parts/shard-route.js';
 import { ask, environment, groupRef, multicast, spawnReplicated } from '../../../actors/index.js';
 import { keyedRef } from '../../../actors/groups/messages/references.js';
 import { type KeyedContext, type ShardedProps, spawnSharded } from '../../../actors/sharding/index.js';
@@ -170,7 +170,7 @@ test('Z17: the calls of one turn are one batch', async (t) => {
   const { domain, at } = await started(t);
   const { inbox } = hostOf(domain.node('c').system);
   for (const key of [...keys, ...keys]) dispatch(at('c').of(key), 1);
-  const requests = inbox.flatMap((event) => (event.kind === 'request' ? [event] : []));
+  const requests = inbox.events.flatMap((event) => (event.kind === 'request' ? [event] : []));
   const heads = requests.map(({ group, number, replies }, i) => `${group} ${number - i} ${replies}`);
   t.deepEqual([heads.length, new Set(heads).size], [8, 1]);
 });
@@ -239,9 +239,9 @@ test('Z17: calls that wait go on in the next incarnation of their node', async (
 test('Z17: outside a domain neither a table nor a guess leads to another group', async (t) => {
   const { domain } = await started(t);
   for (const name of 'cd') {
-    const { routes, incarnation } = hostOf(domain.node(name).system);
+    const { incarnation, shards } = hostOf(domain.node(name).system);
     const configs = [incarnation.domain, undefined];
-    const groups = configs.map((each) => groupHolding({ routes, incarnation: { domain: each } }, 'lists+3of4'));
+    const groups = configs.map((each) => groupHolding({ shards, incarnation: { domain: each } }, 'lists+3of4'));
     t.deepEqual(groups, ['lists+0of4', undefined]);
   }
 });

@@ -91,10 +91,11 @@ test('a member that fetches its state anew ends with its actors too', async (t) 
   const { members } = hostOf(system);
   const placement = members.get('lists') ?? t.fail();
   const shard = members.get('lists+0of1') ?? t.fail();
-  shard.rejoins = { count: 5, last: hostOf(system).runtime.now(), timer: undefined };
+  // after some rejoins in a row, the next one has to wait
+  for (let count = 0; count < 5; count++) shard.life.nextRejoinPause(hostOf(system).runtime.now());
   beginRejoin(shard);
   await domain.advance(100);
-  placement.handOver = undefined;
+  placement.life.handOver = undefined;
   stop(domain.node('c').actors);
   await domain.advance(20_000);
   t.deepEqual([...members.keys()], []);

@@ -24,7 +24,7 @@ for (const [how, durable] of [
     const host = hostOf(system);
     await domain.until(multicast(actors, 1).stable);
     const left = leaveDomain(system);
-    await domain.until(() => host.phase === 'left');
+    await domain.until(() => host.life.phase === 'left');
     domain.pause('a');
     await domain.advance(1000);
     domain[how]('a');
@@ -44,7 +44,7 @@ test('a crash resolves a leave that waits for a sync', async (t) => {
   await domain.until(multicast(actors, 1).stable);
   domain.disk('a').holdSyncs();
   const left = leaveDomain(system);
-  await domain.until(() => host.phase === 'left');
+  await domain.until(() => host.life.phase === 'left');
   await domain.advance(1000);
   domain.crash('a');
   await t.notThrowsAsync(domain.until(left, 5000));

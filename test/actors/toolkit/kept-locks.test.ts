@@ -1,7 +1,7 @@
 /** A process keeps a lock after its release. Its users notice nothing of that but the speed. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
-import type { LocalMember } from '../../../actors/groups/host/host.js';
+import type { LocalMember } from '../../../actors/groups/host/local-member.js';
 import { hostOf } from '../../../actors/groups/host/registry.js';
 import { domain, environment } from '../../../actors/index.js';
 import { advance } from '../../../actors/groups/member/lifecycle/lifecycle.js';

@@ -20,7 +20,7 @@ const blows: Record<string, Fault> = {
   leave: ({ cluster }, name) => void leaveDomain(cluster.domain.node(name).system),
   'all leave': ({ cluster }) => cluster.domain.nodes.forEach(({ system }) => void leaveDomain(system)),
   // as a supervisor does that resets the actor
-  reset: ({ cluster }, name) => cluster.host(name).members.forEach(beginRejoin),
+  reset: ({ cluster }, name) => cluster.host(name).members.values().forEach(beginRejoin),
   pause({ cluster, repairs }, name) {
     cluster.domain.pause(name);
     repairs.push(() => cluster.names.includes(name) && cluster.domain.resume(name));
@@ -61,7 +61,7 @@ function onDisk(bad: object, good: object): Fault {
 
 function blow(world: World, name: string): void {
   const [what, fault] = pick(world.random, Object.entries(world.hasVoters && chance(world.random, 0.4) ? cuts : blows));
-  if (world.cluster.host(name).phase !== 'running' && what.includes('leave')) return;
+  if (world.cluster.host(name).life.phase !== 'running' && what.includes('leave')) return;
   world.note(what, name);
   fault(world, name);
 }

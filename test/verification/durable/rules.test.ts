@@ -27,7 +27,7 @@ scenario('P2: nothing is durable until a joiner has its state on disk', { nodes:
 
 scenario('P3: a log says nothing of a later membership of its life', { nodes: 'b a' }, async (t, cluster) => {
   const release = cluster.domain.disk('b').holdSyncs();
-  cluster.host('b').members.forEach(beginRejoin);
+  cluster.host('b').members.values().forEach(beginRejoin);
   await cluster.put('a');
   await cluster.put('a');
   release();

@@ -27,7 +27,7 @@ export async function play(seed: number, hasVoters = false): Promise<Played> {
     else await world.recover().then(() => cluster.stop());
     return { world, violation: undefined };
   } catch (error) {
-    const members = cluster.names.filter((name) => isKeeper(name) && cluster.host(name).phase === 'running');
+    const members = cluster.names.filter((name) => isKeeper(name) && cluster.host(name).life.phase === 'running');
     for (const name of members) world.note('at the end', `${name} waits for: ${cluster.waits(name)}`);
     cluster.crash(...cluster.names);
     return { world, violation: String(error) };

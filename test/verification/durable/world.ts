@@ -113,7 +113,7 @@ export class World {
     const { cluster } = this;
     this.repair();
     // a node that hands over a last copy looks like any other until it goes
-    const isAnyLeaving = () => cluster.names.some((name) => cluster.host(name).isFinishing);
+    const isAnyLeaving = () => cluster.names.some((name) => cluster.host(name).life.isFinishing);
     const isWhole = () => cluster.domain.missing() === undefined && !isAnyLeaving();
     // nodes that were leaving, or that a bad disk has stopped, end only now
     for (let tries = 0; tries < 8 && (this.vacant.length > 0 || !isWhole()); tries++) {

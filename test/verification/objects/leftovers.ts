@@ -12,7 +12,7 @@ import { thawed } from '../../actors/objects/cold/thaw.js';
 /** A stored `shared` with all its rows in memory. */
 async function withAllRows(system: Ref<never>, shared: unknown): Promise<unknown> {
   if (!shared || !isStored(shared) || !shared.$tablet.base) return shared;
-  const frozen = hostOf(system).tablets.open(shared.$tablet).freeze();
+  const frozen = hostOf(system).shards.tablets.open(shared.$tablet).freeze();
   const changes = new Map<string, Change>();
   const copy = copyWith({ shared }, () => ({ version: frozen.version, base: undefined, changes }));
   for (let from: string | undefined = ''; from !== undefined;) {
@@ -70,7 +70,9 @@ export async function leftoversAt(system: Ref<never>, hasLastingKeys = false): P
  * failed list. Any other failed message stays, and counts as left over.
  */
 export async function removeOrphansAt(system: Ref<never>): Promise<void> {
-  const { routes } = hostOf(system);
+  const {
+    shards: { routes },
+  } = hostOf(system);
   for (const [address, shared] of await shardsAt(system)) {
     const group = routes.get(address)?.group ?? address;
     for (const { orphan, head, entries } of [...(shared?.journals?.values() ?? [])]) {

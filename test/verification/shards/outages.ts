@@ -79,7 +79,7 @@ export class Outages {
     for (const { system, actors, isPaused } of domain.nodes) {
       const host = hostOf(system);
       const { id, core } = host.incarnation;
-      if (isPaused || !core?.quorate || !core.domain || host.phase !== 'running') continue;
+      if (isPaused || !core?.quorate || !core.domain || host.life.phase !== 'running') continue;
       const known = before.get(actors.id);
       this.#inQuorum.set(actors.id, known?.node === id ? known : { node: id, since: now });
       hosts.push(host);

@@ -1,6 +1,6 @@
 /** A backup's wait until the results of the objects that were removed before it are out of a member's state. */
 import { siblingOf } from '../../../../lib/shard-names.js';
-import { type LocalMember, schedule } from '../../host/host.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
 import { countQuestions, nextErasing, nextLead } from '../../../storage/store/keeping/leftovers.js';
 import { partingShard, servedTablets, tabletsIn } from '../../../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../../../storage/store/tablet-types.js';
@@ -43,7 +43,7 @@ export class ErasureWait {
   async #leads(data: TabletData): Promise<void> {
     let last: string | undefined;
     for (let mark: string | undefined; this.#has(data); await this.#pause()) {
-      const tablet = this.member.host.tablets.open(data);
+      const tablet = this.member.host.shards.tablets.open(data);
       mark = await nextErasing(tablet, mark);
       if (mark === undefined || !this.#has(data)) return;
       const lead = await nextLead(tablet, mark, last);
@@ -57,12 +57,13 @@ export class ErasureWait {
     const first = partingShard(replica.state);
     if (first === undefined) return undefined;
     const parting = tabletsIn(replica.state).slice(servedTablets(replica.state).length);
-    const marks = await Promise.all(parting.map((data) => nextErasing(host.tablets.open(data))));
+    const marks = await Promise.all(parting.map((data) => nextErasing(host.shards.tablets.open(data))));
     return marks.some(Boolean) ? siblingOf(group, first) : undefined;
   }
 
   async #questions(data: TabletData): Promise<void> {
-    const { runtime, tablets } = this.member.host;
+    const { runtime } = this.member.host;
+    const { tablets } = this.member.host.shards;
     let fewest = Infinity;
     for (let end = Infinity; this.#has(data) && runtime.now() < end; await this.#pause()) {
       const count = await countQuestions(tablets.open(data));

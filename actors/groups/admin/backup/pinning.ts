@@ -47,7 +47,7 @@ export function backupActions(host: Host): NodeActions {
     const preparation = parts.get(id)?.preparation;
     end(id);
     const since = runtime.now();
-    const resume = host.sendHolds.begin();
+    const resume = host.members.sendHolds.begin();
     let pause: number | undefined;
     const release = (): number => {
       runtime.cancel(lease);

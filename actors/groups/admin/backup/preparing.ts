@@ -1,7 +1,8 @@
 /** Before a cut, each member with stored rows takes a checkpoint. So no message from before the backup is in its log. */
 import { hasState } from '../../../../lib/member-phase.js';
 import { siblingOf } from '../../../../lib/shard-names.js';
-import type { Host, LocalMember } from '../../host/host.js';
+import type { Host } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { hasTablets } from '../../member/compaction/capturing.js';
 import { checkpointNow } from '../../member/compaction/snapshots.js';

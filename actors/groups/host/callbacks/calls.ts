@@ -5,7 +5,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Guard } from '../../queues/own-receipt.js';
 import { WouldDeadlock } from '../../errors/errors.js';
-import type { Host, LocalMember } from '../host.js';
+import type { Host } from '../host.js';
+import type { LocalMember } from '../local-member.js';
 
 /** A call of a user's function. It is open until the function has returned, or until the promise that it returned is settled. */
 interface UserCall {
@@ -15,12 +16,6 @@ interface UserCall {
 
 const calls = new AsyncLocalStorage<UserCall | undefined>();
 let callsOpen = 0;
-
-/**
- * After this many calls without a promise, the library takes a function for synchronous. Its text does not show it: `(state, message) =>
- * handle(state, message)` may await something for some messages only.
- */
-const trialCalls = 64;
 
 /** The member whose function is running, if the library takes that function for synchronous. */
 let trusted: LocalMember | undefined;
@@ -37,12 +32,7 @@ let suspects = noSuspects;
  * and runs without it. If such a function returns a promise after all, the promises that it had requested until then reject.
  */
 export function call<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
-  return isTrusted(member) ? callTrusted(member, f, a, b, ctx) : callWatched(member, f, a, b, ctx);
-}
-
-/** True if the member's functions have proved synchronous. */
-export function isTrusted({ asynchronous, returned }: LocalMember): boolean {
-  return !asynchronous && returned >= trialCalls;
+  return member.calls.isTrusted ? callTrusted(member, f, a, b, ctx) : callWatched(member, f, a, b, ctx);
 }
 
 /** A function of its own, because its closures would take memory at each trusted call. */
@@ -61,11 +51,11 @@ function callWatched<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => un
     throw error;
   }
   if (isPromise(result)) {
-    member.asynchronous ||= !member.awaitsOnlyRows;
+    member.calls.notePromise();
     result.then(close, close);
   } else {
     close();
-    member.returned += 1;
+    member.calls.noteReturn();
   }
   return result;
 }
@@ -85,7 +75,7 @@ export function callTrusted<A, B, C>(
   try {
     const result = f.call(ctx, a, b, ctx);
     if (isPromise(result)) {
-      member.asynchronous ||= !member.awaitsOnlyRows;
+      member.calls.notePromise();
       for (const refuse of suspects) refuse();
     }
     return result;
@@ -124,14 +114,22 @@ export function guard(
     : undefined;
 }
 
-const guards = new WeakMap<Host, Guard>();
+/** {@link guard} for the receipts of one node. */
+class ReceiptGuard implements Guard {
+  constructor(private readonly host: Host) {}
 
-/** {@link guard} for the receipts of a host. */
+  isOn(): boolean {
+    return trusted !== undefined || callsOpen > 0;
+  }
+
+  check(group: string, what: string, refuse: (error: Error) => void): WouldDeadlock | undefined {
+    return guard(this.host, group, what, refuse);
+  }
+}
+
+/** The guard for the receipts of a node. */
 export function guardOf(host: Host): Guard {
-  return guards.getOrInsertComputed(host, () => ({
-    isOn: () => trusted !== undefined || callsOpen > 0,
-    check: (group, what, refuse) => guard(host, group, what, refuse),
-  }));
+  return host.extensions.get(ReceiptGuard, () => new ReceiptGuard(host));
 }
 
 /** True if the caller is the member's function during a replay of the log. It has sent its messages before. */
@@ -155,9 +153,6 @@ export function isInTarget(): boolean {
   return (applyingMember()?.replica.systemState?.counters.size ?? 0) > 0;
 }
 
-/** The members that have been warned of {@link warnIfRepeated}. */
-const warned = new WeakSet<LocalMember>();
-
 /**
  * Called with each message to a group. Warns once if a replicated function sends it to another group at a replica where
  * `ctx.mine` is false: then all replicas do.
@@ -165,8 +160,7 @@ const warned = new WeakSet<LocalMember>();
 export function warnIfRepeated(target: string): void {
   const member = applyingMember();
   if (!member || member.replica.call?.mine !== false || member.group === target) return;
-  if (member.settings.kind !== 'replicated' || warned.has(member)) return;
-  warned.add(member);
+  if (member.settings.kind !== 'replicated' || !member.calls.noteDispatch()) return;
   member.log.warn(
     `the function of '${member.group}' dispatches to '${target}' at every replica, so that group gets the message ` +
       'several times. Use ctx.send, which delivers it once',

@@ -9,6 +9,7 @@ import type { Outbox } from '../../queues/receipts.js';
 import type { Requests } from '../../queues/requests.js';
 import type { Timer } from '../runtime/runtime.js';
 import type { TraceWriter } from './trace-writer.js';
+import type { Extensions } from '../runtime/extensions.js';
 
 export interface IncarnationState {
   /** `name#incarnation`. */
@@ -35,6 +36,7 @@ export interface IncarnationState {
   readonly strangers: Map<NodeId, UnknownNode>;
   /** The bytes of calls to other nodes that wait in the inbox of the core. */
   posted: number;
+  readonly extensions: Extensions;
 }
 
 /** A node that a ref names, but that is not in the domain as far as this node knows. It may be about to join. */

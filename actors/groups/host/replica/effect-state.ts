@@ -2,9 +2,7 @@
  * What one member keeps for `ctx.send` and `ctx.after` during a membership: the effects of its open call, its work as
  * the relay, and its alarm. None of it is replicated, so a successor begins without it. system-state.ts has the rest.
  */
-import type { Queue } from '../../../../lib/queue.js';
 import type { Precedent } from '../../../storage/codec/precedents.js';
-import type { Outbox, ReadMark } from '../../queues/receipts.js';
 import type { SendLog } from '../../queues/send-log.js';
 import type { PendingTimer } from '../../queues/timers.js';
 
@@ -118,33 +116,4 @@ export class Alarm {
   retryAt = -Infinity;
   /** The number of the last multicast with such a message, until it fails. */
   attempt = 0;
-}
-
-/** A call that waits for a slow target. */
-export interface HeldCall {
-  readonly bytes: number;
-  /** The client's number, if it is a request. */
-  readonly number?: number;
-  readonly isDispatch?: boolean | undefined;
-  /** Ends the wait of a caller that has no timeout. The call keeps its place. */
-  readonly expire?: ((error: Error) => void) | undefined;
-  readonly run: () => void;
-  readonly fail: (error: Error) => void;
-}
-
-/** The calls that a member holds back: see messages/backpressure.ts. They outlast a membership. */
-export interface Gate {
-  /** By caller. */
-  readonly lanes: Map<string, Queue<HeldCall>>;
-  ownBytes: number;
-  /** The number of calls through the member's own ref that have gone out. */
-  admitted: number;
-  /** True while a timer watches that number. */
-  isWatched?: boolean;
-  /** So many calls go next, once the multicasts of `outbox` before `mark` are applied. */
-  window: number;
-  outbox: Outbox;
-  mark: ReadMark;
-  /** Set once a group further down a chain has held the calls back. */
-  pace?: 'ready' | 'pausing';
 }

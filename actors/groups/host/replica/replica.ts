@@ -1,9 +1,10 @@
 /**
- * The state of a member during one membership in its group. A membership begins when the member joins. It ends when the
- * member is out of the group, or when its node begins a new incarnation.
+ * A member's *replica*: its copy of the group's state, and its place in the group's history, during one membership. A
+ * membership begins when the member joins. It ends when the member is out of the group, or when its node begins a new
+ * incarnation.
  *
- * Each membership has a new object (see member/lifecycle/lifecycle.ts), so that nothing of the previous one remains by mistake.
- * {@link LocalMember} holds what lasts longer: the actor, its settings and what the user has sent.
+ * Each membership has a new replica (see member/lifecycle/lifecycle.ts), so that nothing of the previous one remains by
+ * mistake. `LocalMember` holds what lasts longer: the actor, its settings and what the user has sent.
  */
 import type { Hash } from 'node:crypto';
 import type { Step } from '../../../../lib/durable/replay.js';
@@ -16,7 +17,7 @@ import { StructureTable } from '../../../storage/codec/structures.js';
 import type { TabletData } from '../../../storage/store/tablet-types.js';
 import type { Member as ViewMember, View } from '../../types/views.js';
 import type { Alarm, OpenCall, Relay, Staged } from './effect-state.js';
-import type { FailedMessages, SystemState } from './system-state.js';
+import type { FailedMessage, FailedMessages, SystemState } from './system-state.js';
 import type { Ancestry } from './merging.js';
 import type { Results } from '../../queues/results.js';
 import { KeyListings } from './key-listings.js';
@@ -28,7 +29,7 @@ export interface HistoryPoint {
   readonly position: number;
 }
 
-/** One unbroken membership of a node in a group. */
+/** The state of a member during one membership. */
 export class Replica {
   /** The actor's state. In a replicated group it is the group's state only if its phase says so. */
   state: unknown;
@@ -38,28 +39,15 @@ export class Replica {
   /** The replicated timers, outbox and counters; undefined until the group needs them. */
   systemState: SystemState | undefined;
   failed: FailedMessages | undefined;
-  /** The dispatches of `ctx.send` that wait until their cause is durable; undefined before the first send to an actor. */
-  tellings: [position: number, tell: () => void][] | undefined;
-  /** The timer that has fired last. */
-  fired: PendingTimer | undefined;
-  /** The number of the last send before this view, by target. */
-  inherited: ReadonlyMap<string, number> | undefined;
-  /** The group further down a chain whose sends pile up, by this view's last marker. */
-  heldBy: string | undefined;
   /** The context of the call of the user's function that has not ended yet. */
   call: (OpenCall & { readonly mine: boolean }) | undefined;
   /** What that call has asked for with `ctx.send`, `ctx.after` and `ctx.cancel`. */
   staged: Staged | undefined;
-  relay: Relay | undefined;
-  alarm: Alarm | undefined;
-  /** Undefined until the member prepares to leave. */
-  leaveProbes: LeaveProbes | undefined;
-  /** The position of the last marker, and the counts of timers and sends there: see member/composing/warnings.ts. */
-  atMarker: readonly [position: number, counts: string] | undefined;
-  /** Set from the first chunk of a transfer or snapshot until the chunk with which the user's state begins. */
-  pages: (Pick<Replica, 'systemState' | 'failed'> & { push(chunk: Uint8Array): void }) | undefined;
-  /** With a trace: the hash of those chunks so far. */
-  pagesHash: Hash | undefined;
+  readonly composing = new Composing();
+  readonly output = new HeldOutput();
+  readonly arrival = new Arrival();
+  /** What a background check has found wrong with the state: see member/transfer/state-checks.ts. */
+  unsendable: string | undefined;
   /** Only a group of shards has any. */
   readonly listings = new KeyListings();
   /** True if the group's state began as the initial state of this member. */
@@ -72,10 +60,6 @@ export class Replica {
   hasMessages = false;
   /** The position of the last delivery. */
   position = 0;
-  /** In a durable group: the point up to which all members have the history on disk. */
-  onDisks: HistoryPoint | undefined;
-  /** The reads under a lease that have seen a later point, the oldest first: see member/answering/held-reads.ts. */
-  heldReads: { readonly seen: HistoryPoint; readonly done: Deferred }[] | undefined;
   /** The latest time among the deliveries. */
   time = 0;
   view: View | undefined;
@@ -84,10 +68,6 @@ export class Replica {
   me: ViewMember | undefined;
   /** Bytes that the actor has consumed and not yet reported to the core. */
   consumed = 0;
-  /** Set while another member sends the state to this one. */
-  incoming: IncomingTransfer | undefined;
-  /** The tablets that belong into that state, just before its last chunk. */
-  fetched: readonly TabletData[] | undefined;
   /** The shapes of objects in the group's messages; undefined if the user gave the group a codec. */
   readonly structures: StructureTable | undefined;
   readonly comparing = new Comparing();
@@ -101,6 +81,46 @@ export class Replica {
     this.state = state;
     this.structures = hasCodec ? undefined : new StructureTable();
   }
+}
+
+/** What this replica alone keeps for `ctx.send` and `ctx.after`. See member/composing/. */
+export class Composing {
+  /** The timer that has fired last. */
+  fired: PendingTimer | undefined;
+  /** The number of the last send before this view, by target. */
+  inherited: ReadonlyMap<string, number> | undefined;
+  /** The group further down a chain whose sends pile up, by this view's last marker. */
+  heldBy: string | undefined;
+  relay: Relay | undefined;
+  alarm: Alarm | undefined;
+  /** The failed messages that this replica has sent again for an operator: see admin/failed-messages.ts. */
+  retried: WeakSet<FailedMessage> | undefined;
+  /** Undefined until the member prepares to leave. */
+  leaveProbes: LeaveProbes | undefined;
+  /** The position of the last marker, and the counts of timers and sends there: see member/composing/warnings.ts. */
+  atMarker: readonly [position: number, counts: string] | undefined;
+}
+
+/** What a durable replica holds back until all members have its cause on disk: see member/answering/output-commit.ts. */
+export class HeldOutput {
+  /** In a durable group: the point up to which all members have the history on disk. */
+  onDisks: HistoryPoint | undefined;
+  /** The reads under a lease that have seen a later point, the oldest first: see member/answering/held-reads.ts. */
+  heldReads: { readonly seen: HistoryPoint; readonly done: Deferred }[] | undefined;
+  /** The dispatches of `ctx.send` that wait until their cause is durable; undefined before the first send to an actor. */
+  tellings: [position: number, tell: () => void][] | undefined;
+}
+
+/** The state on its way into this replica, from a donor or from a snapshot: see member/transfer/joiner.ts. */
+export class Arrival {
+  /** Set from the first chunk of a transfer or snapshot until the chunk with which the user's state begins. */
+  pages: (Pick<Replica, 'systemState' | 'failed'> & { push(chunk: Uint8Array): void }) | undefined;
+  /** With a trace: the hash of those chunks so far. */
+  pagesHash: Hash | undefined;
+  /** Set while another member sends the state to this one. */
+  incoming: IncomingTransfer | undefined;
+  /** The tablets that belong into that state, just before its last chunk. */
+  fetched: readonly TabletData[] | undefined;
 }
 
 /** A transfer of the group's state from another member to this one. */
@@ -179,7 +199,8 @@ export class Omissions {
   readonly toTell = new Map<string, SaidVerdict>();
   /** True while a message with verdicts is under way. The next one waits for it. */
   isTelling = false;
-  readonly polls = new Map<string, MemberPoll<OmissionVerdict>>();
+  /** Each with the view in which its multicast was delivered. */
+  readonly polls = new Map<string, MemberPoll<OmissionVerdict> & { readonly view: number }>();
   /** The last FIFO multicast from each sender that this member has handled, by the sender's rank in the view. */
   fifoDone: number[] = [];
   /** FIFO multicasts that others have a verdict on, but that have not arrived here; with their view. */

@@ -10,7 +10,8 @@ import { hasState } from '../../../../lib/member-phase.js';
 import type { ObserverIdentity } from '../../../../lib/state/options.js';
 import type { ShownTable, SummaryTable } from '../../types/summary.js';
 import { mayEnter } from '../callbacks/authorizing.js';
-import type { Host, LocalMember } from '../host.js';
+import type { Host } from '../host.js';
+import type { LocalMember } from '../local-member.js';
 import { textOf } from '../logging/logging.js';
 import { type PendingReport, readPendingReport } from './pending-report.js';
 import { sumOfReports } from './shard-reports.js';
@@ -92,10 +93,10 @@ function* reportsFor(
 ): Iterable<[string, StateReport]> {
   const shards: LocalMember[] = [];
   for (const [group, member] of host.members) {
-    const hasBacklog = host.routes.get(group)?.backlog() !== undefined;
+    const hasBacklog = host.shards.routes.get(group)?.backlog() !== undefined;
     if (member.behavior.summary === undefined && !member.replica.systemState && !hasBacklog) continue;
     const rank = member.replica.view?.rank ?? Infinity;
-    if (host.routes.has(group)) {
+    if (host.shards.routes.has(group)) {
       if (rank === 0) shards.push(member);
     } else if (mayEnter(host, observerIdentity, group)) {
       const isSilent = member.sharded !== undefined && rank >= tellersMax && member.stream.status !== 'wedged';

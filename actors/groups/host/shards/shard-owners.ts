@@ -5,7 +5,7 @@ import { foldedName, ownerOfGroup } from '../../../../lib/shard-names.js';
 import type { Host } from '../host.js';
 
 /** The name of the running actors of which a group is a shard. Any other group is its own owner. */
-export function ownerAt({ routes, members, incarnation }: Host, group: string): string {
+export function ownerAt({ members, incarnation, shards: { routes } }: Host, group: string): string {
   const route = routes.get(group);
   if (route) return route.address.name;
   if (members.has(group)) return group;

@@ -7,8 +7,14 @@ import type { Host } from '../host.js';
 /** A program gets so many milliseconds for its spawns. */
 const graceMillis = 5000;
 
-/** What a node has found at its last look, and whether the next is due. */
-const findings = new WeakMap<Host, { missing: string[]; reported: string[]; isDue: boolean }>();
+/** What a node has found at its last look. It is an extension of the node. */
+class Findings {
+  missing: string[] = [];
+  /** What two looks in a row have missed. The log has told of it. */
+  reported: string[] = [];
+  /** True while a timer waits for the next look. */
+  isDue = false;
+}
 
 /** The names of the stored types without a placement, by the entries of a ledger. */
 export function unplacedIn(entries: ReadonlySet<string>, groups: Config['groups'] | undefined): string[] {
@@ -24,7 +30,13 @@ export function unspawnedText(name: string): string {
 }
 
 /** A program that is refused does spawn its type, so it gets no advice to delete that. */
-function unspawnedNow({ incarnation, domain, refusals }: Host): string[] {
+function unspawnedNow({
+  incarnation,
+  domain,
+  members: {
+    incidents: { refusals },
+  },
+}: Host): string[] {
   const entries = [...(incarnation.core?.membership.ledger.groupRecords.keys() ?? [])];
   const unrefused = new Set(entries.filter((entry) => !refusals.has(ownerOfGroup(entry))));
   return unplacedIn(unrefused, domain.value?.groups).map(unspawnedText);
@@ -32,13 +44,13 @@ function unspawnedNow({ incarnation, domain, refusals }: Host): string[] {
 
 /** Call it after each change of the domain. It logs a type that two looks in a row have missed. */
 export function watchUnspawned(host: Host): void {
-  const found = findings.get(host) ?? { missing: [], reported: [], isDue: false };
+  const found = host.extensions.get(Findings);
   if (found.isDue || !host.disk || !host.incarnation.core?.membership.ledger.groupRecords.size) return;
-  findings.set(host, found);
   found.isDue = true;
   const look = (): void => {
     const { core } = host.incarnation;
-    const maySpawn = host.phase === 'running' && !host.isFinishing && core?.quorate && core.membership.complete;
+    const maySpawn =
+      host.life.phase === 'running' && !host.life.isFinishing && core?.quorate && core.membership.complete;
     const missing = maySpawn ? unspawnedNow(host) : [];
     const reported = missing.filter((text) => found.missing.includes(text));
     for (const text of reported) if (!found.reported.includes(text)) host.log.warn(text);
@@ -50,5 +62,5 @@ export function watchUnspawned(host: Host): void {
 
 /** What this node has logged, as far as it is still true. */
 export function unspawnedAt(host: Host): string[] {
-  return findings.get(host)?.reported.filter((text) => unspawnedNow(host).includes(text)) ?? [];
+  return host.extensions.get(Findings).reported.filter((text) => unspawnedNow(host).includes(text));
 }

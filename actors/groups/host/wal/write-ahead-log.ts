@@ -19,6 +19,7 @@ import type { DiskWatch } from './disk-watch.js';
 import type { Borrowing } from '../../../storage/store/row-transfers.js';
 import type { IncarnationState } from '../incarnation/incarnation-state.js';
 import { versionAt } from './log-versions.js';
+import type { FileLock } from '../../../storage/disk/file-system.js';
 
 /** The open folder and WALs of a node with the option `directory`. */
 export interface Disk {
@@ -33,6 +34,10 @@ export interface Disk {
   readonly wals: Map<string, WriteAheadLog>;
   /** The running and waiting scans of the directory: see member/durable/scans.ts. */
   readonly scans: Scan[];
+  /** The end of the last sweep for the logs of deleted groups. One runs at a time: see member/durable/dead-logs.ts. */
+  lastSweep: Promise<unknown>;
+  /** The directory's lock, while the node bootstraps a domain and has not written that yet. */
+  directoryClaim?: FileLock | undefined;
 }
 
 /** A group's request to scan the directory for its logs. */

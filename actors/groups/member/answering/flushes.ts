@@ -9,36 +9,14 @@
  */
 import type { ViewInfo } from '../../../../lib/events.js';
 import type { NodeId } from '../../../../lib/ids.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { FlushAccount } from '../../host/member-parts/flushes.js';
 import type { Deferred } from '../../queues/deferred.js';
 import type { Outbox } from '../../queues/receipts.js';
 import { FlushFailed } from '../../errors/errors.js';
 
-/** A loss. Only flushes with a token above `after` cover it. */
-interface Loss {
-  readonly why: string;
-  readonly after: number;
-}
-
-/** What the flushes of a member have to know. */
-interface Account {
-  /** What the end of a membership has lost, unless a flush has reported it. */
-  loss?: Loss | undefined;
-  /** The same for dropped dispatches. */
-  drop?: Loss | undefined;
-  /** The last multicast that a flush covers. `isRejected`: that flush has ended with its membership. */
-  covered?: { readonly outbox: Outbox; readonly last: number; isRejected: boolean } | undefined;
-  /** The last view of a membership that has ended with its node's incarnation, until the member is back. */
-  view?: ViewInfo | undefined;
-  /** The other members of which it had delivered messages that were not stable. */
-  unsettled?: readonly NodeId[] | undefined;
-}
-
-/** Most members never flush and never lose anything, and a node may have thousands. */
-const accounts = new WeakMap<LocalMember, Account>();
-
-function accountOf(member: LocalMember): Account {
-  return accounts.getOrInsertComputed(member, () => ({}));
+function accountOf({ flushes }: LocalMember): FlushAccount {
+  return (flushes.account ??= {});
 }
 
 /** The token of the last flush. Tokens are unique in the process. */
@@ -49,20 +27,20 @@ export function beginFlush(member: LocalMember, done: Deferred): number | undefi
   const token = ++flushesBegun;
   if (reportLoss(member, token, done)) return undefined;
   accountOf(member).covered = { outbox: member.outbox, last: member.outbox.last, isRejected: false };
-  member.flushes.set(token, done);
+  member.flushes.pending.set(token, done);
   return token;
 }
 
 /** The group says that all before this flush is stable, as far as it is part of the present membership. */
 export function settleFlush(member: LocalMember, token: number): void {
-  const done = member.flushes.get(token);
-  member.flushes.delete(token);
+  const done = member.flushes.pending.get(token);
+  member.flushes.pending.delete(token);
   if (done && !reportLoss(member, token, done)) done.resolve();
 }
 
 /** Rejects the flush, and all others under way, if it covers a loss. True if it does. */
 function reportLoss(member: LocalMember, token: number, done: Deferred): boolean {
-  const account = accounts.get(member);
+  const { account } = member.flushes;
   const losses = [account?.loss, account?.drop].filter((each) => each && each.after < token);
   const [loss] = losses;
   if (!account || !loss) return false;
@@ -73,9 +51,9 @@ function reportLoss(member: LocalMember, token: number, done: Deferred): boolean
     if (losses.includes(account.drop)) account.drop = undefined;
   });
   done.reject(error);
-  for (const [other, flush] of member.flushes) {
+  for (const [other, flush] of member.flushes.pending) {
     if (other <= loss.after) continue;
-    member.flushes.delete(other);
+    member.flushes.pending.delete(other);
     flush.reject(error);
   }
   return true;
@@ -104,17 +82,18 @@ export function noteUnsettled(member: LocalMember, senders: readonly NodeId[]): 
 export function noteAway(member: LocalMember): void {
   const { viewInfo, position } = member.replica;
   // in a component, the merge brings everything back
-  if (viewInfo && !member.merging && (position > 0 || member.order !== 'total')) accountOf(member).view = viewInfo;
+  if (viewInfo && !member.merging && (position > 0 || member.settings.order !== 'total'))
+    accountOf(member).view = viewInfo;
 }
 
 /** The member bootstraps its group with the initial state, although it had another before. */
 export function noteBegunAnew(member: LocalMember): void {
-  if (accounts.get(member)?.view) noteLoss(member, 'its node was excluded, and the group has begun anew');
+  if (member.flushes.account?.view) noteLoss(member, 'its node was excluded, and the group has begun anew');
 }
 
 /** The member has the first view of a membership. Checks whether that continues what it had before. */
 export function noteBack(member: LocalMember, view: ViewInfo): void {
-  const account = accounts.get(member);
+  const { account } = member.flushes;
   if (!account) return;
   const { view: former, unsettled = [] } = account;
   // a bootstrapper has kept its state, or has noted the loss
@@ -131,21 +110,21 @@ export function noteBack(member: LocalMember, view: ViewInfo): void {
 
 /** Rejects all flushes, held ones too: the member is gone, or its node has begun a new incarnation. */
 export function endFlushes(member: LocalMember, why: Error): void {
-  for (const flush of member.flushes.values()) flush.reject(why);
-  if (member.flushes.size > 0) noteRejected(member);
-  member.flushes.clear();
+  for (const flush of member.flushes.pending.values()) flush.reject(why);
+  if (member.flushes.pending.size > 0) noteRejected(member);
+  member.flushes.pending.clear();
 }
 
 /** Rejects the flushes that the core knows of. Those that the member still holds back count from its next membership. */
 export function endToldFlushes(member: LocalMember, why: Error): void {
-  if (member.flushes.size === 0) return;
-  const held = new Set(member.held.flatMap((event) => (event.kind === 'flush' ? [event.token] : [])));
-  for (const [token, flush] of member.flushes) {
+  if (member.flushes.pending.size === 0) return;
+  const held = new Set(member.sending.held.flatMap((event) => (event.kind === 'flush' ? [event.token] : [])));
+  for (const [token, flush] of member.flushes.pending) {
     if (held.has(token)) continue;
-    member.flushes.delete(token);
+    member.flushes.pending.delete(token);
     flush.reject(why);
   }
-  if (member.flushes.size === 0) noteRejected(member);
+  if (member.flushes.pending.size === 0) noteRejected(member);
 }
 
 /** The last flush has said that all before it may be lost. Unless the member has sent more, no other needs to. */

@@ -2,7 +2,7 @@
  * Holds the results of reads under a lease until all members have what they show on disk (N6). A durable group resumes
  * from the log of any member of its last view, so until then a crash of the others can take that state back.
  */
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { HistoryPoint } from '../../host/replica/replica.js';
 import { unwatched } from '../../queues/deferred.js';
 
@@ -15,8 +15,8 @@ function covers(one: HistoryPoint, other: HistoryPoint): boolean {
 export function whenOnDisks({ replica }: LocalMember): Promise<void> | undefined {
   // a state that has just arrived or been replayed may lack its first view, which then covers it
   const seen = { view: replica.viewInfo?.id ?? 0, position: replica.position };
-  if (replica.onDisks && covers(replica.onDisks, seen)) return undefined;
-  const reads = (replica.heldReads ??= []);
+  if (replica.output.onDisks && covers(replica.output.onDisks, seen)) return undefined;
+  const reads = (replica.output.heldReads ??= []);
   const last = reads.at(-1);
   if (last && covers(last.seen, seen)) return last.done.promise;
   const done = unwatched();
@@ -26,13 +26,13 @@ export function whenOnDisks({ replica }: LocalMember): Promise<void> | undefined
 
 /** Called when all members have everything up to this point on disk. */
 export function releaseReads({ replica }: LocalMember, onDisks: HistoryPoint): void {
-  replica.onDisks = onDisks;
-  const reads = replica.heldReads;
+  replica.output.onDisks = onDisks;
+  const reads = replica.output.heldReads;
   const released = reads?.splice(0, reads.findLastIndex(({ seen }) => covers(onDisks, seen)) + 1);
   for (const { done } of released ?? []) done.resolve();
 }
 
 /** Called when the membership ends. It will never hear whether these states have reached the disks. */
 export function failHeldReads({ replica }: LocalMember, why: Error): void {
-  for (const { done } of replica.heldReads?.splice(0) ?? []) done.reject(why);
+  for (const { done } of replica.output.heldReads?.splice(0) ?? []) done.reject(why);
 }

@@ -4,21 +4,20 @@
 import { hasReached, placed, type ReadIndex } from '../../../../lib/group/leased-reads.js';
 import { wedgedFor } from '../../../../lib/inspection/inspect.js';
 import { hasState } from '../../../../lib/member-phase.js';
-import type { LocalMember, Waiter } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { Waiter } from '../../host/member-parts/reads.js';
 import { sentBefore } from '../../queues/receipts.js';
 
 /** Runs the reads that need not wait any more. */
 export function answerReads(member: LocalMember): void {
-  if (member.waiters.length === 0 || !hasState(member)) return;
+  if (member.reads.waiting.length === 0 || !hasState(member)) return;
   // until the merge, the state lacks what this member has seen in its component
   if (member.merging && member.merging.carried.length > 0) return;
-  const waiters = member.waiters;
-  member.waiters = [];
-  for (const waiter of waiters) {
+  for (const waiter of member.reads.takeAll()) {
     if (waiter.index?.held) place(member, waiter, waiter.index);
     const isThere = (!waiter.isHeld && sentBefore(waiter.outbox, waiter.mark)) || (waiter.isLocal && isWedged(member));
     if (member.mailbox.applied >= waiter.enqueued && isThere && isAtIndex(member, waiter)) waiter.run();
-    else member.waiters.push(waiter);
+    else member.reads.add(waiter);
   }
 }
 

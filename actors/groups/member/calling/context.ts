@@ -6,7 +6,7 @@ import { type ActorPath, dispatch, type Logger, Nobody, type Ref } from 'nact';
 import type { RequestHead, Delivery, ViewInfo } from '../../../../lib/events.js';
 import { nameOf } from '../../../../lib/ids.js';
 import { copyOfValue } from '../../../storage/codec/copying.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { type NactRef, outside } from '../../host/nact/nact-internals.js';
 import { encodedReply, sendReply } from '../../messages/replies.js';
 import type { Client, Context } from '../../types/context.js';

@@ -3,7 +3,7 @@ import { copyOfValue } from '../../../storage/codec/copying.js';
 import { sizeOf } from '../../../storage/codec/snapshot.js';
 import { ifPossible } from '../../../storage/disk/failures.js';
 import { isPromise } from '../../host/callbacks/calls.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 
 /**
  * A larger state from an `initialStateFunc` is not copied, because the copy would hold up the process. Such a state is

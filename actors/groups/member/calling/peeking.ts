@@ -5,7 +5,7 @@ import { kindOf, kindSent } from '../../../storage/codec/internal.js';
 import { prefixBytes } from '../../../storage/codec/send-batch.js';
 import { messageAt } from '../../../storage/codec/trace-context.js';
 import { decodePart } from '../../../storage/codec/values.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { decodePayload, isInternal } from '../../messages/payload.js';
 
 /** So much is decoded at a time. */

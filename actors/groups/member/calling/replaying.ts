@@ -2,7 +2,7 @@
 import { must } from '../../../../lib/assert.js';
 import type { Delivery, ViewInfo } from '../../../../lib/events.js';
 import { call, isPromise } from '../../host/callbacks/calls.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { decodePayload, isInternal, takeInternal } from '../../messages/payload.js';
 import { kindHold, kindOf } from '../../../storage/codec/internal.js';
 import { endCall, enterView } from '../composing/effects.js';

@@ -6,7 +6,7 @@
  * There is one exception: a state that may begin as `undefined` may become `undefined` again.
  */
 import type { Delivery } from '../../../../lib/events.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { logFieldsOf } from '../../host/registry.js';
 import type { CommonProps } from '../../types/props.js';
 import { brief, placeOf } from './fault-log.js';
@@ -28,7 +28,7 @@ export function stateWithout(member: LocalMember, item: Delivery, message: unkno
   const { settings, behavior, replica, host, group, ref } = member;
   const { state } = replica;
   if (state === undefined || settings.kind === 'plain') return undefined;
-  const count = ++member.returnedNothing;
+  const count = member.calls.countReturnedNothing();
   const { mayBeUndefined } = behavior;
   // logs only when the count has doubled, because the function may return nothing for every message
   if (mayBeUndefined ? count === 1 : (count & (count - 1)) === 0) {

@@ -1,13 +1,13 @@
 /** Copies a stored state for a snapshot. The rows' values are shared with the copy, so that is quick. */
 import { CheckpointState } from '../../host/wal/checkpoint-state.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { append, type WriteAheadLog, type OpenLog } from '../../host/wal/write-ahead-log.js';
 import { copyWith, isStored, servedTablets } from '../../../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../../../storage/store/tablet-types.js';
 
 /** True if the member's state has tablets. Only a shard's can: any other state is the user's. */
 export function hasTablets({ isDurable, host, group, replica }: LocalMember): boolean {
-  return isDurable && host.routes.has(group) && isStored(replica.state);
+  return isDurable && host.shards.routes.has(group) && isStored(replica.state);
 }
 
 /** Names the state's volumes in the draft, and returns the copy to encode. Notes what to flush. Throws `DiskFailed`. */
@@ -16,7 +16,7 @@ export function captureState({ host, replica }: LocalMember, wal: WriteAheadLog,
   const checkpoints = (wal.checkpoints ??= new CheckpointState());
   const captured = new Map<TabletData, TabletData>();
   const copy = copyWith(state, (data) => {
-    const capture = host.tablets.open(data).capture();
+    const capture = host.shards.tablets.open(data).capture();
     captured.set(data, capture);
     return capture;
   });
@@ -25,7 +25,7 @@ export function captureState({ host, replica }: LocalMember, wal: WriteAheadLog,
   );
   host.disk?.stores.noteDraft(draft.writer, volumes);
   append(draft, { kind: 'volumes', volumes });
-  for (const data of checkpoints.counted) if (!captured.has(data)) host.tablets.release(data);
+  for (const data of checkpoints.counted) if (!captured.has(data)) host.shards.tablets.release(data);
   checkpoints.counted = [...captured.keys()];
   checkpoints.isEncoding = true;
   if (checkpoints.isFlushing) return copy;

@@ -7,7 +7,8 @@
 import { must } from '../../../../lib/assert.js';
 import { isSettled } from '../../../../lib/member-phase.js';
 import { familyOf } from '../../../storage/disk/names.js';
-import { type Host, type LocalMember, schedule } from '../../host/host.js';
+import type { Host } from '../../host/host.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
 import { type Capture, CheckpointState } from '../../host/wal/checkpoint-state.js';
 import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { isConverting, servedTablets, tabletsIn, totalOf } from '../../../storage/store/keeping/stored-state.js';
@@ -54,7 +55,7 @@ function keepersOf({ members }: Host): Keeper[] {
 }
 
 function dirtyBytesOf({ member: { host, replica } }: Keeper): number {
-  return totalOf(host.tablets, servedTablets(replica.state), 'dirtyBytes');
+  return totalOf(host.shards.tablets, servedTablets(replica.state), 'dirtyBytes');
 }
 
 /** Compares the node's changes with its budget. Above that, each group that has its share of them flushes. */
@@ -64,11 +65,11 @@ export function weighChanges(host: Host): void {
   for (const { checkpoints, bytes } of weighed)
     checkpoints.inheritedBytes = Math.min(checkpoints.inheritedBytes, bytes);
   const written = weighed.reduce((rest, { checkpoints }) => rest - checkpoints.inheritedBytes, total);
-  const budget = dirtyShare.flush * host.tablets.bytesMax;
+  const budget = dirtyShare.flush * host.shards.tablets.bytesMax;
   for (const { member, stores, checkpoints, bytes } of weighed) {
     const isHeavy = !stores.lacksEngine && total >= budget && bytes >= budget / weighed.length;
-    checkpoints.isSlowed = isHeavy && written >= dirtyShare.slow * host.tablets.bytesMax;
-    checkpoints.isFull = written >= host.tablets.bytesMax;
+    checkpoints.isSlowed = isHeavy && written >= dirtyShare.slow * host.shards.tablets.bytesMax;
+    checkpoints.isFull = written >= host.shards.tablets.bytesMax;
     if (!isHeavy || checkpoints.capture) continue;
     checkpoints.wantsSnapshot = true;
     checkpoints.wantsFlush = true;
@@ -151,7 +152,7 @@ function setTimer(keeper: Keeper, name: keyof CheckpointState['timers'], millis:
 /** How long a flush waits for others before it clones. Slowed writers wait about as long as the clone would take. */
 function patienceOf({ member, checkpoints }: Keeper, { tablets }: Capture): number {
   if (!checkpoints.isSlowed) return sharedMillis.most;
-  const bytes = totalOf(member.host.tablets, tablets.keys(), 'bytes');
+  const bytes = totalOf(member.host.shards.tablets, tablets.keys(), 'bytes');
   return Math.min(Math.max(sharedMillis.slowed, bytes / cloneBytesPerMilli), sharedMillis.most);
 }
 
@@ -199,6 +200,6 @@ export function endCheckpoints({ host, group }: LocalMember, wal: WriteAheadLog)
   if (!checkpoints) return;
   wal.checkpoints = undefined;
   for (const timer of Object.values(checkpoints.timers)) host.runtime.cancel(timer);
-  for (const data of checkpoints.counted) host.tablets.release(data);
+  for (const data of checkpoints.counted) host.shards.tablets.release(data);
   host.disk?.stores.sweepSoon(familyOf(group));
 }

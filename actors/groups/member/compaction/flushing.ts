@@ -5,7 +5,7 @@
  */
 import { must } from '../../../../lib/assert.js';
 import { asideEnd, familyOf } from '../../../storage/disk/names.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { Capture } from '../../host/wal/checkpoint-state.js';
 import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { servedTablets } from '../../../storage/store/keeping/stored-state.js';
@@ -41,7 +41,7 @@ export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<
   const waiting = tablets.entries();
   const run = async (): Promise<void> => {
     for (const [data, captured] of waiting) {
-      const { turn, leave } = member.host.tablets.flushRoom.enter(captured.changes, familyOf(member.group));
+      const { turn, leave } = member.host.shards.tablets.flushRoom.enter(captured.changes, familyOf(member.group));
       if (turn) await turn;
       try {
         if (wal.isOver) return;
@@ -67,7 +67,7 @@ export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<
 async function flushTablet(flush: Flush, data: TabletData, captured: TabletData, isShared: boolean): Promise<void> {
   const { member, wal, stores } = flush;
   const { base } = data;
-  const tablet = member.host.tablets.open(data);
+  const tablet = member.host.shards.tablets.open(data);
   if (base && !isShared) return tablet.flush(captured, stores.demand(base));
   const made = await stores.create(member.group, (base ?? captured).version);
   if (!made) return;

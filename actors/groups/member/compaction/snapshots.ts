@@ -9,7 +9,7 @@ import { hasState, isCurrent, isDiscarding, isLeaving } from '../../../../lib/me
 import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../../storage/codec/snapshot.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
 import { outlineOf } from '../../host/replica/system-state.js';
-import { type LocalMember, schedule } from '../../host/host.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
 import { append, type WriteAheadLog, type OpenLog } from '../../host/wal/write-ahead-log.js';
 import { nextRound } from '../../host/runtime/run-loop.js';
 import { withHeads } from '../transfer/head.js';
@@ -44,7 +44,7 @@ export function snapshotIfDue(member: LocalMember, wal: WriteAheadLog): void {
   if (!cursor || wal.draft || cursor.messages < wal.snapshotFrom) return;
   // a snapshot now would repeat the changes that are on their way into the volumes
   if (wal.checkpoints?.isFlushing && cursor.messageBytes < messageBytesMax) return;
-  const { snapshotEvery } = member;
+  const { snapshotEvery } = member.props;
   const isWorthIt = cursor.messageBytes >= cursor.snapshotBytes;
   const hasVolumes = cursor.volumes.length > 0;
   const messagesMax = hasVolumes ? storedMessagesMax : snapshotEveryDefault;

@@ -1,6 +1,6 @@
 /** Tells which volumes the members of a node need in memory. What their published logs need is read from the folder. */
 import { hasState } from '../../../../lib/member-phase.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { tabletsIn } from '../../../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../../../storage/store/tablet-types.js';
 import type { VolumeName } from '../../../storage/store/volume.js';

@@ -1,10 +1,12 @@
-/** Notes the results of a member's function, for the other replicas (rounds.ts) and for its log (logged.ts). */
+/** Notes the results of a member's function, for the other replicas (rounds.ts) and for its log (durable/replay-check.ts). */
 import { inspect } from 'node:util';
 import { hashOfBytes, hashOfText, hintsIn, mixed, type Path, type Print } from '../../../storage/codec/fingerprint.js';
 import { asContents } from '../../../../lib/contents.js';
 import type { StagedEffect } from '../../host/replica/effect-state.js';
-import type { Host, LocalMember } from '../../host/host.js';
+import type { Host } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { Comparing } from '../../host/replica/replica.js';
+import type { Runtime } from '../../host/runtime/runtime.js';
 
 /** A member keeps its last message of up to this size, since that may name keys of the state. */
 export const hintBytesMax = 4096;
@@ -47,7 +49,7 @@ export function noteKey(comparing: Comparing, position: number, key: string): vo
 
 /** What the members compare: the actors of a shard, the user's digest, or the state. Throws as `digest` does. */
 export function comparedIn({ behavior, replica: { state }, host, group }: LocalMember): unknown {
-  return host.routes.has(group)
+  return host.shards.routes.has(group)
     ? (state as { actors: unknown }).actors
     : behavior.digest
       ? behavior.digest(state)
@@ -57,18 +59,18 @@ export function comparedIn({ behavior, replica: { state }, host, group }: LocalM
 /** As {@link comparedIn}, for a repair. Only that compares a group of several shards. */
 export function allComparedIn(member: LocalMember): unknown {
   const { host, group, replica } = member;
-  const others = host.routes.has(group) && (replica.state as { others?: { actors: unknown }[] }).others;
+  const others = host.shards.routes.has(group) && (replica.state as { others?: { actors: unknown }[] }).others;
   return others ? [comparedIn(member), ...others.map(({ actors }) => actors)] : comparedIn(member);
 }
 
 /** What fingerprints of the state rest on. A deploy may change that, and leave the state as it is. */
 export function basisOf(member: LocalMember): number {
-  return isOpaque(member) ? 2 : member.behavior.digest && !member.host.routes.has(member.group) ? 1 : 0;
+  return isOpaque(member) ? 2 : member.behavior.digest && !member.host.shards.routes.has(member.group) ? 1 : 0;
 }
 
 /** True if only its `snapshot` tells which parts of a state count. */
 export function isOpaque({ behavior, host, group }: LocalMember): boolean {
-  return behavior.snapshot !== undefined && behavior.digest === undefined && !host.routes.has(group);
+  return behavior.snapshot !== undefined && behavior.digest === undefined && !host.shards.routes.has(group);
 }
 
 /** Keys at which the state has probably changed after this position, the latest first. */
@@ -84,7 +86,7 @@ export function hintsOf({ replica: { comparing } }: LocalMember, after: number):
 /** In words: the position, and the key or the part of the state. */
 export function placeOf({ host, group, replica }: LocalMember, position: number, path: Path = []): string {
   const { keys = [] } = replica.comparing;
-  const route = host.routes.get(group);
+  const route = host.shards.routes.get(group);
   const key = path[0] ?? (keys.includes(position) ? keys[keys.indexOf(position) + 1] : undefined);
   if (key === undefined) return `at position ${position}`;
   const steps = route ? [route.label(String(key))] : path;
@@ -93,18 +95,36 @@ export function placeOf({ host, group, replica }: LocalMember, position: number,
   return `of key ${route ? shown : asContents(shown)} at position ${position}`;
 }
 
-/** A token bucket for each node, which limits the work on samples. */
-export class Allowance {
-  readonly #paidUntil = new WeakMap<Host, number>();
+/** The limits on a node's work on samples. It is an extension of the node. */
+class Allowances {
+  readonly forPeers: Allowance;
+  readonly forLog: Allowance;
+
+  constructor(runtime: Runtime) {
+    this.forPeers = new Allowance(runtime);
+    this.forLog = new Allowance(runtime);
+  }
+}
+
+/** How much a node may work on the samples for other replicas, and on those for its logs. */
+export function allowancesOf({ extensions, runtime }: Host): Allowances {
+  return extensions.get(Allowances, () => new Allowances(runtime));
+}
+
+/** A token bucket, which limits the work on samples. */
+class Allowance {
+  #paidUntil = -Infinity;
+
+  constructor(private readonly runtime: Runtime) {}
 
   /** The work that the node may do now; negative if it has done too much. */
-  left(host: Host): number {
-    return workPerMilli * Math.min(1000, host.runtime.now() - (this.#paidUntil.get(host) ?? -Infinity));
+  left(): number {
+    return workPerMilli * Math.min(1000, this.runtime.now() - this.#paidUntil);
   }
 
   /** Takes fingerprints for about `least` work, or up to `most` if there is credit. True if it has taken the last. */
-  draw(host: Host, prints: Iterator<Print, void>, into: Print[], [least, most]: readonly [number, number]): boolean {
-    const left = this.left(host);
+  draw(prints: Iterator<Print, void>, into: Print[], [least, most]: readonly [number, number]): boolean {
+    const left = this.left();
     let [work, isDone] = [0, false];
     while (!isDone && work < Math.max(least, Math.min(left, most))) {
       const { value } = prints.next();
@@ -112,7 +132,7 @@ export class Allowance {
       if (value) work += 4 + value[2] + value[0].join().length / 16;
       if (value) into.push(value);
     }
-    this.#paidUntil.set(host, host.runtime.now() - Math.max(-most, left - work) / workPerMilli);
+    this.#paidUntil = this.runtime.now() - Math.max(-most, left - work) / workPerMilli;
     return isDone;
   }
 }

@@ -12,13 +12,14 @@ import { incarnationOf, nameOf, type NodeId } from '../../../../lib/ids.js';
 import { isSettled } from '../../../../lib/member-phase.js';
 import { mayBeEqual, type Path, type Print, printAt, printsOf } from '../../../storage/codec/fingerprint.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import { type LocalMember, tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { tell } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { firstMismatch, Results } from '../../queues/results.js';
-import { BackgroundCheck } from '../transfer/state-checks.js';
 import { type Message, messageIn, type Plan, type Report } from './messages.js';
-import { Allowance, basisOf, comparedIn, hintsOf, isOpaque, placeOf } from './recording.js';
+import { allowancesOf, basisOf, comparedIn, hintsOf, isOpaque, placeOf } from './recording.js';
 import { printOfWhole } from './whole.js';
+import { BackgroundCheck } from '../../host/background-check.js';
 
 /** The time between a plan and its stop, in milliseconds. It doubles while members stop at different positions. */
 const leadMillis = { least: 50, most: 1600 };
@@ -27,8 +28,11 @@ const stepsMax = 100;
 /** The user's `snapshot` may be costly: it rests so many milliseconds, and so many times as long as it has taken. */
 const snapshotRest = { millis: 10_000, factor: 50 };
 
-const allowance = new Allowance();
-const leaders = new WeakMap<ViewInfo, Leader>();
+/** This member's lead of the rounds in its present view, if it has the lead. */
+function leaderOf({ extensions, replica }: LocalMember): Leader | undefined {
+  const leader = extensions.find(Leader);
+  return leader?.view === replica.viewInfo ? leader : undefined;
+}
 
 function peersOf({ replica }: LocalMember): NodeId[] {
   return (replica.viewInfo?.members ?? []).map(({ id }) => id);
@@ -37,17 +41,18 @@ function peersOf({ replica }: LocalMember): NodeId[] {
 /** Called when a member has taken a view. A difference stays known while both replicas stay. */
 export function beginRounds(member: LocalMember, view: ViewInfo): void {
   const { comparing } = member.replica;
-  const peers = member.isCompared ? peersOf(member) : [];
+  const peers = member.props.isCompared ? peersOf(member) : [];
   comparing.stop = undefined;
-  if (member.isCompared && member.isDurable) comparing.forLog ??= new Results(view.position);
+  if (member.props.isCompared && member.isDurable) comparing.forLog ??= new Results(view.position);
   comparing.forPeers = peers.length > 1 ? new Results(view.position) : undefined;
   for (const { member: left } of view.left) comparing.differences?.delete(left.id);
-  if (comparing.forPeers && peers[0] === member.host.incarnation.id) leaders.set(view, new Leader(member, view));
+  if (comparing.forPeers && peers[0] === member.host.incarnation.id)
+    member.extensions.set(Leader, new Leader(member, view));
 }
 
 /** Called after each batch. */
-export function requestRound({ replica: { viewInfo } }: LocalMember): void {
-  if (viewInfo) leaders.get(viewInfo)?.request();
+export function requestRound(member: LocalMember): void {
+  leaderOf(member)?.request();
 }
 
 function post(member: LocalMember, to: NodeId, view: number, message: Message): void {
@@ -74,7 +79,7 @@ function take(member: LocalMember, from: NodeId, view: number, message: Message)
     if (isInView && comparing.forPeers) stopFor(member, message.plan, comparing.forPeers, answer);
     else answer({ round, ...(isInView && { results: new Results(0).take(0) }) });
   } else if (!isInView) return;
-  else if ('report' in message) leaders.get(viewInfo)?.take(from, message.report);
+  else if ('report' in message) leaderOf(member)?.take(from, message.report);
   else noteDifference(member, from, message.differs);
 }
 
@@ -93,7 +98,7 @@ function stopFor(member: LocalMember, plan: Plan, own: Results, answer: (report:
   const stop = (comparing.stop = { time, run });
   const poll = (position: number): void => {
     if (comparing.stop !== stop || member.replica !== replica || !isSettled(member)) return;
-    if (member.batch === 'none' && position === replica.position) run();
+    if (member.batch.state === 'none' && position === replica.position) run();
     else host.runtime.after(lead, poll.bind(undefined, replica.position), 'background');
   };
   poll(-1);
@@ -115,7 +120,7 @@ export function noteDifference(member: LocalMember, other: NodeId, where: string
   const why = `the replicas of '${group}' at ${[nameOf(id), nameOf(other)].sort().join(' and ')} differ in ${where}`;
   // the oldest process stays ready, so that the service does
   differences.set(other, { why, isNewer: incarnationOf(id) > incarnationOf(other) });
-  const name = host.routes.get(group)?.address.name ?? group;
+  const name = host.shards.routes.get(group)?.address.name ?? group;
   const advice =
     'Suspect a changed function or initial state first: give the actor version and previous. Or the function depends on ' +
     `more than state, message and context. Then run nact-groups repair ${name}. If they differ on purpose, say compare: false`;
@@ -140,7 +145,7 @@ class Leader {
 
   constructor(
     private readonly member: LocalMember,
-    private readonly view: ViewInfo,
+    readonly view: ViewInfo,
   ) {
     this.#check = new BackgroundCheck(member.host, () => this.#steps());
   }
@@ -197,8 +202,9 @@ class Leader {
     if (!this.#sweep) this.#sweepFrom = replica.position;
     try {
       const state = comparedIn(member);
-      allowance.draw(host, printsOf(state, hintsOf(member, this.#roundFrom)), this.#prints, [50, 2000]);
-      if (allowance.draw(host, (this.#sweep ??= printsOf(state)), this.#prints, [200, 20_000])) this.#sweep = undefined;
+      const allowance = allowancesOf(host).forPeers;
+      allowance.draw(printsOf(state, hintsOf(member, this.#roundFrom)), this.#prints, [50, 2000]);
+      if (allowance.draw((this.#sweep ??= printsOf(state)), this.#prints, [200, 20_000])) this.#sweep = undefined;
     } catch {
       // a getter has thrown, which state-checks.ts reports
       this.#sweep = undefined;

@@ -1,7 +1,7 @@
 /** The fingerprint of a whole state, in steps. */
 import { hashOfText, mixed, printsOf } from '../../../storage/codec/fingerprint.js';
 import { contentOf } from '../../../storage/codec/snapshot.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import { servedTablets } from '../../../storage/store/keeping/stored-state.js';
 import type { Summary } from '../../../storage/store/volume.js';
@@ -13,10 +13,10 @@ export async function printOfWhole(member: LocalMember): Promise<number> {
   const { behavior, replica, host } = member;
   const { scheduler } = host.runtime;
   const value = isOpaque(member) ? behavior.snapshot?.(replica.state) : allComparedIn(member);
-  const tablets = host.routes.has(member.group) ? servedTablets(replica.state) : [];
+  const tablets = host.shards.routes.has(member.group) ? servedTablets(replica.state) : [];
   const summaries: Summary[] = [];
   for (const data of tablets) {
-    const frozen = host.tablets.open(data).freeze();
+    const frozen = host.shards.tablets.open(data).freeze();
     summaries.push(await frozen.summary().finally(() => frozen.close()));
   }
   const pieces = (isOpaque(member) ? contentOf(value) : undefined) ?? [value, ...summaries].values();

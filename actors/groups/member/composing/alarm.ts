@@ -11,9 +11,9 @@ import { hasState, isSending, isSettled } from '../../../../lib/member-phase.js'
 import { internal, kindFire } from '../../../storage/codec/internal.js';
 import { messageOfThrown } from '../../../storage/codec/thrown.js';
 import { Alarm } from '../../host/replica/effect-state.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { noteOf } from '../../host/registry.js';
-import { isFenced } from '../../host/shard-route.js';
+import { isFenced } from '../../host/node-parts/shard-route.js';
 import { roomOf, send, sendInMembership } from '../../messages/sending.js';
 import { classOf } from '../../queues/receipts.js';
 import type { Deadline } from '../../types/composing.js';
@@ -39,8 +39,8 @@ export function keepTime(member: LocalMember): void {
   // most batches bring no earlier deadline, so that comes first
   const own = dueOf(member, deadlineOf(member));
   const at = replica.systemState ? Math.min(nextTimerOf(member), own) : own;
-  if (at >= (replica.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
-  const alarm = (replica.alarm ??= new Alarm());
+  if (at >= (replica.composing.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
+  const alarm = (replica.composing.alarm ??= new Alarm());
   if (alarm.sent > (outbox.deliveredByClass[classOf('total', true)] ?? 0)) return;
   setAlarm(member, alarm, at, at <= replica.time ? 0 : Math.max(waitMillisMin, at - groupTimeOf(member)));
 }
@@ -59,12 +59,12 @@ function nextTimerOf(member: LocalMember): number {
 }
 
 function dueOf({ replica }: LocalMember, own: Deadline<unknown> | undefined): number {
-  return Math.max(own?.at ?? Infinity, replica.alarm?.retryAt ?? -Infinity);
+  return Math.max(own?.at ?? Infinity, replica.composing.alarm?.retryAt ?? -Infinity);
 }
 
 /** Called when a message is left out. If it is this member's for a `deadline`, the next attempt backs off. */
 export function delayDeadline(member: LocalMember, { from, message }: Delivery): void {
-  const { alarm } = member.replica;
+  const { alarm } = member.replica.composing;
   if (alarm?.attempt !== message || from.id !== member.outbox.node) return;
   alarm.attempt = 0;
   alarm.retryAt = groupTimeOf(member) + backoff(retryMillis, backOffMillisMax, alarm.failures++);
@@ -97,7 +97,7 @@ function noteFault(member: LocalMember, what: string, error: unknown): void {
 function ring(member: LocalMember, alarm: Alarm): void {
   alarm.at = Infinity;
   // the state may be half changed; the end of the batch sets the alarm again
-  if (member.batch === 'running' || !isSettled(member) || !isSending(member)) return;
+  if (member.batch.state === 'running' || !isSettled(member) || !isSending(member)) return;
   const now = groupTimeOf(member);
   const own = deadlineOf(member);
   const at = Math.min(nextTimerOf(member), dueOf(member, own));

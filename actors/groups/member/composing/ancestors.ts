@@ -9,7 +9,7 @@ import { isGone } from '../../../../lib/member-phase.js';
 import { partIn } from '../../../../lib/shard-names.js';
 import { internal, kindProbe } from '../../../storage/codec/internal.js';
 import { packInquiry, type Precedent, precedentsMax } from '../../../storage/codec/precedents.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { Relay } from '../../host/replica/effect-state.js';
 import type { SystemState } from '../../host/replica/system-state.js';
 import { isAbsent } from './obstacles.js';
@@ -54,8 +54,8 @@ function beginRound(asking: Asking): void {
 function ask(asking: Asking, rest: readonly Precedent[]): void {
   const { member, state, ancestor, wake } = asking;
   const { host, group } = member;
-  if (member.replica.relay !== state || isGone(member) || host.phase !== 'running') return;
-  if (rest.length === 0 || isAbsent(host, ancestor) || host.routes.get(ancestor)?.refusal()) {
+  if (member.replica.composing.relay !== state || isGone(member) || host.life.phase !== 'running') return;
+  if (rest.length === 0 || isAbsent(host, ancestor) || host.shards.routes.get(ancestor)?.refusal()) {
     host.runtime.after(asking.backoff.next(), () => beginRound(asking), 'background');
     return;
   }

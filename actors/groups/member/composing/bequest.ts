@@ -5,7 +5,7 @@ import { prefixBytes } from '../../../storage/codec/send-batch.js';
 import { messageAt } from '../../../storage/codec/trace-context.js';
 import { decodePart } from '../../../storage/codec/values.js';
 import { ifPossible } from '../../../storage/disk/failures.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import {
   addCounter,
   addFailed,

@@ -1,5 +1,5 @@
 /** Tells `explain`, the metrics and the inspector about pending timers and unconfirmed sends. */
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { type PendingReport, targetsMax } from '../../host/reports/pending-report.js';
 import type { Explanation, PendingSends, PendingTimers } from '../../types/domain.js';
 import { groupTimeOf } from './group-time.js';
@@ -21,14 +21,14 @@ export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'se
     ...(timers && { timers }),
     ...(sends.length > 0 && { sends }),
     ...(failed.count + dropped > 0 && { failed }),
-    ...member.host.routes.get(member.group)?.backlog()?.pending(),
+    ...member.host.shards.routes.get(member.group)?.backlog()?.pending(),
   };
 }
 
 /** The same for observers. Undefined if the group has never had a timer or a send, and its layer keeps none. */
 export function reportOf(member: LocalMember): PendingReport | undefined {
   const { systemState, view } = member.replica;
-  const backlog = member.host.routes.get(member.group)?.backlog();
+  const backlog = member.host.shards.routes.get(member.group)?.backlog();
   if (!systemState && !backlog) return undefined;
   const { timers, inbox, failed, sends: unconfirmed = [] } = pendingOf(member);
   const retries = (backlog?.retries() ?? []).map(({ title, bytes, why }) => ({ target: title, count: 1, bytes, why }));
@@ -61,7 +61,8 @@ function timersOf(member: LocalMember): PendingTimers | undefined {
 
 /** The group's unconfirmed sends, the target with the most first. */
 export function sendsOf(member: LocalMember): PendingSends[] {
-  const { systemState, relay } = member.replica;
+  const { systemState } = member.replica;
+  const { relay } = member.replica.composing;
   const all = [...(systemState?.outboxes ?? [])].map(([target, logs]): PendingSends => {
     const link = logs[0] && relay?.links.get(logs[0]);
     const waited = link ? member.host.runtime.now() - link.since : 0;

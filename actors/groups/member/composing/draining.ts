@@ -5,7 +5,7 @@ import { partIn } from '../../../../lib/shard-names.js';
 import { internal, kindProbe } from '../../../storage/codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../../../storage/codec/send-batch.js';
 import { counterKey, hasPending } from '../../host/replica/system-state.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { hold, ownCaller, ownHeld } from '../../messages/backpressure.js';
 import { markSent, sentBefore } from '../../queues/receipts.js';
 import type { SendLog } from '../../queues/send-log.js';
@@ -19,12 +19,12 @@ const pollMillis = 5;
 const probeMillis = 1000;
 
 function probesOf({ replica }: LocalMember): LeaveProbes {
-  return (replica.leaveProbes ??= new LeaveProbes());
+  return (replica.composing.leaveProbes ??= new LeaveProbes());
 }
 
 /** True if the member leaves, and may yet send to a single actor. No other replica would do that for it. */
 function mayStillTell(member: LocalMember): boolean {
-  return isLeaving(member) && member.replica.tellings !== undefined;
+  return isLeaving(member) && member.replica.output.tellings !== undefined;
 }
 
 /** True once a replica has answered whose node had not begun to leave. So two nodes never count on each other. */
@@ -56,12 +56,13 @@ function ask(member: LocalMember, group: string, body: readonly number[], take: 
  * Undefined if there is nothing to wait for. Calls `stepped` whenever the end has come closer.
  */
 export function untilConfirmed(member: LocalMember, stepped: () => void): Promise<void> | undefined {
-  const { replica, host, settings, order, merging } = member;
+  const { replica, host, settings, merging } = member;
+  const { order } = member.settings;
   if (settings.kind === 'plain' || order !== 'total' || merging) return undefined;
   const stages = remaining(member);
   let last: number | undefined;
   const isDone = (): boolean => {
-    if (member.replica !== replica || host.phase !== 'running') return true;
+    if (member.replica !== replica || host.life.phase !== 'running') return true;
     if (!isJoined(member) && !mayStillTell(member)) return true;
     const { core } = host.incarnation;
     const group = core?.groups.get(member.group);

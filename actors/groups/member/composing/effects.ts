@@ -21,7 +21,8 @@ import { contextIfFits } from '../../../storage/codec/trace-context.js';
 import { encodeValue } from '../../../storage/codec/values.js';
 import type { Staged, StagedEffect } from '../../host/replica/effect-state.js';
 import { followView, outboxSharesOf, SystemState, unnumbered } from '../../host/replica/system-state.js';
-import type { Host, LocalMember } from '../../host/host.js';
+import type { Host } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { checkKeys } from '../../host/options/options.js';
 import { traceContextOf } from '../../messages/payload.js';
 import { groupBehind, isActor } from '../../messages/references.js';
@@ -58,7 +59,8 @@ export function stagedFor(
 
 function obstacleTo(member: LocalMember, ctx: object, isDirect: boolean): string | undefined {
   if (member.settings.kind === 'plain') return 'its members have no common state; spawn it with spawnReplicated';
-  if (member.order !== 'total') return `its replicas may differ in the order '${member.order}'; use the order 'total'`;
+  if (member.settings.order !== 'total')
+    return `its replicas may differ in the order '${member.settings.order}'; use the order 'total'`;
   if (member.merging) return "with whenCut: 'both' each side of a partition would do it again; remove that prop";
   if (isDirect) return 'onDirect runs at one replica only; multicast a message, and make the call in the function';
   if (member.replica.call !== ctx) return 'the call that got this context has ended; make it before you return';
@@ -79,9 +81,9 @@ export function systemStateOf({ replica }: LocalMember): SystemState {
 export function enterView(member: LocalMember, info: ViewInfo): void {
   if (!member.replica.systemState) return;
   followView(member.replica.systemState, info);
-  member.replica.inherited = new Map(member.replica.systemState.numbers);
+  member.replica.composing.inherited = new Map(member.replica.systemState.numbers);
   // the relay of this view says it anew
-  member.replica.heldBy = undefined;
+  member.replica.composing.heldBy = undefined;
   traceEntered(member, info);
 }
 
@@ -164,7 +166,7 @@ function isSendTarget(to: unknown): to is SendTarget<unknown> {
  * replica that has no telemetry, or replays its log, passes on the context of the cause.
  */
 function inTrace({ host }: LocalMember, target: string, message: Uint8Array, cause: Delivery | undefined): Uint8Array {
-  const span = host.tracing?.begin(target, 'send');
+  const span = host.observers.tracing?.begin(target, 'send');
   span?.end();
   const context = span?.context ?? (cause && traceContextOf(cause));
   return context ? contextIfFits(context, message, Infinity) : message;

@@ -11,7 +11,7 @@ import { internal, kindFire, kindMessage, kindOf, kindSent, unguarded } from '..
 import { messageAt } from '../../../storage/codec/trace-context.js';
 import { encodeValue } from '../../../storage/codec/values.js';
 import { addFailed, FailedMessages } from '../../host/replica/system-state.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { noteOf } from '../../host/registry.js';
 import { decodePayload } from '../../messages/payload.js';
 
@@ -20,7 +20,7 @@ export function keepIfStopped(member: LocalMember, item: Delivery): boolean {
   const { replica, group } = member;
   const why = replica.staged?.overflow;
   if (why === undefined) return false;
-  if (kindOf(item.payload) === kindFire && replica.fired?.every) {
+  if (kindOf(item.payload) === kindFire && replica.composing.fired?.every) {
     if (!replica.isRecovering) noteOf(member, 'error', 'tick', `'${group}' leaves out a tick that met ${why}`);
     return false;
   }
@@ -44,7 +44,8 @@ export function keepIfStopped(member: LocalMember, item: Delivery): boolean {
 
 /** A payload that brings the same message in any later view. The function may have changed the one that it has got. */
 function payloadOf(member: LocalMember, item: Delivery): Uint8Array {
-  const { structures, fired } = member.replica;
+  const { structures } = member.replica;
+  const { fired } = member.replica.composing;
   const { payload } = item;
   if (kindOf(payload) === kindSent) return payload;
   if (kindOf(payload) === kindFire && fired)

@@ -1,6 +1,6 @@
 /** A group's time between its messages, by which `ctx.time` will go on. */
 import { clockOffsetIn } from '../../host/clock.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 
 /** The time that a multicast of this member would get now. */
 export function groupTimeOf(member: LocalMember): number {

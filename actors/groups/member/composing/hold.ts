@@ -5,7 +5,7 @@
 import type { Delivery } from '../../../../lib/events.js';
 import { bodyOf } from '../../../storage/codec/internal.js';
 import { timeUnder } from './held.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { unnumbered, type SystemState } from '../../host/replica/system-state.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer } from '../../queues/timers.js';

@@ -1,7 +1,7 @@
 /** What keeps a group's sends from leaving for a target. */
 import type { Config } from '../../../../lib/membership/configuration.js';
 import type { Replica } from '../../host/replica/replica.js';
-import { groupHolding, type Whereabouts } from '../../host/shard-route.js';
+import { groupHolding, type Whereabouts } from '../../host/node-parts/shard-route.js';
 
 /** What a host knows of its domain's groups. */
 interface KnownGroups extends Whereabouts {
@@ -12,7 +12,7 @@ interface KnownGroups extends Whereabouts {
 /** A member, as the source of sends. */
 interface Source {
   readonly host: KnownGroups;
-  readonly replica: Pick<Replica, 'systemState' | 'relay'>;
+  readonly replica: Pick<Replica, 'systemState' | 'composing'>;
 }
 
 /** The group to which this node transmits the sends for an address now (rule M13). */
@@ -23,11 +23,19 @@ export function holderOf(host: Whereabouts, address: string): string {
 /** True if no group with a member holds an address, and no split is about to make one. */
 export function isAbsent(host: KnownGroups, address: string): boolean {
   const members = host.domain.value?.groups.get(holderOf(host, address))?.members.length ?? 0;
-  return members === 0 && host.routes.get(address)?.isSplittingOff() !== true;
+  return members === 0 && host.shards.routes.get(address)?.isSplittingOff() !== true;
 }
 
 /** The ancestors whose earlier sends to a target may be unconfirmed (rule M14). */
-function ancestorsBefore({ replica: { systemState, relay } }: Source, target: string): string[] {
+function ancestorsBefore(
+  {
+    replica: {
+      systemState,
+      composing: { relay },
+    },
+  }: Source,
+  target: string,
+): string[] {
   const precedents = systemState?.precedents.get(target) ?? [];
   return precedents.filter((each) => !relay?.cleared.has(each)).map(([, source]) => source);
 }
@@ -36,7 +44,9 @@ function ancestorsBefore({ replica: { systemState, relay } }: Source, target: st
 export function absenceOf(member: Source, target: string): string | undefined {
   const { host } = member;
   if (isAbsent(host, target)) return `no node of domain '${host.options.domain}' has a member of it`;
-  const lost = ancestorsBefore(member, target).find((each) => isAbsent(host, each) || host.routes.get(each)?.refusal());
+  const lost = ancestorsBefore(member, target).find(
+    (each) => isAbsent(host, each) || host.shards.routes.get(each)?.refusal(),
+  );
   return lost && `${behind(lost)}, and that group is lost: start one of its holders, or give it up`;
 }
 

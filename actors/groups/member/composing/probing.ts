@@ -8,7 +8,7 @@ import { isGone } from '../../../../lib/member-phase.js';
 import { internal, kindProbe } from '../../../storage/codec/internal.js';
 import { probeAnswers } from '../../../storage/codec/send-batch.js';
 import type { Relay } from '../../host/replica/effect-state.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { isAbsent } from './obstacles.js';
 import { relayRequest } from './transmitting.js';
 
@@ -18,9 +18,9 @@ const pauseMillisMax = 250;
 /** Probes `state.suspect`, and keeps `state.heldBy` up to date. Calls `wake` after each answer. */
 export function probe(member: LocalMember, state: Relay, wake: () => void, pause = 2): void {
   const { suspect } = state;
-  if (suspect === undefined || member.replica.relay !== state || member.host.phase !== 'running') return;
+  if (suspect === undefined || member.replica.composing.relay !== state || member.host.life.phase !== 'running') return;
   relayRequest(member, suspect, internal(kindProbe, new Uint8Array(0)), ({ outcome, why }) => {
-    if (member.replica.relay !== state || isGone(member)) return;
+    if (member.replica.composing.relay !== state || isGone(member)) return;
     if (why === probeAnswers.backlogged) state.heldBy = suspect;
     else if (outcome !== 'timeout' || isAbsent(member.host, suspect)) state.heldBy = state.suspect = undefined;
     const again = () => probe(member, state, wake, doubled(pause, pauseMillisMax));

@@ -24,7 +24,8 @@ import {
   type SystemState,
 } from '../../host/replica/system-state.js';
 import { isCongested } from '../../messages/backpressure.js';
-import { type LocalMember, tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { tell } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer, type Timers } from '../../queues/timers.js';
 import { NotDecodable } from '../../errors/errors.js';
@@ -93,7 +94,7 @@ function fire(member: LocalMember, timers: Timers, item: Delivery): unknown {
   if (!first || first.at > item.time) return noMessage;
   timers.remove(first);
   traceTimer(member, 'fire', first, item);
-  const { at, name, message, every } = (member.replica.fired = first);
+  const { at, name, message, every } = (member.replica.composing.fired = first);
   if (every !== undefined) {
     // before the function runs, so that no throw undoes it. Ticks that are over are left out
     const next = new PendingTimer(item.time + every - ((item.time - at) % every), ++timers.made, name, message, every);
@@ -109,7 +110,7 @@ export function takeBookkeeping(member: LocalMember, kind: number, item: Deliver
   else if (kind === kindRelayed && !replaysWithoutEffects(member)) {
     const told = (target: string, log: SendLog): void => traceOutbox(member, 'confirmed', target, log);
     const position = applyMarker(systemStateOf(member), bodyOf(item.payload), item.time, told);
-    if (position !== undefined && member.isCompared && !member.replica.isRecovering)
+    if (position !== undefined && member.props.isCompared && !member.replica.isRecovering)
       noteDifference(member, item.from.id, `the sends ${placeOf(member, position)}`);
   }
 }
@@ -163,7 +164,8 @@ function counterFor(systemState: SystemState, header: BatchHeader, part: number)
 /** Tells the source's relay how far the group has its sends. The core holds the reply until that is on all disks. */
 export function answerBatch(member: LocalMember, item: Delivery): void {
   const { host, group } = member;
-  const { systemState, me, heldBy } = member.replica;
+  const { systemState, me } = member.replica;
+  const { heldBy } = member.replica.composing;
   const { request } = item;
   if (!request || me?.id !== host.incarnation.id) return;
   const [cursor, ...more] = chainOf(

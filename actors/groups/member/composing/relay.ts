@@ -14,8 +14,8 @@ import { bodyOf, internal, kindRelayed } from '../../../storage/codec/internal.j
 import { noRefs } from '../../../storage/codec/wire-format.js';
 import { Relay, RelayLink } from '../../host/replica/effect-state.js';
 import type { SystemState } from '../../host/replica/system-state.js';
-import type { LocalMember } from '../../host/host.js';
-import { isFenced } from '../../host/shard-route.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { isFenced } from '../../host/node-parts/shard-route.js';
 import { sendInMembership } from '../../messages/sending.js';
 import { causeIn, type SendLog } from '../../queues/send-log.js';
 import { GroupFull, MessageTooLarge } from '../../errors/errors.js';
@@ -52,11 +52,11 @@ export function relay(member: LocalMember, isDelayOver = false): void {
   const { replica } = member;
   const { systemState } = replica;
   if (!systemState || !isOldest(member)) return;
-  const state = (replica.relay ??= new Relay());
+  const state = (replica.composing.relay ??= new Relay());
   release(state);
   agreedPosition(member, state);
   if (systemState.counters.size > 0 && !state.isSweeping) sweepLater(member, systemState, state);
-  let need: Need = state.vanished.length > 0 || state.heldBy !== replica.heldBy ? Need.now : Need.none;
+  let need: Need = state.vanished.length > 0 || state.heldBy !== replica.composing.heldBy ? Need.now : Need.none;
   if (systemState.precedents.size > 0) need = Math.max(need, followAncestors(member, systemState, state));
   const open: OpenBatches = new Map();
   for (const [target, [log]] of systemState.outboxes)
@@ -91,7 +91,7 @@ function serve(member: LocalMember, state: Relay, stream: Stream, open: OpenBatc
 
 /** Goes on with the logs whose target has answered or whose pause is over. A group may have thousands of others. */
 function resume(member: LocalMember, streams: readonly Stream[]): void {
-  const state = member.replica.relay;
+  const state = member.replica.composing.relay;
   if (!state || !isOldest(member)) return;
   const open: OpenBatches = new Map();
   let need: Need = Need.none;
@@ -156,7 +156,7 @@ function sendMarker(member: LocalMember, systemState: SystemState, state: Relay)
   try {
     state.marker = sendInMembership(
       member,
-      internal(kindRelayed, encode([...body, member.replica.atMarker, state.heldBy, ...aligning], noRefs)),
+      internal(kindRelayed, encode([...body, member.replica.composing.atMarker, state.heldBy, ...aligning], noRefs)),
     );
     state.vanished = [];
   } catch (error) {
@@ -194,8 +194,9 @@ export function markerApplied(member: LocalMember, { from, message, position, pa
   const said = decode(bodyOf(payload), noRefs);
   const [, , counts, heldBy] = Array.isArray(said) ? (said as unknown[]) : [];
   compareAtMarker(member, position, counts);
-  member.replica.heldBy = typeof heldBy === 'string' ? heldBy : undefined;
-  const { relay: state, systemState, me } = member.replica;
+  member.replica.composing.heldBy = typeof heldBy === 'string' ? heldBy : undefined;
+  const { systemState, me } = member.replica;
+  const { relay: state } = member.replica.composing;
   if (!state || !systemState || from.id !== me?.id || message !== state.marker) return;
   state.marker = 0;
   for (const log of state.links.keys()) if (log.count === 0) state.links.delete(log);
@@ -206,7 +207,14 @@ export function markerApplied(member: LocalMember, { from, message, position, pa
 }
 
 /** Called when the group cannot lose anything up to this position any more. */
-export function noteSynced({ replica: { relay: state } }: LocalMember, position: number): void {
+export function noteSynced(
+  {
+    replica: {
+      composing: { relay: state },
+    },
+  }: LocalMember,
+  position: number,
+): void {
   if (state) state.synced = position;
 }
 

@@ -3,7 +3,7 @@ import { dispatch } from 'nact';
 import type { Delivery } from '../../../../lib/events.js';
 import { decodeValue } from '../../../storage/codec/values.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { type NactRef, outside } from '../../host/nact/nact-internals.js';
 import { deadLetter, reach, RemoteRef } from '../../messages/remote.js';
 
@@ -22,9 +22,9 @@ export function tellingOf(
   const [kind, first, second] = host.refs.pack(to) as unknown[];
   // an actor of a system outside the domain can only be one of this process
   const node = kind === 'member' ? second : (first ?? me?.id);
-  const near = host.routes.has(group) ? undefined : view?.members.find(({ id }) => id === node);
+  const near = host.shards.routes.has(group) ? undefined : view?.members.find(({ id }) => id === node);
   const teller = near ?? view?.members[cause?.fromRank ?? 0];
-  const tellings = (replica.tellings ??= []);
+  const tellings = (replica.output.tellings ??= []);
   if (isRecovering || me !== teller) return () => {};
   const tell = (): void => {
     try {
@@ -41,6 +41,13 @@ export function tellingOf(
 }
 
 /** Called when all members have everything up to this position on disk. */
-export function tellUpTo({ replica: { tellings } }: LocalMember, position: number): void {
+export function tellUpTo(
+  {
+    replica: {
+      output: { tellings },
+    },
+  }: LocalMember,
+  position: number,
+): void {
   for (const [, tell] of tellings?.splice(0, tellings.findLastIndex(([cause]) => cause <= position) + 1) ?? []) tell();
 }

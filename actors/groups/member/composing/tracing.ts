@@ -8,7 +8,7 @@ import { prefixBytes } from '../../../storage/codec/send-batch.js';
 import { isTraced, tracedBytes } from '../../../storage/codec/trace-context.js';
 import type { OpenCall } from '../../host/replica/effect-state.js';
 import type { Counter, SystemState, TracedCopy } from '../../host/replica/system-state.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { SendLog } from '../../queues/send-log.js';
 import type { PendingTimer } from '../../queues/timers.js';
 
@@ -119,12 +119,13 @@ function* hashing(chunks: Iterable<Uint8Array>, done: (hash: string) => void): I
 
 /** Takes a chunk of the pages that the member reads. */
 export function tracePage({ host, replica }: LocalMember, chunk: Uint8Array): void {
-  if (host.incarnation.trace) (replica.pagesHash ??= createHash('sha256')).update(chunk);
+  if (host.incarnation.trace) (replica.arrival.pagesHash ??= createHash('sha256')).update(chunk);
 }
 
 /** Notes that the member's system state, if it has one, is the result of those pages. */
 export function traceLoaded(member: LocalMember): void {
-  const { systemState, pagesHash: hash } = member.replica;
+  const { systemState } = member.replica;
+  const { pagesHash: hash } = member.replica.arrival;
   if (!systemState || !hash) return;
   member.host.incarnation.trace?.record({
     e: 'loaded',

@@ -17,7 +17,8 @@ import { messageOf } from '../../../../transport/errors.js';
 import { ifPossible } from '../../../storage/disk/failures.js';
 import type { RelayLink } from '../../host/replica/effect-state.js';
 import { isBacklogged } from '../../host/replica/system-state.js';
-import { type LocalMember, tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { tell } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { sendRequest } from '../../messages/requesting.js';
 import { type PendingRequest, rangeOf, type RequestEnd, type Requests } from '../../queues/requests.js';
@@ -44,7 +45,7 @@ export function transmit(member: LocalMember, stream: Stream, link: RelayLink, o
   const { target, log } = stream;
   const channel = { member, replica: member.replica, target, log, link, wake };
   while (!link.isPaused && link.sent < link.released && link.underway < windowOf(channel, open)) {
-    const hold = member.host.sendHolds.on(member);
+    const hold = member.host.members.sendHolds.on(member);
     if (hold) return void hold.set(link, () => member.replica === channel.replica && wake(member, [stream]));
     const obstacle = obstacleBefore(member, target);
     if (obstacle !== undefined) return goBack(channel, obstacle);
@@ -161,7 +162,7 @@ function sendBatch(batch: Batch): void {
   const { isOfBackup } = channel.log;
   const header = { source, epoch, isDurable, floor, first, count, origin, inherited, part, more, isOfBackup };
   const hear = (ended: RequestEnd, reply: readonly unknown[]): void => {
-    const hold = member.host.sendHolds.on(member);
+    const hold = member.host.members.sendHolds.on(member);
     if (hold) hold.set(header, () => hear(ended, reply));
     else if (member.replica === channel.replica && loads.some(isCurrent)) batchEnded(batch, reply, ended);
   };
@@ -189,7 +190,7 @@ function originOf({ member, replica, target, log }: Channel): Required<Pick<Batc
   if (log.end) return { origin: log.end.successor, inherited: log.last };
   const applied = replica.viewInfo?.id ?? 0;
   const origin = member.host.incarnation.core?.domain?.groups.get(member.group)?.view ?? applied;
-  return { origin, inherited: origin === applied ? (replica.inherited?.get(target) ?? 0) : log.last };
+  return { origin, inherited: origin === applied ? (replica.composing.inherited?.get(target) ?? 0) : log.last };
 }
 
 /** Sends a request of the relay. `end` gets the cells of the first reply, or none. */

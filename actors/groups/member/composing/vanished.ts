@@ -4,7 +4,7 @@
  */
 import { tombstoneOf } from '../../../../lib/membership/restart/ledger.js';
 import type { Counter, SystemState } from '../../host/replica/system-state.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { groupTimeOf } from './group-time.js';
 
 /** The oldest member polls this often, in milliseconds. */

@@ -2,14 +2,14 @@
  * Warns of replicas that differ in their effects, and of timers that end by a throw. host/callbacks/calls.ts warns of a
  * plain `dispatch` inside a replicated function.
  */
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { noteOf } from '../../host/registry.js';
 
 /** Called when the function has thrown at a timer's message. The call may have been about to set the next timer. */
 export function warnOfEndedTimer(member: LocalMember, message: unknown): void {
-  const { name, every } = member.replica.fired ?? {};
+  const { name, every } = member.replica.composing.fired ?? {};
   if (every !== undefined) return;
-  const route = member.host.routes.get(member.group);
+  const route = member.host.shards.routes.get(member.group);
   const [key, , own] = route ? (message as unknown[]) : [undefined, undefined, name];
   const timer = typeof own === 'string' ? `the timer '${own}'` : 'a timer';
   const owner = `${route ? `key '${route.label(String(key))}' in ` : ''}'${member.group}'`;
@@ -23,14 +23,15 @@ export function warnOfEndedTimer(member: LocalMember, message: unknown): void {
  */
 export function compareAtMarker(member: LocalMember, position: number, relays: unknown): void {
   const { replica, group } = member;
-  const { systemState, atMarker } = replica;
+  const { systemState } = replica;
+  const { atMarker } = replica.composing;
   if (Array.isArray(relays) && atMarker !== undefined && relays[0] === atMarker[0] && relays[1] !== atMarker[1]) {
     const what =
       `this replica of '${group}' has other timers or sends than the oldest at position ${atMarker[0]}, so some get lost. ` +
       'All replicas must make the same calls of ctx.send, ctx.after and ctx.cancel, whatever ctx.mine, ctx.rank or view.previous say';
     noteOf(member, 'error', 'effects differ', what);
   }
-  replica.atMarker = [
+  replica.composing.atMarker = [
     position,
     `${systemState?.timers.made ?? 0} ${systemState?.timers.size ?? 0} ${systemState?.unconfirmed ?? 0}`,
   ];

@@ -7,7 +7,8 @@ import { seekSuffix, Suffix } from '../../../../lib/durable/suffix.js';
 import type { GroupItem, TransferToken } from '../../../../lib/events.js';
 import type { StateCopy } from '../../../../lib/wire/durable-messages.js';
 import { sizeOf, SnapshotDecoder, stateEncoder } from '../../../storage/codec/snapshot.js';
-import { tell, type LocalMember } from '../../host/host.js';
+import { tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { append, type WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { clearOmissions } from '../../host/replica/replica.js';
 import { isStored } from '../../../storage/store/keeping/stored-state.js';
@@ -40,7 +41,7 @@ const missedBytesMax = 64 * 1024 * 1024;
 export function giveStates(member: LocalMember, item: ViewItem): Promise<void> | undefined {
   if (hasRowsToLend(member)) return lendStates(member, item.snapshots, item.view);
   // the snapshots of equal tablets need not have one checksum
-  const hasChecksum = !(member.host.routes.has(member.group) && isStored(member.replica.state));
+  const hasChecksum = !(member.host.shards.routes.has(member.group) && isStored(member.replica.state));
   return item.durable?.older.length && hasChecksum ? giveEither(member, item) : startSnapshots(member, item.snapshots);
 }
 

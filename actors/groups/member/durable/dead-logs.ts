@@ -12,10 +12,6 @@ import type { Fate } from '../../../storage/disk/discarding.js';
 import type { LogFile } from '../../../storage/disk/log-file.js';
 import { familyOf } from '../../../storage/disk/names.js';
 import type { Host } from '../../host/host.js';
-import type { Disk } from '../../host/wal/write-ahead-log.js';
-
-/** The end of the last sweep of each disk. One runs at a time. */
-const sweeps = new WeakMap<Disk, Promise<unknown>>();
 
 /** When a group was last deleted, as far as this node knows. */
 export function deletionOf({ incarnation }: Host, group: string): ConfigId | undefined {
@@ -48,8 +44,8 @@ export function sweepLogs(host: Host, groups: readonly string[], isWitness = fal
     if (isWitness) for (const group of deleted) disk.stores.sweepSoon(familyOf(group));
     if (isWitness) await disk.stores.swept;
   };
-  const done = (sweeps.get(disk) ?? Promise.resolve()).then(sweep, sweep);
-  sweeps.set(disk, done);
+  const done = disk.lastSweep.then(sweep, sweep);
+  disk.lastSweep = done;
   return done;
 }
 

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../../lib/ids.js';
 import { isGone, isLeaving } from '../../../../lib/member-phase.js';
 import { staysDown } from '../../../storage/disk/failures.js';
-import { type LocalMember, noteFailure } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { failRest } from '../../queues/receipts.js';
 import { advance, beginLeave, beginRejoin } from '../lifecycle/lifecycle.js';
 import { DiskFailed } from '../../../storage/disk/disk-failed.js';
@@ -29,13 +29,13 @@ export function stopNode(member: LocalMember, error: Error): void {
   const { host, group, log, outbox } = member;
   if (isGone(member)) return;
   // a broken disk fails every group of the node
-  const level = host.diskFailure === undefined ? 'error' : 'info';
+  const level = host.life.diskFailure === undefined ? 'error' : 'info';
   log[level](`${host.incarnation.id} stops, because it cannot keep '${group}' on disk: ${error.message}. ${staysDown}`);
-  host.diskFailure ??= error;
-  noteFailure(host, error);
+  host.life.noteDiskFailure(error);
+  host.life.noteFailure(error);
   advance(member, { kind: 'end', error, status: 'left', fault: error.message });
   failRest(outbox, error.message);
-  host.actor?.stop();
+  host.actor.stop();
 }
 
 /** As {@link stopNode}, for a sound log that needs another program. */

@@ -13,7 +13,7 @@ import { nodeFolders } from '../../../storage/disk/directory.js';
 import { ifPossible } from '../../../storage/disk/failures.js';
 import { escapeName, folderLock, parseLogName } from '../../../storage/disk/names.js';
 import type { Host } from '../../host/host.js';
-import type { IdleLogs } from '../../host/shard-route.js';
+import type { IdleLogs } from '../../host/node-parts/shard-route.js';
 import { finished } from '../../messages/payload.js';
 import { outsideOf, refToGroup } from '../../messages/references.js';
 import { sendRequest } from '../../messages/requesting.js';
@@ -25,35 +25,34 @@ const repeatMillis = 60_000;
 /** How long a node tries to reach a placement, in milliseconds. */
 const patienceMillis = 5000;
 
-/** What a node remembers between its looks. */
-interface Watch {
+/** What a node remembers between its looks. It is an extension of the node. */
+class Watch {
   /** The delays of the looks that are due. */
-  readonly due: Set<number>;
+  readonly due = new Set<number>();
   /** Why it was refused, by the name of the actors. */
-  readonly misfits: Map<string, string>;
+  readonly misfits = new Map<string, string>();
   /** The actors of which its last look has found logs. */
-  told: string[];
-}
-
-const watches = new WeakMap<Host, Watch>();
-
-function watchOf(host: Host): Watch {
-  return watches.getOrInsertComputed(host, () => ({ due: new Set(), misfits: new Map(), told: [] }));
+  told: string[] = [];
 }
 
 /** Call it after each change of the domain. */
 export function watchIdleLogs(host: Host, millis = soonMillis): void {
   if (!host.disk || !host.incarnation.core?.membership.ledger.groupRecords.size) return;
-  const watch = watchOf(host);
+  const watch = host.extensions.get(Watch);
   if (watch.due.has(millis)) return;
   watch.due.add(millis);
   const look = (): void => {
     watch.due.delete(millis);
-    if (host.phase !== 'running' || host.isFinishing) return;
+    if (host.life.phase !== 'running' || host.life.isFinishing) return;
     const found = logsAt(host, (name) => !hosts(host, name));
     if (!found) return watchIdleLogs(host, repeatMillis);
     for (const name of new Set([...watch.told, ...found.keys()]))
-      tell(host, name, found.get(name) ?? [], host.refusals.has(name) ? watch.misfits.get(name) : undefined);
+      tell(
+        host,
+        name,
+        found.get(name) ?? [],
+        host.members.incidents.refusals.has(name) ? watch.misfits.get(name) : undefined,
+      );
     watch.told = [...found.keys()];
     if (found.size > 0) watchIdleLogs(host, repeatMillis);
   };
@@ -66,13 +65,14 @@ function hosts({ members }: Host, name: string): boolean {
 
 /** Tells at once why this node is refused as a host of these actors, since its process may end now. */
 export function tellRefusal(host: Host, name: string, why: string): void {
-  watchOf(host).misfits.set(name, why);
+  host.extensions.get(Watch).misfits.set(name, why);
   tell(host, name, logsAt(host, (each) => each === name)?.get(name) ?? [], why);
 }
 
 /** For a node that stops because one log needs another program. That makes the logs of all its actors idle. */
 export function tellStop(host: Host, why: string): void {
-  if (host.phase === 'running') for (const [name, logs] of logsAt(host, () => true) ?? []) tell(host, name, logs, why);
+  if (host.life.phase === 'running')
+    for (const [name, logs] of logsAt(host, () => true) ?? []) tell(host, name, logs, why);
 }
 
 /** The logs of running actors that this node has or could take over, by their name. Undefined if the disk fails. */

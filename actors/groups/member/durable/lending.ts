@@ -13,7 +13,8 @@ import { decode } from '../../../storage/codec/decoder.js';
 import { encode } from '../../../storage/codec/encoder.js';
 import { refusalOf, type SnapshotEncoder, stateEncoder } from '../../../storage/codec/snapshot.js';
 import { noRefs } from '../../../storage/codec/wire-format.js';
-import { type LocalMember, tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { tell } from '../../host/host.js';
 import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import type { Descent, RowLoan, RowTransfers } from '../../../storage/store/row-transfers.js';
 import { copyWith, tabletsIn, totalOf } from '../../../storage/store/keeping/stored-state.js';
@@ -28,9 +29,9 @@ const lentBytesMin = 64 * 1024;
 
 /** True if the member's state cannot be sent as it is, or should not. */
 export function hasRowsToLend({ host, group, replica }: LocalMember): boolean {
-  const tablets = host.routes.get(group)?.rows ? tabletsIn(replica.state) : [];
+  const tablets = host.shards.routes.get(group)?.rows ? tabletsIn(replica.state) : [];
   if (tablets.some(({ base }) => base)) return true;
-  return totalOf(host.tablets, tablets, 'bytes') >= lentBytesMin;
+  return totalOf(host.shards.tablets, tablets, 'bytes') >= lentBytesMin;
 }
 
 /** That of the member's state in its present view, or at the start of the next. Those who go on have delivered the same. */
@@ -43,7 +44,7 @@ export function descentOf({ host, replica: { viewInfo } }: LocalMember, view: Vi
 }
 
 function transfersOf({ host, group }: LocalMember): RowTransfers {
-  return must(host.routes.get(group)?.rows, 'durable objects, since the state has tablets');
+  return must(host.shards.routes.get(group)?.rows, 'durable objects, since the state has tablets');
 }
 
 /** At the donor: begins a transfer for each joiner. The actor need not wait. */
@@ -97,7 +98,7 @@ export function takeLent(member: LocalMember, wal: WriteAheadLog, item: GroupIte
   const { borrowed } = wal;
   if (!borrowed) return false;
   const taken = last ? borrowed.rows.take() : undefined;
-  if (taken) mailbox.put({ kind: 'task', run: () => void (member.replica.fetched = taken.tablets) });
+  if (taken) mailbox.put({ kind: 'task', run: () => void (member.replica.arrival.fetched = taken.tablets) });
   mailbox.put({ ...item, first: borrowed.chunks++ === 0 });
   if (!taken) return true;
   wal.borrowed = undefined;

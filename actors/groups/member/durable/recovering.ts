@@ -9,9 +9,9 @@ import { isDiscarding } from '../../../../lib/member-phase.js';
 import { takeOne } from '../../../../lib/multicasts/deliveries.js';
 import { Queue } from '../../../../lib/queue.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { WriteAheadLog, OpenLog } from '../../host/wal/write-ahead-log.js';
-import { emitStatus } from '../../host/replica/observables.js';
+import { emitStatus } from '../../host/member-parts/observables.js';
 import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import { memberMaker } from '../../messages/references.js';
 import { DiskFailed } from '../../../storage/disk/disk-failed.js';
@@ -58,7 +58,7 @@ export function recoverFrom(member: LocalMember, wal: WriteAheadLog, log: OpenLo
     replica.isRecovering = true;
     try {
       await readLog(recovery, log, records);
-      const objection = !isOver(recovery) && member.host.routes.get(group)?.objectionTo(replica.state);
+      const objection = !isOver(recovery) && member.host.shards.routes.get(group)?.objectionTo(replica.state);
       if (objection) recovery.fault = objection;
       if (check.mismatch !== undefined && !isOver(recovery)) await noteOtherPast(recovery, checksum !== undefined);
       if (checksum !== undefined && !isOver(recovery) && checksum !== (await checksumOf(member)))

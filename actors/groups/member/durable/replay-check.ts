@@ -4,11 +4,11 @@
  */
 import { isSettled } from '../../../../lib/member-phase.js';
 import { mayBeEqual, type Path, type Print, printAt, printsOf } from '../../../storage/codec/fingerprint.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { OpenLog } from '../../host/wal/write-ahead-log.js';
 import { firstMismatch, Results } from '../../queues/results.js';
 import { handOver, takeBack } from '../repairing/mutation-guard.js';
-import { Allowance, basisOf, comparedIn, hintsOf, isOpaque, placeOf } from '../comparing/recording.js';
+import { allowancesOf, basisOf, comparedIn, hintsOf, isOpaque, placeOf } from '../comparing/recording.js';
 
 /** A line of JSON in such a record. The fingerprints are those at the position `to`. */
 type Line = readonly [from: number, to: number, cells: readonly number[], prints: [Path, number][], basis?: number];
@@ -18,8 +18,6 @@ const delayMillis = 100;
 /** The user's digest may be costly, so a busy actor calls it only once in so many milliseconds. */
 const digestMillis = 1000;
 
-const allowance = new Allowance();
-
 /** Called after each batch of a durable member. */
 export function logResults(member: LocalMember, results: Results, isLate = false): void {
   const { replica, host, group } = member;
@@ -28,7 +26,7 @@ export function logResults(member: LocalMember, results: Results, isLate = false
   if (!wal || !isSettled(member) || (position <= results.from && !isLate)) return;
   const { from, to, cells } = results.take(position);
   const isCheap = basisOf(member) === 0 || replica.time >= comparing.sampledTime + digestMillis;
-  const prints = isLate || (isCheap && allowance.left(host) > 0) ? sampleOf(member) : [];
+  const prints = isLate || (isCheap && allowancesOf(host).forLog.left() > 0) ? sampleOf(member) : [];
   const line: Line = [from, to, cells, prints.map(([path, hash]) => [path, hash]), basisOf(member)];
   if (to > from || prints.length > 0) wal.results.push(JSON.stringify(line));
   wal.writeResults(isLate);
@@ -41,7 +39,7 @@ function logWhenQuiet(member: LocalMember, results: Results): void {
   const poll = (): void => {
     comparing.isLogDue = false;
     if (member.replica !== replica || !isSettled(member)) return;
-    if (member.batch !== 'none' || replica.position !== position) return logWhenQuiet(member, results);
+    if (member.batch.state !== 'none' || replica.position !== position) return logWhenQuiet(member, results);
     takeBack(member);
     logResults(member, results, true);
     handOver(member);
@@ -57,7 +55,7 @@ function sampleOf(member: LocalMember): Print[] {
   if (position === comparing.sampledAt || position === viewInfo?.position || isOpaque(member)) return prints;
   try {
     const changed = printsOf(comparedIn(member), hintsOf(member, comparing.sampledAt));
-    allowance.draw(member.host, changed, prints, [300, 2000]);
+    allowancesOf(member.host).forLog.draw(changed, prints, [300, 2000]);
   } catch {
     // a getter or the user's digest has thrown, which other checks report
   }
@@ -76,7 +74,7 @@ export class ReplayCheck {
     private readonly member: LocalMember,
     { results }: OpenLog,
   ) {
-    this.#lines = linesIn(member.isCompared ? results.splice(0) : []);
+    this.#lines = linesIn(member.props.isCompared ? results.splice(0) : []);
     this.#next = this.#lines.next().value;
   }
 

@@ -10,7 +10,8 @@
 import type { NodeId } from '../../../../lib/ids.js';
 import { hasState, isCurrent, isDiscarding, isGone, isJoined, isLeaving } from '../../../../lib/member-phase.js';
 import { DiskWatch, type OpenCall } from '../../host/wal/disk-watch.js';
-import { tell, type Host, type LocalMember } from '../../host/host.js';
+import { tell, type Host } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { giveUpLog, othersOf } from './failing.js';
 
@@ -58,7 +59,7 @@ function walOf(member: LocalMember): WriteAheadLog | undefined {
 function poll(host: Host, wal: WriteAheadLog): void {
   const member = host.members.get(wal.group);
   const call = host.disk?.watch.oldest;
-  if (!member || !call || walOf(member) !== wal || !(wal.isBusy || member.outgoing.size > 0)) return;
+  if (!member || !call || walOf(member) !== wal || !(wal.isBusy || member.transfers.outgoing.size > 0)) return;
   const now = host.runtime.now();
   const since = Math.min(call.since, wal.awaitedSince);
   const { stall } = wal;
@@ -105,7 +106,7 @@ async function awaitQuickDisk(member: LocalMember, wal: WriteAheadLog, others: r
   const { host, group } = member;
   const { runtime } = host;
   await wal.syncing;
-  while (host.phase === 'running' && !isGone(member) && othersOf(member).some((id) => others.includes(id))) {
+  while (host.life.phase === 'running' && !isGone(member) && othersOf(member).some((id) => others.includes(id))) {
     const writer = wal.folder.createLog(group, wal.incarnation.number);
     const from = runtime.now();
     const millis = await writer

@@ -8,7 +8,8 @@ import { eachOf } from '../../../../lib/multicasts/deliveries.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
 import { isPromise } from '../../host/callbacks/calls.js';
 import { hasPending, noteBreak } from '../../host/replica/system-state.js';
-import type { FormerState, LocalMember } from '../../host/host.js';
+import type { FormerState } from '../../host/member-parts/life.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { Replica } from '../../host/replica/replica.js';
 import type { Undelivered } from '../../queues/mailbox.js';
 import { abortCall } from '../composing/effects.js';
@@ -31,8 +32,9 @@ export function bootstrapState(
   member: LocalMember,
   { resumes, isOutdated }: Extract<GroupItem, { kind: 'found' }>,
 ): Promise<void> | undefined {
-  const { former, group } = member;
-  member.former = undefined;
+  const { group } = member;
+  const { former } = member.life;
+  member.life.former = undefined;
   if (former?.hadState && !isOutdated && (resumes || former.forced || former.wasAlone)) {
     // on one machine a node that has outlived all others forces itself on
     const isSoleSurvivor = former.forced && member.host.incarnation.core?.options.quorum === 'verified-deaths';
@@ -107,10 +109,11 @@ async function withRest(member: LocalMember, replica: Replica): Promise<Replica>
 /** Keeps what the member had in the incarnation that is over, for `restore`. */
 export function rememberFormer(member: LocalMember, undelivered: Undelivered): void {
   const { forced, isDisplaced, unsent, uncertain, dispatched } = undelivered;
-  const { former, replica } = member;
+  const { replica } = member;
+  const { former } = member.life;
   const { state, view } = replica;
   const isUsable = hasState(member);
-  member.former = {
+  member.life.former = {
     // if the last incarnation never got a state, the state from the incarnation before it still counts
     previous: isUsable ? state : former?.previous,
     version: isUsable ? replica.version : (former?.version ?? 0),

@@ -14,7 +14,8 @@ import type { GroupItem, NodeEvent } from '../../../../lib/events.js';
 import type { NodeId } from '../../../../lib/ids.js';
 import { isGone, isLeaving } from '../../../../lib/member-phase.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import type { LocalMember, Waiter } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { Waiter } from '../../host/member-parts/reads.js';
 import { renewed } from '../../messages/payload.js';
 import {
   classOf,
@@ -41,7 +42,7 @@ function isMulticast(event: NodeEvent): event is CarriedMulticast {
 }
 
 /** The number just before the first multicast that the member holds back until it is in its group. */
-function lastBeforeHeld({ held, outbox }: LocalMember): number {
+function lastBeforeHeld({ outbox, sending: { held } }: LocalMember): number {
   return (held.find(isMulticast)?.message ?? outbox.last + 1) - 1;
 }
 
@@ -62,15 +63,16 @@ export function noteEnd(member: LocalMember, end: Extract<GroupItem, { kind: 'fa
 
 /** Puts what is left of an earlier membership in this incarnation ahead of what the member has held back since. */
 export function carryAcrossJoin(member: LocalMember): void {
-  const { outbox, host, held, merging } = member;
+  const { outbox, host, merging } = member;
+  const { held } = member.sending;
   const before = lastBeforeHeld(member);
   const left = () => neverSent(member, outbox.accepted + 1, before, host.incarnation.id);
   if (merging && member.phase.kind === 'merging') {
     const ofUser = new Set(outbox.waiting.between(1, outbox.last).map(({ number }) => number));
     const kept = held.filter((event) => isMulticast(event) && (event.ask !== undefined || ofUser.has(event.message)));
-    member.held = behindPlaceholder(member, merging, outbox, [...left(), ...kept]);
+    member.sending.replaceHeld(behindPlaceholder(member, merging, outbox, [...left(), ...kept]));
   } else if (Math.max(outbox.accepted, outbox.unsent) < before)
-    member.held = moveAll(member, outbox, [...left(), ...held]);
+    member.sending.replaceHeld(moveAll(member, outbox, [...left(), ...held]));
 }
 
 /**
@@ -96,15 +98,15 @@ export function carryOver(member: LocalMember, former: Outbox, node: NodeId): No
  * told that these multicasts have failed.
  */
 export function giveUp(member: LocalMember, why: string): void {
-  const { host, held, outbox, group, log } = member;
+  const { host, outbox, group, log } = member;
   const isCurrent = host.members.get(group) === member;
-  const next = isCurrent ? host.successors.get(group) : undefined;
+  const next = isCurrent ? host.members.successors.get(group) : undefined;
   const from = isCurrent ? outbox.accepted : lastBeforeHeld(member);
   const to = next ? lastBeforeHeld(next) : outbox.last;
   const count = outbox.waiting.countBetween(from + 1, to);
   for (const { number } of outbox.waiting.between(from + 1, to)) failUnsent(outbox, number, why);
   if (count > 0) log.warn(`${count} multicasts of '${group}' were never sent: ${why}. ${resendRemedy}`);
-  for (const event of held.splice(0)) {
+  for (const event of member.sending.takeHeld()) {
     if (!isMulticast(event)) continue;
     failUnsent(outbox, event.message, why);
     if (!event.ask) continue;
@@ -118,7 +120,9 @@ export function giveUp(member: LocalMember, why: string): void {
  * failed, and decides.
  */
 export function sendDispatched(member: LocalMember): void {
-  const { actor, former, log, group, outbox, waiters } = member;
+  const { actor, log, group, outbox } = member;
+  const { former } = member.life;
+  const { waiting: waiters } = member.reads;
   const messages = former?.dispatched ?? [];
   if (messages.length === 0) return;
   log.info(`'${group}' is founded without a call of 'restore': ${messages.length} earlier messages are sent now`);
@@ -174,14 +178,15 @@ function behindPlaceholder(
   const { group } = member;
   const payload = new Uint8Array(0);
   const place: CarriedMulticast = { kind: 'multicast', group, message: 0, payload, order: 'total', uniform: false };
-  const flushes = [...member.flushes.keys()].map((token) => ({ kind: 'flush', group, token }) as const);
+  const flushes = [...member.flushes.pending.keys()].map((token) => ({ kind: 'flush', group, token }) as const);
   stopWaiting(member, merging);
   return moveAll(member, former, [place, ...events, ...flushes]);
 }
 
 /** Gives the events new numbers in the member's current outbox. */
 function moveAll(member: LocalMember, former: Outbox, events: readonly NodeEvent[]): NodeEvent[] {
-  const { outbox, waiters } = member;
+  const { outbox } = member;
+  const { waiting: waiters } = member.reads;
   const ofUser = new Set(former.waiting.between(1, former.last).map(({ number }) => number));
   const kept = new Map([...former.kept].map(({ number, message }) => [number, message]));
   const moved: Moved[] = [];

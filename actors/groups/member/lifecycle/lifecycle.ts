@@ -6,15 +6,13 @@
  * stop, with `afterStop`, follows when the member has left. Only a member that gives way keeps its place, since it may stay.
  */
 import { assertNever } from '../../../../lib/assert.js';
-import { backoff } from '../../../../lib/backoff.js';
-import { groupsLeftMax } from '../../../../lib/limits.js';
-import { setRecent } from '../../../../lib/lists.js';
 import { faultOf, isCurrent, isSending, type MemberEffect, type MemberEvent } from '../../../../lib/member-phase.js';
 import { coreOf } from '../../../../lib/state/node.js';
-import { type LocalMember, tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { tell } from '../../host/host.js';
 import { Replica } from '../../host/replica/replica.js';
 import type { NactParent } from '../../host/nact/nact-internals.js';
-import { emitStatus } from '../../host/replica/observables.js';
+import { emitStatus } from '../../host/member-parts/observables.js';
 import { endHolding, returnRequests } from '../../messages/backpressure.js';
 import { closeUnsent, failRest, failUnconfirmed } from '../../queues/receipts.js';
 import { NotAMember } from '../../errors/errors.js';
@@ -33,14 +31,15 @@ export function advance(member: LocalMember, event: MemberEvent): void {
 
 /** Joins the group. No other member of this node may be in it. */
 export function join(member: LocalMember): void {
-  const { settings, merging, flushes } = member;
+  const { settings, merging } = member;
+  const { pending: flushes } = member.flushes;
   const hasToMerge = merging !== undefined && (merging.carried.length > 0 || flushes.size > 0);
   advance(member, { kind: 'join', ownsState: settings.kind === 'plain', hasToMerge });
 }
 
 /** Leaves the group and joins it again, to get the group's state anew. Multicasts wait meanwhile. */
 export function beginRejoin(member: LocalMember): void {
-  if (member.gate) returnRequests(member);
+  if (member.sending.gate) returnRequests(member);
   advance(member, { kind: 'refetch' });
 }
 
@@ -50,28 +49,28 @@ export function beginRejoin(member: LocalMember): void {
  */
 export function beginLeave(member: LocalMember, fault?: string, isWithNode = false): void {
   const { outbox, replica } = member;
-  if (member.gate) endHolding(member, fault === undefined);
+  if (member.sending.gate) endHolding(member, fault === undefined);
   // it needs its state to send what it has accepted
-  const dropsTransfer = replica.incoming !== undefined && outbox.last <= outbox.accepted;
+  const dropsTransfer = replica.arrival.incoming !== undefined && outbox.last <= outbox.accepted;
   advance(member, { kind: 'leave', fault, dropsTransfer, isWithNode });
 }
 
 /** Begins to leave because others have the state. An active member in memory stays if it turns out to have the last copy. */
 export function giveWay(member: LocalMember): void {
   if (member.isDurable || member.phase.kind !== 'active' || !isCurrent(member)) return beginLeave(member);
-  if (member.gate) endHolding(member, true);
+  if (member.sending.gate) endHolding(member, true);
   advance(member, { kind: 'give-way' });
 }
 
 /** Begins to leave at the user's wish. A member that has something to hand over does that first. */
 export function requestLeave(member: LocalMember): void {
-  if (member.handOver) void member.handOver().then(() => beginLeave(member));
+  if (member.life.handOver) void member.life.handOver().then(() => beginLeave(member));
   else beginLeave(member);
 }
 
 /** Ends a member that has left or will never join. */
 export function finish(member: LocalMember, cause: Error, status: 'left' | 'excluded' = 'left'): void {
-  const error = cause instanceof NotAMember ? (member.host.diskFailure ?? cause) : cause;
+  const error = cause instanceof NotAMember ? (member.host.life.diskFailure ?? cause) : cause;
   advance(member, { kind: 'end', error, status, fault: undefined });
 }
 
@@ -89,10 +88,7 @@ function perform(member: LocalMember, effect: MemberEffect): void {
   const { host, group } = member;
   switch (effect.kind) {
     case 'begin-membership':
-      host.members.set(group, member);
-      host.lastMembers?.set(group, member);
-      host.faults.delete(group);
-      host.refusals.delete(group);
+      host.members.enter(member);
       // comes first, because it reads messages that were encoded in the last membership
       carryAcrossJoin(member);
       return renewMembership(member);
@@ -123,11 +119,13 @@ function perform(member: LocalMember, effect: MemberEffect): void {
 }
 
 function joinGroup(member: LocalMember): void {
-  const { host, group, settings, waitsForHolders, outbox, held } = member;
+  const { host, group, settings, outbox } = member;
+  const { waitsForHolders } = member.life;
+  const { held } = member.sending;
   const after = outbox.last - held.filter(({ kind }) => kind === 'multicast').length;
   closeUnsent(outbox);
-  tell(host, { kind: 'join-group', group, settings, after, waitsForHolders, isShard: host.routes.has(group) });
-  if (isSending(member)) for (const event of held.splice(0)) tell(host, event);
+  tell(host, { kind: 'join-group', group, settings, after, waitsForHolders, isShard: host.shards.routes.has(group) });
+  if (isSending(member)) for (const event of member.sending.takeHeld()) tell(host, event);
 }
 
 /** Ends what waits for a membership that is over: a `restore`, and flushes, which covered what was delivered in it. */
@@ -147,25 +145,16 @@ function renewMembership(member: LocalMember): void {
   member.replica = new Replica(structures === undefined, state);
 }
 
-/** A member that was in its group for at least this long joins again at once. In milliseconds. */
-const calmMillis = 10_000;
-/** The first and the longest back-off. In milliseconds. */
-const pauseMillisMin = 250;
-const pauseMillisMax = 15_000;
-
 /**
  * Joins again with exponential back-off. Without it, a state that cannot be sent, or a function that makes the replica
  * differ again, would give the others two views for each attempt, many times a second.
  */
 function backOff(member: LocalMember): void {
   const { runtime } = member.host;
-  const rejoins = (member.rejoins ??= { count: 0, last: 0, timer: undefined });
-  if (runtime.now() - rejoins.last > calmMillis) rejoins.count = 0;
-  const pause = rejoins.count === 0 ? 0 : backoff(pauseMillisMin, pauseMillisMax, rejoins.count - 1);
-  rejoins.count += 1;
-  rejoins.last = runtime.now() + pause;
-  runtime.cancel(rejoins.timer);
-  if (pause > 0) rejoins.timer = runtime.after(pause, () => joinPrepared(member));
+  const { life } = member;
+  const pause = life.nextRejoinPause(runtime.now());
+  runtime.cancel(life.rejoinTimer);
+  if (pause > 0) life.rejoinTimer = runtime.after(pause, () => joinPrepared(member));
   const when = pause === 0 ? '' : ` in ${pause} ms, because it had to do so shortly before`;
   emitStatus(member.stream, 'joining', `fetches the state anew${when}`);
   if (pause === 0) joinPrepared(member);
@@ -173,7 +162,7 @@ function backOff(member: LocalMember): void {
 
 /** A member of a stored shard first fetches most rows, since its group would wait for them. */
 function joinPrepared(member: LocalMember): void {
-  const prefetched = member.host.routes.get(member.group)?.rows?.prefetch();
+  const prefetched = member.host.shards.routes.get(member.group)?.rows?.prefetch();
   if (prefetched) void prefetched.then((mayJoin) => mayJoin && join(member));
   else join(member);
 }
@@ -190,36 +179,34 @@ function detach({ actor }: LocalMember): void {
 function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): void {
   const { actor, host, stream, group } = member;
   if (member.merging) abandonComponent(member, member.merging);
-  if (member.gate) endHolding(member, false);
+  if (member.sending.gate) endHolding(member, false);
   warnOfLost(member);
   const fault = faultOf(member);
-  if (fault !== undefined) setRecent(host.faults, group, fault, groupsLeftMax);
+  if (fault !== undefined) host.members.incidents.noteFault(group, fault);
   if (stream.status !== status) emitStatus(stream, status, why.message);
-  for (const waiter of member.waiters) waiter.reject(why);
-  member.waiters = [];
+  for (const waiter of member.reads.takeAll()) waiter.reject(why);
   failHeldReads(member, why);
   endFlushes(member, why);
   giveUp(member, why instanceof NotAMember ? why.why : why.message);
-  host.runtime.cancel(member.rejoins?.timer);
+  host.runtime.cancel(member.life.rejoinTimer);
   member.mailbox.clear();
   endTransfers(member, why.message);
   // for `afterStop`
   actor.state = member.replica.state;
   (Object.getPrototypeOf(actor) as NactParent).stop.call(actor);
   stream.subject.complete();
-  member.left.resolve();
-  if (host.successors.get(group) === member) host.successors.delete(group);
+  member.life.left.resolve();
+  host.members.removeSuccessor(member);
   if (host.members.get(group) === member) vacate(member, why.message);
 }
 
 /** Gives the member's place to its successor, if it has one. */
 function vacate(member: LocalMember, why: string): void {
   const { host, group } = member;
-  host.members.delete(group);
+  host.members.remove(group);
   failUnconfirmed(member.outbox, why);
   closeWal(member);
-  const next = host.successors.get(group);
-  host.successors.delete(group);
+  const next = host.members.takeSuccessor(group);
   if (next) join(next);
   else forgetOutbox(member, why);
 }

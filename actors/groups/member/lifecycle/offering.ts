@@ -6,9 +6,9 @@
  * stays empty.
  */
 import { hasState, isCurrent } from '../../../../lib/member-phase.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { Merging } from '../../host/replica/merging.js';
-import { emitStatus } from '../../host/replica/observables.js';
+import { emitStatus } from '../../host/member-parts/observables.js';
 import { ancestryOf } from '../merging/ancestry.js';
 import { traceAt } from '../merging/tracing.js';
 import { advance } from './lifecycle.js';

@@ -14,15 +14,13 @@
  * Nothing is undone. If the function changed its state before it threw, it did so at every replica, so the replicas
  * stay equal. If only one replica threw, it finds out and fetches the state anew (comparing/omissions.ts).
  */
-import { groupsLeftMax } from '../../../../lib/limits.js';
-import { setRecent } from '../../../../lib/lists.js';
 import { hasState } from '../../../../lib/member-phase.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
 import { isPromise } from '../../host/callbacks/calls.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { NactActor, NactRef } from '../../host/nact/nact-internals.js';
 import { memberOf } from '../../host/registry.js';
-import { purgesFirst } from '../../host/shard-route.js';
+import { purgesFirst } from '../../host/node-parts/shard-route.js';
 import { waitingMessages } from '../../messages/payload.js';
 import type { Taken } from '../../queues/mailbox.js';
 import { cancelAll } from '../composing/effects.js';
@@ -75,11 +73,11 @@ export async function faulted(member: LocalMember, item: Taken, message: unknown
       break;
     default:
       // escalate. If the parent then resumes, the member goes on; in nact it would hang
-      member.blame = fault;
+      member.life.blame = fault;
       try {
         await actor.parent?.handleFault(message, undefined, error, actor.reference);
       } finally {
-        member.blame = undefined;
+        member.life.blame = undefined;
       }
   }
 }
@@ -107,7 +105,7 @@ export function keepState(message: unknown, error: unknown, ctx: unknown, child?
   if (isView) say(`'${member.group}' goes on with the state that it has, as its onView threw`);
   else say(`a message to '${member.group}' is left out, and its state kept, as its function threw`);
   const why = `its ${isView ? 'onView' : 'function'} threw: ${summaryOf(error)}`;
-  setRecent(member.host.skipped, member.group, why, groupsLeftMax);
+  member.host.members.incidents.noteSkipped(member.group, why);
   return resume;
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Delivery, ViewInfo } from '../../../../lib/events.js';
 import { missingMax } from '../../../../lib/limits.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { Ancestry, type MergedContents } from '../../host/replica/merging.js';
 import { NotDecodable } from '../../errors/errors.js';
 import { traceAt } from './tracing.js';

@@ -1,5 +1,6 @@
 /** What becomes of the states and multicasts that a merging member holds: it sends them, or reports their loss (X9). */
-import { type LocalMember, tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { tell } from '../../host/host.js';
 import type { Merging } from '../../host/replica/merging.js';
 import { failRest } from '../../queues/receipts.js';
 import { packCarried, reportLoss } from './carried.js';
@@ -9,7 +10,7 @@ export function sendHeld(member: LocalMember): void {
   const { merging, host } = member;
   if (!merging) return;
   stopWaiting(member, merging);
-  const held = member.held.splice(0);
+  const held = member.sending.takeHeld();
   const [place] = held;
   if (place?.kind === 'multicast' && merging.carried.length > 0)
     held[0] = { ...place, payload: packCarried(merging.carried) };

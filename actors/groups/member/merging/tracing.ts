@@ -1,6 +1,7 @@
 /** Writes the records from which the checker works out what has gone into a state. */
 import type { ViewInfo } from '../../../../lib/events.js';
-import { type LocalMember, recordMerging } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { recordMerging } from '../../host/host.js';
 
 /** What a member does with a carried state. */
 type CarryAction = { readonly c: string } & (

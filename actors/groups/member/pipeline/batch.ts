@@ -11,7 +11,8 @@ import { isCurrent, isGone } from '../../../../lib/member-phase.js';
 import { consumeQuietly } from '../../../../lib/node/group-events.js';
 import { ownerOfGroup } from '../../../../lib/shard-names.js';
 import { hasPending } from '../../host/replica/system-state.js';
-import { type LocalMember, schedule, tell } from '../../host/host.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
+import { tell } from '../../host/host.js';
 import type { Budget } from '../../host/runtime/run-loop.js';
 import { takeRequest } from '../../messages/admission.js';
 import { admitHeld } from '../../messages/backpressure.js';
@@ -91,7 +92,7 @@ export function enqueueOver(member: LocalMember, status: 'left' | 'excluded', wh
 /** Applies items until there are none or the budget is spent. The batch outlasts the call if a function awaits something. */
 export function runBatch(member: LocalMember, budget: Budget): void {
   if (isGone(member)) return;
-  member.batch = 'running';
+  member.batch.becomeRunning();
   if (member.isDurable && awaitsFlush(member)) return pauseForCheckpoint(member);
   applyItems(member, budget);
 }
@@ -100,7 +101,7 @@ function applyItems(member: LocalMember, budget: Budget): void {
   const { mailbox } = member;
   while (!mailbox.isEmpty) {
     const { first } = mailbox;
-    if (member.mutationGuard?.kept && !isAboutReceipts(first)) takeBack(member);
+    if (member.reads.guard?.kept && !isAboutReceipts(first)) takeBack(member);
     const { stop } = member.replica.comparing;
     if (stop && first.kind === 'deliveries' && first.time >= stop.time) stop.run();
     if (first.kind === 'deliveries' && first.request?.wantsReply && isFull(member, first.request)) return pause(member);
@@ -123,7 +124,8 @@ function pause(member: LocalMember): void {
 }
 
 function pauseForCheckpoint(member: LocalMember): void {
-  const { runtime, checkpointPauses } = member.host;
+  const { runtime } = member.host;
+  const { checkpointPauses } = member.host.shards;
   const since = runtime.now();
   runtime.after(1, () => {
     checkpointPauses.note(ownerOfGroup(member.group), since);
@@ -138,19 +140,17 @@ function isAboutReceipts({ kind }: Item): boolean {
 
 /** Continues a batch that has to wait for a promise: a function is asynchronous, or has thrown. */
 async function continueAfter(member: LocalMember, pending: Promise<void>, budget: Budget): Promise<void> {
-  member.awaited = pending;
+  member.batch.suspend(pending);
   try {
     await pending;
-    if (member.awaited !== pending) return;
-    member.awaited = undefined;
+    if (!member.batch.resume(pending)) return;
     // until the batch ends, what it has applied counts as backlog, and a full one holds up the node's requests
     const isLarge = 4 * member.replica.consumed > member.host.options.backlogBytesMax;
     // promises alone never give the event loop its round
     if (budget.isSpent || isLarge) endBatch(member);
     else applyItems(member, budget);
   } catch (error) {
-    member.awaited = undefined;
-    member.batch = 'none';
+    member.batch.end();
     schedule(member);
     await member.actor.handleFault(undefined, undefined, error);
   }
@@ -158,21 +158,20 @@ async function continueAfter(member: LocalMember, pending: Promise<void>, budget
 
 /** Ends a batch that still waits for this promise, which will never settle. */
 export function abandonBatch(member: LocalMember, pending: Promise<void>): void {
-  if (member.awaited !== pending) return;
-  member.awaited = undefined;
+  if (!member.batch.resume(pending)) return;
   abortCall(member);
   endBatch(member);
 }
 
 function endBatch(member: LocalMember): void {
-  member.batch = 'none';
+  member.batch.end();
   tellOfWrites(member);
   const { forLog, forPeers } = member.replica.comparing;
   if (forLog) logResults(member, forLog);
   if (forPeers) requestRound(member);
-  if (member.mutationGuard) handOver(member);
+  if (member.reads.guard) handOver(member);
   report(member);
-  if (member.gate) admitHeld(member, member.gate);
+  if (member.sending.gate) admitHeld(member, member.sending.gate);
   answerReads(member);
   if (isGone(member)) return;
   watchState(member);
@@ -183,7 +182,7 @@ function endBatch(member: LocalMember): void {
   schedule(member);
 }
 
-function isIdle({ mailbox, gate, replica: { systemState, failed } }: LocalMember): boolean {
+function isIdle({ mailbox, replica: { systemState, failed }, sending: { gate } }: LocalMember): boolean {
   return mailbox.isEmpty && !gate && !hasPending(systemState) && !failed?.messages.size;
 }
 

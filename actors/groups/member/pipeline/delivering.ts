@@ -1,8 +1,8 @@
 /** Calls the actor's function for each message and stores the new state. */
 import type { Delivery, GroupItem } from '../../../../lib/events.js';
 import { call, isPromise } from '../../host/callbacks/calls.js';
-import type { LocalMember } from '../../host/host.js';
-import { deliveryEvent } from '../../host/replica/observables.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { deliveryEvent } from '../../host/member-parts/observables.js';
 import { noteOf } from '../../host/registry.js';
 import { isInternal, traceContextOf } from '../../messages/payload.js';
 import { memberMaker } from '../../messages/references.js';
@@ -30,7 +30,8 @@ export function account(member: LocalMember, item: Delivery): void {
   if (item.position > 0) {
     member.replica.position = item.position;
     if (member.merging && !isInternal(item)) noteMulticast(member, item);
-    if (member.digests && (!isInternal(item) || isIndirect(item))) noteApplied(member, member.digests, item);
+    if (member.props.digests && (!isInternal(item) || isIndirect(item)))
+      noteApplied(member, member.props.digests, item);
   }
   if (member.merging && isInternal(item))
     member.host.incarnation.trace?.record({ e: 'internal', g: member.group, id: `${item.from.id}:${item.message}` });
@@ -50,7 +51,7 @@ export function deliver(member: LocalMember, item: Delivery, message: unknown): 
   const from = member.replica.view?.members[item.fromRank] ?? memberMaker(member.host, member.group)(item.from);
   const sender = item.from.id === member.outbox.node ? member.outbox.senders.get(item.message) : undefined;
   const ctx = contextOf(member, item, from, item.mine, sender);
-  const result = member.host.tracing
+  const result = member.host.observers.tracing
     ? callInSpan(member, item, message, ctx)
     : call(member, member.behavior.f, member.replica.state, message, ctx);
   if (isPromise(result)) return whenDelivered(member, item, message, from, result);
@@ -62,7 +63,7 @@ export function deliver(member: LocalMember, item: Delivery, message: unknown): 
 function callInSpan(member: LocalMember, item: Delivery, message: unknown, ctx: Context): unknown {
   const run = (): unknown => call(member, member.behavior.f, member.replica.state, message, ctx);
   const context = traceContextOf(item);
-  return context ? member.host.tracing?.process(member, item, context, run) : run();
+  return context ? member.host.observers.tracing?.process(member, item, context, run) : run();
 }
 
 /** A function of its own for the same reason as {@link callInSpan}. */

@@ -20,9 +20,9 @@ import {
 import { bootstrapTable, openTable } from '../../../storage/codec/structures.js';
 import { messageOfThrown, summaryOf } from '../../../storage/codec/thrown.js';
 import { isPromise } from '../../host/callbacks/calls.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { clearOmissions } from '../../host/replica/replica.js';
-import { emitStatus } from '../../host/replica/observables.js';
+import { emitStatus } from '../../host/member-parts/observables.js';
 import { noteOf } from '../../host/registry.js';
 import { isInternal } from '../../messages/payload.js';
 import { excuse, querierOf } from '../../messages/unanswered.js';
@@ -208,7 +208,9 @@ export function leaveOutUnreadable(
 /** True if the group loses nothing by its initial state: a shard on record, or the placement of shards on disk. */
 function isKeptElsewhere({ host, group }: LocalMember): boolean {
   const records = host.incarnation.core?.membership.ledger.groupRecords;
-  return host.routes.get(group)?.isRecorded() === true || (records !== undefined && hasStoredShards(records, group));
+  return (
+    host.shards.routes.get(group)?.isRecorded() === true || (records !== undefined && hasStoredShards(records, group))
+  );
 }
 
 /** Handles every item that is not a message. */
@@ -251,7 +253,7 @@ export function apply(
       member.replica.ancestry = undefined;
       sendDispatched(member);
       if (member.merging?.carried.length) return bootstrapWith(member, member.merging);
-      if (item.loud && !member.former?.hadState && !isKeptElsewhere(member)) {
+      if (item.loud && !member.life.former?.hadState && !isKeptElsewhere(member)) {
         member.log.error(
           `no member with the state of '${member.group}' is left, if there ever was one; it starts from the initial state`,
         );
@@ -344,7 +346,7 @@ function takeStatus(member: LocalMember, status: LocalMember['stream']['status']
   const { merging, host } = member;
   if (status === 'left') {
     if (merging) merging.status = undefined;
-    return advance(member, { kind: 'left', why: host.diskFailure?.message ?? (why || 'it has left') });
+    return advance(member, { kind: 'left', why: host.life.diskFailure?.message ?? (why || 'it has left') });
   }
   // the member is about to leave because its state is wrong, so it must not appear as ready
   if (status === 'active' && isDiscarding(member)) return;

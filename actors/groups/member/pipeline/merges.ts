@@ -3,7 +3,7 @@ import type { Delivery } from '../../../../lib/events.js';
 import { isGone } from '../../../../lib/member-phase.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
 import { call } from '../../host/callbacks/calls.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { CarriedState, Merging } from '../../host/replica/merging.js';
 import { endCall } from '../composing/effects.js';
 import { contextOf } from '../calling/context.js';

@@ -8,8 +8,8 @@
 import type { Deliveries } from '../../../../lib/events.js';
 import { isDiscarding } from '../../../../lib/member-phase.js';
 import { Marker } from '../../../storage/codec/wire-format.js';
-import { callTrusted, isPromise, isTrusted } from '../../host/callbacks/calls.js';
-import type { LocalMember } from '../../host/host.js';
+import { callTrusted, isPromise } from '../../host/callbacks/calls.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { isShared } from '../../../storage/codec/pool.js';
 import { decodePayload } from '../../messages/payload.js';
 import type { Member as ViewMember } from '../../types/views.js';
@@ -19,7 +19,7 @@ import { crash, crashIfRejected, leaveOutUnreadable } from './items.js';
 
 /** True if the next of these multicasts, which are the first in the mailbox, may be a part of a run. */
 export function isRun(member: LocalMember, among: Deliveries): boolean {
-  if (among.request !== null || member.merging || !isTrusted(member)) return false;
+  if (among.request !== null || member.merging || !member.calls.isTrusted) return false;
   if (member.replica.view?.members[among.fromRank] === undefined) return false;
   return (member.outbox.senders.size === 0 || among.from.id !== member.outbox.node) && goesOn(member, among);
 }

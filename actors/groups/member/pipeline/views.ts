@@ -7,8 +7,8 @@ import { hasState } from '../../../../lib/member-phase.js';
 import { digestWith } from '../../../storage/codec/digest.js';
 import { sizeOf } from '../../../storage/codec/snapshot.js';
 import { call, isPromise } from '../../host/callbacks/calls.js';
-import type { LocalMember } from '../../host/host.js';
-import { emitView } from '../../host/replica/observables.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { emitView } from '../../host/member-parts/observables.js';
 import { memberMaker } from '../../messages/references.js';
 import { copyWith, isStored } from '../../../storage/store/keeping/stored-state.js';
 import { noteViewApplied } from '../repairing/omissions.js';
@@ -62,7 +62,7 @@ const digestBytesMax = 1024 * 1024;
 
 /** Of a tablet, replicas agree only on the version. */
 function commonStateOf({ host, group, replica: { state } }: LocalMember): unknown {
-  return host.routes.has(group) && isStored(state) ? copyWith(state, ({ version }) => ({ version })) : state;
+  return host.shards.routes.has(group) && isStored(state) ? copyWith(state, ({ version }) => ({ version })) : state;
 }
 
 function traceState(member: LocalMember): void {

@@ -1,7 +1,7 @@
 /**
  * What a replica does when it has found out that it differs from the others: it reports that and fetches their state.
  */
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { beginRejoin } from '../lifecycle/lifecycle.js';
 
 /**

@@ -32,7 +32,8 @@ import {
   sizeOf,
 } from '../../../storage/codec/contents.js';
 import { isPromise } from '../../host/callbacks/calls.js';
-import type { MutationGuard, LocalMember } from '../../host/host.js';
+import type { MutationGuard } from '../../host/member-parts/reads.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { noteOf } from '../../host/registry.js';
 import { hasTablets } from '../compaction/capturing.js';
 import { beginRejoin } from '../lifecycle/lifecycle.js';
@@ -106,12 +107,12 @@ function mutationGuardOf(member: LocalMember): MutationGuard | undefined {
   const { settings, behavior, host } = member;
   const { state } = member.replica;
   if (settings.kind === 'plain' || behavior.snapshot || !isContainer(state) || hasTablets(member)) return undefined;
-  return (member.mutationGuard ??= { lent: [], credit: creditMax, at: host.runtime.now() });
+  return (member.reads.guard ??= { lent: [], credit: creditMax, at: host.runtime.now() });
 }
 
 /** Called before the function gets the state: undoes what readers have changed since the function last had it. */
 export function takeBack(member: LocalMember): void {
-  const { mutationGuard } = member;
+  const { guard: mutationGuard } = member.reads;
   if (!mutationGuard) return;
   check(member, mutationGuard, false);
   // the function may change the state
@@ -120,7 +121,7 @@ export function takeBack(member: LocalMember): void {
 
 /** Called when the function has finished for now. Records the state again if a reader may still have a part of it. */
 export function handOver(member: LocalMember): void {
-  const { mutationGuard } = member;
+  const { guard: mutationGuard } = member.reads;
   if (!mutationGuard || mutationGuard.kept || mutationGuard.lent.length === 0) return;
   mutationGuard.lent = mutationGuard.lent.filter((each) => each.deref() !== undefined);
   if (mutationGuard.lent.length > 0) keep(member, mutationGuard);
@@ -163,7 +164,7 @@ function keep(member: LocalMember, mutationGuard: MutationGuard): void {
 function renewLater(member: LocalMember, mutationGuard: MutationGuard): void {
   const renew = () => {
     mutationGuard.renewal = undefined;
-    if (member.batch === 'none' && !isGone(member)) renewRecord(member);
+    if (member.batch.state === 'none' && !isGone(member)) renewRecord(member);
   };
   const millis = (2 * entriesMax - mutationGuard.credit) / entriesPerMilli;
   mutationGuard.renewal ??= member.host.runtime.after(millis, renew, 'background');

@@ -23,7 +23,7 @@ import { decode } from '../../../storage/codec/decoder.js';
 import { encode } from '../../../storage/codec/encoder.js';
 import { bodyOf, kindVerdict } from '../../../storage/codec/internal.js';
 import { noRefs } from '../../../storage/codec/wire-format.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { omissionsOf, type MemberPoll, type SaidVerdict, type OmissionVerdict } from '../../host/replica/replica.js';
 import { noteOf } from '../../host/registry.js';
 import { sendInternal } from '../../messages/sending.js';
@@ -34,9 +34,6 @@ import { dropGone, openPoll, resultOf, say } from './polls.js';
 
 /** The id of a verdict by which a member abstains from all open polls about views before the verdict's. */
 const allEarlier = '*';
-
-/** The view that each poll is about. */
-const viewsOfPolls = new WeakMap<object, number>();
 
 function idOf({ from, message }: Delivery): string {
   return `${from.id}:${message}`;
@@ -153,7 +150,7 @@ export function takeVerdicts(member: LocalMember, item: Delivery): void {
 
 function abstain(member: LocalMember, { from }: Delivery, since: number): void {
   for (const [id, poll] of omissionsOf(member.replica).polls)
-    if ((viewsOfPolls.get(poll) ?? since) < since && say(poll, from, 'not there')) conclude(member, id, poll);
+    if (poll.view < since && say(poll, from, 'not there')) conclude(member, id, poll);
 }
 
 function isVerdict(said: unknown): said is OmissionVerdict {
@@ -171,8 +168,7 @@ function takeVerdict(member: LocalMember, { from, view: now }: Delivery, id: str
       omissions.toTell.set(id, { ...said, verdict: 'not there' });
       return;
     }
-    poll = openPoll(now);
-    viewsOfPolls.set(poll, view);
+    poll = Object.assign(openPoll<OmissionVerdict>(now), { view });
     omissions.polls.set(id, poll);
     forgetOldest(member, omissions.polls);
     if (isFifo && isYetToCome(member, id, view)) {

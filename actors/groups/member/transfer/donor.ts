@@ -26,10 +26,11 @@ import {
   stateEncoder,
 } from '../../../storage/codec/snapshot.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import { type LocalMember, tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { tell } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { Budget, nextRound } from '../../host/runtime/run-loop.js';
-import { purgesFirst } from '../../host/shard-route.js';
+import { purgesFirst } from '../../host/node-parts/shard-route.js';
 import { reportProgress } from './joiner.js';
 import { watchSnapshot } from './state-checks.js';
 import { withHeads } from './head.js';
@@ -97,7 +98,7 @@ export function refusing(member: LocalMember, encoder: SnapshotEncoder): Snapsho
 
 /** The last chunk for a joiner that cannot get the state. It holds the reason. */
 function refuse(member: LocalMember, error: unknown): SnapshotChunk {
-  if (member.host.routes.get(member.group)?.purge()) return refusalOf(purgesFirst);
+  if (member.host.shards.routes.get(member.group)?.purge()) return refusalOf(purgesFirst);
   const what = `the state of '${member.group}' cannot be sent, so nodes that want to join are turned away: ${summaryOf(error)}`;
   noteOf(member, 'error', 'snapshot', what);
   return refusalOf(summaryOf(error));
@@ -119,7 +120,7 @@ export function tryState(member: LocalMember): void {
 
 /** False if the transfer ended before the actor came to it. */
 function isWanted(member: LocalMember, token: TransferToken): boolean {
-  return !member.outgoing.delete(keyOf(token));
+  return !member.transfers.outgoing.delete(keyOf(token));
 }
 
 /**
@@ -140,7 +141,7 @@ function copy(member: LocalMember, tokens: readonly TransferToken[]): Promise<vo
   const from = runtime.now();
   let isWhole = true;
   const encode = () => {
-    host.transferSteps += 1;
+    host.life.departure.noteProgress();
     const budget = new Budget(runtime.scheduler);
     try {
       do chunks.push(encoder.next());
@@ -194,8 +195,8 @@ function noticeCopy(
   chunks: readonly SnapshotChunk[],
 ): void {
   // with a single chunk the time has gone elsewhere
-  if (millis < noticeMillis || member.copyNoticed || chunks.length === 1) return;
-  member.copyNoticed = true;
+  if (millis < noticeMillis || member.transfers.isCopyReported || chunks.length === 1) return;
+  member.transfers.isCopyReported = true;
   const bytes = chunks.reduce((sum, { chunk }) => sum + chunk.length, 0);
   member.log.warn(
     `the actor of '${member.group}' waited ${millis.toFixed(0)} ms while its state (${(bytes / 1e6).toFixed(1)} MB) was ` +
@@ -206,7 +207,7 @@ function noticeCopy(
 
 /** The encoder's heads belong to the same point of the order as the state: nothing is delivered while that is copied. */
 function start(member: LocalMember, token: TransferToken, encoder: SnapshotEncoder): void {
-  member.outgoing.set(keyOf(token), { encoder, bytes: 0 });
+  member.transfers.outgoing.set(keyOf(token), { encoder, bytes: 0 });
   continueSnapshot(member, token);
 }
 
@@ -217,11 +218,11 @@ export function startInstead(member: LocalMember, token: TransferToken, encoder:
 
 /** Sends the next chunk. */
 export function continueSnapshot(member: LocalMember, token: TransferToken): void {
-  const outgoing = member.outgoing.get(keyOf(token));
+  const outgoing = member.transfers.outgoing.get(keyOf(token));
   if (!outgoing) return;
   const { host, group, settings } = member;
   const send = ({ chunk, last }: SnapshotChunk): void => {
-    if (member.outgoing.get(keyOf(token)) !== outgoing) return;
+    if (member.transfers.outgoing.get(keyOf(token)) !== outgoing) return;
     outgoing.bytes += chunk.length;
     const awaitsRestore = last && isVolatile(settings);
     tell(host, { kind: 'snapshot', group, token, chunk, last, awaitsRestore });
@@ -235,7 +236,7 @@ export function continueSnapshot(member: LocalMember, token: TransferToken): voi
 /** Called when the joiner needs nothing more from this donor, perhaps before the donor has begun. */
 export function endSnapshot(member: LocalMember, token: TransferToken): void {
   const key = keyOf(token);
-  const outgoing = member.outgoing.get(key);
-  if (member.outgoing.delete(key)) outgoing?.encoder.cancel();
-  else member.outgoing.set(key, undefined);
+  const outgoing = member.transfers.outgoing.get(key);
+  if (member.transfers.outgoing.delete(key)) outgoing?.encoder.cancel();
+  else member.transfers.outgoing.set(key, undefined);
 }

@@ -10,7 +10,7 @@ import type { SnapshotChunk, SnapshotEncoder } from '../../../storage/codec/snap
 import { pagesOf } from '../composing/system-pages.js';
 import { traceSaved } from '../composing/tracing.js';
 import { packTable, unpackTable } from '../../../storage/codec/structures.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { Ancestry } from '../../host/replica/merging.js';
 import { NotDecodable } from '../../errors/errors.js';
 import { asContents, asNames } from '../merging/ancestry.js';

@@ -14,9 +14,10 @@ import { Feed } from '../../../storage/codec/feed.js';
 import { isPage } from '../../../storage/codec/page-mark.js';
 import { SnapshotDecoder, StateRefused } from '../../../storage/codec/snapshot.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import { type LocalMember, tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { tell } from '../../host/host.js';
 import { IncomingTransfer } from '../../host/replica/replica.js';
-import { nameClash } from '../../host/shard-route.js';
+import { nameClash } from '../../host/node-parts/shard-route.js';
 import { tabletsIn } from '../../../storage/store/keeping/stored-state.js';
 import { GroupRefused, NotDecodable, TransferInterrupted } from '../../errors/errors.js';
 import type { Earlier } from '../../types/props.js';
@@ -49,8 +50,8 @@ export function restoreChunk(member: LocalMember, item: StateItem): Promise<void
   const { replica } = member;
   const { first, last, token } = item;
   if (first) {
-    replica.pages = new PageReader();
-    replica.pagesHash = undefined;
+    replica.arrival.pages = new PageReader();
+    replica.arrival.pagesHash = undefined;
   }
   if (first && member.settings.kind === 'replicated') {
     noteReplica(member, { kind: 'state-dropped' });
@@ -58,26 +59,26 @@ export function restoreChunk(member: LocalMember, item: StateItem): Promise<void
     adoptVersion(member, versionIn(item.chunk));
     if (replica.version > 0) return undefined;
   }
-  const { pages } = replica;
+  const { pages } = replica.arrival;
   if (!pages) return takeChunk(member, item.chunk, last);
   if (isPage(item.chunk) && !last) {
     tracePage(member, item.chunk);
     return void pages.push(item.chunk);
   }
-  replica.pages = undefined;
+  replica.arrival.pages = undefined;
   replica.systemState = pages.systemState;
   replica.failed = pages.failed;
   traceLoaded(member);
   const chunk = takeHead(member, item.chunk);
   if (member.settings.kind === 'plain') return undefined;
-  member.replica.incoming = new IncomingTransfer(token, new SnapshotDecoder(member.host.refs));
+  member.replica.arrival.incoming = new IncomingTransfer(token, new SnapshotDecoder(member.host.refs));
   // waits for an earlier call of `restore`, even one from a former incarnation: both may write to the same place
   const begin = () => takeChunk(member, chunk, last);
-  return member.restoring ? member.restoring.then(begin) : begin();
+  return member.transfers.restoring ? member.transfers.restoring.then(begin) : begin();
 }
 
 function takeChunk(member: LocalMember, chunk: Uint8Array, last: boolean): Promise<void> | undefined {
-  const { incoming } = member.replica;
+  const { incoming } = member.replica.arrival;
   if (!incoming) return undefined;
   const { decoder } = incoming;
   try {
@@ -100,13 +101,13 @@ function takeChunk(member: LocalMember, chunk: Uint8Array, last: boolean): Promi
 function checkKind({ host, group, replica }: LocalMember, state: unknown): void {
   if (replica.isRecovering || !looksLikeShard(group)) return;
   const isShard = ['history', 'actors', 'timers', 'lastTimer'].every((key) => key in Object(state));
-  if (isShard !== host.routes.has(group)) throw new GroupRefused(group, nameClash(group));
+  if (isShard !== host.shards.routes.has(group)) throw new GroupRefused(group, nameClash(group));
 }
 
 function restoreValue(member: LocalMember, value: unknown): Promise<void> | undefined {
-  const { fetched } = member.replica;
-  member.replica.incoming = undefined;
-  member.replica.fetched = undefined;
+  const { fetched } = member.replica.arrival;
+  member.replica.arrival.incoming = undefined;
+  member.replica.arrival.fetched = undefined;
   if (fetched) tabletsIn(value).forEach((blank, i) => Object.assign(blank, fetched[i]));
   const { restore } = member.behavior;
   const state = restore ? restore(value, earlierOf(member)) : value;
@@ -128,14 +129,14 @@ async function feed(
     await Promise.race([incoming.ended, incoming.feed.failed]);
   }
   // another transfer has taken its place, or the member is gone
-  if (member.replica.incoming !== incoming) return;
+  if (member.replica.arrival.incoming !== incoming) return;
   const { outcome } = incoming;
   if (outcome && 'error' in outcome) {
-    member.replica.incoming = undefined;
+    member.replica.arrival.incoming = undefined;
     throw outcome.error;
   }
   if (!last || !outcome) return;
-  member.replica.incoming = undefined;
+  member.replica.arrival.incoming = undefined;
   setState(member, outcome.state);
 }
 
@@ -153,24 +154,24 @@ function startRestore(member: LocalMember, incoming: IncomingTransfer): Feed {
     .then(() => {
       // `restore` has ended, so nobody reads the rest
       source.end();
-      if (member.restoring === ended) member.restoring = undefined;
+      if (member.transfers.restoring === ended) member.transfers.restoring = undefined;
     });
-  incoming.ended = member.restoring = ended;
+  incoming.ended = member.transfers.restoring = ended;
   return source;
 }
 
 /** Gives up a transfer. If `restore` is running, its iterable throws. */
 export function abandonState(member: LocalMember, why: string): void {
-  const { incoming } = member.replica;
-  member.replica.incoming = undefined;
+  const { incoming } = member.replica.arrival;
+  member.replica.arrival.incoming = undefined;
   incoming?.feed?.fail(new TransferInterrupted(member.group, why));
 }
 
 /** Ends all transfers to and from a member. */
 export function endTransfers(member: LocalMember, why: string): void {
   abandonState(member, why);
-  for (const outgoing of member.outgoing.values()) outgoing?.encoder.cancel();
-  member.outgoing.clear();
+  for (const outgoing of member.transfers.outgoing.values()) outgoing?.encoder.cancel();
+  member.transfers.outgoing.clear();
 }
 
 /** Tells the user how far a transfer has come. */
@@ -180,7 +181,7 @@ export function reportProgress(
   bytes: number,
   done: boolean,
 ): void {
-  member.host.transferSteps += 1;
+  member.host.life.departure.noteProgress();
   const { onTransfer } = member.behavior;
   if (!onTransfer) return;
   const failed = (error: unknown) => member.log.warn(`onTransfer of '${member.group}' threw: ${summaryOf(error)}`);
@@ -193,14 +194,14 @@ export function reportProgress(
 }
 
 /** What the member had before its node began this incarnation, for `restore`. */
-function earlierOf({ former }: LocalMember): Earlier<unknown, unknown> {
+function earlierOf({ life: { former } }: LocalMember): Earlier<unknown, unknown> {
   const { previous = undefined, unsent = [], uncertain = [] } = former ?? {};
   return { previous, unsent, uncertain };
 }
 
 function setState(member: LocalMember, state: unknown): void {
   setAside(member);
-  member.former = undefined;
+  member.life.former = undefined;
   // reads must not see a state from a log before it has all messages
   if (member.replica.isRecovering) member.replica.state = state;
   else installState(member, state);

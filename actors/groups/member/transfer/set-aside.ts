@@ -8,7 +8,8 @@ import { eachOf } from '../../../../lib/multicasts/deliveries.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
 import { ifPossible } from '../../../storage/disk/failures.js';
 import { hasPending } from '../../host/replica/system-state.js';
-import { type LocalMember, tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { tell } from '../../host/host.js';
 import { isInternal } from '../../messages/payload.js';
 import { isIndirect } from '../composing/receiving.js';
 
@@ -42,11 +43,12 @@ export function isEmpty(judge: LocalMember['behavior']['isEmpty'], state: unknow
 
 /** Keeps the member's earlier state for the application, if the state of another history replaces it. */
 export function setAside(member: LocalMember): void {
-  const { former, host, group, log, isDurable } = member;
+  const { host, group, log, isDurable } = member;
+  const { former } = member.life;
   if (!former?.hadState || isDurable || !(former.isDisplaced || host.incarnation.core?.areCopiesGivenUp)) return;
   const kept = worthKeeping(member, former.previous);
   if (kept === undefined) return;
-  host.setAside.set(group, kept);
+  host.members.incidents.setAside.set(group, kept);
   log.error(
     `'${group}' goes on with the state of another history. The state that this node had, confirmed writes included, ` +
       `is in domain(system).setAside until this process ends`,
@@ -59,9 +61,9 @@ export function setAside(member: LocalMember): void {
  */
 export function setLosingAside(member: LocalMember, isAsked: boolean): void {
   const { host, group, log, replica, isDurable } = member;
-  const kept = isAsked || !host.setAside.has(group) ? worthKeeping(member, replica.state) : undefined;
+  const kept = isAsked || !host.members.incidents.setAside.has(group) ? worthKeeping(member, replica.state) : undefined;
   if (kept === undefined) return;
-  host.setAside.set(group, kept);
+  host.members.incidents.setAside.set(group, kept);
   const writer = isDurable ? host.disk?.wals.get(group)?.current?.writer : undefined;
   log.info(`the losing state of '${group}' is in domain(system).setAside until this process ends`);
   writer?.copyAside().then(

@@ -4,7 +4,7 @@ import type { Config } from '../../../../lib/membership/configuration.js';
 import { votersOf, votingIn } from '../../../../lib/membership/quorum.js';
 import { isCount } from '../../../storage/codec/send-batch.js';
 import type { Announcement } from '../../../storage/codec/version-marks.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 
 /** A switch waits so long after a view, and longer for a process that is missing. In milliseconds. */
 const calmMillis = { usual: 500, missing: 30_000 };
@@ -30,11 +30,9 @@ interface Arrival {
   readonly size: number;
 }
 
-const byMember = new WeakMap<LocalMember, Absences>();
-
 /** A member without versions has them too: only it can tell the first new process whether that replaces another. */
 export function absencesOf(member: LocalMember): Absences {
-  return byMember.getOrInsertComputed(member, () => new Absences());
+  return member.extensions.get(Absences);
 }
 
 /** The ids of the nodes with the option `script`. No switch waits for them. */

@@ -12,7 +12,7 @@ import { encode } from '../../../storage/codec/encoder.js';
 import { kindSwitch, kindVersions } from '../../../storage/codec/internal.js';
 import { type Announcement, announcementIn } from '../../../storage/codec/version-marks.js';
 import { noRefs } from '../../../storage/codec/wire-format.js';
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { sendInternal } from '../../messages/sending.js';
 import { GroupFull } from '../../errors/errors.js';
 import type { Versions } from '../../types/versions.js';
@@ -43,26 +43,21 @@ export interface Subject extends Pick<Announcement, 'runs' | 'waitsForWord'> {
   onStandstill?(): void;
 }
 
-/** By the member in whose group the processes announce. */
-export const rollouts = new WeakMap<LocalMember, Rollout>();
-
 /** The rollout of a member. One without a version gets it when it hears of others. */
 export function rolloutOf(member: LocalMember, waitsForWord = false): Rollout {
   const subject = { runs: runnable(member), waitsForWord, members: () => [member], counts: () => true };
-  const rollout = rollouts.get(member) ?? new Rollout(member, subject);
-  rollouts.set(member, rollout);
-  return rollout;
+  return member.extensions.get(Rollout, () => new Rollout(member, subject));
 }
 
 /** Call it after each view. A shard's group takes no part: its placement does. */
 export function followView(member: LocalMember): void {
   const { host, group, replica, settings } = member;
-  rollouts.get(member)?.poll();
-  if (replica.viewInfo && settings.kind === 'replicated' && !host.routes.has(group))
+  member.extensions.find(Rollout)?.poll();
+  if (replica.viewInfo && settings.kind === 'replicated' && !host.shards.routes.has(group))
     absencesOf(member).enter(replica.viewInfo, host.domain.value, host.runtime.now());
 }
 
-/** One process's part in the changes of versions. */
+/** One process's part in the changes of versions. It is an extension of the member in whose group the processes announce. */
 export class Rollout {
   readonly #heard = new Map<string, Announcement & Pick<MemberInfo, 'joined'>>();
   /** The switch that each replica has sent last, and the time of its rehearsal. */

@@ -5,7 +5,7 @@
 import type { Delivery } from '../../../../lib/events.js';
 import { switchIn } from '../../../storage/codec/version-marks.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import { type LocalMember, schedule } from '../../host/host.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
 import { lackOf } from '../../host/callbacks/versioning.js';
 import { GroupRefused } from '../../errors/errors.js';
 import { kindOf, kindSwitch } from '../../../storage/codec/internal.js';
@@ -33,7 +33,7 @@ function checkVersion(member: LocalMember, version: number): void {
   const lack = lackAt(member, version);
   if (lack === undefined) return;
   const error = new GroupRefused(group, lack);
-  if (!replica.isRecovering && !host.routes.has(group)) host.refusals.set(group, error.message);
+  if (!replica.isRecovering && !host.shards.routes.has(group)) host.members.incidents.noteRefusal(group, error.message);
   throw error;
 }
 
@@ -93,5 +93,5 @@ export function noteFailedUpgrade({ replica, group, host, log }: LocalMember, er
 
 /** The state that a reader gets. The program knows only its newest version, also before the switch. */
 export function stateForReaders({ versions, replica, host, group }: LocalMember, state: unknown): unknown {
-  return versions && !host.routes.has(group) ? versions.upgrade(state, replica.version) : state;
+  return versions && !host.shards.routes.has(group) ? versions.upgrade(state, replica.version) : state;
 }

@@ -1,5 +1,5 @@
 /** Writes to the protocol trace for the checker's property VERSION. */
-import type { LocalMember } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 
 /** Notes the version that takes the message or the view at this position. */
 export function traceVersion({ host, group, replica }: LocalMember, pos: number): void {

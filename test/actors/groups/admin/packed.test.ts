@@ -125,7 +125,7 @@ test('a state from the middle of a split shows all its objects, on disk and when
   await domain.until(() => state.parting !== undefined);
   const shown = async (width: number) => {
     const found: string[] = [];
-    for await (const line of objectFunctions(hostOf(system).tablets).linesOf!(state, width))
+    for await (const line of objectFunctions(hostOf(system).shards.tablets).linesOf!(state, width))
       found.push((line as { key: string }).key);
     return found.sort();
   };

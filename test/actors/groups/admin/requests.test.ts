@@ -33,7 +33,9 @@ const openStock = (system: Ref<unknown>) => sharedMap(system, 'stock');
 
 /** Has the packets of admin RPCs that a node sends go through a function. */
 function intercept(system: Ref<unknown>, pass: (send: () => void, bytes: Uint8Array) => void): void {
-  const { transport } = hostOf(system);
+  const {
+    network: { transport },
+  } = hostOf(system);
   const stream = transport!.stream.bind(transport);
   transport!.stream = (to, bytes) =>
     bytes[takeApart(bytes).head.length] === Section.adminRpc ? pass(() => stream(to, bytes), bytes) : stream(to, bytes);

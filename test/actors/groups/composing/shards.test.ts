@@ -138,7 +138,7 @@ test.serial('M13: the shards of a group share a batch, and a full one holds up n
 
 test.serial('M13: a contact with a short queue passes a shared batch on in parts', async (t) => {
   const { domain, member, key, tell, got } = await opened(t);
-  Object.assign(member(0), { queueLengthMax: 16 });
+  Object.assign(member(0).props, { queueLengthMax: 16 });
   await tell(
     0,
     upTo(20).flatMap((number) => [0, 1, 2, 3].map((shard) => [key(shard), number] as const)),

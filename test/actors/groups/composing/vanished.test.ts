@@ -50,10 +50,10 @@ test('M9: a target remembers a source that comes back while the word of its end 
   dispatch(again, 2);
   await drained(domain, again);
   // as if the relay's queue had been full until now
-  target.replica.relay!.vanished = vanished;
+  target.replica.composing.relay!.vanished = vanished;
   dispatch(domain.node('a').actors!, 3);
   await domain.advance(100);
-  t.deepEqual([vanished, target.replica.relay!.vanished], [['source'], []]);
+  t.deepEqual([vanished, target.replica.composing.relay!.vanished], [['source'], []]);
   t.is(systemState.counters.get('source')?.at(-1)?.last, 1);
 });
 

@@ -63,7 +63,7 @@ export function coldProps(delays: readonly number[] = [0, 0, 0, 1, 3], manners: 
     const opened = new WeakMap<object, Rows>();
     const open = (cold: Cold): Rows => {
       // the node's cache would later count these rows and flush them, but a cold tablet reads no volume
-      hostOf(env.system).tablets.open(cold.$tablet);
+      hostOf(env.system).shards.tablets.open(cold.$tablet);
       return rowsOver(cold, new ColdTablet(cold.$tablet, { wait, complain, ...manners }), env);
     };
     return {

@@ -50,10 +50,10 @@ async function copyInFlight(t: ExecutionContext) {
   const { replica } = memberOf(source);
   // the pause before the marker with the confirmation lasts until the backup
   dispatch(source, 'first');
-  while (!replica.relay) await live.advance(1);
-  replica.relay.isDelaying = true;
+  while (!replica.composing.relay) await live.advance(1);
+  replica.composing.relay.isDelaying = true;
   await live.advance(500);
-  replica.relay.marker = Infinity;
+  replica.composing.relay.marker = Infinity;
   dispatch(source, 'second');
   await live.advance(100);
   t.is(replica.systemState?.unconfirmed, 2);

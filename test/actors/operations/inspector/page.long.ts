@@ -327,7 +327,9 @@ test('packets are read only while a page is open', async (t) => {
   const { look, members, domain } = await living(t);
   const page = await openPage(t, await look.url);
   await page.waitForSelector('#nodes tr:nth-child(3)');
-  const watched = [...hosts.values()].filter((host) => host.options.domain === domain && host.watcher !== undefined);
+  const watched = [...hosts.values()].filter(
+    (host) => host.options.domain === domain && host.observers.watcher !== undefined,
+  );
   t.is(watched.length, 3);
   await page.goto('about:blank');
   // nothing reads the packet: it would cause an error

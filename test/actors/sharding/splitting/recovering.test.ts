@@ -2,7 +2,7 @@
 import test from 'ava';
 import { hostOf } from '../../../../actors/groups/host/registry.js';
 import { domain as domainOf, ShardLost, versions } from '../../../../actors/index.js';
-import { rollouts } from '../../../../actors/groups/member/versions/rollout.js';
+import { Rollout } from '../../../../actors/groups/member/versions/rollout.js';
 import { defineObject } from '../../../../actors/objects/index.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { nameOf, type NodeId } from '../../../../lib/ids.js';
@@ -81,7 +81,7 @@ for (const durable of sweep([false, true], [true])) {
       await domain.deploy(programOf({ durable, switchWhen: 'told' }, next));
       await stage.rest();
       await stage.splitUntil(step);
-      rollouts.get(hostOf(domain.node('a').system).members.get('counters')!)!.allow(1);
+      hostOf(domain.node('a').system).members.get('counters')!.extensions.find(Rollout)!.allow(1);
       await stage.rest();
       await domain.until(() => versions(stage.counters).unneeded.includes(0));
       stage.counts.fill(101);
@@ -131,7 +131,7 @@ test.serial('a parent that is forced back before its split does not serve the sh
   await t.throwsAsync(domain.until(stage.add(0)), lost);
   await domain.until(domainOf(system).forceOn(['a', 'y', 'z']));
   await domain.until(() => placementOf(actors)?.shards[0]?.holders.length === 1);
-  t.false(hostOf(system).routes.get('counters+0of2')?.isOpen());
+  t.false(hostOf(system).shards.routes.get('counters+0of2')?.isOpen());
   await domain.until(() => stage.holdersOf(0).length > 0);
   stage.counts[0] = 1;
   await stage.count(0);

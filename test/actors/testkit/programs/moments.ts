@@ -8,7 +8,7 @@ import type { Moment } from './program.js';
 export function hasReached(moment: Moment, joiner: Incarnation, others: readonly Incarnation[]): boolean {
   const host = hostOf(joiner.node.system);
   const { core, domain, id } = host.incarnation;
-  if (host.phase !== 'running') return moment === 'started' || host.phase !== 'opening';
+  if (host.life.phase !== 'running') return moment === 'started' || host.life.phase !== 'opening';
   const phase = core?.membership.phase;
   const elsewhere = others.map(({ node }) => hostOf(node.system));
   switch (moment) {
@@ -23,7 +23,7 @@ export function hasReached(moment: Moment, joiner: Incarnation, others: readonly
     case 'in view':
       return memberOf(host)?.stream.view !== undefined || elsewhere.some((other) => isInView(other, id));
     case 'receiving':
-      return memberOf(host)?.replica.incoming !== undefined || memberOf(host)?.phase.replica === 'usable';
+      return memberOf(host)?.replica.arrival.incoming !== undefined || memberOf(host)?.phase.replica === 'usable';
     case 'in':
       return memberOf(host)?.phase.replica === 'usable';
   }

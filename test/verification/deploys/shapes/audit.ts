@@ -28,7 +28,7 @@ export async function exportOf({ domain, plan }: ShapesWorld, type: TypeName): P
   const objects: Exported[] = [];
   for (let shard = 0; shard < plan.shards; shard++) {
     const address = shardGroup(type, shard, plan.shards);
-    const group = hostOf(system).routes.get(address)?.group ?? address;
+    const group = hostOf(system).shards.routes.get(address)?.group ?? address;
     const page: ObjectPage = await askingAt(domain, name)(group, 'objects.page', { shard, mustBeCurrent: true });
     if (page.next) throw new Error(`the export of ${address} needs a second page`);
     for (const { key, state, rows } of page.objects) {

@@ -14,7 +14,9 @@ const [folder = ''] = process.argv.slice(2);
 const cacheBytesMax = 256 * 1024;
 const directory = join(folder, 'data');
 const system = start(groups({ domain: 'd', directory, transport: memory(memoryHub()), limits: { cacheBytesMax } }));
-const { tablets } = hostOf(system);
+const {
+  shards: { tablets },
+} = hostOf(system);
 const notes = spawnNotes(system, { shards: 1, timeout: patience });
 const tell = (event: string, value?: unknown): void => console.log(JSON.stringify({ event, value }));
 

@@ -20,7 +20,7 @@ const isInLogs = (kit: Kit, text: string): boolean =>
 test.serial('at rest the rows are in the store alone, and no timer runs', async (t) => {
   const kit = await rested(t);
   t.false(isInLogs(kit, '<note-'));
-  t.is(kit.host().tablets.dirtyBytes, 0);
+  t.is(kit.host().shards.tablets.dirtyBytes, 0);
   t.not(journalOf(kit).current?.cursor.volumes.length, 0);
   t.deepEqual(Object.values(journalOf(kit).checkpoints!.timers).filter(Boolean), []);
   kit.domain.losePower();
@@ -50,7 +50,7 @@ secondTier.serial('a removal reaches the volume although its message has left th
   const kit = await rested(t, {}, { snapshotEvery: 1 });
   await kit.domain.until(kit.notes().of('note-0').erase());
   await kit.domain.advance(restMillis);
-  t.is(kit.host().tablets.dirtyBytes, 0);
+  t.is(kit.host().shards.tablets.dirtyBytes, 0);
 });
 
 secondTier.serial('writers wait for a store that falls behind', async (t) => {
@@ -61,7 +61,7 @@ secondTier.serial('writers wait for a store that falls behind', async (t) => {
     for (const key of many) await kit.notes().of(key).edit(2000);
   })();
   await kit.domain.advance(900);
-  t.true(kit.host().tablets.dirtyBytes < 0.75 * cacheBytesMax);
+  t.true(kit.host().shards.tablets.dirtyBytes < 0.75 * cacheBytesMax);
   release();
   await kit.domain.until(writing);
   t.deepEqual(await kit.edits(many), all(1, many));
@@ -132,7 +132,7 @@ test.serial('writers outlast a hold that never ends', async (t) => {
   for (const name of volumes) stores.hold(name);
   await kit.edit(keys, 5000);
   await kit.domain.advance(5000);
-  t.true(kit.host().tablets.dirtyBytes < cacheBytesMax / 4);
+  t.true(kit.host().shards.tablets.dirtyBytes < cacheBytesMax / 4);
   await kit.domain.advance(restMillis);
   await kit.domain.until(stores.check(group, volumes));
   t.deepEqual(await kit.edits(), all(2));
@@ -144,7 +144,7 @@ test.serial('a child goes on with the volumes of its parent', async (t) => {
   await kit.domain.until(kit.notes().split(0));
   await kit.edit(keys, 10_000);
   await kit.domain.advance(2000);
-  t.true(kit.host().tablets.dirtyBytes < cacheBytesMax / 4);
+  t.true(kit.host().shards.tablets.dirtyBytes < cacheBytesMax / 4);
   t.deepEqual(volumesOf(kit), before);
   kit.domain.losePower();
   kit.domain.start('a');
@@ -157,7 +157,7 @@ withRelease('old groups of many times the cache migrate', async (t) => {
   await kit.domain.expectConverged();
   await kit.domain.advance(5000);
   t.is(volumesOf(kit).filter(Boolean).length, 4);
-  t.true(kit.host().tablets.heldBytes <= cacheBytesMax);
+  t.true(kit.host().shards.tablets.heldBytes <= cacheBytesMax);
   t.deepEqual(await kit.edits(many), all(1, many));
 });
 

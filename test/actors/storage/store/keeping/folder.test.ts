@@ -37,8 +37,8 @@ async function editsAt(kit: Kit, node: string): Promise<number[]> {
 
 async function failureOf(kit: Kit): Promise<Error | undefined> {
   const host = kit.host();
-  await kit.domain.until(host.left.promise);
-  return host.diskFailure;
+  await kit.domain.until(host.life.left.promise);
+  return host.life.diskFailure;
 }
 
 const harms: Record<string, (kit: Kit) => void> = {

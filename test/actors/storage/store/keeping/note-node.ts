@@ -12,7 +12,7 @@ const notes = spawnNotes(system, { shards: 4 });
 const all = noteKeys(200).map((key) => notes.of(key));
 const tell = (event: string, value: unknown): void => console.log(JSON.stringify({ event, value }));
 const host = hostOf(system);
-void host.left.promise.then(() => tell('stopped', host.diskFailure?.name));
+void host.life.left.promise.then(() => tell('stopped', host.life.diskFailure?.name));
 
 const commands: Record<string, () => Promise<unknown>> = {
   three: () => firstValueFrom(notes.placement.pipe(filter(({ shards }) => shards[0]?.holders.length === 3))),

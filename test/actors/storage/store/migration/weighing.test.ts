@@ -14,7 +14,7 @@ import { noteKeys, spawnNotes } from '../keeping/notes.js';
 const shards = 4;
 
 function spawn(system: Ref<never>) {
-  Object.assign(hostOf(system).tablets, { bytesMax: cacheBytesMax });
+  Object.assign(hostOf(system).shards.tablets, { bytesMax: cacheBytesMax });
   return spawnNotes(system, { shards });
 }
 
@@ -46,6 +46,6 @@ needing(test.serial, '0.5.0')(
     for (const key of keys) t.is(await domain.until(notes.of(key).edit(300), 500), 2);
     release();
     await domain.advance(restMillis);
-    t.is(host.tablets.dirtyBytes, 0);
+    t.is(host.shards.tablets.dirtyBytes, 0);
   },
 );

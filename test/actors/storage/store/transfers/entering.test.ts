@@ -93,7 +93,7 @@ secondTier.serial('a host stays out however long its donors fail', async (t) => 
   const kit = await filled(t);
   const { domain, host, tap, expectWhole } = kit;
   await domain.leave('c');
-  const failing = [host('a'), host('b')].map(({ tablets }) => ({ tablets, volumeOf: tablets.volumeOf }));
+  const failing = [host('a'), host('b')].map(({ shards: { tablets } }) => ({ tablets, volumeOf: tablets.volumeOf }));
   for (const { tablets } of failing) tablets.volumeOf = () => undefined;
   domain.start('d');
   await t.throwsAsync(domain.until(() => phaseAt(kit, 'd') !== undefined, 15_000));
@@ -202,10 +202,10 @@ secondTier.serial('a prefetch that waits for its turn ends when it is not wanted
   const { domain, host } = kit;
   await domain.leave('c');
   domain.start('d');
-  const { prefetch } = host('d').tablets.fetchRoom.permits;
+  const { prefetch } = host('d').shards.tablets.fetchRoom.permits;
   for (let i = 0; i < 2; i++) void prefetch.run(() => new Promise(() => {}));
   await domain.advance(5000);
-  const ended = must(host('d').routes.get(group)?.rows?.prefetch(), 'a prefetch');
+  const ended = must(host('d').shards.routes.get(group)?.rows?.prefetch(), 'a prefetch');
   await domain.leave('d');
   t.false(await domain.until(ended, 5000));
 });
@@ -222,7 +222,9 @@ secondTier.serial('a prefetch that outlasts the change lists moves the rows once
     const { runtime } = host(name);
     const wall = runtime.wall.bind(runtime);
     runtime.wall = () => wall() + 16 * 60_000;
-    const volumes = tablets(name).map(({ base }) => host(name).tablets.volume(must(base, 'a base')) as StoredVolume);
+    const volumes = tablets(name).map(
+      ({ base }) => host(name).shards.tablets.volume(must(base, 'a base')) as StoredVolume,
+    );
     await domain.until(Promise.all(volumes.map((volume) => volume.expire())));
     runtime.wall = wall;
   }
@@ -236,7 +238,7 @@ secondTier.serial('changes beyond the room of the process cost no further rows f
   domain.crash('c');
   await domain.until(write(80));
   domain.start('c');
-  const room = Object.assign(host('c').tablets.fetchRoom, { bytesMax: 50_000 });
+  const room = Object.assign(host('c').shards.tablets.fetchRoom, { bytesMax: 50_000 });
   await domain.until(() => host('c').members.has(group));
   t.true(room.bytes <= room.bytesMax);
   await expectWhole();

@@ -9,13 +9,12 @@ import { emptyTablet } from '../../../../../actors/storage/store/tablets/tablets
 import { Asker, type Batch, type Offer } from '../../../../../actors/sharding/fetching/questions.js';
 import type { Volume } from '../../../../../actors/storage/store/volume.js';
 import { docBytes, docCount, filled, group } from './kit.js';
-import { isTrusted } from '../../../../../actors/groups/host/callbacks/calls.js';
 import { secondTier, sweep } from '../../../../harness/tiers.js';
 
 const allBytes = docBytes * docCount;
 
 function volumeAt({ host, tablets }: Awaited<ReturnType<typeof filled>>, name: string): Volume {
-  return host(name).tablets.volume(must(tablets(name)[0]?.base, 'a base'));
+  return host(name).shards.tablets.volume(must(tablets(name)[0]?.base, 'a base'));
 }
 
 for (const [withoutEngine, title] of sweep([
@@ -147,7 +146,7 @@ secondTier('a donor that hides a row gives its store up, and the joiner gets the
 
 test("changes beyond the bound go into a copy's own volume, and never into that of a log", async (t) => {
   const { domain, host, tablets } = await filled(t);
-  const room = Object.assign(host('a').tablets.fetchRoom, { bytesMax: 1000 });
+  const room = Object.assign(host('a').shards.tablets.fetchRoom, { bytesMax: 1000 });
   const owner = { group, isUrgent: true, advance: () => undefined, inTurn: <T>(job: () => Promise<T>) => job() };
   const logged = must(tablets('a')[0], 'a tablet');
   const head = { shard: 0, version: logged.version + 2, bytes: 1e6 };
@@ -157,7 +156,7 @@ test("changes beyond the bound go into a copy's own volume, and never into that 
   }
   const borrowed = new Copy(host('a'), owner, logged);
   t.true(await domain.until(borrowed.follow(head, pull)));
-  const [old, clone] = [logged, borrowed.data].map(({ base }) => host('a').tablets.volume(must(base, 'a base')));
+  const [old, clone] = [logged, borrowed.data].map(({ base }) => host('a').shards.tablets.volume(must(base, 'a base')));
   t.deepEqual([old?.versionMax, clone?.summary.rows], [logged.base?.version, Number(old?.summary.rows) + 2]);
   borrowed.close();
   const own = new Copy(host('a'), owner, emptyTablet());
@@ -188,5 +187,5 @@ test('a node gets no rows that authorize keeps from it, or that are lent to anot
 
 secondTier('replicas that have waited for rows still apply commits without an async context', async (t) => {
   const { host } = await filled(t);
-  for (const name of 'abc') t.true(isTrusted(must(host(name).members.get(group), 'a member')));
+  for (const name of 'abc') t.true(must(host(name).members.get(group), 'a member').calls.isTrusted);
 });

@@ -45,8 +45,8 @@ export async function filled(t: ExecutionContext, { seed, groups, withoutEngine 
   /** The bytes of rows that have arrived before and during joins. `delay` gives milliseconds. */
   const tap = { before: 0, joining: 0, delay: (_: Arrival): number | void => 0 };
   const listen = (host: Host, to: string): void => {
-    const receive = host.layers.receive.bind(host.layers);
-    host.layers.receive = (name, from, frame) => {
+    const receive = host.shards.layers.receive.bind(host.shards.layers);
+    host.shards.layers.receive = (name, from, frame) => {
       if (!name.startsWith('\0')) return receive(name, from, frame);
       const [answer] = frame as [Batch | undefined];
       const batch = answer?.changes && answer;
@@ -91,7 +91,7 @@ export async function filled(t: ExecutionContext, { seed, groups, withoutEngine 
     await domain.expectConverged();
   };
   const rowsAt = (name: string): Promise<unknown> => {
-    const frozen = tablets(name).map((data) => host(name).tablets.open(data).freeze());
+    const frozen = tablets(name).map((data) => host(name).shards.tablets.open(data).freeze());
     return Promise.all(frozen.map((each) => each.rows({ from: '' }, 1e4).finally(() => each.close())));
   };
   /** All hosts have the same rows, the objects are right, and nothing is held any more. */

@@ -36,7 +36,9 @@ secondTier('a prefetch outlasts a short failure of all donors', async (t) => {
   const { domain, host, tap, expectWhole } = await filled(t);
   await domain.leave('c');
   let isBroken = true;
-  for (const { tablets } of [host('a'), host('b')]) {
+  for (const {
+    shards: { tablets },
+  } of [host('a'), host('b')]) {
     const volumeNamed = tablets.volume.bind(tablets);
     tablets.volume = (name) => {
       if (isBroken) throw new Error('the engine restarts');

@@ -9,7 +9,7 @@ async function resuming(t: ExecutionContext) {
   const kit = await filled(t);
   const { domain, host, tap, write } = kit;
   // no checkpoint comes, and a joiner fetches what was written since its last
-  for (const name of 'abc') Object.assign(host(name).tablets, { bytesMax: 1e9 });
+  for (const name of 'abc') Object.assign(host(name).shards.tablets, { bytesMax: 1e9 });
   await domain.until(write(2 * docCount));
   domain.losePower(...'abcz');
   for (const name of 'abcz') domain.start(name);
@@ -31,7 +31,10 @@ secondTier.serial('two joiners that are overdue at the same moment do not both g
 secondTier.serial('a joiner whose transfer has failed is no second copy', async (t) => {
   const { domain, host, write, hostsIn } = await resuming(t);
   const [failing, healthy] = hostsIn('transferring') as [string, string];
-  const { layers, incarnation } = host('abc'.replace(failing, '').replace(healthy, ''));
+  const {
+    incarnation,
+    shards: { layers },
+  } = host('abc'.replace(failing, '').replace(healthy, ''));
   const receive = layers.receive.bind(layers);
   const held = new Map<string, () => void>();
   layers.receive = (name, from, frame) => {

@@ -132,5 +132,5 @@ test.serial('a lost question fails after 30 s, and answers to much later ones do
     await domain.until(askerOf('c').ask('somebody', ''));
   }
   t.deepEqual(await domain.until(Promise.all(lost)), [30, 50]);
-  t.is(host('a').tablets.fetchRoom.waits.size, 0);
+  t.is(host('a').shards.tablets.fetchRoom.waits.size, 0);
 });

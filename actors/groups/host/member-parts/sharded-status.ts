@@ -1,6 +1,6 @@
 /** How sharded actors tell `explain`, the metrics and the test kit about themselves. These load nothing of sharding/. */
-import type { GroupOfShards } from '../types/domain.js';
-import type { ShownTable } from '../types/summary.js';
+import type { GroupOfShards } from '../../types/domain.js';
+import type { ShownTable } from '../../types/summary.js';
 
 /** The statuses of a shard, the worst first. */
 export const shardStatuses = ['lost', 'starting', 'short', 'moving', 'ok'] as const;

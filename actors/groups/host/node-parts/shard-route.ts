@@ -1,10 +1,10 @@
 /** What the runtime knows of sharded actors. The rest is in sharding/, which only their users load. */
-import type { Config } from '../../../lib/membership/configuration.js';
-import { placedShard } from '../../../lib/membership/shards.js';
-import { groupAtOrBelow, isAddress, ownerOfGroup, shardAt, type ShardName } from '../../../lib/shard-names.js';
-import type { RowTransfers } from '../../storage/store/row-transfers.js';
-import type { Explanation } from '../types/domain.js';
-import type { ReadContext, ReadOptions } from '../types/reading.js';
+import type { Config } from '../../../../lib/membership/configuration.js';
+import { placedShard } from '../../../../lib/membership/shards.js';
+import { groupAtOrBelow, isAddress, ownerOfGroup, shardAt, type ShardName } from '../../../../lib/shard-names.js';
+import type { RowTransfers } from '../../../storage/store/row-transfers.js';
+import type { Explanation } from '../../types/domain.js';
+import type { ReadContext, ReadOptions } from '../../types/reading.js';
 
 /** The prop that marks a group as a placement, so that no other actor of its name can join it. */
 export const asPlacement = Symbol('placement');
@@ -90,7 +90,7 @@ export interface ShardLane {
 
 /** What {@link groupHolding} needs of a host. */
 export interface Whereabouts {
-  readonly routes: ReadonlyMap<string, ShardRoute>;
+  readonly shards: { readonly routes: ReadonlyMap<string, ShardRoute> };
   readonly incarnation: { readonly domain: Config | undefined };
 }
 
@@ -98,7 +98,7 @@ export interface Whereabouts {
  * The group for a message to this name; undefined while this node knows none (rule Z17). A name that no shard can have is
  * its own group. Any other result than the name may be outdated or a guess, so that group checks its range.
  */
-export function groupHolding({ routes, incarnation }: Whereabouts, address: string): string | undefined {
+export function groupHolding({ incarnation, shards: { routes } }: Whereabouts, address: string): string | undefined {
   const route = routes.get(address);
   const groups = incarnation.domain?.groups;
   const listed = route?.group;
@@ -111,8 +111,8 @@ export function groupHolding({ routes, incarnation }: Whereabouts, address: stri
 }
 
 /** True if a member has a state of a shard that must not count: it lets no request in, fires no timer and sends nothing. */
-export function isFenced(member: { host: { routes: ReadonlyMap<string, ShardRoute> }; group: string }): boolean {
-  return member.host.routes.get(member.group)?.isOpen() === false;
+export function isFenced(member: { host: Whereabouts; group: string }): boolean {
+  return member.host.shards.routes.get(member.group)?.isOpen() === false;
 }
 
 /** What a node tells a placement of the logs that it does not use: see member/durable/idle-logs.ts. */

@@ -1,5 +1,5 @@
 /** Brings the frames of connections to the sharded actors that they are for: see sharding/serving/connections.ts. */
-import type { NodeId } from '../../../lib/ids.js';
+import type { NodeId } from '../../../../lib/ids.js';
 
 type Listener = (from: NodeId, frame: never) => void;
 

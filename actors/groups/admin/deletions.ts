@@ -1,6 +1,6 @@
-/** The deletions of groups that are under way at a node: see admin/deleting.ts. */
+/** The deletions of groups that are under way at a node: see deleting.ts. */
 
-/** It outlasts the node's incarnations, as the files do. */
+/** The deletions at one node. They outlast its incarnations, as the files do. */
 export class Deletions {
   /** The deletion markers that the node has joined. */
   readonly markers = new Set<string>();
