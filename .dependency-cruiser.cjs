@@ -66,6 +66,10 @@ module.exports = {
       ...['nact', 'runtime', 'logging', 'options', 'incarnation', 'wal', 'replica'],
       ...['member-parts', 'node-parts', '.', 'shards', 'callbacks', 'reports'],
     ]),
+    ...upwards('actors/groups/member', [
+      ...['versions', 'comparing', 'composing', 'answering', 'calling', 'merging', 'transfer'],
+      ...['compaction', 'lifecycle', 'repairing', 'durable', 'pipeline', '.'],
+    ]),
     ...upwards('actors/objects', [
       ...['model', 'replica', 'client', 'run', 'coordinator'],
       ...['journal', 'transactions', 'indexes', 'executor', 'serving', '.'],

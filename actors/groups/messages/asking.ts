@@ -30,7 +30,7 @@ import {
 import { deferred } from '../queues/deferred.js';
 import { endRequest, openRequest, type Passage, type RequestEnd, type PendingRequest } from '../queues/requests.js';
 import { delayMax, type Timer } from '../host/runtime/runtime.js';
-import { commit } from './sending.js';
+import { submit } from './sending.js';
 import type { AskOptions, Asked, Replies, Reply, Unanswered } from '../types/questions.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { Member as ViewMember } from '../types/views.js';
@@ -168,7 +168,7 @@ class RunningAsk implements PendingRequest {
     const extras = { ask: { replies, until: host.runtime.now() + timeout, renewal }, context: this.span?.context };
     const go = (question: unknown): void => {
       if (this.result) return;
-      commit(target, question, order, uniform, false, extras);
+      submit(target, question, order, uniform, false, extras);
       this.noteSent(openRequest(host.incarnation.requests, group, this));
     };
     if (!mustWait(target)) return go(message);

@@ -37,13 +37,13 @@ export function send(
   uniform: boolean,
   isDispatch = false,
 ): number {
-  return (member.host.observers.tracing ? sendTraced : commit)(member, message, order, uniform, isDispatch);
+  return (member.host.observers.tracing ? sendTraced : submit)(member, message, order, uniform, isDispatch);
 }
 
 /** A function of its own, because its closure would take memory at each multicast. */
-function sendTraced(...[member, message, order, uniform, isDispatch]: Parameters<typeof commit>): number {
+function sendTraced(...[member, message, order, uniform, isDispatch]: Parameters<typeof submit>): number {
   return inSpan(member, (span) => {
-    const number = commit(member, message, order, uniform, isDispatch, span && { context: span.context });
+    const number = submit(member, message, order, uniform, isDispatch, span && { context: span.context });
     span?.sent(`${member.outbox.node}:${number}`);
     return number;
   });
@@ -74,7 +74,7 @@ interface SendExtras {
  * As {@link send}, without a span of its own. A question has the number of the request that the node opens next, so the
  * caller has to open it at once.
  */
-export function commit(
+export function submit(
   member: LocalMember,
   message: unknown,
   order: Order,

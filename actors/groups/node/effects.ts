@@ -8,7 +8,7 @@ import { placedShard } from '../../../lib/membership/shards.js';
 import type { Transport } from '../../../transport/transport.js';
 import { type Host, tell } from '../host/host.js';
 import { nameClash } from '../host/node-parts/shard-route.js';
-import { enqueue } from '../member/pipeline/batch.js';
+import { receive } from '../member/pipeline/pipeline.js';
 import { finish } from '../member/lifecycle/lifecycle.js';
 import { followDomain, receiveRemote } from '../messages/remote.js';
 import { reviewLanes } from '../messages/lanes.js';
@@ -84,7 +84,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         if (!member) break;
         host.observers.watcher?.items(effect.group, effect.items);
         host.observers.meter?.items(member, effect.items);
-        enqueue(member, effect.items);
+        receive(member, effect.items);
         break;
       }
       case 'votes':

@@ -1,6 +1,6 @@
 /** How members end when their node leaves. */
 import { isGone } from '../../../lib/member-phase.js';
-import { enqueueOver, takeLastWords } from '../member/pipeline/batch.js';
+import { enqueueOver, takeLastWords } from '../member/pipeline/arriving.js';
 import type { Host } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
 import { finish } from '../member/lifecycle/lifecycle.js';

@@ -8,8 +8,8 @@ import { hasPending, isSource } from '../host/replica/system-state.js';
 import type { Host } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
 import { hasStayer } from '../member/composing/draining.js';
-import { isEmpty } from '../member/transfer/set-aside.js';
 import type { Leftover } from '../types/domain.js';
+import { isEmpty } from '../host/member-parts/behavior.js';
 
 /** A transfer counts as moving for so long after its last step, in milliseconds. */
 const movingMillis = 2000;

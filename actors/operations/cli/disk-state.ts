@@ -12,7 +12,6 @@ import { systemFiles } from '../../storage/disk/system-files.js';
 import { followView } from '../../groups/host/replica/system-state.js';
 import type { LocalMember } from '../../groups/host/local-member.js';
 import { registerMember } from '../../groups/host/registry.js';
-import { abortCall, endCall } from '../../groups/member/composing/effects.js';
 import { isIndirect, noMessage } from '../../groups/member/composing/receiving.js';
 import { contextOf } from '../../groups/member/calling/context.js';
 import { applyInternal, messageIn } from '../../groups/member/calling/replaying.js';
@@ -32,6 +31,7 @@ import { print } from './output.js';
 import { printable } from './terminal.js';
 import { failedSwitchAt, switchIn, versionIn } from '../../storage/codec/version-marks.js';
 import { isSwitch } from '../../groups/member/versions/switching.js';
+import { commitCall, rollBackCall } from '../../groups/member/calling/outcome.js';
 
 const writeLength = 96 * 1024;
 
@@ -183,14 +183,13 @@ class Playback {
     const ctx = contextOf(this.#member, occasion, must(replica.view?.members[rank], 'the sender'), false, undefined);
     acceptAnyTarget(ctx);
     const state = await f.call(ctx, replica.state, what, ctx);
-    if (state !== undefined) replica.state = state;
-    endCall(this.#member);
+    commitCall(this.#member, state === undefined ? replica.state : state);
     this.#unknownSends += dropUnknownSends(this.#member);
   }
 
   readonly #leaveOut = (error: unknown, next = this.#position): void => {
     if (error instanceof DiskFailed) throw error;
-    abortCall(this.#member);
+    rollBackCall(this.#member);
     process.stderr.write(`warning: position ${this.#position} is left out: ${printable(String(error))}\n`);
     const { applied, thrown } = this.log.cursor;
     if (!this.isTrue || !this.functions.apply || next > applied || thrown.has(this.#position)) return;

@@ -8,7 +8,7 @@ import { codecName } from '../../storage/codec/values.js';
 import { failedSwitchAt, switchIn, versionIn } from '../../storage/codec/version-marks.js';
 import type { LocalMember } from '../../groups/host/local-member.js';
 import type { SystemState } from '../../groups/host/replica/system-state.js';
-import { abortCall, systemStateOf } from '../../groups/member/composing/effects.js';
+import { systemStateOf } from '../../groups/member/composing/effects.js';
 import { applyMessage, applyView } from '../../groups/member/calling/replaying.js';
 import { restoreChunk } from '../../groups/member/transfer/joiner.js';
 import { isSwitch } from '../../groups/member/versions/switching.js';
@@ -20,6 +20,7 @@ import { DiskFailed } from '../../storage/disk/disk-failed.js';
 import type { Kind } from './kinds.js';
 import { foreign, Unpackable } from './refusal.js';
 import { holdShards } from '../../sharding/shard/holding.js';
+import { rollBackCall } from '../../groups/member/calling/outcome.js';
 
 /** A group at the end of its log. */
 export interface Replayed {
@@ -99,7 +100,7 @@ class Playback {
       else await applyMessage(this.#member, item);
     } catch (error) {
       if (error instanceof Unpackable || error instanceof DiskFailed) throw error;
-      abortCall(this.#member);
+      rollBackCall(this.#member);
       this.#thrown.push(position);
     }
   }

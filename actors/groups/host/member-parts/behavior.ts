@@ -1,6 +1,7 @@
 /** What the user has passed to `spawnReplicated` or `spawnMember`: the function and the props, without their types. */
 import type { Earlier, ReplicatedProps } from '../../types/props.js';
 import type { View } from '../../types/views.js';
+import { ifPossible } from '../../../storage/disk/failures.js';
 
 type AboutState =
   | 'initialState'
@@ -43,4 +44,9 @@ export interface Versioning {
   readonly earlier?: { readonly areHeld: boolean; readonly remedy: string } | undefined;
   /** Returns the state for a later version, or a promise of it, and leaves the given one alone. */
   readonly upgrade: (state: unknown, from: number, to?: number) => unknown;
+}
+
+/** True if the prop `isEmpty` says that a state holds nothing. False without that prop, and if it throws. */
+export function isEmpty(judge: Behavior['isEmpty'], state: unknown): boolean {
+  return ifPossible(() => judge?.(state)) === true;
 }

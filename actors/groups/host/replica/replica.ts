@@ -56,7 +56,7 @@ export class Replica {
   isRecovering = false;
   /** Meanwhile: the steps of each record that it has read and not begun. */
   stepsAhead: Iterable<readonly Step[]> | undefined = undefined;
-  /** True if the actor has got messages of users, and its node does not know of a write yet: see member/transfer/set-aside.ts. */
+  /** True if the actor has got messages of users, and its node does not know of a write yet: see member/pipeline/first-write.ts. */
   hasMessages = false;
   /** The position of the last delivery. */
   position = 0;

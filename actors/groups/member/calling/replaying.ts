@@ -5,13 +5,14 @@ import { call, isPromise } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { decodePayload, isInternal, takeInternal } from '../../messages/payload.js';
 import { kindHold, kindOf } from '../../../storage/codec/internal.js';
-import { endCall, enterView } from '../composing/effects.js';
+import { enterView } from '../composing/effects.js';
 import { keepIfStopped, noteRetried } from '../composing/failed.js';
 import { isIndirect, noMessage, takeBookkeeping, takeIndirect } from '../composing/receiving.js';
 import { contextOf } from './context.js';
 import { stateWithout } from './returned.js';
 import { applySwitch, isSwitch } from '../versions/switching.js';
 import { takeHold } from '../composing/hold.js';
+import { commitCall } from './outcome.js';
 
 /** Calls `onView` for the member's current view. Throws or rejects as that does. */
 export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
@@ -59,7 +60,6 @@ export function applyInternal(member: LocalMember, item: Delivery): void {
 
 function adopt(member: LocalMember, result: unknown, otherwise: () => unknown): Promise<void> | undefined {
   if (isPromise(result)) return result.then((state) => adopt(member, state, otherwise));
-  member.replica.state = result === undefined ? otherwise() : result;
-  endCall(member);
+  commitCall(member, result === undefined ? otherwise() : result);
   return undefined;
 }

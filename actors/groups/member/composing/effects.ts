@@ -241,20 +241,8 @@ export function checkedName(call: string, name: unknown): string {
   );
 }
 
-/** Ends the open call of the user's function, which has returned. */
-export function endCall(member: LocalMember): void {
-  const { replica } = member;
-  const { staged } = replica;
-  if (staged !== undefined) commitAll(member, staged);
-  replica.call = replica.staged = undefined;
-}
-
-/** Ends the open call of the user's function, which has thrown. */
-export function abortCall({ replica }: LocalMember): void {
-  replica.call = replica.staged = undefined;
-}
-
-function commitAll(member: LocalMember, { effects, isOfView, tellings, sendsOfBackup = 0 }: Staged): void {
+/** Puts the staged effects of a call that has returned into the system state. */
+export function commitEffects(member: LocalMember, { effects, isOfView, tellings, sendsOfBackup = 0 }: Staged): void {
   const { comparing, call } = member.replica;
   // a view comes after its position
   const position = (call?.position ?? 0) + (isOfView ? 1 : 0);

@@ -15,7 +15,6 @@ import { emitStatus } from '../../host/member-parts/observables.js';
 import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import { memberMaker } from '../../messages/references.js';
 import { DiskFailed } from '../../../storage/disk/disk-failed.js';
-import { abortCall } from '../composing/effects.js';
 import { applyMessage, applyView } from '../calling/replaying.js';
 import { abandonState, reportProgress, restoreChunk } from '../transfer/joiner.js';
 import { noteReplica } from '../../host/member-phase.js';
@@ -28,6 +27,7 @@ import { ReplayCheck } from './replay-check.js';
 import { failedSwitchAt } from '../../../storage/codec/version-marks.js';
 import { thrownHash } from '../../queues/results.js';
 import { noteRules } from '../../../legacy/views.js';
+import { rollBackCall } from '../calling/outcome.js';
 
 interface LogRecovery {
   readonly member: LocalMember;
@@ -181,7 +181,7 @@ function skippingFaults<Item extends Delivery | ViewInfo>(
   const { member, log } = recovery;
   const note = (error: unknown): undefined => {
     const { position } = item;
-    abortCall(member);
+    rollBackCall(member);
     // a view comes after its position
     const wasTaken = 'members' in item ? position < log.cursor.applied : position <= log.cursor.applied;
     if (wasTaken && !log.cursor.thrown.has(position)) {

@@ -12,14 +12,14 @@ import type { FormerState } from '../../host/member-parts/life.js';
 import type { LocalMember } from '../../host/local-member.js';
 import type { Replica } from '../../host/replica/replica.js';
 import type { Undelivered } from '../../queues/mailbox.js';
-import { abortCall } from '../composing/effects.js';
 import { noteBegunAnew } from '../answering/flushes.js';
 import { applyMessage } from '../calling/replaying.js';
 import { initialState } from '../calling/initial-state.js';
 import { installState } from '../../host/member-phase.js';
 import { tryState } from '../transfer/donor.js';
 import { adoptVersion } from '../versions/switching.js';
-import { isEmpty } from '../transfer/set-aside.js';
+import { rollBackCall } from '../calling/outcome.js';
+import { isEmpty } from '../../host/member-parts/behavior.js';
 
 /**
  * Gives the bootstrapper of a group its state. That is the initial state, or the state from this member's earlier
@@ -97,7 +97,7 @@ async function withRest(member: LocalMember, replica: Replica): Promise<Replica>
     try {
       await applyMessage(earlier, item);
     } catch (error) {
-      abortCall(earlier);
+      rollBackCall(earlier);
       member.log.error(
         `'${member.group}' leaves out a message of its last life, as its function threw: ${summaryOf(error)}`,
       );

@@ -23,6 +23,7 @@ import { endFlushes, endToldFlushes } from '../answering/flushes.js';
 import { abandonComponent, sendHeld } from '../merging/holding.js';
 import { abandonState, endTransfers } from '../transfer/joiner.js';
 import { noteReplica, step } from '../../host/member-phase.js';
+import { failHeldOutput } from '../answering/output-commit.js';
 
 /** Steps the member and carries out the effects. */
 export function advance(member: LocalMember, event: MemberEvent): void {
@@ -133,8 +134,7 @@ function endMembership(member: LocalMember, why: string): void {
   const { replica, stream, group } = member;
   replica.view = replica.viewInfo = stream.view = undefined;
   abandonState(member, why);
-  failUnconfirmed(member.outbox, why);
-  failHeldReads(member, new NotAMember(group, why));
+  failHeldOutput(member, why);
   // after a partition they wait for the merge instead
   if (!member.merging) endToldFlushes(member, new NotAMember(group, why));
 }

@@ -6,15 +6,12 @@
  * If all members were behind at once and left, the state would be lost. So the oldest member leaves only when the second
  * oldest offers *relief*. That one has applied everything, and from then on stays as if it were the oldest.
  */
-import { assertNever } from '../../../../lib/assert.js';
-import type { GroupItem } from '../../../../lib/events.js';
 import { canRelieve, isBehind, isDispensable } from '../../../../lib/inspection/inspect.js';
 import { isGone, isSettled } from '../../../../lib/member-phase.js';
 import { coreOf } from '../../../../lib/state/node.js';
 import { tell } from '../../host/host.js';
 import type { LocalMember } from '../../host/local-member.js';
 import type { Replica } from '../../host/replica/replica.js';
-import { noteQuickDisk, tryOwnDisk } from '../durable/stalls.js';
 import { beginRejoin } from './lifecycle.js';
 
 /** How often the member is checked within `behindMax`. */
@@ -44,19 +41,9 @@ export function watchPace(member: LocalMember): void {
   runtime.after(behindMax / polls, poll, 'background');
 }
 
-/** Handles another member's notice about a slow disk or a slow actor. */
-export function takeNotice(member: LocalMember, { notice, from }: GroupItem & { kind: 'notice' }): void {
-  switch (notice) {
-    case 'disk-stalls':
-      return tryOwnDisk(member, from);
-    case 'disk-works':
-      return noteQuickDisk(member);
-    case 'relief':
-      if (member.host.options.behindMax !== undefined && isSettled(member)) stepOut(member);
-      return;
-    default:
-      return assertNever(notice);
-  }
+/** The second oldest member has offered relief: it stays, so this one may fetch the state anew. */
+export function takeRelief(member: LocalMember): void {
+  if (member.host.options.behindMax !== undefined && isSettled(member)) stepOut(member);
 }
 
 /** A function that says whether a condition has held at all its calls for `millis`. */

@@ -5,9 +5,8 @@ import { summaryOf } from '../../../storage/codec/thrown.js';
 import { call } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/local-member.js';
 import type { CarriedState, Merging } from '../../host/replica/merging.js';
-import { endCall } from '../composing/effects.js';
 import { contextOf } from '../calling/context.js';
-import { account } from './delivering.js';
+import { markApplied } from './delivering.js';
 import { installState } from '../../host/member-phase.js';
 import { ancestryOf, noteMerged } from '../merging/ancestry.js';
 import { reportLoss, stateOf, unpackCarried } from '../merging/carried.js';
@@ -15,6 +14,7 @@ import { offerInTurn, dropContained } from '../lifecycle/offering.js';
 import { must } from '../../../../lib/assert.js';
 import { traceAt } from '../merging/tracing.js';
 import { contains } from '../merging/contents.js';
+import { commitCall } from '../calling/outcome.js';
 
 /**
  * Merges each state of a multicast that the group's state does not contain. Rejects with the first error, after it has
@@ -37,7 +37,7 @@ export async function takeCarried(member: LocalMember, merging: Merging, item: D
 
   offerInTurn(member, merging);
   if (errors.length > 0) throw errors[0];
-  account(member, item);
+  markApplied(member, item);
 }
 
 async function mergeOne(member: LocalMember, { merge }: Merging, item: Delivery, other: CarriedState): Promise<void> {
@@ -48,9 +48,8 @@ async function mergeOne(member: LocalMember, { merge }: Merging, item: Delivery,
   const { id: c, members: m } = other;
   traceAt(member, item.view, item.position, { e: 'merge', c, m });
   const merged = await call(member, merge, replica.state, state, contextOf(member, item, from, item.mine));
-  endCall(member);
+  commitCall(member, merged === undefined ? replica.state : merged);
   if (merged === undefined) throw new TypeError('merge returned nothing: return the merged state');
-  replica.state = merged;
   log.info(`'${group}' has merged the state of the side of ${m.join(', ')}`);
 }
 

@@ -3,7 +3,7 @@
  * all of them is looked up once. Without runs, small messages take a fifth more processor time (`npm run bench -- rates`).
  *
  * Invariant: no user can tell a run from the same multicasts one by one. So a run ends as soon as a call has changed
- * anything that it has looked up, and items.ts handles whatever is unusual.
+ * anything that it has looked up, and pipeline.ts handles whatever is unusual.
  */
 import type { Deliveries } from '../../../../lib/events.js';
 import { isDiscarding } from '../../../../lib/member-phase.js';
@@ -14,8 +14,8 @@ import { isShared } from '../../../storage/codec/pool.js';
 import { decodePayload } from '../../messages/payload.js';
 import type { Member as ViewMember } from '../../types/views.js';
 import { contextOf } from '../calling/context.js';
-import { delivered, whenDelivered } from './delivering.js';
-import { crash, crashIfRejected, leaveOutUnreadable } from './items.js';
+import { finishDelivery, finishLater } from './delivering.js';
+import { failItem, failIfRejected, leaveOutUnreadable } from './failing.js';
 
 /** True if the next of these multicasts, which are the first in the mailbox, may be a part of a run. */
 export function isRun(member: LocalMember, among: Deliveries): boolean {
@@ -28,7 +28,7 @@ function goesOn(member: LocalMember, { bytes, start, end }: Deliveries): boolean
   return start < end && bytes[start] !== Marker.internal && !isDiscarding(member);
 }
 
-/** Applies at most `most` multicasts of a run. Returns a promise if the member has to wait for it, as `attempt` does. */
+/** Applies at most `most` multicasts of a run. Returns a promise if the member has to wait for it, as `applyItem` does. */
 export function applyRun(member: LocalMember, among: Deliveries, most: number): Promise<void> | undefined {
   const { replica, mailbox } = member;
   const { f } = member.behavior;
@@ -57,10 +57,10 @@ export function applyRun(member: LocalMember, among: Deliveries, most: number): 
       }
       const state = callTrusted(member, f, replica.state, message, contextOf(member, item, from, mine, undefined));
       if (isPromise(state))
-        return crashIfRejected(member, item, message, whenDelivered(member, item, message, from, state));
-      delivered(member, item, message, from, state);
+        return failIfRejected(member, item, message, finishLater(member, item, message, from, state));
+      finishDelivery(member, item, message, from, state);
     } catch (error) {
-      return crash(member, item, message, error);
+      return failItem(member, item, message, error);
     }
   } while (--most > 0 && !mailbox.isEmpty && mailbox.first === among && goesOn(member, among));
   return undefined;

@@ -1,28 +1,64 @@
 /**
- * Gives a new view to a member: runs the actor's `onView`, informs subscribers, and writes a digest of the state to the
- * trace.
+ * Gives a new view to a member: sends the state to joiners, runs the actor's `onView`, informs subscribers, and writes a
+ * digest of the state to the trace.
  */
-import type { ViewInfo } from '../../../../lib/events.js';
-import { hasState } from '../../../../lib/member-phase.js';
-import { digestWith } from '../../../storage/codec/digest.js';
-import { sizeOf } from '../../../storage/codec/snapshot.js';
-import { call, isPromise } from '../../host/callbacks/calls.js';
+import type { GroupItem, ViewInfo } from '../../../../lib/events.js';
+import { hasState, isCurrent, isDiscarding } from '../../../../lib/member-phase.js';
+import { openTable } from '../../../storage/codec/structures.js';
+import { isPromise, call } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/local-member.js';
+import { clearOmissions } from '../../host/replica/replica.js';
 import { emitView } from '../../host/member-parts/observables.js';
-import { memberMaker } from '../../messages/references.js';
-import { copyWith, isStored } from '../../../storage/store/keeping/stored-state.js';
-import { noteViewApplied } from '../repairing/omissions.js';
-import { withSystemState, traceDigest } from '../repairing/digests.js';
-import { endCall, enterView } from '../composing/effects.js';
-import { contextOf } from '../calling/context.js';
-import { viewOf } from '../calling/views.js';
-import { offerInTurn } from '../lifecycle/offering.js';
+import { endDigestsOf, withSystemState, traceDigest } from '../repairing/digests.js';
+import { endVerdictsOf, noteViewApplied } from '../repairing/omissions.js';
+import { noteBack } from '../answering/flushes.js';
+import { installState } from '../../host/member-phase.js';
+import { giveStates } from '../durable/catching-up.js';
+import { noteView } from '../merging/ancestry.js';
 import { followView } from '../versions/rollout.js';
 import { beginRounds } from '../comparing/rounds.js';
+import { memberMaker } from '../../messages/references.js';
+import { contextOf } from '../calling/context.js';
+import { digestWith } from '../../../storage/codec/digest.js';
+import { sizeOf } from '../../../storage/codec/snapshot.js';
+import { copyWith, isStored } from '../../../storage/store/keeping/stored-state.js';
+import { enterView } from '../composing/effects.js';
+import { viewOf } from '../calling/views.js';
+import { offerInTurn } from '../lifecycle/offering.js';
 import { holdText, isHeld } from '../composing/hold.js';
+import { commitCall } from '../calling/outcome.js';
+
+/** Takes the next view of the group. Returns a promise if the next item has to wait. */
+export function applyView(member: LocalMember, item: GroupItem & { kind: 'view' }): Promise<void> | undefined {
+  if (isDiscarding(member)) return undefined;
+  if (member.settings.kind === 'plain' && !hasState(member)) {
+    // a plain member waits for its initial state before its first view
+    const { state } = member.replica;
+    if (isPromise(state)) return state.then((own) => installState(member, own)).then(() => applyView(member, item));
+    installState(member, state);
+  }
+  endLastView(member, item.view);
+  if (isDiscarding(member)) return undefined;
+  // joiners get the state from before this view. Nobody waits for one from an incarnation that is over
+  const isDonor = hasState(member) && isCurrent(member) && item.snapshots.length > 0;
+  const copied = isDonor ? giveStates(member, item) : undefined;
+  return copied ? copied.then(() => enterNewView(member, item.view)) : enterNewView(member, item.view);
+}
+
+/** Closes what belongs to the view before this one. A poll that ends here may make the member give its state up. */
+function endLastView(member: LocalMember, next: ViewInfo): void {
+  const { comparing, structures, viewInfo } = member.replica;
+  if (!viewInfo) noteBack(member, next);
+  if (structures) openTable(structures, next.id);
+  if (member.merging) noteView(member, next);
+  endDigestsOf(member, next);
+  // a plain member gets all messages from its first view on
+  if (member.settings.kind === 'plain' && !viewInfo) clearOmissions(comparing, next.id);
+  if (!isDiscarding(member)) endVerdictsOf(member, next);
+}
 
 /** Makes the view the current one and calls `onView`. Returns a promise if `onView` does. */
-export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
+function enterNewView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
   const { host } = member;
   const before = new Map(member.replica.view?.members.map((one) => [one.id, one]));
   const make = memberMaker(host, member.group);
@@ -38,16 +74,15 @@ export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | u
   const ctx = contextOf(member, info, view.coordinator, view.rank === 0);
   const result = onView ? call(member, onView, member.replica.state, view, ctx) : undefined;
   const adopt = (state: unknown): undefined => {
-    if (state !== undefined) member.replica.state = state;
     if (state !== undefined || member.replica.staged) noteViewApplied(member, info);
-    endCall(member);
-    viewTaken(member);
+    commitCall(member, state === undefined ? member.replica.state : state);
+    publishView(member);
   };
   return isPromise(result) ? result.then(adopt) : adopt(result);
 }
 
 /** Called when `onView` has ended, even if it threw: only then do subscribers see the view. */
-export function viewTaken(member: LocalMember): void {
+export function publishView(member: LocalMember): void {
   const { view } = member.replica;
   if (!view) return;
   traceState(member);

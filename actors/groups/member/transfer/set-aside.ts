@@ -1,45 +1,10 @@
 /**
- * When two lineages of a domain meet, one with writes takes precedence over one without. So a member tells its core of
- * the first write. If its lineage loses, the member sets its state aside for the application.
+ * Keeps a state that is about to be replaced by one with another history, so that the application can still read it in
+ * `domain(system).setAside`. That happens when two domains of one name meet, and when a replica loses against the others.
  */
-import type { Deliveries } from '../../../../lib/events.js';
-import { hasState, isCurrent } from '../../../../lib/member-phase.js';
-import { eachOf } from '../../../../lib/multicasts/deliveries.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import { ifPossible } from '../../../storage/disk/failures.js';
-import { hasPending } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/local-member.js';
-import { tell } from '../../host/host.js';
-import { isInternal } from '../../messages/payload.js';
-import { isIndirect } from '../composing/receiving.js';
-
-/** True if the node has yet to hear of a write, and this member could have one. A state that is merged is never lost. */
-function isWatched({ host, settings, merging, behavior }: LocalMember): boolean {
-  if (host.incarnation.core?.membership.isWritten !== false) return false;
-  return settings.kind === 'replicated' && !merging && !behavior.isTransient;
-}
-
-/** Notes whether the actor is about to get messages of users. */
-export function noteMessagesOfUsers(member: LocalMember, deliveries: Deliveries): void {
-  if (isWatched(member))
-    member.replica.hasMessages ||= eachOf(deliveries).some((item) => !isInternal(item) || isIndirect(item));
-}
-
-/** After a batch: tells the node if the member has applied a write. */
-export function tellOfWrites(member: LocalMember): void {
-  const { replica, behavior, host } = member;
-  if (!replica.hasMessages || !hasState(member)) return;
-  if (isWatched(member) && isCurrent(member)) {
-    if (!hasPending(replica.systemState) && isEmpty(behavior.isEmpty, replica.state)) return;
-    tell(host, { kind: 'written' });
-  }
-  replica.hasMessages = false;
-}
-
-/** A state counts as written if the user's function cannot say. */
-export function isEmpty(judge: LocalMember['behavior']['isEmpty'], state: unknown): boolean {
-  return ifPossible(() => judge?.(state)) === true;
-}
+import { isEmpty } from '../../host/member-parts/behavior.js';
 
 /** Keeps the member's earlier state for the application, if the state of another history replaces it. */
 export function setAside(member: LocalMember): void {

@@ -1,0 +1,47 @@
+/**
+ * The *output commit*: a member applies a message early, but some results must not reach the outside world before the
+ * group cannot lose that message any more. They wait, and this file lets them go when the core reports progress.
+ *
+ *   result                                   waits until its cause is     waits in
+ *   a receipt's `stable`                     at every member              the outbox (queues/receipts.ts)
+ *   a receipt's `durable`                    on every member's disk       the outbox
+ *   a read under a lease                     on every member's disk       held-reads.ts
+ *   `ctx.send` to another group              on every member's disk       the relay (composing/relay.ts)
+ *   `ctx.send` to an ordinary actor          on every member's disk       composing/telling.ts
+ *
+ * Only a durable group has disks to wait for. Its replies to `ask` wait too, but in the core, which sends them: see
+ * `answerClient` in lib/requests/serving.ts. The core also decides when a `flush()` is done, and flushes.ts tells the caller.
+ */
+import type { LocalMember } from '../../host/local-member.js';
+import type { HistoryPoint } from '../../host/replica/replica.js';
+import { NotAMember } from '../../errors/errors.js';
+import { failUnconfirmed, noteDurable, noteStable } from '../../queues/receipts.js';
+import { noteSynced } from '../composing/relay.js';
+import { tellUpTo } from '../composing/telling.js';
+import { failHeldReads, releaseReads } from './held-reads.js';
+
+/** Every member has this member's own multicasts up to this number. */
+export function releaseStable({ outbox, stream }: LocalMember, number: number): void {
+  if (number <= outbox.stable) return;
+  noteStable(outbox, number);
+  if (stream.readers > 0) stream.subject.next({ kind: 'stable', id: `${outbox.node}:${number}` });
+}
+
+/** Every member has the group's history up to this point on disk. */
+export function releaseDurable(member: LocalMember, point: HistoryPoint): void {
+  releaseReads(member, point);
+  noteDurable(member.outbox, point.position);
+  noteSynced(member, point.position);
+  tellUpTo(member, point.position);
+}
+
+/** The member has left in good order. It will hear of no more progress, and no other replica makes its sends to actors. */
+export function releaseAtLeave(member: LocalMember): void {
+  tellUpTo(member, Infinity);
+}
+
+/** The membership is over, so the member will never hear whether its last results are on all disks. */
+export function failHeldOutput(member: LocalMember, why: string): void {
+  failUnconfirmed(member.outbox, why);
+  failHeldReads(member, new NotAMember(member.group, why));
+}

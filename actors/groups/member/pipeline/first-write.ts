@@ -1,0 +1,36 @@
+/**
+ * When two domains of one name meet, one with confirmed writes takes precedence over one without. So a member tells its
+ * core when it has applied the first write.
+ */
+import type { Deliveries } from '../../../../lib/events.js';
+import { hasState, isCurrent } from '../../../../lib/member-phase.js';
+import { eachOf } from '../../../../lib/multicasts/deliveries.js';
+import { hasPending } from '../../host/replica/system-state.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { tell } from '../../host/host.js';
+import { isInternal } from '../../messages/payload.js';
+import { isIndirect } from '../composing/receiving.js';
+import { isEmpty } from '../../host/member-parts/behavior.js';
+
+/** True if the node has yet to hear of a write, and this member could have one. A state that is merged is never lost. */
+function isWatched({ host, settings, merging, behavior }: LocalMember): boolean {
+  if (host.incarnation.core?.membership.isWritten !== false) return false;
+  return settings.kind === 'replicated' && !merging && !behavior.isTransient;
+}
+
+/** Notes whether the actor is about to get messages of users. */
+export function noteMessagesOfUsers(member: LocalMember, deliveries: Deliveries): void {
+  if (isWatched(member))
+    member.replica.hasMessages ||= eachOf(deliveries).some((item) => !isInternal(item) || isIndirect(item));
+}
+
+/** After a batch: tells the node if the member has applied a write. */
+export function tellOfWrites(member: LocalMember): void {
+  const { replica, behavior, host } = member;
+  if (!replica.hasMessages || !hasState(member)) return;
+  if (isWatched(member) && isCurrent(member)) {
+    if (!hasPending(replica.systemState) && isEmpty(behavior.isEmpty, replica.state)) return;
+    tell(host, { kind: 'written' });
+  }
+  replica.hasMessages = false;
+}

@@ -1,0 +1,188 @@
+/**
+ * The path of a message through a replicated actor, from `dispatch` to the user's function and on to its answer. This file
+ * has the order of the steps. The files beside it have the steps themselves.
+ *
+ *   at the sender          step                   what happens
+ *   dispatchMessage ┬►     holdDispatch           waits, while the group's own sends pile up at a slow target
+ *                   └►     sendDispatch           messages/sending.ts checks, encodes and numbers it, and fills the inbox.
+ *                                                 `multicast` and `ask` (messages/asking.ts) begin there too
+ *
+ *   the core (lib/group)   orders the multicast, and delivers it to every member in the same view.
+ *                          node/transport-actor.ts steps the core, and node/effects.ts passes its items on
+ *
+ *   at every member
+ *   receive                serveAtOnce            requests from outside the group, and chunks for joiners, skip the mailbox
+ *                          noteArrival
+ *                          logAndPut              a durable member writes it to its log. Nothing waits for the disk here
+ *                          schedule               the run loop gives the member a batch (batch.ts)
+ *   applyDelivery          discard                ends here if the member gives its state up,
+ *                          isRepetition           or has applied this request before,
+ *                          applyProtocolMessage   or if the message is for the library
+ *                          decode
+ *                          callFunction           `ctx.reply` hands a reply to the core. `ctx.send` and `ctx.after` are staged
+ *                     ┌─   finishDelivery         commitCall: the new state, and the staged effects (calling/outcome.ts)
+ *                     │                           markApplied: the position, and the receipt's `delivered`
+ *        if it throws └►   failItem               rollBackCall, markApplied, and then the supervisor decides (failing.ts)
+ *   finishBatch            reportConsumed         gives the senders new credit
+ *                          answerReads
+ *                          relay, keepTime        the oldest member transmits sends and fires timers
+ *
+ *   the answer             The core sends a reply to the asker, where messages/asking.ts resolves the `ask`. In a durable
+ *                          group it first waits until every member has the message on disk. Receipts, reads and sends
+ *                          wait for that in answering/output-commit.ts, which `applyEvent` calls (events.ts).
+ *
+ * Invariant: a member applies its items one at a time, in the order of its mailbox. If a function returns a promise, the
+ * next item waits for it.
+ */
+import type { Delivery, GroupItem } from '../../../../lib/events.js';
+import { isCurrent, isDiscarding, isGone } from '../../../../lib/member-phase.js';
+import { isPromise, isRepeating, warnIfRepeated } from '../../host/callbacks/calls.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
+import type { Taken } from '../../queues/mailbox.js';
+import { keepTime } from '../composing/alarm.js';
+import { noMessage } from '../composing/receiving.js';
+import { relay } from '../composing/relay.js';
+import { messageIn } from '../calling/replaying.js';
+import { GroupFull, GroupWedged } from '../../errors/errors.js';
+import { consumeQuietly } from '../../../../lib/node/group-events.js';
+import { hasPending } from '../../host/replica/system-state.js';
+import { tell } from '../../host/host.js';
+import { admitHeld, mustWait } from '../../messages/backpressure.js';
+import { handOver } from '../repairing/mutation-guard.js';
+import { answerReads } from '../answering/reads.js';
+import { watchState } from '../transfer/state-checks.js';
+import { reviewCheckpoints } from '../compaction/checkpoints.js';
+import { logAndPut } from '../durable/logging.js';
+import { logResults } from '../durable/replay-check.js';
+import { requestRound } from '../comparing/rounds.js';
+import { isForActor, noteArrival, serveAtOnce } from './arriving.js';
+import {
+  callFunction,
+  discard,
+  finishDelivery,
+  finishLater,
+  isRepetition,
+  markApplied,
+  senderOf,
+} from './delivering.js';
+import { applyDirect } from './direct-messages.js';
+import { holdDispatch, noteDropped, sendDispatch } from './dispatching.js';
+import { applyEvent } from './events.js';
+import { failIfRejected, failItem, leaveOutUnreadable } from './failing.js';
+import { applyProtocolMessage, isProtocolMessage } from './protocol-messages.js';
+import { tellOfWrites } from './first-write.js';
+
+/**
+ * nact's `dispatch` to a member. It returns nothing, so the caller cannot learn that a message was dropped because the
+ * queue is full, or because the member is wedged and refuses. The log and the next `flush` report it instead.
+ */
+export function dispatchMessage(member: LocalMember, message: unknown, sender: unknown): void {
+  if (isRepeating(member)) return;
+  warnIfRepeated(member.group);
+  try {
+    if (mustWait(member)) holdDispatch(member, message, sender);
+    else sendDispatch(member, message, sender);
+  } catch (error) {
+    if (!(error instanceof GroupFull) && !(error instanceof GroupWedged)) throw error;
+    noteDropped(member, error);
+  }
+}
+
+/** Puts what the core has delivered into the member's mailbox. */
+export function receive(member: LocalMember, items: readonly GroupItem[]): void {
+  if (isGone(member)) return;
+  for (const item of items) {
+    if (serveAtOnce(member, item)) continue;
+    noteArrival(member, item);
+    if (!isForActor(member, item)) continue;
+    if (member.isDurable) logAndPut(member, item);
+    else member.mailbox.put(item);
+  }
+  schedule(member);
+}
+
+/** Applies one item of the mailbox. Returns a promise if the next item has to wait, for a function or for the supervisor. */
+export function applyItem(member: LocalMember, item: Taken): Promise<void> | undefined {
+  if (item.kind === 'delivery') return applyDelivery(member, item);
+  if (item.kind === 'direct') return applyDirect(member, item);
+  try {
+    const pending = applyEvent(member, item);
+    return pending ? failIfRejected(member, item, undefined, pending) : undefined;
+  } catch (error) {
+    return failItem(member, item, undefined, error);
+  }
+}
+
+/** Applies one multicast. runs.ts is a shortcut through these steps, for the plain messages of a burst. */
+function applyDelivery(member: LocalMember, item: Delivery): Promise<void> | undefined {
+  let message: unknown;
+  try {
+    if (isDiscarding(member)) return void discard(member, item);
+    if (isRepetition(item)) return void markApplied(member, item);
+    if (isProtocolMessage(item)) return applyProtocolMessage(member, item);
+    message = decode(member, item);
+    if (message === noMessage) return undefined;
+    const from = senderOf(member, item);
+    const result = callFunction(member, item, message, from);
+    if (isPromise(result))
+      return failIfRejected(member, item, message, finishLater(member, item, message, from, result));
+    return void finishDelivery(member, item, message, from, result);
+  } catch (error) {
+    return failItem(member, item, message, error);
+  }
+}
+
+/**
+ * The message for the user's function. Ends the delivery and returns `noMessage` if there is none: the bytes cannot be
+ * read, or they bring a send that has arrived before, or a timer that was cancelled.
+ */
+function decode(member: LocalMember, item: Delivery): unknown {
+  let message: unknown;
+  try {
+    message = messageIn(member, item);
+  } catch (error) {
+    leaveOutUnreadable(member, item, error);
+    return noMessage;
+  }
+  if (message === noMessage) markApplied(member, item);
+  return message;
+}
+
+/** The steps after a batch of items. They would cost too much after each message. */
+export function finishBatch(member: LocalMember): void {
+  member.batch.end();
+  tellOfWrites(member);
+  const { forLog, forPeers } = member.replica.comparing;
+  if (forLog) logResults(member, forLog);
+  if (forPeers) requestRound(member);
+  if (member.reads.guard) handOver(member);
+  reportConsumed(member);
+  if (member.sending.gate) admitHeld(member, member.sending.gate);
+  answerReads(member);
+  if (isGone(member)) return;
+  watchState(member);
+  if (member.isDurable) reviewCheckpoints(member);
+  if (member.replica.systemState) relay(member);
+  if (member.replica.systemState || member.behavior.deadline) keepTime(member);
+  if (member.actor.shutdownPeriod !== undefined && isIdle(member)) member.actor.setTimeout();
+  schedule(member);
+}
+
+/** True if nact's `shutdownAfter` may begin to count. */
+function isIdle({ mailbox, replica: { systemState, failed }, sending: { gate } }: LocalMember): boolean {
+  return mailbox.isEmpty && !gate && !hasPending(systemState) && !failed?.messages.size;
+}
+
+/**
+ * Reports what the member has consumed since the last report. The core does not know what was delivered in a former
+ * incarnation, so that is not reported.
+ */
+function reportConsumed(member: LocalMember): void {
+  if (member.replica.consumed === 0) return;
+  const bytes = member.replica.consumed;
+  member.replica.consumed = 0;
+  const isOfNow = !isGone(member) && isCurrent(member);
+  const { core } = member.host.incarnation;
+  if (!isOfNow || (core && consumeQuietly(core, member.group, bytes))) return;
+  tell(member.host, { kind: 'consumed', group: member.group, bytes });
+}
