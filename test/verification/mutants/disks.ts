@@ -197,7 +197,7 @@ export const mutants: readonly Mutant[] = [
     name: 'a volume gets positions that are not durable',
     why: 'It may hold writes that the group never had.',
     file: 'actors/groups/member/compaction/checkpoints.ts',
-    find: 'journal.durable >= capture.position && ',
+    find: 'wal.durable >= capture.position && ',
     replace: '',
     test: 'test/actors/storage/store/keeping/checkpoints.test.ts',
     title: 'no volume gets a position that is not durable',

@@ -335,7 +335,7 @@ test('packets are read only while a page is open', async (t) => {
   // nothing reads the packet: it would cause an error
   const isDeaf = () => {
     try {
-      for (const { watcher } of watched) watcher?.packet(null as never);
+      for (const { observers } of watched) observers.watcher?.packet(null as never);
       return true;
     } catch {
       return false;
