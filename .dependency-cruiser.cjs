@@ -164,7 +164,7 @@ module.exports = {
         'toolkit',
         { path: '^actors/toolkit/' },
         [
-          '^actors/(toolkit/|legacy/tools/|sharding/index|groups/(host/options/durability|member/(composing/held|transient)))',
+          '^actors/(toolkit/|legacy/tools/|sharding/index|groups/(host/options/durability|member/(composing/hold-deadlines|transient)))',
           ...aboveTheApi,
           packages('nact', 'rxjs', 'croner'),
         ],

@@ -1,6 +1,6 @@
 /**
  * Notices: two bits by which members tell each other that one of them holds up the group. The core only carries them.
- * The runtime decides which member steps out (`actors/groups/member/lifecycle/pace.ts`, `actors/groups/member/durable/stalls.ts`).
+ * The runtime decides which member steps out (`actors/groups/member/lifecycle/slow-members.ts`, `actors/groups/member/durable/stalls.ts`).
  *
  * A notice travels in the flags of an ack vector, which flow control never blocks. So it may get lost, and it counts
  * only in its own view.

@@ -55,7 +55,7 @@ export const writers = {
   'leads to another state': ['actors/groups/member/durable/recovering.ts'],
   'leaves out': [
     'actors/groups/member/lifecycle/bootstrap.ts',
-    'actors/groups/member/composing/failed.ts',
+    'actors/groups/member/composing/failed-messages.ts',
     'actors/groups/member/durable/recovering.ts',
   ],
   'merge failed': ['actors/groups/member/pipeline/merges.ts'],
@@ -68,7 +68,7 @@ export const writers = {
   operator: ['lib/membership/forcing.ts', 'lib/node/forcing.ts'],
   'remembers too many calls': ['actors/objects/coordinator/quota.ts', 'actors/objects/serving/receipt-budget.ts'],
   'replay differs': ['actors/groups/member/durable/recovering.ts'],
-  'returned nothing': ['actors/groups/member/calling/returned.ts'],
+  'returned nothing': ['actors/groups/member/calling/undefined-result.ts'],
   'runs version': ['actors/groups/member/pipeline/protocol-messages.ts'],
   'starts anew': ['actors/groups/node/restart.ts'],
   'starts from the initial state': ['actors/groups/member/pipeline/events.ts'],

@@ -1,4 +1,4 @@
-/** Lets an operator see, retry and remove failed messages (member/composing/failed.ts). */
+/** Lets an operator see, retry and remove failed messages (member/composing/failed-messages.ts). */
 import { isSettled } from '../../../lib/member-phase.js';
 import { retrySource } from '../../../lib/trace/format.js';
 import { bodyOf, internal, kindOf, kindOpen, kindSent } from '../../storage/codec/internal.js';

@@ -24,15 +24,15 @@ import type { CommonProps, Earlier, GroupFunc, MemberProps, ReplicatedProps } fr
 import { initialState } from './calling/initial-state.js';
 import { join } from './lifecycle/lifecycle.js';
 import { patchActor, wrapAncestors } from './nact-actor.js';
-import { watchPace } from './lifecycle/pace.js';
+import { watchPace } from './lifecycle/slow-members.js';
 import { livingMember, Reloads, replaceCode } from './reloading.js';
-import { beginsUndefined } from './calling/returned.js';
+import { beginsUndefined } from './calling/undefined-result.js';
 import { keepState } from './lifecycle/supervision.js';
 import { mergingFor } from './merging/settings.js';
 import { upgraded, type Version, versionsIn } from '../host/callbacks/versioning.js';
 import { rolloutOf } from './versions/rollout.js';
 import { keepsOnDisk } from '../host/options/durability.js';
-import { onHold } from './composing/held.js';
+import { onHold } from './composing/hold-deadlines.js';
 import { transient } from './transient.js';
 import { synchronous } from '../host/runtime/unawaited.js';
 import { CallHistory } from '../host/member-parts/call-history.js';

@@ -6,7 +6,7 @@ import { formerNodeOf } from '../../../lib/node/node.js';
 import type { Host } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
 import { textOf } from '../host/logging/logging.js';
-import { carryOver } from '../member/lifecycle/carrying.js';
+import { carryOver } from '../member/lifecycle/unsent-multicasts.js';
 import { enqueueRestarted, takeLastWords } from '../member/pipeline/arriving.js';
 import { endFlushes } from '../member/answering/flushes.js';
 import { advance, finish } from '../member/lifecycle/lifecycle.js';

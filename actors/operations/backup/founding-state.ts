@@ -3,7 +3,7 @@ import { SnapshotDecoder } from '../../storage/codec/snapshot-reader.js';
 import { noRefs } from '../../storage/codec/wire-format.js';
 import { ifPossible } from '../../storage/disk/failures.js';
 import { addCounter, type SystemState } from '../../groups/host/replica/system-state.js';
-import type { Bequest } from '../../groups/member/composing/bequest.js';
+import type { Bequest } from '../../groups/member/composing/split-state.js';
 import { firstBlock } from '../../groups/member/transfer/head.js';
 
 /** What matters here of a `ShardState`. */

@@ -2,7 +2,7 @@
 import { blocksOf, prefixBytes } from '../../storage/codec/send-batch.js';
 import { messageAt } from '../../storage/codec/trace-context.js';
 import { decodePart } from '../../storage/codec/values.js';
-import { timeUnder } from '../../groups/member/composing/held.js';
+import { timeUnder } from '../../groups/member/composing/hold-deadlines.js';
 import type { Replica } from '../../groups/host/replica/replica.js';
 import { shownRefs } from '../offline.js';
 import type { Codec } from '../../storage/codec/own-codec.js';

@@ -2,7 +2,7 @@
 import { must } from '../../../lib/assert.js';
 import type { NodeId } from '../../../lib/ids.js';
 import { mayEnter } from '../../groups/host/callbacks/authorizing.js';
-import { descentOf, hasRowsToLend } from '../../groups/member/durable/lending.js';
+import { descentOf, hasRowsToLend } from '../../groups/member/durable/row-transfer.js';
 import { historyOf, type LocalShard, type Sharding } from '../node/sharding.js';
 import type { ShardState } from '../shard/state.js';
 import { Loan } from './loan.js';

@@ -1,7 +1,7 @@
 /** Answers the inspector's questions about objects and keyed actors: see groups/admin/browsing.ts. */
 import { digestOf } from '../../groups/api/digest-of.js';
 import { decodeValue, encodeValue } from '../../storage/codec/values.js';
-import { isHeldTime, timeUnder } from '../../groups/member/composing/held.js';
+import { isHeldTime, timeUnder } from '../../groups/member/composing/hold-deadlines.js';
 import { sleep } from '../../groups/host/runtime/sleep.js';
 import type { LocalMember } from '../../groups/host/local-member.js';
 import { reportOf } from '../../groups/member/composing/describing.js';

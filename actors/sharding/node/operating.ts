@@ -22,7 +22,7 @@ import { giveUp } from './waiting.js';
 import { slotsByShard } from '../placement/table.js';
 import { groupsOf } from './overview.js';
 import { splitGroup } from './splits.js';
-import { timeUnder } from '../../groups/member/composing/held.js';
+import { timeUnder } from '../../groups/member/composing/hold-deadlines.js';
 import { heldSendsIn } from '../../groups/member/composing/hold.js';
 import { Browsing, troublesOf } from './browsing.js';
 import { whyClosed } from '../placement/closing.js';

@@ -1,6 +1,6 @@
 /** What a group of shards notes as the hold of a restored copy begins: see member/composing/hold.ts. */
-import type { OnHold } from '../../groups/member/composing/held.js';
-import { heldBequest } from '../../groups/member/composing/bequest.js';
+import type { OnHold } from '../../groups/member/composing/hold-deadlines.js';
+import { heldBequest } from '../../groups/member/composing/split-state.js';
 import { type Part, partsOf, type ShardState } from './state.js';
 
 /** A child that has yet to begin from the parting is held too, and needs a release of its own. */

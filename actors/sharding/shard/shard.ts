@@ -36,7 +36,7 @@ import { KnownShards, type ShardName } from '../../../lib/shard-names.js';
 import { shardOf } from '../keys.js';
 import { dropParting, split, takeBequest, withRange } from './splitting.js';
 import type { TouchedKeys } from './touched-keys.js';
-import { onHold } from '../../groups/member/composing/held.js';
+import { onHold } from '../../groups/member/composing/hold-deadlines.js';
 import { holdShards } from './holding.js';
 import { noteUnclaimed } from './kinds.js';
 

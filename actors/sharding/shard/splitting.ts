@@ -4,7 +4,7 @@
  */
 import { type ShardName, siblingOf } from '../../../lib/shard-names.js';
 import type { LocalMember } from '../../groups/host/local-member.js';
-import { bequeath, inherit } from '../../groups/member/composing/bequest.js';
+import { bequeath, inherit } from '../../groups/member/composing/split-state.js';
 import { systemStateOf } from '../../groups/member/composing/effects.js';
 import { copyWith, isStored } from '../../storage/store/keeping/stored-state.js';
 import { endOf, type History } from '../history.js';

@@ -1,5 +1,5 @@
 /** The replicated state of a group of shards, and its messages. */
-import type { Bequest } from '../../groups/member/composing/bequest.js';
+import type { Bequest } from '../../groups/member/composing/split-state.js';
 import type { History } from '../history.js';
 import type { TimerIndex, TimerName } from './timers.js';
 

@@ -21,7 +21,7 @@ import {
 } from './records.js';
 import { processesOf, runSuspects } from './quarantine.js';
 import { addTicks, askForTicks, followSchedules, takeTick } from './schedules.js';
-import { isHeldTime, timeUnder } from '../../groups/member/composing/held.js';
+import { isHeldTime, timeUnder } from '../../groups/member/composing/hold-deadlines.js';
 
 /** The answer to the operation `settings`: the settings, and the next tick of each schedule that has one. */
 export type SettingsAnswer = readonly [settings: QueueSettings, ticks: ReadonlyMap<string, number | undefined>];

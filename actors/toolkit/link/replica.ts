@@ -38,7 +38,7 @@ import {
   ToolReducer,
   type ToolState,
 } from './sessions.js';
-import { onHold } from '../../groups/member/composing/held.js';
+import { onHold } from '../../groups/member/composing/hold-deadlines.js';
 import { transient } from '../../groups/member/transient.js';
 import { followRules, stepsOf } from '../../legacy/tools/rules.js';
 

@@ -21,7 +21,7 @@ export interface Behavior extends Required<
   readonly onView: ((state: unknown, view: View, ctx: unknown) => unknown) | undefined;
   readonly onDirect: ((state: unknown, msg: unknown, ctx: unknown) => unknown) | undefined;
   readonly restore: ((snapshot: unknown, earlier: Earlier<unknown, unknown>) => unknown) | undefined;
-  /** Only shards and tools have it: see member/composing/held.ts. */
+  /** Only shards and tools have it: see member/composing/hold-deadlines.ts. */
   readonly onHold?: ((state: unknown, isHeld: boolean, mark: string) => void) | undefined;
   /** True if the messages count as no writes when two domains meet. Only rate limits and topics in memory have it. */
   readonly isTransient?: boolean;
@@ -29,7 +29,7 @@ export interface Behavior extends Required<
   readonly isSupervised: boolean;
   /** False if the function has no parameter for the context: see messages/unanswered.ts. */
   readonly mayReply: boolean;
-  /** True if `undefined` is a valid state: see member/calling/returned.ts. */
+  /** True if `undefined` is a valid state: see member/calling/undefined-result.ts. */
   readonly mayBeUndefined: boolean;
   readonly initialStateFunc: ((ctx: unknown) => unknown) | undefined;
 }

@@ -23,7 +23,7 @@ export interface Staged {
   /** So many of the first sends are work from a backup, and a hold takes them. */
   sendsOfBackup?: number;
   readonly effects: StagedEffect[];
-  /** Its sends to single actors: see member/composing/telling.ts. */
+  /** Its sends to single actors: see member/composing/actor-sends.ts. */
   tellings?: (() => void)[];
   readonly isOfView: boolean;
   sends: number;

@@ -7,7 +7,7 @@
  *   a receipt's `durable`                    on every member's disk       the outbox
  *   a read under a lease                     on every member's disk       held-reads.ts
  *   `ctx.send` to another group              on every member's disk       the relay (composing/relay.ts)
- *   `ctx.send` to an ordinary actor          on every member's disk       composing/telling.ts
+ *   `ctx.send` to an ordinary actor          on every member's disk       composing/actor-sends.ts
  *
  * Only a durable group has disks to wait for. Its replies to `ask` wait too, but in the core, which sends them: see
  * `answerClient` in lib/requests/serving.ts. The core also decides when a `flush()` is done, and flushes.ts tells the caller.
@@ -17,7 +17,7 @@ import type { HistoryPoint } from '../../host/replica/replica.js';
 import { NotAMember } from '../../errors/errors.js';
 import { failUnconfirmed, noteDurable, noteStable } from '../../queues/receipts.js';
 import { noteSynced } from '../composing/relay.js';
-import { tellUpTo } from '../composing/telling.js';
+import { tellUpTo } from '../composing/actor-sends.js';
 import { failHeldReads, releaseReads } from './held-reads.js';
 
 /** Every member has this member's own multicasts up to this number. */

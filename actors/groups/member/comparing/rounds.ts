@@ -18,7 +18,7 @@ import { noteOf } from '../../host/registry.js';
 import { firstMismatch, Results } from '../../queues/results.js';
 import { type Message, messageIn, type Plan, type Report } from './messages.js';
 import { allowancesOf, basisOf, comparedIn, hintsOf, isOpaque, placeOf } from './recording.js';
-import { printOfWhole } from './whole.js';
+import { printOfWhole } from './full-fingerprint.js';
 import { BackgroundCheck } from '../../host/background-check.js';
 
 /** The time between a plan and its stop, in milliseconds. It doubles while members stop at different positions. */

@@ -4,7 +4,7 @@ import { type PendingReport, targetsMax } from '../../host/reports/pending-repor
 import type { Explanation, PendingSends, PendingTimers } from '../../types/domain.js';
 import { groupTimeOf } from './group-time.js';
 import { obstacleBefore } from './obstacles.js';
-import { timeUnder } from './held.js';
+import { timeUnder } from './hold-deadlines.js';
 import { holdText } from './hold.js';
 import type { SystemState } from '../../host/replica/system-state.js';
 

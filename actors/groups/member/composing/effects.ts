@@ -31,7 +31,7 @@ import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
 import { sendTo, type SendTarget, type TimerOptions } from '../../types/composing.js';
 import { BacklogFull, EffectRefused, InvalidOption, MessageTooLarge, NotEncodable } from '../../errors/errors.js';
 import { predatesEffects, predatesRepeats, whyNoEffects } from '../../../legacy/views.js';
-import { tellingOf } from './telling.js';
+import { tellingOf } from './actor-sends.js';
 import { traceEntered, traceSend, traceTimer } from './tracing.js';
 import { isRecorded, noteEffects } from '../comparing/recording.js';
 import { hashOfBytes } from '../../../storage/codec/fingerprint.js';

@@ -4,7 +4,7 @@
  */
 import type { Delivery } from '../../../../lib/events.js';
 import { bodyOf } from '../../../storage/codec/internal.js';
-import { timeUnder } from './held.js';
+import { timeUnder } from './hold-deadlines.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { unnumbered, type SystemState } from '../../host/replica/system-state.js';
 import type { SendLog } from '../../queues/send-log.js';

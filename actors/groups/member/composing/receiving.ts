@@ -32,7 +32,7 @@ import { NotDecodable } from '../../errors/errors.js';
 import { systemStateOf, replaysWithoutEffects } from './effects.js';
 import { noteOrigin, spansFrom } from './forks.js';
 import { traceOutbox, traceReceived, traceTimer } from './tracing.js';
-import { isSilent } from './vanished.js';
+import { isSilent } from './counter-expiry.js';
 import { placeOf } from '../comparing/recording.js';
 import { noteDifference } from '../comparing/rounds.js';
 import { adoptEpoch, align, dropUnlisted, isListing } from './aligning.js';

@@ -24,7 +24,7 @@ import { probe } from './probing.js';
 import type { MarkerBody } from './receiving.js';
 import { type OpenBatches, sendOpen, type Stream, transmit } from './transmitting.js';
 import { compareAtMarker } from './warnings.js';
-import { sweepMillis, vanishedSources } from './vanished.js';
+import { sweepMillis, vanishedSources } from './counter-expiry.js';
 import { type Listing, listingOf, settledAt } from './aligning.js';
 
 /** A marker that has only confirmations waits this long, so that it can carry more of them. In milliseconds. */

@@ -15,7 +15,7 @@ import { isStored } from '../../../storage/store/keeping/stored-state.js';
 import { reportProgress } from '../transfer/joiner.js';
 import { behind } from '../transfer/head.js';
 import { refusing, startInstead, startSnapshots } from '../transfer/donor.js';
-import { hasRowsToLend, lendStates } from './lending.js';
+import { hasRowsToLend, lendStates } from './row-transfer.js';
 import { oldLogOf } from './old-logs.js';
 import { recoverFrom } from './recovering.js';
 import { checksumOf, encodesBeside } from '../compaction/snapshots.js';

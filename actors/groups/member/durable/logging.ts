@@ -12,7 +12,7 @@ import { append, WriteAheadLog, type Disk, type WalListener } from '../../host/w
 import { takeMissed } from './catching-up.js';
 import { endCheckpoints, reviewCheckpoints } from '../compaction/checkpoints.js';
 import { giveUpLog, stopNode } from './failing.js';
-import { takeLent } from './lending.js';
+import { takeLent } from './row-transfer.js';
 import {
   oldLogOf,
   refuseOlderCopy,

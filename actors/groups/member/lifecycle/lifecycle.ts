@@ -16,7 +16,7 @@ import { emitStatus } from '../../host/member-parts/observables.js';
 import { endHolding, returnRequests } from '../../messages/backpressure.js';
 import { closeUnsent, failRest, failUnconfirmed } from '../../queues/receipts.js';
 import { NotAMember } from '../../errors/errors.js';
-import { carryAcrossJoin, giveUp } from './carrying.js';
+import { carryAcrossJoin, giveUp } from './unsent-multicasts.js';
 import { failHeldReads } from '../answering/held-reads.js';
 import { warnOfLost } from '../composing/draining.js';
 import { endFlushes, endToldFlushes } from '../answering/flushes.js';

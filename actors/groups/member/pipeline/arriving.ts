@@ -9,7 +9,7 @@ import { takeRequest } from '../../messages/admission.js';
 import { continueSnapshot, endSnapshot } from '../transfer/donor.js';
 import { takeOutOfBand } from '../comparing/rounds.js';
 import { noteQuickDisk, tryOwnDisk } from '../durable/stalls.js';
-import { takeRelief } from '../lifecycle/pace.js';
+import { takeRelief } from '../lifecycle/slow-members.js';
 import { applyEvent } from './events.js';
 import { noteMessagesOfUsers } from './first-write.js';
 

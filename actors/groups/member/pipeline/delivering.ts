@@ -15,7 +15,7 @@ import { memberMaker } from '../../messages/references.js';
 import type { Context } from '../../types/context.js';
 import type { Member as ViewMember } from '../../types/views.js';
 import { contextOf } from '../calling/context.js';
-import { stateWithout } from '../calling/returned.js';
+import { stateWithout } from '../calling/undefined-result.js';
 import { hintBytesMax } from '../comparing/recording.js';
 import { commitCall } from '../calling/outcome.js';
 

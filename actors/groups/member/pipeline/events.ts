@@ -12,7 +12,7 @@ import { clearOmissions } from '../../host/replica/replica.js';
 import { emitStatus } from '../../host/member-parts/observables.js';
 import type { Taken, Undelivered } from '../../queues/mailbox.js';
 import { failRest } from '../../queues/receipts.js';
-import { noteEnd, sendDispatched } from '../lifecycle/carrying.js';
+import { noteEnd, sendDispatched } from '../lifecycle/unsent-multicasts.js';
 import { endDigestsOf } from '../repairing/digests.js';
 import { endVerdictsOf, tellVerdicts } from '../repairing/omissions.js';
 import { noteAway, noteUnsettled, settleFlush } from '../answering/flushes.js';

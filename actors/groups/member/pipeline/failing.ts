@@ -12,7 +12,7 @@ import { excuse, querierOf } from '../../messages/unanswered.js';
 import type { Taken } from '../../queues/mailbox.js';
 import { noteLeftOut, noteViewThrown } from '../repairing/omissions.js';
 import { delayDeadline } from '../composing/alarm.js';
-import { keepIfStopped } from '../composing/failed.js';
+import { keepIfStopped } from '../composing/failed-messages.js';
 import { isIndirect } from '../composing/receiving.js';
 import { warnOfEndedTimer } from '../composing/warnings.js';
 import { beginLeave } from '../lifecycle/lifecycle.js';

@@ -30,7 +30,7 @@ import { diverged } from './diverged.js';
 import { dropGone, includesName, missingFrom, openPoll, resultOf, say } from './polls.js';
 import { nameOf } from '../../../../lib/ids.js';
 import { setLosingAside } from '../transfer/set-aside.js';
-import { printOfWhole } from '../comparing/whole.js';
+import { printOfWhole } from '../comparing/full-fingerprint.js';
 import { basisOf } from '../comparing/recording.js';
 import type { MemberPoll } from '../../host/replica/replica.js';
 

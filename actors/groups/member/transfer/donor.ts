@@ -211,7 +211,7 @@ function start(member: LocalMember, token: TransferToken, encoder: SnapshotEncod
   continueSnapshot(member, token);
 }
 
-/** Sends a joiner other bytes in place of the state: see catching-up.ts and lending.ts in durable/. */
+/** Sends a joiner other bytes in place of the state: see catching-up.ts and row-transfer.ts in durable/. */
 export function startInstead(member: LocalMember, token: TransferToken, encoder: () => SnapshotEncoder): void {
   if (isWanted(member, token)) start(member, token, encoder());
 }

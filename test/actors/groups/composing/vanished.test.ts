@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { hostOf, memberOf } from '../../../../actors/groups/host/registry.js';
 import { groupRef, leave } from '../../../../actors/index.js';
-import { sweepMillis, vanishedSources } from '../../../../actors/groups/member/composing/vanished.js';
+import { sweepMillis, vanishedSources } from '../../../../actors/groups/member/composing/counter-expiry.js';
 import { haveLagged } from '../../../harness/simulated-faults.js';
 import { drained, recorder, started } from './kit.js';
 

@@ -22,7 +22,7 @@ import {
 import { PendingTimer } from '../../queues/timers.js';
 import { cancelTimer, systemStateOf } from './effects.js';
 import { traceTimer } from './tracing.js';
-import { timeUnder } from './held.js';
+import { timeUnder } from './hold-deadlines.js';
 
 /** It is plain data, and never changes. */
 export interface Bequest {
